@@ -146,8 +146,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
 
   const restoredMarker = join(folder, restoredMarkerName)
   const isRestored = await exists(storage.disk, restoredMarker)
-  const clusterDeps: ClusterDeps & { readonly isRestored: boolean } = {
-    isRestored,
+  const clusterDeps: ClusterDeps = {
     ...nodeDeps,
     cluster: trust.cluster,
     kind: trust.kind,
@@ -158,6 +157,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     book,
     seeds,
     founds: leadsAlone,
+    isRestored,
     usage: systemUsage,
     guest: (stream, request) =>
       isControlRequest(request) ? server.handle(stream, request) : handleJoinRequest(trust, stream, request),

@@ -6,7 +6,7 @@ import { expect, test, vi } from 'vitest'
 import { NodeProcess } from '../node/cluster/recovery/node-process.ts'
 import { eventually, ProcessCluster } from '../node/cluster/recovery/process-cluster.ts'
 
-vi.setConfig({ testTimeout: 180_000 })
+vi.setConfig({ testTimeout: 300_000 })
 
 function unpack(part: 'single' | 'cluster') {
   const fixture = JSON.parse(

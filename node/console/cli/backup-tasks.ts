@@ -24,6 +24,10 @@ interface BackupInput extends CommonInput {
   readonly passphraseFile: string | undefined
 }
 
+/** A backup must not contain the secrets that decrypt it. */
+const secretsReminder =
+  'Keep separately: the passphrases of cluster nodes and, with "troupe serve", apps/identity/cluster.key.'
+
 export const backupTask: ExtensionTask = extensionTask<BackupInput, ClusterBackupSummary>(
   {
     name: 'backup',
@@ -65,7 +69,7 @@ export const backupTask: ExtensionTask = extensionTask<BackupInput, ClusterBacku
   },
   {
     print(summary, style) {
-      const done = summaryText('backed up', summary, style)
+      const done = `${summaryText('backed up', summary, style)}\n${secretsReminder}`
       if (summary.skipped.length === 0) return done
       return `${done}\n${style.paint('warning', `not included (down or untrusted): ${style.safe(summary.skipped.join(', '))}`)}`
     },

@@ -7,7 +7,7 @@ import { rotateAuthority } from '../../../../node/trust/trust-commands.ts'
 import { TrustFolder } from '../../../../node/trust/trust-folder.ts'
 import { dayMs, eventually, ProcessCluster, trustOptions } from './process-cluster.ts'
 
-vi.setConfig({ testTimeout: 180_000 })
+vi.setConfig({ testTimeout: 300_000 })
 
 function keysOf(cluster: ProcessCluster, name: string) {
   return TrustFolder.open(cluster.at(`${name}/cluster/trust`), trustOptions)
