@@ -76,15 +76,14 @@ export const loginCommands: readonly AppCommand[] = [
   }),
   defineCommand({
     name: 'password change',
-    summary: 'Change your password, revoke your tokens and log in again.',
+    summary: 'Change your password and revoke your other tokens.',
     role: 'user',
     parameters: { current: param.secret('current password'), ...passwordOptions },
     http: { method: 'PUT', path: '/password' },
-    run: async ({ current, password, file }, { node, caller }) =>
-      withToken(
-        await identity(node).changePassword(caller.id, current, secretInput('password', password, file)),
-      ),
-    render,
+    async run({ current, password, file }, { node, caller }) {
+      await identity(node).changePassword(caller, current, secretInput('password', password, file))
+      return { changed: caller.id }
+    },
   }),
   defineCommand({
     name: 'token create',

@@ -5,7 +5,7 @@ import { hashPassword, verifyPassword } from './passwords.ts'
 import { isBanned, quote, userKey } from './records.ts'
 import { checkRoles } from './roles.ts'
 import { revocations } from './tokens.ts'
-import type { AppContext } from 'troupe'
+import type { AppContext, Caller } from 'troupe'
 import type { Records, UserRecord } from './records.ts'
 import type { Replica } from './replica.ts'
 import type { IssuedToken, Tokens } from './tokens.ts'
@@ -73,20 +73,20 @@ export class Users {
     return token
   }
 
-  async changePassword(name: string, current: string, password: string): Promise<IssuedToken> {
-    await this.#checkPassword(name, current)
-    await this.setPassword(name, password)
-    return this.login(name, password)
+  /** Keeps the token that makes the request. */
+  async changePassword(caller: Caller, current: string, password: string): Promise<void> {
+    await this.#checkPassword(caller.id, current)
+    await this.setPassword(caller.id, password, caller.attributes?.['tokenId'] as string | undefined)
   }
 
   /** Also revokes the user's logins and API tokens. */
-  async setPassword(name: string, password: string): Promise<void> {
+  async setPassword(name: string, password: string, keptTokenId?: string): Promise<void> {
     const passwordHash = await hashPassword(password)
     await this.#replica.update((records) => {
       const user = find(records, name)
       return [
         ['users', userKey(name), { ...user, passwordHash }],
-        ...revocations(records, (token) => token.user === user.name),
+        ...revocations(records, (token) => token.user === user.name && token.id !== keptTokenId),
       ]
     })
     this.#logins.reset(userKey(name))

@@ -55,7 +55,7 @@ function serializeEvent({ at, node, caller, action, resource, outcome, details }
   const entry = {
     kind: action.slice(0, 256),
     actor: caller.slice(0, 256),
-    subject: resource?.slice(0, 1_024),
+    subject: (resource ?? namedSubject(details))?.slice(0, 1_024),
     outcome,
   }
   try {
@@ -68,6 +68,12 @@ function serializeEvent({ at, node, caller, action, resource, outcome, details }
       at,
     )
   }
+}
+
+/** A command without an actor path usually acts on its `name` or `id` argument. */
+function namedSubject(details: AuditEvent['details']): string | undefined {
+  const { name, id } = Object(details?.['input']) as Record<string, unknown>
+  return [name, id].find((value) => typeof value === 'string')
 }
 
 async function witnessPeriodically(

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { hasher } from '../../../actors/ledger/crypto.ts'
 import { checkConsistency, checkInclusion } from '../../../actors/ledger/verify/merkle.ts'
-import { debianProgram, offlineEnv, toolsFolder } from '../../support/programs.ts'
+import { debianProgram, offlineEnv } from '../../support/programs.ts'
 import { startLedger, temporaryFolder } from './support.ts'
 
 const vectors = '../shared/data/merkle/vectors.json'
@@ -41,7 +41,6 @@ test("Go's tlog accepts the proofs", { timeout: 600_000 }, async ({ skip }) => {
     GO111MODULE: 'off',
     GOFLAGS: '',
     GOPATH: cwd,
-    GOCACHE: join(toolsFolder, 'go-cache'),
   }
   const run = (args, input) => execFileSync(go, args, { cwd, env, input, encoding: 'utf8' }).trim()
   // The Go distribution includes the package, so nothing is downloaded.

@@ -106,6 +106,8 @@ test('gives a contract the same result and steps in any time zone', async () => 
   const run = (steps) =>
     evaluate('for (let i = 0; i < 1e5; i++);', { deterministic: true, limits: { steps } })
   const { steps } = (await run(1e8)).usage
+  // Nodes recompute contracts, so a change of this count is a compatibility break.
+  expect(steps).toMatchInlineSnapshot(`1403085`)
   expect((await run(steps)).usage.steps).toBe(steps)
   await expect(run(steps - 1)).rejects.toEqual(fault('sandbox-steps-exceeded'))
 })

@@ -1,0 +1,72 @@
+// Stores and deletes secrets.
+import {
+  Button,
+  Card,
+  Field,
+  Form,
+  Loaded,
+  Stack,
+  Table,
+  call,
+  formatTime,
+  useCommand,
+} from 'troupe/inspector'
+import type { ReactNode } from 'react'
+import type { Column } from 'troupe/inspector'
+
+interface SecretRow {
+  readonly name: string
+  readonly updatedAt: string
+}
+
+const columns: Column<SecretRow>[] = [
+  { title: 'Name', cell: ({ name }) => name },
+  { title: 'Updated', cell: ({ updatedAt }) => formatTime(updatedAt) },
+  {
+    title: 'Action',
+    cell: ({ name }) => (
+      <Button danger confirm={`Delete the secret "${name}"?`} onClick={() => call('secret remove', { name })}>
+        Delete
+      </Button>
+    ),
+  },
+]
+
+export function Secrets(): ReactNode {
+  const secrets = useCommand<SecretRow[]>('secret list', {})
+  return (
+    <Stack>
+      <Card title="Add or replace a secret">
+        <Form
+          reset
+          submit="Store secret"
+          success="Secret stored"
+          onSubmit={(values) => call('secret set', values)}
+        >
+          <Field label="Name" name="name" autoComplete="off" required />
+          <Field
+            label="Value"
+            name="value"
+            rows={2}
+            autoComplete="off"
+            hint="Apps can read it. It is not shown again."
+            required
+          />
+        </Form>
+      </Card>
+      <Card flush>
+        <Loaded query={secrets}>
+          {(rows) => (
+            <Table
+              label="Secrets"
+              rows={rows}
+              rowKey={({ name }) => name}
+              columns={columns}
+              empty="No secrets yet"
+            />
+          )}
+        </Loaded>
+      </Card>
+    </Stack>
+  )
+}

@@ -1,0 +1,121 @@
+// Browses ledger entries and verifies the inclusion of one.
+import {
+  Badge,
+  Button,
+  Card,
+  Code,
+  Dialog,
+  ErrorNotice,
+  Field,
+  Form,
+  Link,
+  Loaded,
+  Loading,
+  Notice,
+  Row,
+  Stack,
+  Table,
+  call,
+  download,
+  formatTime,
+  navigate,
+  useCommand,
+  useUrlState,
+} from 'troupe/inspector'
+import { verifyInclusion } from '../verify/verifier.ts'
+import { useAsync } from './use-async.ts'
+import { knownCheckpoint, verifyAgainst } from './verification.ts'
+import type { ReactNode } from 'react'
+import type { Column } from 'troupe/inspector'
+import type { Entry, InclusionProof } from '../verify/formats.ts'
+
+const pageSize = 25
+
+export function Entries(): ReactNode {
+  const [kind] = useUrlState('kind')
+  const [actor] = useUrlState('actor')
+  const [before, setBefore] = useUrlState('before')
+  const [selected, select] = useUrlState('entry')
+  const filter = { ...(kind && { kind }), ...(actor && { actor }), ...(before && { before: Number(before) }) }
+  // A filter may scan the whole ledger, so only the newest page is polled.
+  const polling = Object.keys(filter).length === 0 ? { refreshMs: 2_000 } : {}
+  const entries = useCommand<Entry[]>('ledger list', { ...filter, limit: pageSize }, polling)
+  const oldest = entries.data?.[pageSize - 1]?.index ?? 0
+  const columns: Column<Entry>[] = [
+    {
+      title: 'Entry',
+      cell: ({ index }) => (
+        <Link page="ledger" params={{ kind, actor, before, entry: String(index) }}>
+          #{index}
+        </Link>
+      ),
+    },
+    { title: 'Time', cell: (entry) => formatTime(entry.at) },
+    { title: 'Kind', cell: (entry) => entry.kind },
+    { title: 'By', cell: (entry) => entry.actor },
+    { title: 'Subject', cell: (entry) => entry.subject },
+    {
+      title: 'Outcome',
+      cell: ({ outcome }) => <Badge tone={outcome === 'ok' ? 'good' : 'warn'}>{outcome}</Badge>,
+    },
+    { title: 'Node', cell: (entry) => entry.node },
+  ]
+  return (
+    <Stack>
+      <Form key={`${kind} ${actor}`} inline submit="Filter" onSubmit={(values) => navigate('ledger', values)}>
+        <Field label="Kind starts with" name="kind" defaultValue={kind} />
+        <Field label="By" name="actor" defaultValue={actor} />
+      </Form>
+      <Card flush>
+        <Loaded query={entries}>
+          {(rows) => (
+            <Table
+              label="Entries"
+              rows={rows}
+              rowKey={({ index }) => String(index)}
+              columns={columns}
+              empty="No entries"
+            />
+          )}
+        </Loaded>
+      </Card>
+      <Row>
+        <Button disabled={before === ''} onClick={() => setBefore('')}>
+          Newest
+        </Button>
+        <Button disabled={oldest === 0} onClick={() => setBefore(String(oldest))}>
+          Older
+        </Button>
+      </Row>
+      {selected !== '' && (
+        <Dialog title={`Entry ${selected}`} onClose={() => select('')}>
+          <ProvenEntry key={selected} index={selected} />
+        </Dialog>
+      )}
+    </Stack>
+  )
+}
+
+async function loadProof(text: string): Promise<InclusionProof> {
+  const index = Number(text)
+  const known = knownCheckpoint()
+  const proof = await call<InclusionProof>('ledger prove', { index })
+  const verdict = await verifyAgainst(known, proof.checkpoint)
+  if ('problem' in verdict) throw new Error(`This browser cannot verify the ledger: ${verdict.problem}`)
+  verifyInclusion({ ...proof, index })
+  return proof
+}
+
+function ProvenEntry({ index }: { index: string }): ReactNode {
+  const { data: proof, error } = useAsync(index, loadProof)
+  if (proof === undefined) return error === undefined ? <Loading /> : <ErrorNotice error={error} />
+  return (
+    <Stack>
+      <Notice tone="good">Inclusion verified in this browser.</Notice>
+      <Code>{JSON.stringify(JSON.parse(proof.leaf), undefined, 2)}</Code>
+      <Row>
+        <Button onClick={() => download(`entry-${index}.json`, JSON.stringify(proof))}>Save proof</Button>
+      </Row>
+    </Stack>
+  )
+}
