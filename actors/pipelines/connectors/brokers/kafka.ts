@@ -1,0 +1,152 @@
+// Kafka topics with JSON values. The offsets of a source are stored with the pipeline, not in the broker.
+import { randomUUID } from 'node:crypto'
+import { requireColumn } from '../../data/columns.ts'
+import { exactNumber, rowDecoder } from '../../data/json.ts'
+import { loadLibrary } from '../../data/libraries.ts'
+import { RecordWriter } from '../../data/records.ts'
+import { abortable, brokerRowsDefault } from './broker.ts'
+import type { Consumer, Kafka, SASLOptions } from 'kafkajs'
+import type { Workspace } from '../../data/workspace.ts'
+import type { Driver } from '../connector.ts'
+import type { BrokerLogin } from './broker.ts'
+
+interface KafkaOptions extends BrokerLogin {
+  readonly brokers: string[]
+  readonly tls?: boolean
+  readonly mechanism?: string
+  readonly topic: string
+  readonly key?: readonly string[]
+  readonly batchRows?: number
+}
+
+/** The next offset of each partition. */
+type Offsets = Record<string, number>
+
+// Below the broker's default limit of 1 MiB for a batch.
+const requestBytes = 512 * 1024
+
+export const kafka: Driver<KafkaOptions> = {
+  async read(options, { workspace, taskId, position, limit, typing }) {
+    const { topic } = options
+    const client = await createClient(options)
+    const offsets = { ...(position as Offsets | undefined) }
+    const ends = await unreadPartitions(client, topic, offsets, workspace)
+    const writer = new RecordWriter(workspace)
+    let left = limit ?? options.batchRows ?? brokerRowsDefault
+    let isFull = false
+    if (ends.size > 0) {
+      // A new group need not wait for the session of a crashed attempt to expire.
+      await consume(client, topic, `${taskId}_${randomUUID()}`, workspace.signal, async (consumer, finish) => {
+        // This event also covers batches of only transaction markers or aborted messages.
+        consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload: { partition, lastOffset } }) => {
+          if (!isFull) offsets[partition] = Math.max(offsets[partition] ?? 0, Number(lastOffset) + 1)
+          if (isFull || [...ends].every(([each, end]) => (offsets[each] ?? 0) >= end)) finish()
+        })
+        await consumer.run({
+          autoCommit: false,
+          async eachMessage({ partition, message: { offset, value } }) {
+            if (isFull || Number(offset) < (offsets[partition] ?? 0)) return
+            if (value !== null) writer.addJson(value.toString(), `Offset ${offset} of partition ${partition}`)
+            offsets[partition] = Number(offset) + 1
+            isFull = --left <= 0
+          },
+        })
+        for (const [partition, offset] of Object.entries(offsets)) {
+          consumer.seek({ topic, partition: Number(partition), offset: String(offset) })
+        }
+      })
+    }
+    return { table: await writer.finish(typing), position: offsets }
+  },
+
+  async write(options, table, { workspace, loadId }) {
+    const keyIndexes = options.key?.map((name) => table.columns.indexOf(requireColumn(table.columns, name)))
+    const decode = rowDecoder(table.columns, exactNumber)
+    const producer = (await createClient(options)).producer()
+    const messages: { key: string | null; value: string; headers: Record<string, string> }[] = []
+    let bytes = 0
+    let count = 0
+    async function flush(): Promise<void> {
+      await abortable(producer.send({ topic: options.topic, acks: -1, messages: messages.splice(0) }), workspace.signal)
+      bytes = 0
+    }
+    try {
+      await abortable(producer.connect(), workspace.signal)
+      for await (const chunk of workspace.textRows(table)) {
+        for (const row of chunk) {
+          const value = JSON.stringify(decode(row))
+          const key = keyIndexes?.map((index) => row[index]).join('\u001F') ?? null
+          messages.push({ key, value, headers: { 'troupe-id': `${loadId}:${count++}` } })
+          bytes += Buffer.byteLength(value)
+          if (bytes > requestBytes) await flush()
+        }
+        if (messages.length > 0) await flush()
+      }
+    } finally {
+      await producer.disconnect()
+    }
+  },
+
+  async subscribe(options, { group, signal, handle }) {
+    await consume(await createClient(options), options.topic, group, signal, (consumer) =>
+      consumer.run({
+        async eachMessage({ message }) {
+          if (message.value !== null) await handle(message.value.toString())
+        },
+      }),
+    )
+  },
+}
+
+async function createClient({ brokers, tls = false, mechanism = 'plain', username, password }: KafkaOptions): Promise<Kafka> {
+  const { default: library } = await loadLibrary('kafkajs', () => import('kafkajs'))
+  return new library.Kafka({
+    clientId: 'troupe',
+    brokers,
+    ssl: tls,
+    connectionTimeout: 10_000,
+    logLevel: library.logLevel.NOTHING,
+    ...(username !== undefined && { sasl: { mechanism, username, password } as SASLOptions }),
+  })
+}
+
+/** The end offsets of the partitions with new messages. Moves `offsets` into the range that the broker has. */
+async function unreadPartitions(client: Kafka, topic: string, offsets: Offsets, workspace: Workspace): Promise<Map<number, number>> {
+  const admin = client.admin()
+  const ends = new Map<number, number>()
+  try {
+    await abortable(admin.connect(), workspace.signal)
+    for (const { partition, low, high } of await admin.fetchTopicOffsets(topic)) {
+      let offset = offsets[partition] ?? Number(low)
+      if (offset < Number(low) || offset > Number(high)) {
+        workspace.log(`Partition ${partition} no longer has offset ${offset}; messages before ${low} may be lost`)
+        offset = Number(low)
+      }
+      offsets[partition] = offset
+      if (offset < Number(high)) ends.set(partition, Number(high))
+    }
+    return ends
+  } finally {
+    await admin.disconnect()
+  }
+}
+
+async function consume(
+  client: Kafka,
+  topic: string,
+  groupId: string,
+  signal: AbortSignal,
+  run: (consumer: Consumer, finish: () => void) => Promise<void>,
+): Promise<void> {
+  const retry = { retries: 8, restartOnFailure: () => Promise.resolve(false) }
+  const consumer = client.consumer({ groupId, maxWaitTimeInMs: 250, retry })
+  const done = Promise.withResolvers<void>()
+  consumer.on(consumer.events.CRASH, ({ payload }) => done.reject(payload.error))
+  try {
+    await abortable(consumer.connect(), signal)
+    await consumer.subscribe({ topics: [topic], fromBeginning: true })
+    await abortable(Promise.all([run(consumer, done.resolve), done.promise]), signal)
+  } finally {
+    await consumer.disconnect()
+  }
+}

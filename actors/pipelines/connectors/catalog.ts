@@ -1,0 +1,212 @@
+// The options and guarantees of the built-in connectors, and the registry of all connectors.
+import { Fault } from 'troupe'
+import type { FormatName } from '../formats/formats.ts'
+import type { Connector, OptionSpec } from './connector.ts'
+
+type Options = Connector['options']
+
+const required = (type: OptionSpec['type'], summary: string): OptionSpec => ({ type, summary, isRequired: true })
+const onRead = (type: OptionSpec['type'], summary: string): OptionSpec => ({ type, summary, scope: 'read' })
+const setting = (summary: string): OptionSpec => ({ type: 'text', summary, scope: 'connection' })
+const address = (summary: string): OptionSpec => ({ ...setting(summary), isRequired: true })
+
+/** Options of every source. */
+export const sourceOptions: Options = {
+  types: onRead('map', 'types by column name, or * for the other columns'),
+  cursor: onRead('text', 'an increasing column; each run reads the rows above its last value'),
+  cursorInclusive: onRead('boolean', 'also read the rows with the last value again'),
+}
+
+const login: Options = { username: setting('user name'), password: { ...setting('password'), isSecret: true } }
+const encoding = onRead('text', 'such as windows-1251; detected by default')
+const records = onRead('text', 'the path of the list of records, such as data.items')
+const batchRows = onRead('count', 'the number of messages or changes after which a run stops reading')
+const replace: OptionSpec = { type: 'text', summary: 'a file is replaced', scope: 'write', choices: ['replace'] }
+
+const sheet: Options = {
+  header: { type: 'boolean', summary: 'whether the first row has the column names; default true' },
+  skipRows: onRead('count', 'rows above the header; detected by default'),
+  footerRows: onRead('count', 'rows to ignore at the end'),
+  decimal: { ...onRead('text', 'the decimal separator'), choices: ['.', ','] },
+  dateOrder: { ...onRead('text', 'the order in dates such as 01/02/2024'), choices: ['day-first', 'month-first'] },
+}
+
+const formatOptions: Readonly<Record<FormatName, Options>> = {
+  csv: {
+    ...sheet,
+    encoding,
+    delimiter: { type: 'text', summary: 'the field separator; detected by default' },
+    escapeFormulas: { type: 'boolean', summary: "put ' before text that looks like a formula", scope: 'write' },
+  },
+  json: { encoding, records },
+  jsonl: { encoding },
+  parquet: {},
+  xlsx: { ...sheet, sheet: { type: 'text', summary: 'the name of the sheet' } },
+}
+
+const tableSink: Options = {
+  mode: { ...required('text', 'how to write'), scope: 'write', choices: ['replace', 'append', 'upsert'] },
+  key: { type: 'list', summary: 'the columns that identify a row, for upsert', scope: 'write' },
+}
+const tableOrQuery: Options = {
+  table: { type: 'text', summary: 'the name of the table' },
+  query: onRead('sql', 'a read-only query, instead of a table'),
+}
+const postgresServer: Options = { url: address('such as postgres://host:5432/database'), ...login }
+const schema: OptionSpec = { type: 'text', summary: 'default public' }
+
+const fileGuarantees = { read: 'The whole file', write: 'Exactly once: the file is replaced atomically' }
+const databaseGuarantees = { read: 'A consistent snapshot', write: 'Exactly once, in one transaction' }
+
+function file(name: FormatName, title: string): Connector {
+  return {
+    name,
+    title,
+    isLocal: true,
+    guarantees: fileGuarantees,
+    options: { path: required('path', 'the file; * in its name reads several'), mode: replace, ...formatOptions[name] },
+    load: async () => (await import('./files.ts')).fileDriver(name),
+  }
+}
+
+const builtIn: readonly Connector[] = [
+  file('csv', 'CSV'),
+  file('json', 'JSON'),
+  file('jsonl', 'JSON Lines'),
+  file('parquet', 'Parquet'),
+  file('xlsx', 'Excel workbook'),
+  {
+    name: 'sqlite',
+    title: 'SQLite',
+    isLocal: true,
+    guarantees: databaseGuarantees,
+    options: {
+      path: { ...address('the database file'), type: 'path' },
+      table: required('text', 'the name of the table or view'),
+      ...tableSink,
+    },
+    load: async () => (await import('./sqlite.ts')).sqlite,
+  },
+  {
+    name: 'postgres',
+    title: 'PostgreSQL',
+    guarantees: databaseGuarantees,
+    options: { ...postgresServer, schema, ...tableOrQuery, ...tableSink },
+    load: async () => (await import('./postgres/driver.ts')).postgres,
+  },
+  {
+    name: 'postgres-cdc',
+    title: 'PostgreSQL change capture',
+    isIncremental: true,
+    guarantees: { read: 'Exactly once: a snapshot, then the changes of whole transactions' },
+    options: { ...postgresServer, schema, table: required('text', 'a table with a primary key'), batchRows },
+    load: async () => (await import('./postgres/cdc.ts')).postgresCdc,
+  },
+  {
+    name: 'clickhouse',
+    title: 'ClickHouse',
+    guarantees: { read: 'The result of one query', write: 'Replace and upsert are idempotent; append is at least once' },
+    options: {
+      url: address('such as http://host:8123'),
+      database: setting('the name of the database'),
+      ...login,
+      ...tableOrQuery,
+      ...tableSink,
+    },
+    load: async () => (await import('./clickhouse.ts')).clickhouse,
+  },
+  {
+    name: 's3',
+    title: 'S3',
+    guarantees: fileGuarantees,
+    options: {
+      endpoint: address('the URL of the service'),
+      bucket: address('the name of the bucket'),
+      region: setting('default us-east-1'),
+      accessKeyId: address('the access key'),
+      secretAccessKey: { ...address('the secret key'), isSecret: true },
+      path: required('text', 'the object key; * in its name reads several'),
+      format: { type: 'text', summary: 'default: by the extension', choices: Object.keys(formatOptions) },
+      mode: replace,
+      ...formatOptions.csv,
+      ...formatOptions.json,
+      ...formatOptions.xlsx,
+    },
+    load: async () => (await import('./files.ts')).s3,
+  },
+  {
+    name: 'http',
+    title: 'HTTP API',
+    guarantees: { read: 'Every page, without a snapshot', write: 'At least once, with an Idempotency-Key header' },
+    options: {
+      url: address('the base URL'),
+      token: { ...setting('a bearer token'), isSecret: true },
+      headers: { ...setting('further request headers'), type: 'map', isSecret: true },
+      path: { type: 'text', summary: 'a path below the base URL' },
+      search: { type: 'map', summary: 'query parameters' },
+      records,
+      next: onRead('text', 'the path of the next URL or page token; default: the Link header'),
+      tokenParam: onRead('text', 'the query parameter for the page token'),
+      pageParam: onRead('text', 'the query parameter for the page number'),
+      offsetParam: onRead('text', 'the query parameter for the number of records read'),
+      cursorParam: onRead('text', 'the query parameter for the last value of the cursor'),
+    },
+    load: async () => (await import('./http.ts')).http,
+  },
+  {
+    name: 'kafka',
+    title: 'Kafka',
+    isIncremental: true,
+    guarantees: { read: 'Exactly once, by stored offsets', write: 'At least once, with a troupe-id header' },
+    options: {
+      brokers: { ...address('host:port of each broker'), type: 'list' },
+      tls: { ...setting('connect with TLS'), type: 'boolean' },
+      mechanism: { ...setting('the SASL mechanism'), choices: ['plain', 'scram-sha-256', 'scram-sha-512'] },
+      ...login,
+      topic: required('text', 'the name of the topic'),
+      key: { type: 'list', summary: 'the columns of the message key', scope: 'write' },
+      batchRows,
+    },
+    load: async () => (await import('./brokers/kafka.ts')).kafka,
+  },
+  {
+    name: 'redis',
+    title: 'Redis Streams',
+    isIncremental: true,
+    guarantees: { read: 'Exactly once, by the stored entry id', write: 'Exactly once, for retries within 7 days' },
+    options: { url: address('such as redis://host:6379'), ...login, stream: required('text', 'its key'), batchRows },
+    load: async () => (await import('./brokers/redis.ts')).redis,
+  },
+  {
+    name: 'mqtt',
+    title: 'MQTT',
+    isIncremental: true,
+    guarantees: { read: 'At least once, from the first run on', write: 'At least once (QoS 1)' },
+    options: {
+      url: address('such as mqtt://host:1883'),
+      ...login,
+      topic: required('text', 'the topic; a source may use wildcards'),
+      listenMs: onRead('count', 'how long a run receives messages; default 2000'),
+    },
+    load: async () => (await import('./brokers/mqtt.ts')).mqtt,
+  },
+]
+
+const registry = new Map(builtIn.map((connector) => [connector.name, connector]))
+
+/** Adds a connector. Call it at the top level of an app or of a TypeScript pipeline. */
+export function registerConnector(connector: Connector): void {
+  registry.set(connector.name, connector)
+}
+
+export function listConnectors(): Connector[] {
+  return [...registry.values()]
+}
+
+export function getConnector(name: string): Connector {
+  const connector = registry.get(name)
+  if (connector !== undefined) return connector
+  throw new Fault('connector-unknown', `There is no connector "${name}"`, {
+    hint: `Use one of ${[...registry.keys()].join(', ')}.`,
+  })
+}

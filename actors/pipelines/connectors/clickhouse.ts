@@ -1,0 +1,218 @@
+// Reads and writes ClickHouse tables over HTTP, as tab-separated text so that numbers stay exact.
+import { hash, randomUUID } from 'node:crypto'
+import { Readable } from 'node:stream'
+import { Fault } from 'troupe'
+import { changeColumn, hasChanges, instantType, isInteger, scaleOf, scan } from '../data/columns.ts'
+import { loadLibrary } from '../data/libraries.ts'
+import { typeColumns } from '../data/typing.ts'
+import { planLoad } from './load-plan.ts'
+import type { ClickHouseClient } from '@clickhouse/client'
+import type { Column, Table, TextRow } from '../data/columns.ts'
+import type { Driver, WriteContext } from './connector.ts'
+import type { SinkOptions } from './load-plan.ts'
+
+interface ClickHouseOptions extends SinkOptions {
+  readonly url: string
+  readonly database?: string
+  readonly username?: string
+  readonly password?: string
+  readonly query?: string
+}
+
+const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '\n': '\\n', '\r': '\\r' }
+const unescapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', b: '\b', f: '\f', 0: '\0' }
+const identifier = (name: string): string => `\`${name.replaceAll(/[\\`]/g, '\\$&')}\``
+const encode = (text: string | null): string => text?.replaceAll(/[\\\t\n\r]/g, (each) => escapes[each] ?? each) ?? '\\N'
+const decode = (text: string): string | null =>
+  text === '\\N' ? null : text.replaceAll(/\\(.)/g, (_, each: string) => unescapes[each] ?? each)
+
+class Session implements AsyncDisposable {
+  readonly client: ClickHouseClient
+  readonly #signal: AbortSignal
+
+  constructor(client: ClickHouseClient, signal: AbortSignal) {
+    this.client = client
+    this.#signal = signal
+  }
+
+  static async open(options: ClickHouseOptions, signal: AbortSignal): Promise<Session> {
+    const library = await loadLibrary('@clickhouse/client', () => import('@clickhouse/client'))
+    const { url, database = 'default', username = 'default', password = '' } = options
+    const log = { level: library.ClickHouseLogLevel.OFF }
+    return new Session(library.createClient({ url, database, username, password, log, request_timeout: 3_600_000 }), signal)
+  }
+
+  async *select(query: string): AsyncGenerator<TextRow> {
+    const result = await this.client.query({ query, format: 'TabSeparated', abort_signal: this.#signal })
+    for await (const rows of result.stream()) {
+      for (const { text } of rows) {
+        // Older servers append an error to a response that has already begun.
+        if (/^Code: \d+[.,] .*DB::Exception/.test(text)) throw new Error(text)
+        yield text.split('\t').map(decode)
+      }
+    }
+  }
+
+  async value(query: string): Promise<string> {
+    return (await Array.fromAsync(this.select(query)))[0]?.[0] ?? ''
+  }
+
+  /** With ClickHouse types. */
+  async describe(source: string): Promise<Column[]> {
+    const rows = await Array.fromAsync(this.select(`DESCRIBE TABLE ${source}`))
+    return rows.map(([name, type]) => ({ name: name ?? '', type: type ?? '' }))
+  }
+
+  async run(query: string): Promise<void> {
+    await this.client.command({ query, abort_signal: this.#signal })
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.client.close()
+  }
+}
+
+export const clickhouse: Driver<ClickHouseOptions> = {
+  async read(options, { workspace, cursor, limit, typing }) {
+    await using session = await Session.open(options, workspace.signal)
+    const source = options.query === undefined ? await latestRows(session, options.table) : `(${options.query.replace(/;\s*$/, '')}\n)`
+    const columns = (await session.describe(source)).map(({ name, type }) => ({ name, type: engineType(type) }))
+    const list = columns.map(({ name, type }) => (type === instantType ? `toString(${identifier(name)}, 'UTC')` : identifier(name)))
+    const cursorType = columns.find(({ name }) => name === cursor?.column.name)?.type ?? ''
+    let filter = ''
+    if (cursor?.column.type === cursorType && (isInteger(cursorType) || cursorType === instantType)) {
+      const bound = isInteger(cursorType) ? cursor.value : `toDateTime(${Math.floor(Date.parse(cursor.value) / 1000)})`
+      filter = `WHERE ${identifier(cursor.column.name)} >= ${bound}`
+    }
+    const spool = workspace.spool()
+    const select = `SELECT ${list.join(', ')} FROM ${source} ${filter} ${limit === undefined ? '' : `LIMIT ${limit}`}`
+    for await (const row of session.select(select)) spool.add(row)
+    return { table: await typeColumns(workspace, spool.relation(columns.length), columns, typing) }
+  },
+
+  async write(options, table, context) {
+    const { workspace } = context
+    const { clears, key, rows: upserts } = await planLoad(workspace, table, options)
+    // ReplacingMergeTree keeps the last row of each key, so a delete is stored as a row.
+    const rows =
+      key.length > 0 && hasChanges(table)
+        ? await workspace.table(`FROM ${scan(table)} WHERE ${changeColumn} <> 'truncate'`)
+        : upserts
+    await using session = await Session.open(options, workspace.signal)
+    const isModern = parseInt(await session.value('SELECT version()'), 10) >= 23
+    const target = identifier(options.table)
+    await createColumns(session, target, rows.columns, key, isModern)
+    if (!clears) {
+      await insert(session, target, rows, context, isModern)
+      return
+    }
+    const staging = `_troupe_${randomUUID().replaceAll('-', '')}`
+    await session.run(`CREATE TABLE ${staging} AS ${target}`)
+    try {
+      await insert(session, staging, rows, context, isModern)
+      await session.run(
+        isModern
+          ? `EXCHANGE TABLES ${target} AND ${staging}`
+          : `RENAME TABLE ${target} TO ${staging}_old, ${staging} TO ${target}`,
+      )
+    } finally {
+      for (const name of [staging, `${staging}_old`]) await session.client.command({ query: `DROP TABLE IF EXISTS ${name}` })
+    }
+  },
+
+  async tables(options, signal) {
+    await using session = await Session.open(options, signal)
+    const rows = await Array.fromAsync(
+      session.select('SELECT table, name, type, is_in_primary_key FROM system.columns WHERE database = currentDatabase()'),
+    )
+    return [...Map.groupBy(rows as [string, string, string, string][], ([table]) => table)].map(([table, columns]) => ({
+      name: table,
+      columns: columns.map(([, name, type]) => ({ name, type: engineType(type), isNullable: type.includes('Nullable') })),
+      primaryKey: columns.filter((column) => column[3] === '1').map(([, name]) => name),
+      foreignKeys: [],
+    }))
+  },
+}
+
+async function isReplacing(session: Session, target: string): Promise<boolean> {
+  return /ENGINE = \w*ReplacingMergeTree/.test(await session.value(`SHOW CREATE TABLE ${target}`))
+}
+
+async function latestRows(session: Session, table: string): Promise<string> {
+  const name = identifier(table)
+  return (await isReplacing(session, name)) ? `(SELECT * FROM ${name} FINAL)` : name
+}
+
+function engineType(declared: string): string {
+  const type = declared.replace(/^(LowCardinality\()?(Nullable\()?/, '')
+  const [, precision, scale] = /^Decimal\((\d+), ?(\d+)/.exec(type) ?? []
+  if (Number(precision) <= 38) return `DECIMAL(${precision},${scale})`
+  if (type.startsWith('UInt64')) return 'UBIGINT'
+  if (/^U?Int(8|16|32|64)\b/.test(type)) return 'BIGINT'
+  if (type.startsWith('Float')) return 'DOUBLE'
+  if (type.startsWith('Bool')) return 'BOOLEAN'
+  if (type.startsWith('DateTime')) return instantType
+  return type.startsWith('Date') ? 'DATE' : 'VARCHAR'
+}
+
+/** Older servers have no booleans, fractions of a second or dates before 1970, and get these as text. */
+function clickHouseType(type: string, isModern: boolean): string {
+  if (type.endsWith(']')) return 'String'
+  if (isInteger(type)) return type === 'UBIGINT' ? 'UInt64' : 'Int64'
+  if (type.startsWith('DECIMAL')) return `Decimal(38, ${scaleOf(type)})`
+  if (type === 'DOUBLE' || type === 'FLOAT') return 'Float64'
+  if (!isModern) return 'String'
+  if (type.startsWith('TIMESTAMP')) return `DateTime64(6, 'UTC')`
+  return { BOOLEAN: 'Bool', DATE: 'Date32' }[type] ?? 'String'
+}
+
+async function createColumns(
+  session: Session,
+  target: string,
+  columns: readonly Column[],
+  key: readonly string[],
+  isModern: boolean,
+): Promise<void> {
+  function declare({ name, type }: Column): string {
+    const mapped = clickHouseType(type, isModern)
+    return `${identifier(name)} ${key.includes(name) ? mapped : `Nullable(${mapped})`}`
+  }
+  const engine = key.length > 0 ? `ReplacingMergeTree ORDER BY (${key.map(identifier).join(', ')})` : 'MergeTree ORDER BY tuple()'
+  const settings = isModern ? 'SETTINGS non_replicated_deduplication_window = 1000' : ''
+  await session.run(`CREATE TABLE IF NOT EXISTS ${target} (${columns.map(declare).join(', ')}) ENGINE = ${engine} ${settings}`)
+  if (key.length > 0 && !(await isReplacing(session, target))) {
+    throw new Fault('key-invalid', `Cannot upsert into ${target}: it is not a ReplacingMergeTree`, {
+      hint: 'Use another mode, or let the pipeline create the table.',
+    })
+  }
+  const existing = await session.describe(target)
+  for (const column of columns) {
+    const found = existing.find(({ name }) => name === column.name)
+    if (found === undefined) await session.run(`ALTER TABLE ${target} ADD COLUMN ${declare(column)}`)
+    else if (engineType(found.type).startsWith('DECIMAL') && scaleOf(engineType(found.type)) < scaleOf(column.type)) {
+      throw new Fault('value-invalid', `The ${found.type} column "${column.name}" would round ${column.type} values`, {
+        hint: 'Widen the column, or cast the value in SQL.',
+      })
+    }
+  }
+}
+
+async function insert(session: Session, target: string, table: Table, context: WriteContext, isModern: boolean): Promise<void> {
+  if (table.rows === 0) return
+  async function* lines(): AsyncGenerator<string> {
+    for await (const chunk of context.workspace.textRows(table)) {
+      yield chunk.map((row) => `${row.map(encode).join('\t')}\n`).join('')
+    }
+  }
+  await session.client.insert({
+    table: target,
+    columns: table.columns.map(({ name }) => identifier(name)) as [string, ...string[]],
+    format: 'TabSeparated',
+    values: Readable.from(lines(), { objectMode: false }),
+    abort_signal: context.workspace.signal,
+    clickhouse_settings: {
+      date_time_input_format: 'best_effort',
+      ...(isModern && { insert_deduplication_token: hash('sha256', context.loadId) }),
+    },
+  })
+}

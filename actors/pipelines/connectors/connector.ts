@@ -1,0 +1,94 @@
+// The interface that every source and sink implements.
+import type { Column, Table } from '../data/columns.ts'
+import type { TypingOptions } from '../data/typing.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { ArtifactStore } from '../storage/artifact-store.ts'
+
+/** Validation, the JSON Schema and the forms are derived from these. */
+export interface OptionSpec {
+  /** A `path` is resolved and confined before the connector sees it. Variables in `sql` become quoted literals. */
+  readonly type: 'text' | 'path' | 'sql' | 'count' | 'boolean' | 'list' | 'map'
+  readonly summary: string
+  /** Default: reads and writes. A task cannot override the `connection` options of a named connection. */
+  readonly scope?: 'connection' | 'read' | 'write'
+  readonly choices?: readonly string[]
+  readonly isRequired?: boolean
+  /** Never shown after it has been saved. */
+  readonly isSecret?: boolean
+}
+
+export interface Cursor {
+  readonly column: Column
+  /** The highest value so far, in text form. */
+  readonly value: string
+}
+
+export interface ConnectorContext {
+  readonly workspace: Workspace
+  /** Identifies the task across runs. It consists of lowercase letters, digits and underscores. */
+  readonly taskId: string
+  readonly store: ArtifactStore
+}
+
+export interface ReadContext extends ConnectorContext {
+  /** What `read` returned in the last successful run. */
+  readonly position?: unknown
+  /** The connector may skip rows below this cursor. The caller applies the exact filter. */
+  readonly cursor?: Cursor | undefined
+  /** Set for a preview, which needs only this many rows and must not consume or create anything. */
+  readonly limit?: number | undefined
+  readonly typing: TypingOptions
+}
+
+export interface WriteContext extends ConnectorContext {
+  /** The same for every attempt of one task in one run, so that a sink can ignore a repeated write. */
+  readonly loadId: string
+}
+
+export interface ReadResult {
+  readonly table: Table
+  /** Plain data. */
+  readonly position?: unknown
+}
+
+export interface TableSchema {
+  readonly name: string
+  readonly columns: readonly (Column & { readonly isNullable: boolean })[]
+  readonly primaryKey: readonly string[]
+  readonly foreignKeys: readonly { columns: readonly string[]; table: string; references: readonly string[] }[]
+}
+
+export interface Subscription {
+  /** Names the consumer on the broker, which remembers its progress. */
+  readonly group: string
+  readonly signal: AbortSignal
+  /** The message is acknowledged after this resolves. */
+  handle(text: string): Promise<void>
+}
+
+/** `O` are the options, already validated against the connector's declaration. */
+export interface Driver<O = never> {
+  read?(options: O, context: ReadContext): Promise<ReadResult>
+  write?(options: O, table: Table, context: WriteContext): Promise<void>
+  /** Confirms a position to the source after every sink has committed. It may be repeated. */
+  commit?(options: O, position: unknown, context: ConnectorContext): Promise<void>
+  /** Frees what the source keeps for this task. */
+  release?(options: O, context: ConnectorContext): Promise<void>
+  /** Lists the tables. It gets only the connection options. */
+  tables?(options: O, signal: AbortSignal): Promise<TableSchema[]>
+  /** Delivers messages until the signal aborts. Rejects if the connection or the handler fails. */
+  subscribe?(options: O, subscription: Subscription): Promise<void>
+}
+
+export interface Connector {
+  readonly name: string
+  readonly title: string
+  /** The delivery guarantee of each supported direction. */
+  readonly guarantees: { readonly read?: string; readonly write?: string }
+  readonly options: Readonly<Record<string, OptionSpec>>
+  /** Each run reads only what is new. */
+  readonly isIncremental?: boolean
+  /** It uses no network, so a server allows it without a named connection. */
+  readonly isLocal?: boolean
+  load(): Promise<Driver>
+}

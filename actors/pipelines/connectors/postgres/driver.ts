@@ -1,0 +1,156 @@
+// Reads and writes PostgreSQL tables with COPY.
+import { createReadStream } from 'node:fs'
+import { pipeline } from 'node:stream/promises'
+import { Fault } from 'troupe'
+import { familyOf, isInteger, nameList, quoteName, quoteText, scan, toText } from '../../data/columns.ts'
+import { loadLibrary } from '../../data/libraries.ts'
+import { typeColumns } from '../../data/typing.ts'
+import { conflictClause, loadsTable, planLoad } from '../load-plan.ts'
+import { connect, copyOut, planOf, plansOf, tableName } from './session.ts'
+import type { Client } from 'pg'
+import type { Table } from '../../data/columns.ts'
+import type { Workspace } from '../../data/workspace.ts'
+import type { Driver, TableSchema } from '../connector.ts'
+import type { LoadPlan, SinkOptions } from '../load-plan.ts'
+import type { PostgresOptions } from './session.ts'
+
+export const postgres: Driver<PostgresOptions & SinkOptions & { readonly query?: string }> = {
+  async read(options, { workspace, cursor, limit, typing }) {
+    await using client = await connect(options, workspace.signal)
+    await client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY')
+    const source = `${options.query?.replace(/;\s*$/, '') ?? `TABLE ${tableName(options)}`}\n`
+    const plans = await plansOf(client, source)
+    // Text may sort differently in PostgreSQL, so only numbers and times are filtered there.
+    const sourceType = plans.find(({ name }) => name === cursor?.column.name)?.type ?? 'VARCHAR'
+    const filter =
+      cursor !== undefined && sourceType === cursor.column.type && familyOf(sourceType) !== 'text'
+        ? `WHERE ${quoteName(cursor.column.name)} >= ${quoteText(cursor.value)}`
+        : ''
+    const select = `SELECT * FROM (${source}) AS source ${filter} LIMIT ${limit ?? 'ALL'}`
+    return { table: await typeColumns(workspace, await copyOut(workspace, client, select, plans.length), plans, typing) }
+  },
+
+  async write(options, table, { workspace, loadId }) {
+    const plan = await planLoad(workspace, table, options)
+    const target = tableName(options)
+    const loads = tableName({ ...options, table: loadsTable })
+    await using client = await connect(options, workspace.signal)
+    if ((await columnTypes(client, loads)).size === 0) {
+      await client.query(`SELECT pg_advisory_xact_lock(hashtext(${quoteText(loads)}));
+        CREATE TABLE IF NOT EXISTS ${loads} (id text PRIMARY KEY, loaded_at timestamptz DEFAULT now())`)
+    }
+    await client.query(`BEGIN; SELECT pg_advisory_xact_lock(hashtext(${quoteText(target)}))`)
+    const claim = await client.query(`INSERT INTO ${loads} (id) VALUES ($1) ON CONFLICT DO NOTHING`, [loadId])
+    if (claim.rowCount === 0) {
+      workspace.log('An earlier attempt has already written these rows')
+      return
+    }
+    await createColumns(client, target, plan)
+    async function stage(name: string, rows: Table): Promise<void> {
+      await client.query(`CREATE TEMP TABLE ${name} ON COMMIT DROP AS SELECT ${nameList(rows.columns)} FROM ${target} LIMIT 0`)
+      await copyIn(workspace, client, name, rows)
+    }
+    // Unlike TRUNCATE, DELETE lets readers see the old rows until the commit.
+    if (plan.clears) await client.query(`DELETE FROM ${target}`)
+    if (plan.deletes !== undefined && plan.deletes.rows > 0) {
+      await stage('troupe_deletes', plan.deletes)
+      await client.query(`DELETE FROM ${target} WHERE (${nameList(plan.key)}) IN (TABLE troupe_deletes)`)
+    }
+    if (plan.key.length === 0) await copyIn(workspace, client, target, plan.rows)
+    else {
+      await stage('troupe_rows', plan.rows)
+      await client.query(`INSERT INTO ${target} (${nameList(plan.rows.columns)}) OVERRIDING SYSTEM VALUE
+        TABLE troupe_rows ${conflictClause(plan)}`)
+    }
+    await client.query('COMMIT')
+  },
+
+  async tables(options, signal) {
+    await using client = await connect(options, signal)
+    return tablesOf(client, options.schema)
+  },
+}
+
+const attributeNames = (relation: string, numbers: string): string => `
+  (SELECT json_agg(attname ORDER BY array_position(${numbers}, attnum)) FROM pg_attribute
+   WHERE attrelid = ${relation} AND attnum = ANY (${numbers}))`
+
+export async function tablesOf(client: Client, schema = 'public', only?: string): Promise<TableSchema[]> {
+  type Found = Omit<TableSchema, 'columns'> & { attributes: [string, number, number, boolean][] | null }
+  const { rows } = await client.query<Found>(
+    `SELECT relname AS name,
+      (SELECT json_agg(json_build_array(attname, atttypid::int8, atttypmod, NOT attnotnull) ORDER BY attnum)
+       FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) AS attributes,
+      coalesce((SELECT ${attributeNames('conrelid', 'conkey')} FROM pg_constraint
+       WHERE conrelid = c.oid AND contype = 'p'), '[]') AS "primaryKey",
+      coalesce((SELECT json_agg(json_build_object('columns', ${attributeNames('conrelid', 'conkey')},
+        'table', (SELECT relname FROM pg_class WHERE oid = confrelid),
+        'references', ${attributeNames('confrelid', 'confkey')}))
+       FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), '[]') AS "foreignKeys"
+     FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+     WHERE nspname = $1 AND relname = coalesce($2, relname) AND relkind IN ('r', 'p', 'v', 'm')
+       AND relname <> '${loadsTable}' ORDER BY relname`,
+    [schema, only],
+  )
+  return rows.map(({ name, attributes, primaryKey, foreignKeys }) => ({
+    name,
+    columns: (attributes ?? []).map(([column, oid, modifier, isNullable]) => ({
+      name: column,
+      type: planOf(column, oid, modifier).type ?? 'DECIMAL(38,9)',
+      isNullable,
+    })),
+    primaryKey,
+    foreignKeys,
+  }))
+}
+
+async function columnTypes(client: Client, table: string): Promise<Map<string, string>> {
+  const { rows } = await client.query<{ name: string; type: string }>(
+    `SELECT attname AS name, format_type(atttypid, NULL) AS type FROM pg_attribute
+     WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped`,
+    [table],
+  )
+  return new Map(rows.map(({ name, type }) => [name, type]))
+}
+
+async function createColumns(client: Client, target: string, { rows, key }: LoadPlan): Promise<void> {
+  const existing = await columnTypes(client, target)
+  const added = []
+  for (const { name, type } of rows.columns) {
+    // PostgreSQL shortens names to 63 bytes.
+    const targetType = existing.get(new TextDecoder().decode(Buffer.from(name).subarray(0, 63), { stream: true }))
+    if (targetType === undefined) added.push(`${quoteName(name)} ${postgresType(type)}`)
+    else if (type === 'VARCHAR' && rows.rows > 0 && /^(bigint|integer|smallint)$/.test(targetType)) {
+      throw new Fault('value-invalid', `The ${targetType} column ${quoteName(name)} cannot store text unchanged`, {
+        hint: 'Change the column to text, which keeps leading zeros, or cast the value in SQL.',
+      })
+    }
+  }
+  if (existing.size > 0) {
+    for (const column of added) await client.query(`ALTER TABLE ${target} ADD COLUMN ${column}`)
+    return
+  }
+  if (key.length > 0) added.push(`PRIMARY KEY (${nameList(key)})`)
+  await client.query(`CREATE TABLE ${target} (${added.join(', ')})`)
+}
+
+function postgresType(type: string): string {
+  if (familyOf(type) === 'json') return 'jsonb'
+  // A fixed scale would round the values of a later run.
+  if (/^(DECIMAL|UBIGINT)/.test(type)) return 'numeric'
+  if (isInteger(type)) return 'bigint'
+  if (/^(BOOLEAN|DATE|TIME|TIMESTAMP|TIMESTAMP WITH TIME ZONE|UUID|INTERVAL)$/.test(type)) return type
+  if (familyOf(type) === 'time') return 'timestamp'
+  return { DOUBLE: 'double precision', FLOAT: 'real', BLOB: 'bytea' }[type] ?? 'text'
+}
+
+async function copyIn(workspace: Workspace, client: Client, target: string, table: Table): Promise<void> {
+  const { default: copy } = await loadLibrary('pg-copy-streams', () => import('pg-copy-streams'))
+  const file = workspace.file('csv')
+  // Unquoted, a lone `\.` would end the data.
+  const quoting = table.columns.length === 1 ? ', FORCE_QUOTE *' : ''
+  await workspace.query(`COPY (SELECT ${table.columns.map(toText).join(', ')} FROM ${scan(table)})
+    TO ${quoteText(file)} (FORMAT csv, HEADER false${quoting})`)
+  const stream = client.query(copy.from(`COPY ${target} (${nameList(table.columns)}) FROM STDIN (FORMAT csv)`))
+  await pipeline(createReadStream(file, { highWaterMark: 1024 * 1024 }), stream)
+}

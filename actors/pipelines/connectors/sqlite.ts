@@ -1,0 +1,236 @@
+// Reads and writes SQLite tables. The driver is synchronous, so it yields between chunks and never waits for a lock.
+import { existsSync, mkdirSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { setImmediate, setTimeout } from 'node:timers/promises'
+import { Fault } from 'troupe'
+import { familyOf, fitsNumber, instantType, isInteger, nameList, quoteName, scan } from '../data/columns.ts'
+import { encodeValue } from '../data/records.ts'
+import { typeColumns } from '../data/typing.ts'
+import { conflictClause, loadsTable, planLoad } from './load-plan.ts'
+import type { SQLInputValue } from 'node:sqlite'
+import type { ColumnPlan } from '../data/column-profile.ts'
+import type { Column, Table, TypeFamily } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { Cursor, Driver, TableSchema } from './connector.ts'
+import type { LoadPlan, SinkOptions } from './load-plan.ts'
+
+type ColumnInfo = { name: string; type: string; notnull: number; pk: number }
+type ForeignKeyInfo = { id: number; table: string; from: string; to: string | null }
+
+export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
+  async read({ path, table }, { workspace, cursor, limit, typing }) {
+    using database = await openSnapshot(path, workspace.signal)
+    const columns = columnsOf(database, table)
+    if (columns.length === 0) {
+      throw new Fault('table-unknown', `There is no table ${quoteName(table)} in ${path}`, {
+        hint: `Use one of ${nameList(tableNames(database))}.`,
+      })
+    }
+    const [filter, ...values] = cursorFilter(cursor, columns)
+    const select = database.prepare(`SELECT ${nameList(columns)} FROM ${quoteName(table)} ${filter} LIMIT ${limit ?? -1}`)
+    select.setReadBigInts(true)
+    select.setReturnArrays(true)
+    const stored = columns.map(() => new Set<TypeFamily>())
+    const isBoolean = columns.map(({ type }) => /BOOL/i.test(type))
+    function toText(value: unknown, index: number): string | null {
+      if (value === null) return null
+      const isFlag = isBoolean[index] === true && (value === 0n || value === 1n)
+      const [family, text] = encodeValue(isFlag ? value === 1n : value)
+      stored[index]?.add(family)
+      return text
+    }
+    const spool = workspace.spool()
+    for (const row of select.iterate(...values) as Iterable<unknown> as Iterable<unknown[]>) {
+      spool.add(row.map(toText))
+      if (spool.rows % 2048 === 0) await setImmediate(undefined, { signal: workspace.signal })
+    }
+    const plans = columns.map((column, index) => planOf(column, [...(stored[index] ?? [])]))
+    return { table: await typeColumns(workspace, spool.relation(plans.length), plans, typing) }
+  },
+
+  async write(options, table, { workspace, loadId }) {
+    const plan = await planLoad(workspace, table, options)
+    const target = quoteName(options.table)
+    mkdirSync(dirname(options.path), { recursive: true })
+    // Closing the database rolls back an unfinished transaction.
+    using database = new DatabaseSync(options.path)
+    await execWhenFree(database, 'BEGIN IMMEDIATE', workspace.signal)
+    database.exec(`PRAGMA defer_foreign_keys = ON;
+      CREATE TABLE IF NOT EXISTS ${loadsTable} (id TEXT PRIMARY KEY, loaded_at TEXT DEFAULT CURRENT_TIMESTAMP)`)
+    if (database.prepare(`INSERT OR IGNORE INTO ${loadsTable} (id) VALUES (?)`).run(loadId).changes === 0) {
+      workspace.log('An earlier attempt has already written these rows')
+      return
+    }
+    await createColumns(workspace, database, options.table, plan)
+    const targets = columnsOf(database, options.table)
+    async function runForRows(sql: string, rows: Table): Promise<void> {
+      const statement = database.prepare(sql)
+      const binders = rows.columns.map((column) => binderOf(column, findColumn(targets, column.name)?.type ?? ''))
+      for await (const chunk of workspace.textRows(rows)) {
+        for (const row of chunk) statement.run(...binders.map((bind, index) => bind(row[index] ?? null)))
+      }
+    }
+    if (plan.clears) database.exec(`DELETE FROM ${target}`)
+    if (plan.deletes !== undefined) {
+      await runForRows(`DELETE FROM ${target} WHERE (${nameList(plan.key)}) = (${placeholders(plan.deletes)})`, plan.deletes)
+    }
+    const insert = `INSERT INTO ${target} (${nameList(plan.rows.columns)}) VALUES (${placeholders(plan.rows)})`
+    await runForRows(`${insert} ${conflictClause(plan)}`, plan.rows)
+    await execWhenFree(database, 'COMMIT', workspace.signal)
+  },
+
+  async tables({ path }, signal) {
+    using database = await openSnapshot(path, signal)
+    return tableNames(database).map((name) => schemaOf(database, name))
+  },
+}
+
+function placeholders(table: Table): string {
+  return table.columns.map(() => '?').join(', ')
+}
+
+async function openSnapshot(path: string, signal: AbortSignal): Promise<DatabaseSync> {
+  if (!existsSync(path)) throw new Fault('file-missing', `There is no file ${path}`, { hint: 'Check the path.' })
+  // A read-only connection could not roll back the journal of a writer that crashed.
+  const database = new DatabaseSync(path, { readOnly: !existsSync(`${path}-journal`) })
+  try {
+    database.exec('BEGIN')
+    await execWhenFree(database, 'SELECT count(*) FROM sqlite_schema', signal)
+    return database
+  } catch (error) {
+    database.close()
+    throw error
+  }
+}
+
+async function execWhenFree(database: DatabaseSync, sql: string, signal: AbortSignal): Promise<void> {
+  const deadlineMs = Date.now() + 300_000
+  for (;;) {
+    signal.throwIfAborted()
+    try {
+      database.exec(sql)
+      return
+    } catch (error) {
+      const isBusy = ((error as { errcode?: number }).errcode ?? 0) % 256 === 5
+      if (!isBusy || Date.now() > deadlineMs) throw error
+    }
+    await setTimeout(25)
+  }
+}
+
+function tableNames(database: DatabaseSync): string[] {
+  const select = database.prepare(`SELECT name FROM sqlite_schema
+    WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*' AND name <> '${loadsTable}' ORDER BY name`)
+  return select.all().map(({ name }) => String(name))
+}
+
+function columnsOf(database: DatabaseSync, table: string): ColumnInfo[] {
+  return database.prepare('SELECT * FROM pragma_table_xinfo(?) WHERE hidden <> 1').all(table) as ColumnInfo[]
+}
+
+function findColumn(columns: readonly Column[], name: string): Column | undefined {
+  return columns.find((column) => column.name.toLowerCase() === name.toLowerCase())
+}
+
+function schemaOf(database: DatabaseSync, name: string): TableSchema {
+  function primaryKey(table: string): string[] {
+    const columns = columnsOf(database, table).filter(({ pk }) => pk > 0)
+    return columns.toSorted((a, b) => a.pk - b.pk).map((column) => column.name)
+  }
+  const parts = database.prepare('SELECT * FROM pragma_foreign_key_list(?)').all(name) as ForeignKeyInfo[]
+  return {
+    name,
+    columns: columnsOf(database, name).map((column) => ({
+      name: column.name,
+      type: engineType(column.type) ?? 'VARCHAR',
+      isNullable: column.notnull === 0 && column.pk === 0,
+    })),
+    primaryKey: primaryKey(name),
+    foreignKeys: [...Map.groupBy(parts, ({ id }) => id).values()].map((group) => ({
+      columns: group.map(({ from }) => from),
+      table: group[0]?.table ?? '',
+      references: group.map(({ to, table }, index) => to ?? primaryKey(table)[index] ?? ''),
+    })),
+  }
+}
+
+const declaredTypes: readonly (readonly [RegExp, string])[] = [
+  [/BOOL/i, 'BOOLEAN'],
+  [/TIMESTAMPTZ|WITH TIME ZONE/i, instantType],
+  [/TIMESTAMP|DATETIME/i, 'TIMESTAMP'],
+  [/DATE/i, 'DATE'],
+  [/INT/i, 'BIGINT'],
+  [/CHAR|TEXT|CLOB/i, 'VARCHAR'],
+  [/REAL|FLOA|DOUB/i, 'DOUBLE'],
+  [/BLOB/i, 'BLOB'],
+]
+
+function engineType(declared: string): string | undefined {
+  if (/^(NUMERIC|DECIMAL)/i.test(declared)) {
+    const scale = Math.min(30, Number(/,\s*(\d+)/.exec(declared)?.[1] ?? 0))
+    return `DECIMAL(${scale > 9 ? 38 : 18},${scale})`
+  }
+  return declaredTypes.find(([pattern]) => pattern.test(declared))?.[1]
+}
+
+/** SQLite does not enforce declared types, so the stored values decide. */
+function planOf({ name, type }: Column, stored: readonly TypeFamily[]): ColumnPlan {
+  const fallback = engineType(type)
+  if (stored.length === 1 && stored[0] === 'bytes') return { name, type: 'BLOB' }
+  if (stored.length === 0) return { name, fallback }
+  const families = stored.map((family) => (family === 'text' ? familyOf(fallback ?? 'VARCHAR') : family))
+  return { name, fallback, families }
+}
+
+function cursorFilter(cursor: Cursor | undefined, columns: readonly Column[]): [string, ...SQLInputValue[]] {
+  if (cursor === undefined) return ['']
+  const name = quoteName(cursor.column.name)
+  if (familyOf(cursor.column.type) === 'time') {
+    return [`WHERE coalesce(julianday(${name}) >= julianday(?), true)`, cursor.value]
+  }
+  const isNumeric = isInteger(cursor.column.type) && /INT/i.test(findColumn(columns, cursor.column.name)?.type ?? '')
+  return isNumeric ? [`WHERE ${name} >= ?`, BigInt(cursor.value)] : ['']
+}
+
+async function createColumns(workspace: Workspace, database: DatabaseSync, table: string, plan: LoadPlan): Promise<void> {
+  const existing = columnsOf(database, table)
+  const added = []
+  for (const column of plan.rows.columns) {
+    if (findColumn(existing, column.name) !== undefined) continue
+    added.push(`${quoteName(column.name)} ${await sqliteType(workspace, plan.rows, column)}`)
+  }
+  if (existing.length > 0) {
+    for (const column of added) database.exec(`ALTER TABLE ${quoteName(table)} ADD COLUMN ${column}`)
+    return
+  }
+  if (plan.key.length > 0) added.push(`PRIMARY KEY (${nameList(plan.key)})`)
+  database.exec(`CREATE TABLE ${quoteName(table)} (${added.join(', ')})`)
+}
+
+async function sqliteType(workspace: Workspace, table: Table, { name, type }: Column): Promise<string> {
+  if (familyOf(type) === 'text' || familyOf(type) === 'json') return 'TEXT'
+  if (type === instantType) return 'TIMESTAMPTZ'
+  if (!/^(DECIMAL|UBIGINT)/.test(type)) return isInteger(type) ? 'INTEGER' : type
+  // SQLite keeps 15 digits of a decimal, unless TEXT is part of the type's name.
+  const digits = `regexp_replace(${quoteName(name)}::VARCHAR, '^-|\\.(\\d*?)0*$', '\\1', 'g')`
+  const length = Number(await workspace.value(`SELECT max(length(${digits})) FROM ${scan(table)}`))
+  return length > 15 ? type.replace(/^\w+/, 'DECIMAL_TEXT') : type
+}
+
+function binderOf({ name, type }: Column, targetType: string): (text: string | null) => SQLInputValue {
+  const keepsText = /^$|CHAR|TEXT|CLOB|BLOB/i.test(targetType)
+  const isExact = (text: string): boolean =>
+    fitsNumber(text) || (/^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text))
+  return (text) => {
+    if (text === null) return null
+    if (type === 'BOOLEAN') return text === 'true' ? 1n : 0n
+    if (type === 'BLOB') return Buffer.from(text.slice(2), 'hex')
+    if (type === 'DOUBLE' && Number.isFinite(Number(text))) return Number(text)
+    if (isInteger(type) && type !== 'UBIGINT') return BigInt(text)
+    if (keepsText || !/^[-+]?\d+(\.\d+)?$/.test(text) || (!/^(\+|0\d)/.test(text) && isExact(text))) return text
+    throw new Fault('value-invalid', `The ${targetType} column ${quoteName(name)} cannot store ${text} unchanged`, {
+      hint: 'Change the column to TEXT, or cast the value in SQL.',
+    })
+  }
+}

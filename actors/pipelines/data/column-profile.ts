@@ -1,0 +1,148 @@
+// Chooses the notation and type of a text column from its values.
+import { Fault } from 'troupe'
+import { familyOf, fitsNumber, quoteName, scaleOf } from './columns.ts'
+import { notations, nullWords } from './notations.ts'
+import type { TypeFamily } from './columns.ts'
+import type { Notation } from './notations.ts'
+
+/** What a source knows about a column before its values are examined. */
+export interface ColumnPlan {
+  readonly name: string
+  /** The exact type, if the source has one. */
+  readonly type?: string | undefined
+  /** Limits inference to the standard notations of these families. Default: every notation. */
+  readonly families?: readonly TypeFamily[] | undefined
+  /** The type of a column without values. */
+  readonly fallback?: string | undefined
+}
+
+export interface Conventions {
+  readonly decimal?: string | undefined
+  readonly dateOrder?: string | undefined
+}
+
+export class ColumnProfile {
+  readonly plan: ColumnPlan
+  /** The type that the user asked for. */
+  readonly declared: string | undefined
+  readonly #matches = new Map<Notation, number>()
+  #example: string | undefined
+  #fitsDouble = true
+  #fitsBigint = true
+  readonly #digits = { '.': { whole: 0, scale: 0 }, ',': { whole: 0, scale: 0 } }
+
+  constructor(plan: ColumnPlan, declared: string | undefined, conventions: Conventions) {
+    this.plan = plan
+    this.declared = declared
+    for (const notation of notations) {
+      if (this.#allows(notation, conventions)) this.#matches.set(notation, 0)
+    }
+  }
+
+  /** Whether further values can change the result. */
+  get isOpen(): boolean {
+    return this.#matches.size > 0
+  }
+
+  get isEmpty(): boolean {
+    return this.#example === undefined
+  }
+
+  /** Set once the column has any text, including a word for null. */
+  hasText = false
+
+  add(text: string | null): void {
+    if (text === null) return
+    this.hasText = true
+    if (!this.isOpen) return
+    const value = text.trim()
+    if (nullWords.includes(value)) return
+    if (this.#example === undefined || /^\d+$/.test(this.#example)) this.#example = value
+    let isNumber = false
+    for (const [notation, count] of this.#matches) {
+      if (notation.pattern.test(value)) {
+        this.#matches.set(notation, count + 1)
+        isNumber ||= notation.family === 'number'
+      } else if (this.declared === undefined) this.#matches.delete(notation)
+    }
+    if (isNumber) this.#measure(value)
+  }
+
+  /** The conventions that the values could follow. Two mean that the column is ambiguous on its own. */
+  conventions(kind: keyof Conventions): string[] {
+    const best = this.#best()
+    const hasSeparator = this.#digits['.'].scale + this.#digits[','].scale > 0
+    if (best[0]?.[kind] === undefined || (kind === 'decimal' && !hasSeparator)) return []
+    return [...new Set(best.flatMap((notation) => notation[kind] ?? []))]
+  }
+
+  /**
+   * Returns undefined for text. Throws `value-ambiguous`.
+   * @param evidence what the other columns follow
+   * @param usualDecimal decides values such as `1.234` that contain this separator
+   */
+  choose(evidence: Conventions, usualDecimal: string): { notation: Notation; type: string } | undefined {
+    let best = this.#best()
+    for (const kind of ['decimal', 'dateOrder'] as const) {
+      if (this.conventions(kind).length < 2) continue
+      const isUsual = kind === 'decimal' && this.#example?.includes(usualDecimal) === true
+      const chosen = evidence[kind] ?? (isUsual ? usualDecimal : undefined)
+      if (chosen === undefined) throw this.#ambiguous(kind)
+      best = best.filter((notation) => notation[kind] === chosen)
+    }
+    const [notation] = best
+    if (notation === undefined) return undefined
+    const type = this.declared ?? (notation.family === 'number' ? this.#numberType(notation) : notation.type)
+    return type === undefined ? undefined : { notation, type }
+  }
+
+  #allows(notation: Notation, conventions: Conventions): boolean {
+    const { type, families } = this.plan
+    if (this.declared === undefined) {
+      if (type !== undefined) return false
+      if (families !== undefined) return families.includes(notation.family) && notation.isLocal !== true
+    } else if (notation.family !== familyOf(this.declared)) return false
+    if (type !== undefined || families?.[0] === 'number') return notation.isLocal !== true
+    return (['decimal', 'dateOrder'] as const).every(
+      (kind) => notation[kind] === undefined || (conventions[kind] ?? notation[kind]) === notation[kind],
+    )
+  }
+
+  #best(): Notation[] {
+    const most = Math.max(1, ...this.#matches.values())
+    return [...this.#matches].filter(([, count]) => count === most).map(([notation]) => notation)
+  }
+
+  #measure(value: string): void {
+    for (const separator of ['.', ','] as const) {
+      const [whole = '', fraction = ''] = value.split(separator).map((part) => part.replaceAll(/\D/g, ''))
+      const digits = this.#digits[separator]
+      digits.whole = Math.max(digits.whole, whole.length)
+      digits.scale = Math.max(digits.scale, fraction.length)
+      if (whole.length > 18 && BigInt(whole) >= 2n ** 63n) this.#fitsBigint = false
+    }
+    if (value.length > 15 && !fitsNumber(value)) this.#fitsDouble = false
+  }
+
+  /** The type that keeps every digit, if there is one. */
+  #numberType(notation: Notation): string | undefined {
+    const digits = this.#digits[notation.decimal ?? '.']
+    const scale = Math.max(digits.scale, scaleOf(this.plan.fallback ?? ''))
+    const isFloat = notation.type === 'DOUBLE' || this.plan.fallback === 'DOUBLE' || digits.scale > 12
+    if (isFloat && this.#fitsDouble) return 'DOUBLE'
+    if (notation.type === 'DOUBLE' || digits.whole + scale > 38) return undefined
+    if (scale === 0 && this.#fitsBigint) return 'BIGINT'
+    return `DECIMAL(${digits.whole + scale > 18 ? 38 : 18},${scale})`
+  }
+
+  #ambiguous(kind: keyof Conventions): Fault {
+    const [problem, hint] =
+      kind === 'decimal'
+        ? ['a decimal or a thousands separator', 'Set decimal (--decimal) to "." or ",".']
+        : ['the day or the month first', 'Set dateOrder (--date-order) to day-first or month-first.']
+    const column = quoteName(this.plan.name)
+    return new Fault('value-ambiguous', `Column ${column} is ambiguous: "${this.#example}" could have ${problem}`, {
+      hint,
+    })
+  }
+}

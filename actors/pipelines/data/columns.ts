@@ -1,0 +1,115 @@
+// Column types, SQL quoting, and the text form in which values pass between DuckDB and connectors without loss.
+import { Fault } from 'troupe'
+
+/** `type` is a DuckDB type, such as `BIGINT` or `DECIMAL(18,2)`. */
+export interface Column {
+  readonly name: string
+  readonly type: string
+}
+
+/** Rows in a local Parquet file. */
+export interface Table {
+  readonly file: string
+  readonly columns: readonly Column[]
+  readonly rows: number
+}
+
+/** Instants are ISO 8601 in UTC, bytes are `\x` and hex digits, and nested values are JSON. */
+export type TextRow = (string | null)[]
+export type Row = Record<string, unknown>
+export type TypeFamily = 'text' | 'number' | 'boolean' | 'time' | 'bytes' | 'json'
+
+export const instantType = 'TIMESTAMP WITH TIME ZONE'
+
+/** In captured changes, this column holds `upsert`, `delete` or `truncate`. */
+export const changeColumn = '_change'
+
+/** Columns in one pipeline table. */
+export const tableColumnsMax = 2000
+
+export function quoteName(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`
+}
+
+export function quoteText(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`
+}
+
+export function nameList(columns: readonly (Column | string)[]): string {
+  return columns.map((column) => quoteName(typeof column === 'string' ? column : column.name)).join(', ')
+}
+
+export function scan(table: Table): string {
+  return `read_parquet(${quoteText(table.file)}, hive_partitioning = false)`
+}
+
+export function hasChanges(table: Table): boolean {
+  return table.columns.some(({ name }) => name === changeColumn)
+}
+
+export function isInteger(type: string): boolean {
+  return /^U?(TINYINT|SMALLINT|INTEGER|BIGINT|HUGEINT)$/.test(type)
+}
+
+export function scaleOf(type: string): number {
+  return Number(/^DECIMAL\(\d+, ?(\d+)\)$/.exec(type)?.[1] ?? 0)
+}
+
+export function familyOf(type: string): TypeFamily {
+  if (/^(JSON|STRUCT|MAP)|\]$/.test(type)) return 'json'
+  if (isInteger(type) || /^(DECIMAL|DOUBLE|FLOAT)/.test(type)) return 'number'
+  if (/^(DATE|TIMESTAMP)/.test(type)) return 'time'
+  if (type === 'BOOLEAN') return 'boolean'
+  return type === 'BLOB' ? 'bytes' : 'text'
+}
+
+/** The SQL expression for the text form of a column. */
+export function toText({ name, type }: Column): string {
+  const value = quoteName(name)
+  if (type === instantType) return `replace(replace(${value}::VARCHAR, ' ', 'T'), '+00', 'Z')`
+  if (type === 'BLOB') return `'\\x' || lower(hex(${value}))`
+  return familyOf(type) === 'json' && type !== 'JSON' ? `to_json(${value})::VARCHAR` : `${value}::VARCHAR`
+}
+
+/** The inverse of `toText`. */
+export function fromText(value: string, type: string): string {
+  if (type === 'BLOB') return `from_hex(substr(${value}, 3))`
+  return familyOf(type) === 'json' ? `${value}::JSON::${type}` : `${value}::${type}`
+}
+
+/** Whether a JavaScript number keeps every digit of this decimal text. */
+export function fitsNumber(text: string): boolean {
+  const value = Number(text)
+  if (!Number.isFinite(value)) return false
+  if (text.length <= 15 || /e/i.test(text)) return true
+  const digits = text.includes('.') ? text.replace(/\.?0*$/, '') : text
+  return Math.abs(value) <= Number.MAX_SAFE_INTEGER && String(value) === digits
+}
+
+export function requireColumn(columns: readonly Column[], name: string): Column {
+  const column = columns.find((candidate) => candidate.name === name)
+  if (column !== undefined) return column
+  throw new Fault('column-unknown', `There is no column ${quoteName(name)}: the columns are ${nameList(columns)}`, {
+    hint: 'Use one of these names, in the same case.',
+  })
+}
+
+/** Names blank columns and numbers repeated ones. DuckDB compares names without case. */
+export function uniqueNames(names: readonly (string | null)[]): string[] {
+  checkColumnCount(names.length)
+  const used = new Set<string>()
+  return names.map((given, index) => {
+    const base = given === null || given === '' ? `column${index + 1}` : given
+    let name = base
+    for (let count = 2; used.has(name.toLowerCase()); count++) name = `${base}_${count}`
+    used.add(name.toLowerCase())
+    return name
+  })
+}
+
+export function checkColumnCount(count: number): void {
+  if (count <= tableColumnsMax) return
+  throw new Fault('table-too-wide', `The data has more than ${tableColumnsMax} columns`, {
+    hint: 'Check the delimiter, or split the data.',
+  })
+}

@@ -1,0 +1,46 @@
+// Converts rows to and from JSON without rounding numbers.
+import { familyOf, fitsNumber } from './columns.ts'
+import type { Column, Row, TextRow } from './columns.ts'
+
+interface RawJson {
+  readonly rawJSON: string
+}
+
+const json = JSON as unknown as { rawJSON(text: string): RawJson; isRawJSON(value: unknown): value is RawJson }
+
+/** A number that is kept as its digits, which `JSON.stringify` writes unchanged. */
+export const exactNumber: (text: string) => RawJson = json.rawJSON
+export const isExactNumber: (value: unknown) => value is RawJson = json.isRawJSON
+
+/** Like `JSON.parse`, but passes the digits of a number that would be rounded to `keep`. */
+export function parseJson(text: string, keep: (digits: string) => unknown = exactNumber): unknown {
+  if (!/[\d.]{16}|\de\+?\d{3}/i.test(text)) return JSON.parse(text)
+  return JSON.parse(text, (_, value: unknown, context?: { source: string }) =>
+    typeof value === 'number' && context !== undefined && !fitsNumber(context.source) ? keep(context.source) : value,
+  )
+}
+
+export function isRecord(value: unknown): value is Row {
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !isExactNumber(value)
+}
+
+/** Follows a path such as `data.items`. */
+export function valueAt(value: unknown, path: string): unknown {
+  return path.split('.').reduce((parent, key) => (isRecord(parent) ? parent[key] : undefined), value)
+}
+
+/** Makes objects from text rows. By default, a number that JavaScript would round stays a string. */
+export function rowDecoder(
+  columns: readonly Column[],
+  keep: (digits: string) => unknown = String,
+): (row: TextRow) => Row {
+  const families = columns.map(({ type }) => familyOf(type))
+  function decode(text: string | null, index: number): unknown {
+    if (text === null) return null
+    if (families[index] === 'boolean') return text === 'true'
+    if (families[index] === 'json') return parseJson(text, keep)
+    if (families[index] !== 'number' || !Number.isFinite(Number(text))) return text
+    return fitsNumber(text) ? Number(text) : keep(text)
+  }
+  return (row) => Object.fromEntries(columns.map(({ name }, index) => [name, decode(row[index] ?? null, index)]))
+}

@@ -1,0 +1,20 @@
+// Loads optional peer dependencies, and turns their errors into faults.
+import { Fault } from 'troupe'
+
+export async function loadLibrary<T>(name: string, load: () => Promise<T> | T): Promise<T> {
+  try {
+    return await load()
+  } catch (error) {
+    if (!String((error as NodeJS.ErrnoException).code).endsWith('MODULE_NOT_FOUND')) throw error
+    throw new Fault('library-missing', `This pipeline needs the package ${name}, which is not installed`, {
+      hint: `Run: npm install ${name}`,
+      cause: error,
+    })
+  }
+}
+
+export function messageOf(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(messageOf).join('; ')
+  if (!(error instanceof Error)) return String(error)
+  return error.cause instanceof Error && !Fault.is(error) ? `${error.message}: ${messageOf(error.cause)}` : error.message
+}

@@ -1,0 +1,109 @@
+// Builds a table from JavaScript objects whose keys and types may vary.
+import { checkColumnCount, familyOf, uniqueNames } from './columns.ts'
+import { isExactNumber, isRecord, parseJson } from './json.ts'
+import { typeColumns } from './typing.ts'
+import type { ColumnPlan } from './column-profile.ts'
+import type { Column, Table, TextRow, TypeFamily } from './columns.ts'
+import type { Spool } from './spool.ts'
+import type { TypingOptions } from './typing.ts'
+import type { Workspace } from './workspace.ts'
+
+/** The only column of a table that has no rows and whose columns are unknown. */
+export const placeholderColumn = '_empty'
+
+export class RecordWriter {
+  readonly #workspace: Workspace
+  readonly #spool: Spool
+  readonly #columns = new Map<string, { index: number; families: Set<TypeFamily> }>()
+
+  constructor(workspace: Workspace) {
+    this.#workspace = workspace
+    this.#spool = workspace.spool()
+  }
+
+  get rows(): number {
+    return this.#spool.rows
+  }
+
+  /** Anything but an object goes into the column `value`. */
+  add(record: unknown): void {
+    const row: TextRow = []
+    for (const [name, value] of Object.entries(isRecord(record) ? record : { value: record })) {
+      const column = this.#column(name)
+      if (value === null || value === undefined) continue
+      const [family, text] = encodeValue(value)
+      column.families.add(family)
+      row[column.index] = text
+    }
+    this.#spool.add(row)
+  }
+
+  /** Adds a JSON text, or rejects it. `place` names it in the reason. */
+  addJson(text: string, place: string): void {
+    let record
+    try {
+      record = parseJson(text)
+    } catch {
+      this.#workspace.reject(`${place} is not valid JSON`, text)
+      return
+    }
+    this.add(record)
+  }
+
+  /** @param origin the columns that the records were made from, whose numbers and bytes may be strings */
+  finish(options: TypingOptions = {}, origin: readonly Column[] = []): Promise<Table> {
+    if (this.rows === 0) for (const { name } of options.previous ?? []) this.#column(name)
+    for (const name of Object.keys(options.types ?? {})) if (name !== '*') this.#column(name)
+    if (this.#columns.size === 0) this.#column(placeholderColumn)
+    const names = uniqueNames([...this.#columns.keys()])
+    const plans = [...this.#columns].map(([key, { index, families }]) =>
+      planOf(names[index] ?? key, [...families], origin.find(({ name }) => name === key)?.type),
+    )
+    return typeColumns(this.#workspace, this.#spool.relation(plans.length), plans, options)
+  }
+
+  #column(name: string): { index: number; families: Set<TypeFamily> } {
+    let column = this.#columns.get(name)
+    if (column === undefined) {
+      column = { index: this.#columns.size, families: new Set() }
+      this.#columns.set(name, column)
+      checkColumnCount(this.#columns.size)
+    }
+    return column
+  }
+}
+
+/** The family and text form of a value that is not null. */
+export function encodeValue(value: unknown): [TypeFamily, string] {
+  if (typeof value === 'string') return ['text', value.toWellFormed()]
+  if (typeof value === 'number' || typeof value === 'bigint') return ['number', String(value)]
+  if (typeof value === 'boolean') return ['boolean', String(value)]
+  if (isExactNumber(value)) return ['number', value.rawJSON]
+  if (value instanceof Date) return ['text', value.toISOString()]
+  if (value instanceof Uint8Array) return ['bytes', `\\x${Buffer.from(value).toString('hex')}`]
+  return ['json', JSON.stringify(value)]
+}
+
+function planOf(name: string, seen: readonly TypeFamily[], fallback: string | undefined): ColumnPlan {
+  const only = seen.length === 1 ? seen[0] : undefined
+  if (only === 'json') return { name, type: 'JSON' }
+  if (only === 'bytes' || (only === 'text' && fallback === 'BLOB')) return { name, type: 'BLOB' }
+  const stringFamily = fallback === undefined ? 'time' : familyOf(fallback)
+  const families = seen.map((family) => (family === 'text' ? stringFamily : family))
+  return { name, fallback, families: seen.length === 0 ? undefined : families }
+}
+
+/** A table of these objects. With `columns`, it has exactly those columns and types. */
+export function tableOf(workspace: Workspace, rows: Iterable<unknown>, columns?: readonly Column[]): Promise<Table> {
+  if (columns === undefined) {
+    const writer = new RecordWriter(workspace)
+    for (const row of rows) writer.add(row)
+    return writer.finish()
+  }
+  const spool = workspace.spool()
+  for (const row of rows) {
+    const values = columns.map(({ name }) => (isRecord(row) ? (row[name] ?? null) : null))
+    spool.add(values.map((value) => (value === null ? null : encodeValue(value)[1])))
+  }
+  return typeColumns(workspace, spool.relation(columns.length), columns)
+}

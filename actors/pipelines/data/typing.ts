@@ -1,0 +1,148 @@
+// Turns text columns into a typed table. Types come from a sample, every value is checked during the conversion,
+// and a value that does not fit causes a second attempt with types from all rows.
+import { Fault } from 'troupe'
+import { ColumnProfile } from './column-profile.ts'
+import { familyOf, fromText, isInteger, quoteName, quoteText, requireColumn, scaleOf } from './columns.ts'
+import { nullWords } from './notations.ts'
+import type { ColumnPlan, Conventions } from './column-profile.ts'
+import type { Column, Table } from './columns.ts'
+import type { Notation } from './notations.ts'
+import type { Workspace } from './workspace.ts'
+
+export interface TypingOptions extends Conventions {
+  /** Types by column name, or `*` for all other columns. Rows that do not fit are rejected. */
+  readonly types?: Readonly<Record<string, string>> | undefined
+  readonly usualDecimal?: string | undefined
+  /** The columns of the previous run, which give types to columns without values. */
+  readonly previous?: readonly Column[] | undefined
+}
+
+/** The types that a definition may name. */
+export const declarableType =
+  /^(VARCHAR|TEXT|BOOLEAN|INTEGER|BIGINT|DOUBLE|DECIMAL\(\d\d?, ?\d\d?\)|DATE|TIME|TIMESTAMP|TIMESTAMPTZ|UUID|JSON)$/i
+
+interface Conversion {
+  readonly profile: ColumnProfile
+  readonly source: string
+  readonly type: string
+  /** SQL for the typed value, which is null if the text does not fit. */
+  readonly value: string
+  readonly canFail: boolean
+}
+
+const sampleRows = 2048
+const misfitMarker = 'value does not fit the sampled type'
+
+/** `relation` has the text columns `c0`, `c1`, and so on, one for each plan. */
+export async function typeColumns(
+  workspace: Workspace,
+  relation: string,
+  plans: readonly ColumnPlan[],
+  options: TypingOptions = {},
+): Promise<Table> {
+  const types = new Map(Object.entries(options.types ?? {}))
+  const columns = plans.map(({ name }) => ({ name, type: 'VARCHAR' }))
+  for (const name of types.keys()) if (name !== '*') requireColumn(columns, name)
+  const profiles = plans.map(
+    (plan) => new ColumnProfile(plan, (types.get(plan.name) ?? types.get('*'))?.toUpperCase(), options),
+  )
+
+  await examine(workspace, `${relation} LIMIT ${sampleRows}`, profiles)
+  try {
+    const list = conversionsOf(profiles, options).map(({ profile, source, value, canFail }) => {
+      const blank = profile.isEmpty ? `${source} IS NULL` : isBlank(source)
+      const checked = canFail ? `coalesce(${value}, if(${blank}, NULL, error('${misfitMarker}')))` : value
+      return `${checked} AS ${quoteName(profile.plan.name)}`
+    })
+    return await workspace.table(`SELECT ${list.join(', ')} FROM ${relation}`)
+  } catch (error) {
+    if (!Fault.is(error) || !(error.code === 'value-ambiguous' || error.message.includes(misfitMarker))) throw error
+  }
+  await examine(workspace, `${relation} OFFSET ${sampleRows}`, profiles)
+  return convertOrReject(workspace, relation, conversionsOf(profiles, options))
+}
+
+async function examine(workspace: Workspace, from: string, profiles: readonly ColumnProfile[]): Promise<void> {
+  const open = profiles.filter((profile) => profile.isOpen)
+  if (open.length === 0) return
+  const list = open.map((profile) => `c${profiles.indexOf(profile)}`)
+  for await (const chunk of workspace.stream(`SELECT ${list.join(', ')} FROM ${from}`)) {
+    for (const [index, profile] of open.entries()) {
+      for (const value of new Set(chunk.map((row) => row[index] ?? null))) profile.add(value)
+    }
+  }
+}
+
+async function convertOrReject(workspace: Workspace, relation: string, all: readonly Conversion[]): Promise<Table> {
+  const reasons = all
+    .filter(({ canFail }) => canFail)
+    .map(({ profile, source, value, type }) => {
+      const reason = quoteText(`${quoteName(profile.plan.name)} is not a valid ${type}`)
+      return `if((${value}) IS NULL AND NOT ${isBlank(source)}, ${reason}, NULL)`
+    })
+  const reason = `concat_ws('; ', ${[...reasons, 'NULL'].join(', ')})`
+  const fields = all.map(({ profile, source }) => `${quoteText(profile.plan.name)}, ${source}`)
+  const list = all.map(({ profile, value }) => `${value} AS ${quoteName(profile.plan.name)}`)
+  const table = await workspace.table(`SELECT ${list.join(', ')} FROM ${relation} WHERE ${reason} = ''`)
+  await workspace.rejectAll(
+    `SELECT ${reason} AS reason, json_object(${fields.join(', ')})::VARCHAR FROM ${relation} WHERE reason <> ''`,
+  )
+  return table
+}
+
+function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOptions): Conversion[] {
+  const evidence = { decimal: agreed(profiles, 'decimal'), dateOrder: agreed(profiles, 'dateOrder') }
+  return profiles.map((profile, index) => {
+    const { plan, declared } = profile
+    const source = `c${index}`
+    const choice = profile.choose(evidence, options.usualDecimal ?? '.')
+    if (choice !== undefined || declared !== undefined) {
+      const type = choice?.type ?? declared ?? 'VARCHAR'
+      const value = parse(source, type, choice?.notation, declared !== undefined)
+      return { profile, source, type, value, canFail: true }
+    }
+    if (profile.isOpen && !profile.hasText) {
+      const type = plan.fallback ?? options.previous?.find(({ name }) => name === plan.name)?.type ?? 'VARCHAR'
+      return { profile, source, type, value: `NULL::${type}`, canFail: true }
+    }
+    const type = plan.type ?? 'VARCHAR'
+    return { profile, source, type, value: fromText(source, type), canFail: false }
+  })
+}
+
+/** The convention of the unambiguous columns, if they all follow the same one. */
+function agreed(profiles: readonly ColumnProfile[], kind: keyof Conventions): string | undefined {
+  const found = profiles
+    .filter(({ plan }) => plan.families === undefined)
+    .map((profile) => profile.conventions(kind))
+    .filter((conventions) => conventions.length === 1)
+    .flat()
+  return new Set(found).size === 1 ? found[0] : undefined
+}
+
+function parse(source: string, type: string, notation: Notation | undefined, isDeclared: boolean): string {
+  if (notation === undefined) return exactCast(source, type)
+  const text = trimmed(source)
+  const matches = `regexp_matches(${text}, ${quoteText(notation.pattern.source)}, 'i')`
+  const otherwise = isDeclared && notation.isLocal !== true ? exactCast(text, type) : 'NULL'
+  const general = `if(${matches}, ${exactCast(notation.normalize(text), type)}, ${otherwise})`
+  if (notation.isLocal === true) return general
+  // Most values are written as DuckDB would write them, and need no regular expression.
+  const cast = `TRY_CAST(${source} AS ${type})`
+  return `if(${cast}::VARCHAR = ${source}, ${cast}, ${general})`
+}
+
+/** DuckDB's cast would round surplus decimal places. */
+function exactCast(text: string, type: string): string {
+  const cast = `TRY_CAST(${text} AS ${type})`
+  if (familyOf(type) !== 'number' || !(isInteger(type) || type.startsWith('DECIMAL'))) return cast
+  return `if(regexp_matches(${text}, '\\.\\d{${scaleOf(type)}}0*[1-9]|[eE]-'), NULL, ${cast})`
+}
+
+function trimmed(source: string): string {
+  return `trim(${source}, ' \t\r\n\u00A0\u202F\u3000')`
+}
+
+function isBlank(source: string): string {
+  return `(${source} IS NULL OR ${trimmed(source)} IN (${nullWords.map(quoteText).join(', ')}))`
+}

@@ -1,0 +1,188 @@
+// The private DuckDB instance, temporary folder and rejected rows of one task.
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Fault } from 'troupe'
+import { quoteName, quoteText, scan, toText, uniqueNames } from './columns.ts'
+import { rowDecoder } from './json.ts'
+import { loadLibrary, messageOf } from './libraries.ts'
+import { Spool } from './spool.ts'
+import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api'
+import type { Column, Row, Table, TextRow } from './columns.ts'
+
+/** MiB of memory for the SQL of one pipeline task. Larger joins and sorts spill to disk. */
+export const taskMemoryMiBDefault = 512
+
+export interface WorkspaceOptions {
+  readonly signal?: AbortSignal | undefined
+  readonly memoryMiB?: number | undefined
+  readonly log?: ((message: string) => void) | undefined
+  /** Where to create the temporary folder. Default: the system's. */
+  readonly parent?: string | undefined
+}
+
+export class Workspace implements AsyncDisposable {
+  readonly signal: AbortSignal
+  readonly log: (message: string) => void
+  readonly #options: WorkspaceOptions
+  #folder: string | undefined
+  #files = 0
+  #database: Promise<{ instance: DuckDBInstance; connection: DuckDBConnection }> | undefined
+  #interruptTimer: NodeJS.Timeout | undefined
+  #rejected: Spool | undefined
+
+  constructor(options: WorkspaceOptions = {}) {
+    this.#options = options
+    this.signal = options.signal ?? new AbortController().signal
+    this.log = options.log ?? (() => undefined)
+  }
+
+  get folder(): string {
+    return (this.#folder ??= mkdtempSync(join(this.#options.parent ?? tmpdir(), 'troupe-task-')))
+  }
+
+  /** A new path in the temporary folder. */
+  file(extension: string): string {
+    return join(this.folder, `${this.#files++}.${extension}`)
+  }
+
+  spool(): Spool {
+    return new Spool(this.file('jsonl'))
+  }
+
+  /** Runs SQL with a small result. Throws `sql-failed`. */
+  async query(sql: string): Promise<TextRow[]> {
+    const connection = await this.#connect()
+    try {
+      const result = await connection.runAndReadAll(sql)
+      return result.getRows().map((row) => row.map((value) => (value === null ? null : String(value))))
+    } catch (error) {
+      throw this.#fault(error)
+    }
+  }
+
+  /** The first value of a result. */
+  async value(sql: string): Promise<string | null> {
+    return (await this.query(sql))[0]?.[0] ?? null
+  }
+
+  /** Streams a query of text columns in chunks. The workspace can run no other SQL until the loop ends. */
+  async *stream(sql: string): AsyncGenerator<TextRow[]> {
+    const connection = await this.#connect()
+    let result
+    try {
+      result = await connection.stream(sql)
+      for await (const rows of result.yieldRows()) {
+        this.signal.throwIfAborted()
+        yield rows as TextRow[]
+      }
+      this.signal.throwIfAborted()
+    } catch (error) {
+      throw this.#fault(error)
+    } finally {
+      result?.closeSync()
+    }
+  }
+
+  textRows(table: Table, limit: number = table.rows): AsyncGenerator<TextRow[]> {
+    const clause = limit < table.rows ? `LIMIT ${limit}` : ''
+    return this.stream(`SELECT ${table.columns.map(toText).join(', ')} FROM ${scan(table)} ${clause}`)
+  }
+
+  /** The first rows as objects. A number that JavaScript would round is a string. */
+  async rows(table: Table, limit?: number): Promise<Row[]> {
+    const chunks = await Array.fromAsync(this.textRows(table, limit))
+    return chunks.flat().map(rowDecoder(table.columns))
+  }
+
+  async describe(select: string): Promise<Column[]> {
+    const rows = await this.query(`DESCRIBE ${select}`)
+    const names = uniqueNames(rows.map(([name]) => name ?? null))
+    return names.map((name, index) => ({ name, type: rows[index]?.[1] ?? 'VARCHAR' }))
+  }
+
+  /** Stores the result of a query. */
+  async table(select: string): Promise<Table> {
+    const columns = (await this.describe(select)).map(({ name, type }) => ({ name, type: parquetType(type) }))
+    const list = columns.map(({ name, type }, index) => `CAST(#${index + 1} AS ${type}) AS ${quoteName(name)}`)
+    const file = this.file('parquet')
+    const rows = await this.value(`COPY (SELECT ${list.join(', ')} FROM (${select})) TO ${quoteText(file)}`)
+    return { file, columns, rows: Number(rows) }
+  }
+
+  /** Permanently limits SQL to these tables and the temporary folder. Call it before running a user's SQL. */
+  async confine(tables: readonly Table[]): Promise<void> {
+    await this.query(`
+      SET allowed_paths = [${tables.map(({ file }) => quoteText(file)).join(', ')}];
+      SET allowed_directories = [${quoteText(this.folder)}];
+      SET enable_external_access = false;
+      SET lock_configuration = true`)
+  }
+
+  /** Keeps a row that the task could not process, as JSON or as it was read. */
+  reject(reason: string, row: string): void {
+    this.#rejected ??= this.spool()
+    this.#rejected.add([reason.toWellFormed(), row.toWellFormed()])
+  }
+
+  /** Rejects each result of a query that selects a reason and a row. */
+  async rejectAll(select: string): Promise<void> {
+    for await (const chunk of this.stream(select)) {
+      for (const [reason, row] of chunk) this.reject(reason ?? '', row ?? '')
+    }
+  }
+
+  async rejectedRows(): Promise<Table | undefined> {
+    if (this.#rejected === undefined) return undefined
+    return this.table(`SELECT c0 AS reason, c1 AS "row" FROM ${this.#rejected.relation(2)}`)
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    const database = await this.#database?.catch(() => undefined)
+    clearInterval(this.#interruptTimer)
+    database?.connection.closeSync()
+    database?.instance.closeSync()
+    if (this.#folder !== undefined) await rm(this.#folder, { recursive: true, force: true })
+  }
+
+  async #connect(): Promise<DuckDBConnection> {
+    this.signal.throwIfAborted()
+    this.#database ??= this.#open()
+    return (await this.#database).connection
+  }
+
+  async #open(): Promise<{ instance: DuckDBInstance; connection: DuckDBConnection }> {
+    const duckdb = await loadLibrary('@duckdb/node-api', () => import('@duckdb/node-api'))
+    const memoryMiB = this.#options.memoryMiB ?? taskMemoryMiBDefault
+    const instance = await duckdb.DuckDBInstance.create(':memory:', {
+      autoinstall_known_extensions: 'false',
+      autoload_known_extensions: 'false',
+      memory_limit: `${memoryMiB}MiB`,
+      threads: String(Math.min(availableParallelism(), Math.ceil(memoryMiB / 128))),
+      temp_directory: join(this.folder, 'spill'),
+    })
+    const connection = await instance.connect()
+    await connection.run(`SET TimeZone = 'UTC'; SET enable_external_file_cache = false`)
+    // A single interrupt would miss a statement that is still waiting for a thread.
+    this.#interruptTimer = setInterval(() => {
+      if (this.signal.aborted) connection.interrupt()
+    }, 100).unref()
+    return { instance, connection }
+  }
+
+  #fault(error: unknown): Fault {
+    this.signal.throwIfAborted()
+    const [message = ''] = messageOf(error).split(/\n\s*(?:LINE \d+|Possible (?:fixes|solutions))/i)
+    const hint = message.includes('Out of Memory')
+      ? 'Raise memoryMiB of the task.'
+      : 'Check the SQL and the types of its columns. A task can read only its inputs.'
+    return new Fault('sql-failed', message.trim().replaceAll(/\s*\n\s*/g, ' ').slice(0, 1000), { hint })
+  }
+}
+
+/** Parquet has no 128-bit integers, and DuckDB would store them, and so every `sum`, as doubles. */
+function parquetType(type: string): string {
+  if (/^U?HUGEINT$/.test(type)) return 'DECIMAL(38,0)'
+  return type === '"NULL"' || /^ENUM.*\)$/.test(type) ? 'VARCHAR' : type
+}

@@ -1,0 +1,181 @@
+// Reads and writes delimited text. DuckDB reads large, regular UTF-8 files; a tolerant parser reads all others.
+import { open, stat } from 'node:fs/promises'
+import { Readable } from 'node:stream'
+import { CsvError, parse } from 'csv-parse'
+import { parse as parseText } from 'csv-parse/sync'
+import { Fault } from 'troupe'
+import { familyOf, quoteName, quoteText, scan, toText } from '../data/columns.ts'
+import { rowBytesMax } from '../data/spool.ts'
+import { typeColumns } from '../data/typing.ts'
+import { decodeFile, detectEncoding } from './encoding.ts'
+import { bodyRows, dropEmptyColumns, findLayout, isFilled, isValue, mostCommon, totalLabel } from './layout.ts'
+import type { Options } from 'csv-parse'
+import type { Table, TextRow } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { Format, FormatOptions } from './format.ts'
+import type { Layout } from './layout.ts'
+
+interface Dialect {
+  readonly delimiter: string
+  /** Each delimiter is followed by a space. */
+  readonly isPadded: boolean
+  readonly layout: Layout
+}
+
+const headBytes = 256 * 1024
+const formulaStart = /^(\s*[=+\-@]|[\t\r])/
+
+export const csv: Format = {
+  async read(workspace, file, options) {
+    const encoding = options.encoding ?? (await detectEncoding(file, 2 * headBytes))
+    const dialect = await detectDialect(workspace, file, { ...options, encoding })
+    async function convert(text: string): Promise<Table> {
+      const { relation, kept } = await dropEmptyColumns(workspace, text, dialect.layout)
+      return typeColumns(workspace, relation, kept, { ...options, usualDecimal: dialect.delimiter === ';' ? ',' : '.' })
+    }
+
+    const isRegular = encoding === 'utf-8' && !dialect.isPadded && (options.footerRows ?? 0) === 0
+    // DuckDB would expand wildcards in the path.
+    if (isRegular && !/[*?[]/.test(file) && (await stat(file)).size > headBytes && !(await mayEndInTotal(file))) {
+      try {
+        return await convert(nativeRelation(file, dialect, options.limit))
+      } catch (error) {
+        if (!Fault.is(error) || error.code !== 'sql-failed') throw error
+        workspace.log('The file has irregular lines, so it is read with the slower, tolerant parser')
+      }
+    }
+    return convert(await parsedRelation(workspace, file, dialect, options))
+  },
+
+  async write(workspace, table, { delimiter = ',', header = true, escapeFormulas = true }) {
+    const list = table.columns.map((column) => {
+      const text = toText(column)
+      const name = escapeFormulas && formulaStart.test(column.name) ? `'${column.name}` : column.name
+      const escaped = `if(regexp_matches(${text}, ${quoteText(formulaStart.source)}), '''' || ${text}, ${text})`
+      return `${escapeFormulas && familyOf(column.type) === 'text' ? escaped : text} AS ${quoteName(name)}`
+    })
+    const file = workspace.file('csv')
+    await workspace.query(`COPY (SELECT ${list.join(', ')} FROM ${scan(table)}) TO ${quoteText(file)}
+      (FORMAT csv, HEADER ${header}, DELIMITER ${quoteText(delimiter)})`)
+    return file
+  },
+}
+
+function parserOptions(delimiter: string): Options {
+  return {
+    delimiter,
+    record_delimiter: ['\r\n', '\n', '\r'],
+    relax_column_count: true,
+    relax_quotes: true,
+    max_record_size: rowBytesMax,
+  }
+}
+
+async function detectDialect(workspace: Workspace, file: string, options: FormatOptions): Promise<Dialect> {
+  let head = ''
+  for await (const text of decodeFile(file, options.encoding)) {
+    head += text
+    if (head.length >= headBytes / 4) break
+  }
+  const announced = /^"?sep=(.)"?(?=[\r\n])/i.exec(head)
+  head = head.slice(announced?.[0].length)
+  const sample = (delimiter: string, ltrim = false): string[][] =>
+    parseText(head, {
+      ...parserOptions(delimiter),
+      ltrim,
+      to: 100 + (options.skipRows ?? 0),
+      skip_records_with_error: true,
+    })
+
+  const ranked = ['\t', ';', ',', '|']
+    .map((candidate) => ({ candidate, score: delimiterScore(sample(candidate)) }))
+    .filter(({ score }) => score > 0)
+    .toSorted((a, b) => b.score - a.score)
+  // A file with one column is split by a character that it does not contain.
+  const unused = [',', ';', '\t'].find((candidate) => !head.includes(candidate)) ?? '\u001F'
+  const delimiter = options.delimiter?.replace('\\t', '\t') ?? announced?.[1] ?? ranked[0]?.candidate ?? unused
+  const later = sample(delimiter).flatMap((row) => row.slice(1, 2))
+  const isPadded = delimiter !== '\t' && later.length > 0 && later.every((cell) => cell.startsWith(' '))
+  return { delimiter, isPadded, layout: findLayout(workspace, sample(delimiter, isPadded), options) }
+}
+
+/** Prefers the delimiter that gives most rows the same width, starting with a header, and leaves no stray quotes. */
+function delimiterScore(sample: readonly string[][]): number {
+  const rows = sample.filter((row) => row.some(isFilled))
+  const width = mostCommon(rows.map((row) => row.length).filter((length) => length > 1))
+  const start = rows.findIndex((row) => row.length > 1)
+  const regular = rows.filter((row) => row.length === width)
+  if (start < 0) return 0
+  if (start > 0) {
+    // Either titles precede the table, or this is one column of decimal commas or sentences.
+    const isText = (rows[start] ?? []).slice(1).every((cell) => cell.startsWith(' ')) && rows[start]?.length === width
+    const isSparse = regular.length < Math.max(2, (rows.length - start) * 0.6)
+    if (isText || isSparse || regular[0]?.every((cell) => isValue(cell) || /^\d+$/.test(cell)) === true) return 0
+  }
+  const stray = regular.filter((row) => row.some((cell) => /^"|"$/.test(cell)))
+  return (regular.length - stray.length / 2) / rows.length + Math.min(width, 3) / 1000
+}
+
+async function mayEndInTotal(file: string): Promise<boolean> {
+  await using handle = await open(file)
+  const { buffer } = await handle.read(Buffer.alloc(1024), 0, 1024, (await handle.stat()).size - 1024)
+  const lines = buffer.toString().split(/[\r\n]/)
+  const cells = lines.map((line) => line.split(/[,;\t|"]/)).findLast((row) => row.some(isFilled))
+  return totalLabel(cells ?? []) !== undefined
+}
+
+function nativeRelation(file: string, { delimiter, layout }: Dialect, limit: number | undefined): string {
+  const names = layout.names.map((_, index) => `c${index}`)
+  // The comparison decides almost every row, and is much cheaper than the trim.
+  const hasValue = `CASE WHEN c0 >= '!' THEN true ELSE trim(concat(${names.join(', ')}), ' \t') <> '' END`
+  return `(FROM read_csv(${quoteText(file)}, auto_detect = false, header = false, skip = ${layout.start},
+    delim = ${quoteText(delimiter)}, quote = '"', escape = '"', allow_quoted_nulls = false, hive_partitioning = false,
+    columns = {${names.map((name) => `${name}: 'VARCHAR'`).join(', ')}})
+    WHERE ${hasValue} ${limit === undefined ? '' : `LIMIT ${limit}`})`
+}
+
+async function parsedRelation(
+  workspace: Workspace,
+  file: string,
+  dialect: Dialect,
+  options: FormatOptions,
+): Promise<string> {
+  const { names, unnamed } = dialect.layout
+  const required = names.findLastIndex((_, position) => !unnamed.includes(position)) + 1
+  const spool = workspace.spool()
+  for await (const { cells, number } of bodyRows(workspace, parseRows(file, dialect, options.encoding), options)) {
+    if (cells.length >= required && !cells.slice(names.length).some(isFilled)) spool.add(cells)
+    else workspace.reject(`Row ${number} has ${cells.length} fields instead of ${names.length}`, JSON.stringify(cells))
+  }
+  return spool.relation(names.length)
+}
+
+/** An empty field is null, and a quoted empty field is empty text. */
+async function* parseRows(
+  file: string,
+  dialect: Dialect,
+  encoding: string | undefined,
+): AsyncGenerator<{ cells: TextRow; number: number }> {
+  const options = { ...parserOptions(dialect.delimiter), ltrim: dialect.isPadded }
+  const parser = parse({ ...options, raw: true })
+  const text = Readable.from(decodeFile(file, encoding)).on('error', (error) => parser.destroy(error))
+  let number = 0
+  try {
+    for await (const { record, raw } of text.pipe(parser) as AsyncIterable<{ record: string[]; raw: string }>) {
+      if (++number <= dialect.layout.start) continue
+      // `cast` is slow, so only rows that may have a quoted empty field are parsed with it.
+      const [exact] =
+        record.includes('') && raw.includes('""')
+          ? parseText(raw, { ...options, cast: (cell, { quoting }) => (cell === '' && !quoting ? null : cell) })
+          : []
+      yield { cells: exact ?? record.map((cell) => (cell === '' ? null : cell)), number }
+    }
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error
+    throw new Fault('file-invalid', `The file is not valid CSV: ${error.message}`, {
+      hint: 'Close the quote, or export the file again if it is truncated.',
+    })
+  } finally {
+    text.destroy()
+  }
+}

@@ -1,0 +1,36 @@
+// The interface of a file format.
+import { stat } from 'node:fs/promises'
+import { Fault } from 'troupe'
+import type { Table } from '../data/columns.ts'
+import type { TypingOptions } from '../data/typing.ts'
+import type { Workspace } from '../data/workspace.ts'
+
+export interface FormatOptions extends TypingOptions {
+  readonly encoding?: string
+  readonly delimiter?: string
+  readonly header?: boolean
+  readonly skipRows?: number
+  readonly footerRows?: number
+  readonly sheet?: string
+  readonly records?: string
+  readonly escapeFormulas?: boolean
+  /** The reader may stop after this many rows. */
+  readonly limit?: number | undefined
+}
+
+export interface Format {
+  read(workspace: Workspace, file: string, options: FormatOptions): Promise<Table>
+  /** Returns a file with the rows in this format. The caller must not change it. */
+  write(workspace: Workspace, table: Table, options: FormatOptions): Promise<string>
+}
+
+/** Bytes in a JSON document, HTTP page or XLSX file, which are parsed in memory. */
+export const documentBytesMax: number = 64 * 1024 * 1024
+
+export async function checkDocumentSize(file: string): Promise<void> {
+  const { size } = await stat(file)
+  if (size <= documentBytesMax) return
+  throw new Fault('file-too-large', `The file has ${size} bytes, and this format is limited to ${documentBytesMax}`, {
+    hint: 'Use CSV, JSON Lines or Parquet, which have no size limit.',
+  })
+}

@@ -1,0 +1,105 @@
+// Reads and writes Excel workbooks.
+import { Fault } from 'troupe'
+import { familyOf } from '../data/columns.ts'
+import { loadLibrary, messageOf } from '../data/libraries.ts'
+import { typeColumns } from '../data/typing.ts'
+import { checkDocumentSize } from './format.ts'
+import { bodyRows, dropEmptyColumns, findLayout } from './layout.ts'
+import type { Cell } from 'write-excel-file/node'
+import type { Workspace } from '../data/workspace.ts'
+import type { Format } from './format.ts'
+
+/** Cells in a workbook that a pipeline writes. */
+const sheetCellsMax = 2_000_000
+
+type SheetCell = string | boolean | Date | { digits: string } | null
+
+export const xlsx: Format = {
+  async read(workspace, file, options) {
+    const data = await readSheet(workspace, file, options.sheet)
+    const rows = data.map((values) => ({ values, cells: values.map(textOf) }))
+    const sample = rows.slice(0, 100 + (options.skipRows ?? 0)).map(({ cells }) => cells)
+    const layout = findLayout(workspace, sample, options)
+    const spool = workspace.spool()
+    const numeric = new Set<number>()
+    for await (const { values, cells } of bodyRows(workspace, rows.slice(layout.start), options)) {
+      spool.add(cells)
+      for (const [position, value] of values.entries()) {
+        if (typeof value === 'object' && value !== null && 'digits' in value) numeric.add(position)
+      }
+    }
+    const { relation, kept } = await dropEmptyColumns(workspace, spool.relation(layout.names.length), layout)
+    const plans = kept.map(({ name, position }) => ({
+      name,
+      families: numeric.has(position) ? (['number'] as const) : undefined,
+    }))
+    return typeColumns(workspace, relation, plans, options)
+  },
+
+  async write(workspace, table, { sheet = 'Sheet1' }) {
+    if (table.rows * table.columns.length > sheetCellsMax || table.rows >= 2 ** 20) {
+      throw new Fault('file-too-large', `${table.rows} rows of ${table.columns.length} columns do not fit a workbook`, {
+        hint: `Write CSV or Parquet, or at most ${sheetCellsMax} cells.`,
+      })
+    }
+    const library = await loadLibrary('write-excel-file', () => import('write-excel-file/node'))
+    const data: Cell[][] = [table.columns.map(({ name }) => ({ type: String, value: name, fontWeight: 'bold' }))]
+    for await (const chunk of workspace.textRows(table)) {
+      for (const row of chunk) data.push(table.columns.map(({ type }, index) => cellOf(row[index] ?? null, type)))
+    }
+    const file = workspace.file('xlsx')
+    const columns = table.columns.map(() => ({ width: 20 }))
+    await library.default(data, { sheet, columns, stickyRowsCount: 1 }).toFile(file)
+    return file
+  },
+}
+
+/** The named sheet, or the first that has a table. */
+async function readSheet(workspace: Workspace, file: string, name: string | undefined): Promise<SheetCell[][]> {
+  await checkDocumentSize(file)
+  const library = await loadLibrary('read-excel-file', () => import('read-excel-file/node'))
+  const sheets = await library
+    .default(file, { trim: false, parseNumber: (digits) => ({ digits }) })
+    .catch((error: unknown) => {
+      throw new Fault('file-invalid', `The file cannot be read as XLSX: ${messageOf(error)}`, {
+        hint: 'Save it as an Excel workbook (.xlsx) without a password.',
+      })
+    })
+  const names = sheets.map(({ sheet }) => `"${sheet}"`).join(', ')
+  const chosen =
+    name === undefined
+      ? (sheets.find(({ data }) => data.length > 1 && (data[0]?.length ?? 0) > 1) ?? sheets[0])
+      : sheets.find(({ sheet }) => sheet === name)
+  if (chosen === undefined) {
+    throw new Fault('file-invalid', `The workbook has no sheet "${name}"`, { hint: `Set sheet to one of ${names}.` })
+  }
+  if (name === undefined && sheets.length > 1) workspace.log(`Reading sheet "${chosen.sheet}" of ${names}`)
+  return chosen.data as unknown as SheetCell[][]
+}
+
+function textOf(value: SheetCell): string | null {
+  if (value === null || typeof value === 'string') return value
+  if (typeof value === 'boolean') return String(value)
+  if (value instanceof Date) {
+    // Dates are stored as fractions of a day, which can be a millisecond short. Day zero marks a time without a date.
+    const date = value.getUTCMilliseconds() === 999 ? new Date(value.getTime() + 1) : value
+    return date.toISOString().replace(/^1899-12-3[01]T/, '').replace(/(T00:00:00)?\.000Z$|Z$/, '')
+  }
+  // Excel stores 17 significant digits and shows 15.
+  return /^-?\d+$/.test(value.digits) ? value.digits : String(Number(Number(value.digits).toPrecision(15)))
+}
+
+/** Whatever Excel cannot hold exactly is written as text, and a text cell is never evaluated. */
+function cellOf(text: string | null, type: string): Cell {
+  if (text === null) return null
+  if (type === 'BOOLEAN') return { type: Boolean, value: text === 'true' }
+  if (familyOf(type) === 'number' && Number.isFinite(Number(text))) {
+    const digits = text.replace(/\.0*$|(?<=\.\d*)0+$/, '').replaceAll(/\D/g, '')
+    if (type === 'DOUBLE' || digits.length <= 15) return { type: Number, value: Number(text) }
+  }
+  if (familyOf(type) === 'time' && /^\d{4}-\d\d-\d\d( [\d:]{8})?$/.test(text) && text >= '1900-03') {
+    const format = type === 'DATE' ? 'yyyy-mm-dd' : 'yyyy-mm-dd hh:mm:ss'
+    return { type: Date, value: new Date(`${text}Z`), format }
+  }
+  return { type: String, value: text, format: '@' }
+}

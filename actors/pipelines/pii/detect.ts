@@ -1,0 +1,105 @@
+// Finds personal data in text. Every pattern has bounded repetition, so the time is linear in the text.
+import { createRequire } from 'node:module'
+import { isCard, isIban, isInn, isSnils } from './checksums.ts'
+import { findNames } from './names.ts'
+import type * as PhoneLibrary from 'libphonenumber-js'
+import type { Span } from './names.ts'
+
+/** Where matches overlap, the earlier type wins. */
+export const piiTypes = ['email', 'iban', 'card', 'snils', 'inn', 'phone', 'name'] as const
+export type PiiType = (typeof piiTypes)[number]
+
+export interface PiiMatch {
+  readonly type: PiiType
+  readonly start: number
+  readonly end: number
+  readonly text: string
+}
+
+export interface DetectOptions {
+  /** Default: all types. */
+  readonly types?: readonly PiiType[] | undefined
+  /** The name of the column or field, which is context for values such as bare numbers. */
+  readonly label?: string | undefined
+}
+
+const email = /(?<![\p{L}\d_%+])[\p{L}\d_][\p{L}\p{M}\d._%+'-]{0,63}@(?:[\p{L}\d-]{1,63}\.){1,8}\p{L}{2,24}/gu
+const iban = /(?<![\p{L}\d])[A-Z]{2}\d\d(?:[A-Z\d]{11,30}|(?:[ -][A-Z\d]{4}){2,7}(?:[ -][A-Z\d]{1,3})?)(?![\p{L}\d])/giu
+const card = /(?<![\p{L}\d+]|\d\.)(?:\d{13,19}|\d{4}(?:[ .-]\d{3,6}){2,4})(?![\p{L}\d])/gu
+const snils = /(?<![\w+]|\d[.-])\d{3}[ -]?\d{3}[ -]?\d{3}[ -]?\d\d(?!\w|[.-]\d)/g
+const inn = /(?<![\w+]|\w[.-])\d{10}(?:\d\d)?(?!\w|[.-]\d)/g
+const phone = /(?<![\p{L}\d+]|\d[./:-]|\p{L}-)\+?\(?\d(?:[ .-]?[()]?[ -]?\d){6,16}(?![\p{L}\d])/gu
+const nationalPhone =
+  /^((1[ .-]?)?(\([2-9]\d\d\) ?|[2-9]\d\d[ .-])\d{3}[ .-]\d{4}|[78][ -]?\(?[3489]\d\d\)?[ -]\d{3}[ -]?\d\d[ -]?\d\d|[78]\(\d{3,4}\)[\d -]{6,10}|[78]9\d{9}|0[1237]\d{1,3} \d{3,4} ?\d{3,4})$/
+const phoneCue = /(phone|(?<!\p{L})(tel|fax|mobile|cell|call|тел|телефон\p{L}*|моб|факс)(?!\p{L})|звони)\D*$/iu
+
+let phoneLibrary: typeof PhoneLibrary | undefined
+
+function isPhone(value: string, before: string): boolean {
+  if (value.startsWith('+')) {
+    phoneLibrary ??= createRequire(import.meta.url)('libphonenumber-js') as typeof PhoneLibrary
+    if (phoneLibrary.isPossiblePhoneNumber(value)) return true
+  }
+  if (/^(\d{4}-\d\d-\d\d|\d\d\.\d\d\.\d{4})\b/.test(value)) return false
+  return nationalPhone.test(value) || (phoneCue.test(before) && /^\d{7,15}$/.test(compact(value)))
+}
+
+const finders: Readonly<Record<PiiType, (text: string) => Span[]>> = {
+  email: (text) => (text.includes('@') ? find(text, email, (value) => !/@\dx\.\w+$/.test(value)) : []),
+  iban: (text) => find(text, iban, (value) => isIban(compact(value))),
+  card: (text) => find(text, card, (value) => isCard(compact(value))),
+  // One in ten or a hundred arbitrary numbers has valid check digits, so the weakest forms need a label.
+  snils: (text) =>
+    find(text, snils, (value, before) => isSnils(compact(value)) && (value.length > 12 || /снилс|snils/i.test(before))),
+  inn: (text) =>
+    find(text, inn, (value, before) => isInn(value) && (value.length === 12 || /инн|inn|tin\b|tax/i.test(before))),
+  phone: (text) => find(text, phone, isPhone),
+  name: findNames,
+}
+
+/** The personal data in a text, in order and without overlaps. */
+export function detectPii(text: string, { types = piiTypes, label }: DetectOptions = {}): PiiMatch[] {
+  const prefix = label === undefined ? '' : `${label}: `
+  const searched = prefix + normalize(text)
+  const matches: PiiMatch[] = []
+  const taken = new Uint8Array(text.length)
+  for (const type of piiTypes) {
+    if (!types.includes(type)) continue
+    for (const span of finders[type](searched)) {
+      const start = span[0] - prefix.length
+      const end = span[1] - prefix.length
+      if (start < 0 || taken.subarray(start, end).includes(1)) continue
+      taken.fill(1, start, end)
+      matches.push({ type, start, end, text: text.slice(start, end) })
+    }
+  }
+  return matches.toSorted((a, b) => a.start - b.start)
+}
+
+/** Replaces full-width forms, typographic spaces and dashes, and escaped line breaks. Offsets do not change. */
+function normalize(text: string): string {
+  return text
+    .replaceAll(/[！-～]/g, (character) => character.normalize('NFKC'))
+    .replaceAll(/[\u00A0\u2007\u2009\u202F\u3000]/g, ' ')
+    .replaceAll(/[\u2010-\u2013\u2212]/g, '-')
+    .replaceAll(/\\[nrt]/g, '\n\n')
+}
+
+function compact(value: string): string {
+  return value.replaceAll(/[^A-Za-z\d]/g, '')
+}
+
+/** A match may include a neighbouring number, so it is shortened word by word, and then tried from a later start. */
+function find(text: string, pattern: RegExp, isValid: (value: string, before: string) => boolean): Span[] {
+  const spans: Span[] = []
+  pattern.lastIndex = 0
+  for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
+    const before = text.slice(Math.max(0, match.index - 30), match.index)
+    let [value] = match
+    while (value !== '' && !isValid(value, before)) value = value.slice(0, Math.max(0, value.lastIndexOf(' ')))
+    if (value !== '') spans.push([match.index, match.index + value.length])
+    const firstLength = (text.codePointAt(match.index) ?? 0) > 0xffff ? 2 : 1
+    pattern.lastIndex = match.index + Math.max(firstLength, value.length)
+  }
+  return spans
+}

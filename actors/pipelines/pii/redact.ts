@@ -1,0 +1,62 @@
+// Masks, hashes or removes the personal data in text and in JSON values.
+import { createHmac } from 'node:crypto'
+import { Fault } from 'troupe'
+import { isExactNumber, isRecord } from '../data/json.ts'
+import { detectPii } from './detect.ts'
+import type { DetectOptions, PiiMatch } from './detect.ts'
+
+export const piiActions = ['mask', 'hash', 'drop'] as const
+export type PiiAction = (typeof piiActions)[number]
+
+export interface RedactOptions extends DetectOptions {
+  /** `mask` (the default) writes `[EMAIL]`, `hash` writes `[EMAIL:…]`, and `drop` writes nothing. */
+  readonly action?: PiiAction | undefined
+  /** The secret key that `hash` requires. */
+  readonly key?: string | undefined
+  readonly onMatch?: ((match: PiiMatch) => void) | undefined
+}
+
+/** Throws `pii-key-missing`. */
+export function redactPii(text: string, options: RedactOptions = {}): string {
+  let result = ''
+  let position = 0
+  for (const match of detectPii(text, options)) {
+    options.onMatch?.(match)
+    result += text.slice(position, match.start) + replacement(match, options)
+    position = match.end
+  }
+  return result + text.slice(position)
+}
+
+/** Redacts every string and number in a JSON value, with its key as the label. */
+export function redactPiiValue(value: unknown, options: RedactOptions = {}): unknown {
+  if (typeof value === 'string') return redactPii(value, options)
+  if (typeof value === 'number' || isExactNumber(value)) {
+    const digits = JSON.stringify(value)
+    const redacted = redactPii(digits, options)
+    return redacted === digits ? value : redacted
+  }
+  if (Array.isArray(value)) return value.map((item) => redactPiiValue(item, options))
+  if (!isRecord(value)) return value
+  return Object.fromEntries(
+    Object.entries(value).map(([label, item]) => [label, redactPiiValue(item, { ...options, label })]),
+  )
+}
+
+/** A keyed hash, because phone and card numbers are few enough to be found from a plain one. */
+export function hashPii(text: string, key: string | undefined): string {
+  if (key === undefined || key === '') {
+    throw new Fault('pii-key-missing', 'Cannot hash personal data without a key', {
+      hint: 'Set TROUPE_PII_KEY to a long random text, or pass the key option.',
+    })
+  }
+  return createHmac('sha256', key).update(text).digest('hex').slice(0, 32)
+}
+
+function replacement({ type, text }: PiiMatch, { action = 'mask', key }: RedactOptions): string {
+  if (action === 'drop') return ''
+  if (action === 'mask') return `[${type.toUpperCase()}]`
+  const lower = text.normalize('NFKC').toLowerCase()
+  const canonical = type === 'email' || type === 'name' ? lower : lower.replaceAll(/[^a-z\d]/g, '')
+  return `[${type.toUpperCase()}:${hashPii(canonical, key)}]`
+}

@@ -1,0 +1,118 @@
+// The S3 operations that the connector and the artifact store need.
+import { open, writeFile } from 'node:fs/promises'
+import { Fault } from 'troupe'
+import { loadLibrary } from '../data/libraries.ts'
+import type { FileHandle } from 'node:fs/promises'
+
+export interface S3Options {
+  readonly endpoint: string
+  readonly bucket: string
+  readonly region?: string
+  readonly accessKeyId: string
+  readonly secretAccessKey: string
+}
+
+const partBytes = 16 * 1024 * 1024
+const requestTimeoutMs = 600_000
+
+export class S3Client {
+  readonly #options: S3Options
+  readonly #signal: AbortSignal | undefined
+
+  constructor(options: S3Options, signal?: AbortSignal) {
+    this.#options = options
+    this.#signal = signal
+  }
+
+  async download(key: string, file: string): Promise<void> {
+    const response = await this.#request('GET', key)
+    await writeFile(file, response.body ?? '')
+  }
+
+  async upload(key: string, file: string): Promise<void> {
+    await using handle = await open(file)
+    const { size } = await handle.stat()
+    if (size <= partBytes) {
+      await this.#text('PUT', key, {}, await handle.readFile())
+      return
+    }
+    const [uploadId = ''] = elements(await this.#text('POST', key, { uploads: '' }), 'UploadId')
+    try {
+      await this.#uploadParts(key, uploadId, handle, size)
+    } catch (error) {
+      await new S3Client(this.#options).#text('DELETE', key, { uploadId }).catch(() => undefined)
+      throw error
+    }
+  }
+
+  async list(prefix: string): Promise<string[]> {
+    const keys: string[] = []
+    let token: string | undefined
+    do {
+      const page = token === undefined ? {} : { 'continuation-token': token }
+      const xml = await this.#text('GET', '', { 'list-type': '2', prefix, ...page })
+      keys.push(...elements(xml, 'Key'))
+      token = elements(xml, 'NextContinuationToken')[0]
+    } while (token !== undefined)
+    return keys
+  }
+
+  async remove(key: string): Promise<void> {
+    await this.#text('DELETE', key)
+  }
+
+  async #uploadParts(key: string, uploadId: string, handle: FileHandle, size: number): Promise<void> {
+    const buffer = Buffer.alloc(partBytes)
+    let parts = ''
+    for (let offset = 0; offset < size; offset += partBytes) {
+      const partNumber = String(offset / partBytes + 1)
+      const { bytesRead } = await handle.read(buffer, 0, partBytes, offset)
+      const response = await this.#request('PUT', key, { partNumber, uploadId }, buffer.subarray(0, bytesRead))
+      await response.body?.cancel()
+      parts += `<Part><PartNumber>${partNumber}</PartNumber><ETag>${response.headers.get('etag')}</ETag></Part>`
+    }
+    const xml = await this.#text('POST', key, { uploadId }, `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`)
+    // This request can fail after it has sent status 200.
+    if (xml.includes('<Error>')) throw this.#fault(key, 500, xml)
+  }
+
+  async #text(method: string, key: string, query: Record<string, string> = {}, body?: Buffer | string): Promise<string> {
+    return (await this.#request(method, key, query, body)).text()
+  }
+
+  async #request(
+    method: string,
+    key: string,
+    query: Record<string, string> = {},
+    body?: Buffer | string,
+  ): Promise<Response> {
+    const { endpoint, bucket, region = 'us-east-1', accessKeyId, secretAccessKey } = this.#options
+    if (key.split('/').includes('..')) {
+      throw new Fault('path-denied', `The key "${key}" leads out of the bucket`, { hint: 'Remove ".." from the key.' })
+    }
+    const { AwsClient } = await loadLibrary('aws4fetch', () => import('aws4fetch'))
+    const client = new AwsClient({ accessKeyId, secretAccessKey, region, service: 's3', retries: 3 })
+    const path = [bucket, ...key.split('/')].map(encodeURIComponent).join('/')
+    const search = Object.entries(query).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+    const response = await client.fetch(`${endpoint.replace(/\/$/, '')}/${path}?${search.join('&')}`, {
+      method,
+      body: body ?? null,
+      signal: this.#signal ?? AbortSignal.timeout(requestTimeoutMs),
+    })
+    if (!response.ok) throw this.#fault(key, response.status, await response.text())
+    return response
+  }
+
+  #fault(key: string, status: number, xml: string): Fault {
+    const message = `S3 returned ${status} ${elements(xml, 'Code').join(' ')} for ${this.#options.bucket}/${key}`
+    return new Fault('connector-failed', message, { hint: 'Check the bucket, the key and the credentials.' })
+  }
+}
+
+const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
+
+function elements(xml: string, name: string): string[] {
+  return [...xml.matchAll(new RegExp(`<${name}>([^<]+)</${name}>`, 'g'))].map(([, text = '']) =>
+    text.replaceAll(/&#?(\w+);/g, (_, entity: string) => entities[entity] ?? String.fromCodePoint(Number(`0${entity}`))),
+  )
+}
