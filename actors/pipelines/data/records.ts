@@ -9,7 +9,7 @@ import type { TypingOptions } from './typing.ts'
 import type { Workspace } from './workspace.ts'
 
 /** The only column of a table that has no rows and whose columns are unknown. */
-export const placeholderColumn = '_empty'
+const placeholderColumn = '_empty'
 
 export class RecordWriter {
   readonly #workspace: Workspace
@@ -106,4 +106,8 @@ export function tableOf(workspace: Workspace, rows: Iterable<unknown>, columns?:
     spool.add(values.map((value) => (value === null ? null : encodeValue(value)[1])))
   }
   return typeColumns(workspace, spool.relation(columns.length), columns)
+}
+
+export function hasUnknownColumns({ rows, columns }: Pick<Table, 'rows' | 'columns'>): boolean {
+  return rows === 0 && columns[0]?.name === placeholderColumn
 }

@@ -1,0 +1,47 @@
+// The dependency graph of a pipeline: order, ancestors and critical path.
+import { Fault } from 'troupe'
+import type { Pipeline, TaskSpec } from './pipeline.ts'
+
+export function dependenciesOf(task: TaskSpec | undefined): string[] {
+  return [...new Set([...(task?.inputs ?? []), ...(task?.after ?? [])])]
+}
+
+/** The given tasks and all that they depend on, dependencies first. Throws `pipeline-cyclic`. */
+export function taskOrder(
+  { tasks }: Pipeline,
+  names: readonly string[] = Object.keys(tasks),
+  parentsOf: (task: TaskSpec) => readonly string[] = dependenciesOf,
+): [name: string, task: TaskSpec][] {
+  const order = new Map<string, TaskSpec>()
+  function visit(name: string, path: readonly string[]): void {
+    const task = Object.hasOwn(tasks, name) ? tasks[name] : undefined
+    if (task === undefined || order.has(name)) return
+    if (path.includes(name)) {
+      const cycle = [...path.slice(path.indexOf(name)), name].toReversed().join(' → ')
+      throw new Fault('pipeline-cyclic', `The tasks form a cycle: ${cycle}`, { hint: 'Remove one of these dependencies.' })
+    }
+    for (const parent of parentsOf(task)) visit(parent, [...path, name])
+    order.set(name, task)
+  }
+  for (const name of names) visit(name, [])
+  return [...order]
+}
+
+/** The sources whose rows reach a task. */
+export function sourcesOf(pipeline: Pipeline, name: string): [name: string, task: TaskSpec][] {
+  return taskOrder(pipeline, [name], (task) => task.inputs ?? []).filter(([, task]) => task.read !== undefined)
+}
+
+/** The chain of dependent tasks with the longest total duration. */
+export function criticalPath(pipeline: Pipeline, durationMs: (name: string) => number): string[] {
+  const chains = new Map<string, { totalMs: number; names: string[] }>()
+  function longest(names: readonly string[]): { totalMs: number; names: string[] } {
+    const candidates = names.flatMap((name) => chains.get(name) ?? [])
+    return candidates.reduce((best, each) => (each.totalMs >= best.totalMs ? each : best), { totalMs: 0, names: [] })
+  }
+  for (const [name, task] of taskOrder(pipeline)) {
+    const before = longest(dependenciesOf(task))
+    chains.set(name, { totalMs: before.totalMs + durationMs(name), names: [...before.names, name] })
+  }
+  return longest([...chains.keys()]).names
+}

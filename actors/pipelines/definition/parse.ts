@@ -1,0 +1,118 @@
+// Parses a definition, and checks everything that needs no connection or data.
+import { Fault, nextCronTime } from 'troupe'
+import { messageOf } from '../data/libraries.ts'
+import { dependenciesOf, taskOrder } from './graph.ts'
+import { kindOf, namePattern, pipelineTasksMax, taskKinds } from './pipeline.ts'
+import type { Issue, Pipeline, TaskSpec } from './pipeline.ts'
+
+/** Characters in a pipeline definition. */
+const definitionLengthMax = 262_144
+
+export interface Parsed {
+  /** Undefined if there are issues. */
+  readonly pipeline: Pipeline | undefined
+  readonly issues: readonly Issue[]
+  /** The definition as YAML or JSON. */
+  readonly text: string
+  /** Adds the line number. */
+  locate(this: void, issue: Issue): Issue
+}
+
+/** @param source YAML, JSON or an object */
+export async function parseDefinition(source: unknown): Promise<Parsed> {
+  const [yaml, { schemaIssues }] = await Promise.all([import('yaml'), import('./schema.ts')])
+  const text = typeof source === 'string' ? source.replaceAll(/\r\n?/g, '\n') : yaml.stringify(source ?? null, { aliasDuplicateObjects: false })
+  if (text.length > definitionLengthMax) {
+    throw new Fault('pipeline-too-large', `The definition has more than ${definitionLengthMax} characters`, {
+      hint: 'Split it into several pipelines.',
+    })
+  }
+  const lineCounter = new yaml.LineCounter()
+  const document = yaml.parseDocument(text, { lineCounter, prettyErrors: false, merge: true, logLevel: 'error' })
+  // YAML would read 007 as 7 and round long numbers.
+  yaml.visit(document, {
+    Scalar(_, node) {
+      if (typeof node.value === 'number' && /^(0\d+|-?\d{16,})$/.test(node.source ?? '')) node.value = node.source
+    },
+  })
+  function locate(issue: Issue): Issue {
+    for (const path = issue.path.split('.'); path.length > 0 && typeof source === 'string'; path.pop()) {
+      const node = document.getIn(path, true)
+      if (yaml.isNode(node)) return { ...issue, line: lineCounter.linePos(node.range?.[0] ?? 0).line }
+    }
+    return issue
+  }
+
+  let issues: Issue[] = document.errors
+    .slice(0, 1)
+    .map(({ message, pos }) => ({ severity: 'error', path: '', message, line: lineCounter.linePos(pos[0]).line }))
+  let value: unknown
+  // The round trip through JSON refuses circular aliases.
+  if (issues.length === 0) issues = issuesThrown('', () => (value = JSON.parse(JSON.stringify(document.toJS())) as unknown))
+  if (issues.length === 0) issues = await schemaIssues(value)
+  if (issues.length === 0) issues = [...structureIssues(value as Pipeline)]
+  return { pipeline: issues.length === 0 ? (value as Pipeline) : undefined, issues: issues.map(locate), text, locate }
+}
+
+/** Parses YAML, JSON or an object. Rejects with `pipeline-invalid`. */
+export async function parsePipeline(source: unknown): Promise<Pipeline> {
+  const { pipeline, issues } = await parseDefinition(source)
+  if (pipeline === undefined) throw pipelineInvalid(issues)
+  return pipeline
+}
+
+export function formatIssue({ path, message, line }: Issue): string {
+  return [line === undefined ? '' : `line ${line}`, path, message].filter((part) => part !== '').join(': ')
+}
+
+export function pipelineInvalid(issues: readonly Issue[]): Fault {
+  const errors = issues.filter(({ severity }) => severity === 'error').slice(0, 10)
+  return new Fault('pipeline-invalid', `The pipeline is invalid: ${errors.map(formatIssue).join('; ')}`, {
+    hint: 'Correct the definition; "troupe pipeline schema" lists its keys.',
+    details: { issues: errors },
+  })
+}
+
+const error = (path: string, message: string): Issue => ({ severity: 'error', path, message })
+const nameRule = 'A name starts with a letter and has up to 48 ASCII letters, digits, _ or -'
+
+function issuesThrown(path: string, action: () => unknown): Issue[] {
+  try {
+    action()
+    return []
+  } catch (thrown) {
+    return [error(path, messageOf(thrown))]
+  }
+}
+
+function* structureIssues(pipeline: Pipeline): Generator<Issue> {
+  const names = Object.keys(pipeline.tasks)
+  if (!namePattern.test(pipeline.name)) yield error('name', nameRule)
+  if (names.length === 0 || names.length > pipelineTasksMax) {
+    yield error('tasks', `A pipeline has 1 to ${pipelineTasksMax} tasks`)
+    return
+  }
+  if (new Set(names.map((name) => name.toLowerCase())).size < names.length) yield error('tasks', 'Two names differ only in case')
+  for (const [name, task] of Object.entries(pipeline.tasks)) {
+    if (!namePattern.test(name)) yield error(`tasks.${name}`, nameRule)
+    if (name in Object.prototype) yield error(`tasks.${name}`, 'This name is reserved')
+    for (const problem of taskProblems(task, names)) yield error(`tasks.${name}`, problem)
+  }
+  yield* issuesThrown('tasks', () => taskOrder(pipeline))
+  yield* issuesThrown('schedule', () => nextScheduled(pipeline, 0))
+}
+
+function* taskProblems(task: TaskSpec, names: readonly string[]): Generator<string> {
+  const kind = kindOf(task)
+  const inputs = task.inputs?.length ?? 0
+  if (taskKinds.filter((each) => task[each] !== undefined).length !== 1) yield `A task has exactly one of ${taskKinds.join(', ')}`
+  else if (kind === 'read' && inputs > 0) yield 'A read task has no inputs; use after to order it'
+  else if (kind === 'waitMs' ? inputs > 1 : kind !== 'read' && kind !== 'sql' && inputs !== 1) yield `A ${kind} task takes one task in inputs`
+  if (kind !== 'read' && task.drift !== undefined) yield 'Only a read task has a drift policy'
+  for (const name of dependenciesOf(task)) if (!names.includes(name)) yield `There is no task "${name}"`
+}
+
+/** The next time of the pipeline's schedule, if it has one. */
+export function nextScheduled({ schedule }: Pipeline, afterMs: number): number | undefined {
+  return schedule && nextCronTime({ pattern: schedule.cron, timeZone: schedule.timeZone ?? 'UTC' }, afterMs)
+}

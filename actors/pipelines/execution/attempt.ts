@@ -1,0 +1,89 @@
+// One attempt of a task in a real run: it fetches the inputs, does the work and stores the results.
+import { randomUUID } from 'node:crypto'
+import { Fault } from 'troupe'
+import { Workspace } from '../data/workspace.ts'
+import { openBatch } from '../storage/artifact-store.ts'
+import { resolveEndpoint, withDriver } from './endpoint.ts'
+import { inWorkspace } from './inspect.ts'
+import { checkRejected, performTask } from './perform-task.ts'
+import type { FaultRecord } from 'troupe'
+import type { Table } from '../data/columns.ts'
+import type { Params, Pipeline, TaskSpec } from '../definition/pipeline.ts'
+import type { Batch } from '../storage/artifact-store.ts'
+import type { Environment } from './environment.ts'
+import type { Checkpoint } from './read-source.ts'
+
+export interface TaskJob {
+  readonly project: string
+  readonly name: string
+  readonly task: TaskSpec
+  readonly taskId: string
+  /** Unique to the run. It is also the folder of the run's artifacts. */
+  readonly runId: string
+  readonly inputs: Readonly<Record<string, Batch | undefined>>
+  readonly connections: Pipeline['connections']
+  readonly params: Params
+  readonly variables: Params
+  readonly checkpoint: Checkpoint | undefined
+  readonly timeoutMs: number
+}
+
+export interface Outcome {
+  output?: Batch | undefined
+  rejected?: Batch | undefined
+  checkpoint?: Checkpoint | undefined
+  fault?: FaultRecord | undefined
+}
+
+/** A failure is part of the outcome. */
+export async function runAttempt(job: TaskJob, environment: Environment, cancel: AbortSignal, log: (message: string) => void): Promise<Outcome> {
+  const { name, task, timeoutMs } = job
+  const timeout = new AbortController()
+  using _ = setTimeout(() => {
+    timeout.abort(new Fault('task-expired', `The task timed out after ${timeoutMs} ms`, { hint: 'Raise its timeoutMs.' }))
+  }, timeoutMs)
+  const signal = AbortSignal.any([cancel, timeout.signal])
+  const outcome: Outcome = {}
+  try {
+    await using workspace = new Workspace({ signal, log, memoryMiB: task.memoryMiB, parent: environment.temporaryFolder })
+    const store = await environment.store()
+    const inputs = new Map<string, Table>()
+    for (const [input, batch] of Object.entries(job.inputs)) {
+      if (batch !== undefined) inputs.set(input, await openBatch(store, batch, workspace))
+    }
+    async function keep(table: Table | undefined): Promise<Batch | undefined> {
+      if (table === undefined) return undefined
+      for (const [input, { file }] of inputs) if (file === table.file) return job.inputs[input]
+      // An attempt that was given up may still be running, so no two attempts share a key.
+      const key = `${job.runId}/${name}-${randomUUID()}.parquet`
+      await store.put(key, table.file)
+      return { key, columns: table.columns, rows: table.rows }
+    }
+    const loadId = `${job.runId}/${name}`
+    const result = await performTask(task, { ...job, mode: 'run', workspace, environment, store, inputs, loadId })
+    const rejected = await workspace.rejectedRows()
+    outcome.rejected = await keep(rejected)
+    await checkRejected(task, workspace, rejected)
+    outcome.output = await keep(result.table)
+    outcome.checkpoint = result.checkpoint
+  } catch (error) {
+    outcome.fault = Fault.wrap(signal.aborted ? signal.reason : error, 'task-failed', `Cannot run "${name}"`).toJSON()
+  }
+  return outcome
+}
+
+/** Confirms a position to a source or, without a position, frees what the source keeps for the task. */
+export function settleSource(
+  job: Pick<TaskJob, 'task' | 'taskId' | 'connections' | 'variables'>,
+  position: unknown,
+  environment: Environment,
+  signal: AbortSignal,
+): Promise<void> {
+  return inWorkspace({ environment, signal }, async (workspace) => {
+    const source = await resolveEndpoint(job.task.read ?? {}, 'read', { ...job, environment })
+    const context = { workspace, taskId: job.taskId, store: await environment.store() }
+    await withDriver(source, workspace.signal, (driver, options) =>
+      position === undefined ? driver.release?.(options, context) : driver.commit?.(options, position, context),
+    )
+  })
+}

@@ -1,0 +1,110 @@
+// Finds the errors of a pipeline before it runs, by binding every task to the columns of its sources.
+import { Fault } from 'troupe'
+import { changeColumn } from '../data/columns.ts'
+import { sourcesOf } from '../definition/graph.ts'
+import { parseDefinition } from '../definition/parse.ts'
+import { kindOf } from '../definition/pipeline.ts'
+import { resolveParams, variablesOf } from '../definition/variables.ts'
+import { evaluate } from './dry-run.ts'
+import { hidePassword, isIncremental, resolveEndpoint } from './endpoint.ts'
+import { localEnvironment } from './environment.ts'
+import type { Column } from '../data/columns.ts'
+import type { Issue, Pipeline } from '../definition/pipeline.ts'
+import type { DryRunOptions, DryRunTask } from './dry-run.ts'
+import type { Resolved } from './endpoint.ts'
+
+export interface Validation {
+  readonly isValid: boolean
+  readonly issues: readonly Issue[]
+  /** Set if the structure is valid, even if a task is not. */
+  readonly pipeline: Pipeline | undefined
+  readonly text: string
+  /** The output of each task; empty if it is not known before a run. */
+  readonly columns: Readonly<Record<string, readonly Column[]>>
+  /** The sources that read only new rows. */
+  readonly incremental: readonly string[]
+}
+
+export interface ValidateOptions extends DryRunOptions {
+  /** Report a source that cannot be read now as a warning. */
+  readonly allowUnreadable?: boolean
+}
+
+/** @param source YAML, JSON or an object */
+export async function validatePipeline(source: unknown, options: ValidateOptions = {}): Promise<Validation> {
+  const { pipeline, text, locate, issues: syntax } = await parseDefinition(source)
+  if (pipeline === undefined) return { isValid: false, issues: syntax, pipeline, text, columns: {}, incremental: [] }
+  const { environment = localEnvironment() } = options
+  const variables = variablesOf(pipeline, resolveParams(pipeline, options.params), 0, Date.now())
+  const scope = { environment, variables, connections: pipeline.connections }
+  const results = new Map((await evaluate(pipeline, 'validate', options)).map((result) => [result.name, result]))
+  const issues = environment.isConfined ? credentialIssues(pipeline) : []
+  const endpoints = new Map<string, Resolved>()
+
+  for (const [name, result] of results) {
+    const task = pipeline.tasks[name] ?? {}
+    const report = (severity: Issue['severity'], message: string): number => issues.push({ severity, path: `tasks.${name}.${kindOf(task)}`, message })
+    const endpoint = task.read ?? task.write
+    try {
+      if (endpoint !== undefined) endpoints.set(name, await resolveEndpoint(endpoint, task.read ? 'read' : 'write', scope))
+    } catch (error) {
+      if (!Fault.is(error)) throw error
+      report('error', `${error.message}. ${error.hint}`)
+      continue
+    }
+    if (result.fault !== undefined) {
+      const mayBeLate = options.allowUnreadable === true || task.after !== undefined
+      const isTolerated = task.read !== undefined && mayBeLate && result.fault.code !== 'column-unknown'
+      report(isTolerated ? 'warning' : 'error', `${result.fault.message.replace(/[.!]$/, '')}. ${result.fault.hint}`)
+    } else if (result.status === 'skipped') report('error', 'An input has no rows to pass on; list it under after')
+    else if (task.write !== undefined) {
+      const sources = sourcesOf(pipeline, name).flatMap(([each]) => endpoints.get(each) ?? [])
+      const problem = sinkProblem(task.write, endpoints.get(name), sources, result)
+      if (problem !== undefined) report(...problem)
+    } else if (result.columns.length === 0 && ['read', 'javascript', 'python'].includes(kindOf(task))) {
+      report('warning', 'Its columns are known only in a run, so later tasks are checked for syntax only')
+    }
+  }
+  return {
+    isValid: issues.every(({ severity }) => severity !== 'error'),
+    issues: issues.map(locate),
+    pipeline,
+    text,
+    columns: Object.fromEntries([...results].map(([name, { columns }]) => [name, columns])),
+    incremental: [...endpoints].filter(([name, each]) => pipeline.tasks[name]?.read && isIncremental(each)).map(([name]) => name),
+  }
+}
+
+/** Combinations of sources and sinks that would lose rows. */
+function sinkProblem(
+  write: Readonly<Record<string, unknown>>,
+  sink: Resolved | undefined,
+  sources: readonly Resolved[],
+  { columns }: DryRunTask,
+): [Issue['severity'], string] | undefined {
+  const replaces = sink?.connector.options['mode'] !== undefined && (write['mode'] ?? 'replace') === 'replace'
+  if (replaces && sources.some(isIncremental) && !/\$\{run\.(id|time)\}/.test(JSON.stringify(write))) {
+    return [
+      write['mode'] === undefined ? 'error' : 'warning',
+      'Each run would replace the target with only the new rows. Append, upsert, or put ${run.id} in the path.',
+    ]
+  }
+  const isCaptured = sources.some(({ connector }) => connector.name.endsWith('-cdc'))
+  if (isCaptured && write['mode'] === 'upsert' && columns.length > 0 && !columns.some(({ name }) => name === changeColumn)) {
+    return ['error', `Keep the column ${changeColumn}, or deleted rows would be written as empty ones`]
+  }
+  return undefined
+}
+
+/** A server keeps every version and shows it to viewers. */
+function credentialIssues({ connections = {} }: Pipeline): Issue[] {
+  return Object.entries(connections).flatMap(([name, options]) =>
+    Object.entries(options).flatMap(([option, value]): Issue[] => {
+      const text = JSON.stringify(value)
+      const isSecret = /password|token|secret|headers/i.test(option) || hidePassword(text) !== text
+      if (!isSecret || text.includes('${env.')) return []
+      const message = 'A saved definition must not contain credentials. Use ${env.NAME} here and "connector save" on the server.'
+      return [{ severity: 'error', path: `connections.${name}.${option}`, message }]
+    }),
+  )
+}

@@ -1,0 +1,129 @@
+// The journaled state of a pipeline: its current version, checkpoints, queue and recent runs.
+import type { FaultRecord } from 'troupe'
+import type { Params, Pipeline } from '../definition/pipeline.ts'
+import type { Checkpoint } from '../execution/read-source.ts'
+import type { RunResult, RunStatus } from './run-state.ts'
+
+/** Versions that a pipeline keeps. */
+const pipelineVersionsMax = 100
+/** Characters in all kept versions of a pipeline. */
+const pipelineHistoryLengthMax = 2_000_000
+
+export interface Version {
+  readonly version: number
+  readonly text: string
+  readonly author: string
+  readonly message?: string | undefined
+  readonly savedMs: number
+}
+
+export interface RunSummary {
+  readonly number: number
+  readonly status: RunStatus
+  readonly trigger: 'manual' | 'schedule' | 'webhook' | 'backfill'
+  readonly caller: string
+  readonly params: Params
+  readonly logicalMs: number
+  /** Deduplicates the trigger. */
+  readonly requestId?: string | undefined
+  /** Set at the first start. */
+  readonly runId?: string
+  readonly version?: number
+  readonly startedMs?: number
+  readonly endedMs?: number | undefined
+  readonly rowsRead?: number
+  readonly rowsWritten?: number
+  readonly rowsRejected?: number
+  readonly fault?: FaultRecord | undefined
+  /** Its stored rows have been removed. */
+  readonly isExpired?: boolean
+  /** Descriptions of unusual volume or duration. */
+  readonly anomalies?: readonly string[]
+}
+
+export interface Settings {
+  isDeleted: boolean
+  isPaused: boolean
+  nextMs: number | undefined
+  webhookHash: string | undefined
+  checkpoints: Readonly<Record<string, Checkpoint>>
+  /** This run must succeed before another starts, or the next would load its rows again. */
+  partlyLoaded: number | undefined
+}
+
+export interface PipelineState extends Settings {
+  readonly project: string
+  readonly name: string
+  /** Distinguishes equally named pipelines of different installations in slots and sessions. */
+  id: string
+  current: { readonly pipeline: Pipeline; readonly incremental: readonly string[] } | undefined
+  versions: readonly Version[]
+  runs: readonly RunSummary[]
+  lastNumber: number
+  totals: Readonly<Record<string, number>>
+}
+
+export function initialState(key: string): PipelineState {
+  const [project = '', name = ''] = key.split('.')
+  return {
+    project,
+    name,
+    id: '',
+    current: undefined,
+    versions: [],
+    runs: [],
+    lastNumber: 0,
+    totals: {},
+    isDeleted: false,
+    isPaused: false,
+    nextMs: undefined,
+    webhookHash: undefined,
+    checkpoints: {},
+    partlyLoaded: undefined,
+  }
+}
+
+function runChanged(state: PipelineState, change: Partial<RunSummary> & { number: number }): void {
+  const index = state.runs.findIndex(({ number }) => number === change.number)
+  const run = state.runs[index]
+  if (run !== undefined) state.runs = state.runs.with(index, { ...run, ...change })
+}
+
+export const pipelineEvents = {
+  saved(state: PipelineState, { id, current, version }: Pick<PipelineState, 'id' | 'current'> & { version: Version }): void {
+    const versions = [...state.versions, version].slice(-pipelineVersionsMax)
+    while (versions.reduce((sum, { text }) => sum + text.length, 0) > pipelineHistoryLengthMax) versions.shift()
+    Object.assign(state, { id, current, versions })
+  },
+  changed(state: PipelineState, settings: Partial<Settings>): void {
+    Object.assign(state, settings)
+  },
+  queued(state: PipelineState, runs: readonly RunSummary[]): void {
+    state.runs = [...state.runs, ...runs]
+    state.lastNumber += runs.length
+  },
+  runChanged,
+  finished(state: PipelineState, result: RunResult & { endedMs: number; anomalies: readonly string[] }): void {
+    const { checkpoints, isPartlyLoaded, ...summary } = result
+    const before = state.runs.find(({ number }) => number === result.number)
+    const totals = { ...state.totals, [result.status]: (state.totals[result.status] ?? 0) + 1 }
+    for (const name of ['rowsRead', 'rowsWritten', 'rowsRejected'] as const) {
+      totals[name] = (totals[name] ?? 0) + Math.max(0, result[name] - (before?.[name] ?? 0))
+    }
+    runChanged(state, summary)
+    state.totals = totals
+    state.checkpoints = { ...state.checkpoints, ...checkpoints }
+    state.partlyLoaded = isPartlyLoaded ? result.number : undefined
+  },
+  forgotten(state: PipelineState, number: number): void {
+    state.runs = state.runs.filter((run) => run.number !== number)
+  },
+}
+
+export function isFinished({ status }: Pick<RunSummary, 'status'>): boolean {
+  return status !== 'queued' && status !== 'running'
+}
+
+export function durationOf({ startedMs, endedMs }: { startedMs?: number; endedMs?: number | undefined }): number {
+  return startedMs === undefined || endedMs === undefined ? 0 : Math.round(endedMs - startedMs)
+}

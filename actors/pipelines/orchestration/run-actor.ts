@@ -1,0 +1,184 @@
+// One run of a pipeline. It journals every change of a task before acting on it, and resumes after recovery.
+import { defineActor } from 'troupe'
+import { messageOf } from '../data/libraries.ts'
+import { variablesOf } from '../definition/variables.ts'
+import { settleSource } from '../execution/attempt.ts'
+import { actorEnvironment, taskIdOf } from '../execution/environment.ts'
+import { exportEvents, taskEvents } from './export-actor.ts'
+import { afterProgress, initialTasks, isActive, resultOf, schedule, withLog } from './run-state.ts'
+import { taskActor } from './task-actor.ts'
+import type { Self, TaskDone, TaskFailed } from 'troupe'
+import type { TaskJob } from '../execution/attempt.ts'
+import type { RunJob, Tasks, TaskState } from './run-state.ts'
+import type { Progress } from './task-actor.ts'
+
+/** Time for one attempt of a pipeline task. */
+const taskTimeoutMsDefault = 3_600_000
+
+export interface RunState {
+  job: RunJob | undefined
+  tasks: Tasks
+  isRunning: boolean
+  isCancelled: boolean
+}
+
+const events = {
+  started(state: RunState, { job, tasks }: { job: RunJob; tasks: Tasks }): void {
+    Object.assign(state, { job, tasks, isRunning: true, isCancelled: false })
+  },
+  tasksChanged(state: RunState, changes: Tasks): void {
+    state.tasks = { ...state.tasks, ...changes }
+  },
+  cancelled(state: RunState): void {
+    state.isCancelled = true
+  },
+  ended(state: RunState): void {
+    state.isRunning = false
+  },
+}
+
+type RunSelf = Self<RunState, typeof events>
+
+export const runActor = defineActor('pipeline-run', {
+  state: (_key: string): RunState => ({ job: undefined, tasks: {}, isRunning: false, isCancelled: false }),
+  events,
+  started(self: RunSelf): void {
+    if (self.state.isRunning) self.after(0, 'resume')
+  },
+  on: {
+    /** Also reruns. */
+    async start(self: RunSelf, job: RunJob): Promise<void> {
+      // The durable timer activates this entity after a restart or failover.
+      self.every(2000, 'wake', undefined, { durable: true })
+      await self.persist('started', { job, tasks: initialTasks(job, self.state.job, self.state.tasks) })
+      await advance(self)
+    },
+    wake: (): void => undefined,
+    resume,
+    advance: (self: RunSelf): Promise<void> => advance(self),
+    async cancel(self: RunSelf): Promise<void> {
+      if (!self.state.isRunning) return
+      await self.persist('cancelled')
+      await resume(self)
+    },
+
+    poll: (self: RunSelf, name: string): void => poll(self, name),
+    async polled(self: RunSelf, { value, context: name }: TaskDone<Progress | null, string>): Promise<void> {
+      const { job, tasks } = self.state
+      const before = tasks[name]
+      if (job === undefined || before?.status !== 'running') return
+      const task = afterProgress(job.pipeline, name, before, value, self.now())
+      if (task.status !== 'running') return advance(self, { [name]: task })
+      if (task.node !== before.node || task.logged !== before.logged) await self.persist('tasksChanged', { [name]: task })
+      poll(self, name)
+    },
+    pollFailed(self: RunSelf, { fault, context: name }: TaskFailed<string>): void {
+      self.log.warn(`Cannot reach the task "${name}"; retrying: ${fault.message}`)
+      self.after(1000, 'poll', name, { key: `repoll:${name}` })
+    },
+
+    async confirmed(self: RunSelf, { value: problems }: TaskDone<[name: string, message: string][]>): Promise<void> {
+      for (const [name, message] of problems) {
+        const task = self.state.tasks[name]
+        if (task) await self.persist('tasksChanged', { [name]: withLog(task, { atMs: self.now(), message }) })
+      }
+      await end(self)
+    },
+
+    async removeArtifacts(self: RunSelf): Promise<void> {
+      const { job, tasks } = self.state
+      if (job === undefined) return
+      try {
+        await (await actorEnvironment(self, job.project).store()).remove(`${job.runId}/`)
+      } catch (error) {
+        self.log.warn(`Cannot remove the results of ${Object.keys(tasks).length} tasks; retrying: ${messageOf(error)}`)
+        self.after(600_000, 'removeArtifacts', undefined, { durable: true })
+      }
+    },
+    // The history is deleted outside the reliable message, whose receipt is a record too.
+    expire: (self: RunSelf): void => void self.after(1000, 'forget'),
+    forget: (self: RunSelf): Promise<void> => self.forget(),
+    status: ({ state }: RunSelf): { pipeline: RunJob['pipeline'] | undefined; tasks: Tasks } => ({
+      pipeline: state.job?.pipeline,
+      tasks: state.tasks,
+    }),
+  },
+})
+
+async function resume(self: RunSelf): Promise<void> {
+  for (const name of Object.keys(self.state.tasks)) poll(self, name)
+  await advance(self)
+}
+
+/** Records the end of a task and the start of its successors in one write. */
+async function advance(self: RunSelf, ended: Tasks = {}): Promise<void> {
+  const { job, isRunning, isCancelled } = self.state
+  if (job === undefined || !isRunning) return
+  const nowMs = self.now()
+  const changes = { ...ended, ...schedule(job.pipeline, { ...self.state.tasks, ...ended }, isCancelled, nowMs) }
+  if (Object.keys(changes).length > 0) await self.persist('tasksChanged', changes)
+  for (const name of Object.keys(changes)) poll(self, name, true)
+
+  const tasks: TaskState[] = Object.values(self.state.tasks)
+  const delays = tasks.filter(isActive).map(({ retryAtMs = 0 }) => retryAtMs - nowMs).filter((delayMs) => delayMs > 0)
+  if (delays.length > 0) self.after(Math.min(...delays), 'advance')
+  if (tasks.some(isActive)) return
+  if (job.incremental.length > 0 && tasks.every(({ status }) => status === 'succeeded')) confirmPositions(self, job)
+  else await end(self)
+}
+
+function poll(self: RunSelf, name: string, starts = false): void {
+  const { job, tasks, isCancelled } = self.state
+  const task = tasks[name]
+  if (job === undefined || task?.status !== 'running') return
+  const request = { attempt: task.attempt, job: starts ? taskJob(job, tasks, name) : undefined, cancels: isCancelled }
+  const ref = self.entity(taskActor, `${job.project}.${job.pipeline.name}.${job.number}.${name}`)
+  const options = { key: `poll:${name}`, done: 'polled', failed: 'pollFailed', context: name }
+  self.task(() => ref.ask('poll', request, { timeoutMs: 15_000 }), options)
+}
+
+function taskJob(job: RunJob, tasks: Tasks, name: string): TaskJob {
+  const { project, runId, pipeline, params } = job
+  const task = pipeline.tasks[name] ?? {}
+  return {
+    project,
+    runId,
+    name,
+    task,
+    params,
+    taskId: taskIdOf(job.pipelineId, name),
+    inputs: Object.fromEntries((task.inputs ?? []).map((input) => [input, tasks[input]?.output])),
+    connections: pipeline.connections,
+    variables: variablesOf(pipeline, params, job.number, job.logicalMs),
+    checkpoint: job.checkpoints[name],
+    timeoutMs: task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0),
+  }
+}
+
+/** Every sink has committed and the journal has recorded it, so the sources may discard what was read. */
+function confirmPositions(self: RunSelf, job: RunJob): void {
+  const { tasks } = self.state
+  const environment = actorEnvironment(self, job.project)
+  async function confirm(signal: AbortSignal): Promise<[string, string][]> {
+    const problems: [string, string][] = []
+    for (const name of job.incremental) {
+      const position = tasks[name]?.checkpoint?.position
+      if (position === undefined) continue
+      await settleSource(taskJob(job, tasks, name), position, environment, signal).catch((error: unknown) => {
+        problems.push([name, `Cannot confirm the position; the next run will: ${messageOf(error)}`])
+      })
+    }
+    return problems
+  }
+  self.task(confirm, { key: 'confirm', done: 'confirmed', failed: 'advance' })
+}
+
+async function end(self: RunSelf): Promise<void> {
+  const { job, tasks, isCancelled, isRunning } = self.state
+  if (job === undefined || !isRunning) return
+  self.cancel('wake')
+  self.cancel('advance')
+  job.owner.tell('finished', resultOf(job, tasks, isCancelled), { reliable: true })
+  exportEvents(self, 'task', () => taskEvents(job, tasks))
+  await self.persist('ended')
+}
