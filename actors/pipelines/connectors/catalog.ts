@@ -5,7 +5,11 @@ import type { Connector, OptionSpec } from './connector.ts'
 
 type Options = Connector['options']
 
-const required = (type: OptionSpec['type'], summary: string): OptionSpec => ({ type, summary, isRequired: true })
+const required = (type: OptionSpec['type'], summary: string): OptionSpec => ({
+  type,
+  summary,
+  isRequired: true,
+})
 const onRead = (type: OptionSpec['type'], summary: string): OptionSpec => ({ type, summary, scope: 'read' })
 const setting = (summary: string): OptionSpec => ({ type: 'text', summary, scope: 'connection' })
 const address = (summary: string): OptionSpec => ({ ...setting(summary), isRequired: true })
@@ -17,18 +21,29 @@ export const sourceOptions: Options = {
   cursorInclusive: onRead('boolean', 'also read the rows with the last value again'),
 }
 
-const login: Options = { username: setting('user name'), password: { ...setting('password'), isSecret: true } }
+const login: Options = {
+  username: setting('user name'),
+  password: { ...setting('password'), isSecret: true },
+}
 const encoding = onRead('text', 'such as windows-1251; detected by default')
 const records = onRead('text', 'the path of the list of records, such as data.items')
 const batchRows = onRead('count', 'the number of messages or changes after which a run stops reading')
-const replace: OptionSpec = { type: 'text', summary: 'a file is replaced', scope: 'write', choices: ['replace'] }
+const replace: OptionSpec = {
+  type: 'text',
+  summary: 'a file is replaced',
+  scope: 'write',
+  choices: ['replace'],
+}
 
 const sheet: Options = {
   header: { type: 'boolean', summary: 'whether the first row has the column names; default true' },
   skipRows: onRead('count', 'rows above the header; detected by default'),
   footerRows: onRead('count', 'rows to ignore at the end'),
   decimal: { ...onRead('text', 'the decimal separator'), choices: ['.', ','] },
-  dateOrder: { ...onRead('text', 'the order in dates such as 01/02/2024'), choices: ['day-first', 'month-first'] },
+  dateOrder: {
+    ...onRead('text', 'the order in dates such as 01/02/2024'),
+    choices: ['day-first', 'month-first'],
+  },
 }
 
 const formatOptions: Readonly<Record<FormatName, Options>> = {
@@ -36,7 +51,11 @@ const formatOptions: Readonly<Record<FormatName, Options>> = {
     ...sheet,
     encoding,
     delimiter: { type: 'text', summary: 'the field separator; detected by default' },
-    escapeFormulas: { type: 'boolean', summary: "put ' before text that looks like a formula", scope: 'write' },
+    escapeFormulas: {
+      type: 'boolean',
+      summary: "put ' before text that looks like a formula",
+      scope: 'write',
+    },
   },
   json: { encoding, records },
   jsonl: { encoding },
@@ -64,7 +83,11 @@ function file(name: FormatName, title: string): Connector {
     title,
     isLocal: true,
     guarantees: fileGuarantees,
-    options: { path: required('path', 'the file; * in its name reads several'), mode: replace, ...formatOptions[name] },
+    options: {
+      path: required('path', 'the file; * in its name reads several'),
+      mode: replace,
+      ...formatOptions[name],
+    },
     load: async () => (await import('./files.ts')).fileDriver(name),
   }
 }
@@ -105,7 +128,10 @@ const builtIn: readonly Connector[] = [
   {
     name: 'clickhouse',
     title: 'ClickHouse',
-    guarantees: { read: 'The result of one query', write: 'Replace and upsert are idempotent; append is at least once' },
+    guarantees: {
+      read: 'The result of one query',
+      write: 'Replace and upsert are idempotent; append is at least once',
+    },
     options: {
       url: address('such as http://host:8123'),
       database: setting('the name of the database'),
@@ -137,7 +163,10 @@ const builtIn: readonly Connector[] = [
   {
     name: 'http',
     title: 'HTTP API',
-    guarantees: { read: 'Every page, without a snapshot', write: 'At least once, with an Idempotency-Key header' },
+    guarantees: {
+      read: 'Every page, without a snapshot',
+      write: 'At least once, with an Idempotency-Key header',
+    },
     options: {
       url: address('the base URL'),
       token: { ...setting('a bearer token'), isSecret: true },
@@ -173,8 +202,16 @@ const builtIn: readonly Connector[] = [
     name: 'redis',
     title: 'Redis Streams',
     isIncremental: true,
-    guarantees: { read: 'Exactly once, by the stored entry id', write: 'Exactly once, for retries within 7 days' },
-    options: { url: address('such as redis://host:6379'), ...login, stream: required('text', 'its key'), batchRows },
+    guarantees: {
+      read: 'Exactly once, by the stored entry id',
+      write: 'Exactly once, for retries within 7 days',
+    },
+    options: {
+      url: address('such as redis://host:6379'),
+      ...login,
+      stream: required('text', 'its key'),
+      batchRows,
+    },
     load: async () => (await import('./brokers/redis.ts')).redis,
   },
   {

@@ -22,7 +22,8 @@ interface ClickHouseOptions extends SinkOptions {
 const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '\n': '\\n', '\r': '\\r' }
 const unescapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', b: '\b', f: '\f', 0: '\0' }
 const identifier = (name: string): string => `\`${name.replaceAll(/[\\`]/g, '\\$&')}\``
-const encode = (text: string | null): string => text?.replaceAll(/[\\\t\n\r]/g, (each) => escapes[each] ?? each) ?? '\\N'
+const encode = (text: string | null): string =>
+  text?.replaceAll(/[\\\t\n\r]/g, (each) => escapes[each] ?? each) ?? '\\N'
 const decode = (text: string): string | null =>
   text === '\\N' ? null : text.replaceAll(/\\(.)/g, (_, each: string) => unescapes[each] ?? each)
 
@@ -39,7 +40,10 @@ class Session implements AsyncDisposable {
     const library = await loadLibrary('@clickhouse/client', () => import('@clickhouse/client'))
     const { url, database = 'default', username = 'default', password = '' } = options
     const log = { level: library.ClickHouseLogLevel.OFF }
-    return new Session(library.createClient({ url, database, username, password, log, request_timeout: 3_600_000 }), signal)
+    return new Session(
+      library.createClient({ url, database, username, password, log, request_timeout: 3_600_000 }),
+      signal,
+    )
   }
 
   async *select(query: string): AsyncGenerator<TextRow> {
@@ -75,13 +79,23 @@ class Session implements AsyncDisposable {
 export const clickhouse: Driver<ClickHouseOptions> = {
   async read(options, { workspace, cursor, limit, typing }) {
     await using session = await Session.open(options, workspace.signal)
-    const source = options.query === undefined ? await latestRows(session, options.table) : `(${options.query.replace(/;\s*$/, '')}\n)`
-    const columns = (await session.describe(source)).map(({ name, type }) => ({ name, type: engineType(type) }))
-    const list = columns.map(({ name, type }) => (type === instantType ? `toString(${identifier(name)}, 'UTC')` : identifier(name)))
+    const source =
+      options.query === undefined
+        ? await latestRows(session, options.table)
+        : `(${options.query.replace(/;\s*$/, '')}\n)`
+    const columns = (await session.describe(source)).map(({ name, type }) => ({
+      name,
+      type: engineType(type),
+    }))
+    const list = columns.map(({ name, type }) =>
+      type === instantType ? `toString(${identifier(name)}, 'UTC')` : identifier(name),
+    )
     const cursorType = columns.find(({ name }) => name === cursor?.column.name)?.type ?? ''
     let filter = ''
     if (cursor?.column.type === cursorType && (isInteger(cursorType) || cursorType === instantType)) {
-      const bound = isInteger(cursorType) ? cursor.value : `toDateTime(${Math.floor(Date.parse(cursor.value) / 1000)})`
+      const bound = isInteger(cursorType)
+        ? cursor.value
+        : `toDateTime(${Math.floor(Date.parse(cursor.value) / 1000)})`
       filter = `WHERE ${identifier(cursor.column.name)} >= ${bound}`
     }
     const spool = workspace.spool()
@@ -116,21 +130,30 @@ export const clickhouse: Driver<ClickHouseOptions> = {
           : `RENAME TABLE ${target} TO ${staging}_old, ${staging} TO ${target}`,
       )
     } finally {
-      for (const name of [staging, `${staging}_old`]) await session.client.command({ query: `DROP TABLE IF EXISTS ${name}` })
+      for (const name of [staging, `${staging}_old`])
+        await session.client.command({ query: `DROP TABLE IF EXISTS ${name}` })
     }
   },
 
   async tables(options, signal) {
     await using session = await Session.open(options, signal)
     const rows = await Array.fromAsync(
-      session.select('SELECT table, name, type, is_in_primary_key FROM system.columns WHERE database = currentDatabase()'),
+      session.select(
+        'SELECT table, name, type, is_in_primary_key FROM system.columns WHERE database = currentDatabase()',
+      ),
     )
-    return [...Map.groupBy(rows as [string, string, string, string][], ([table]) => table)].map(([table, columns]) => ({
-      name: table,
-      columns: columns.map(([, name, type]) => ({ name, type: engineType(type), isNullable: type.includes('Nullable') })),
-      primaryKey: columns.filter((column) => column[3] === '1').map(([, name]) => name),
-      foreignKeys: [],
-    }))
+    return [...Map.groupBy(rows as [string, string, string, string][], ([table]) => table)].map(
+      ([table, columns]) => ({
+        name: table,
+        columns: columns.map(([, name, type]) => ({
+          name,
+          type: engineType(type),
+          isNullable: type.includes('Nullable'),
+        })),
+        primaryKey: columns.filter((column) => column[3] === '1').map(([, name]) => name),
+        foreignKeys: [],
+      }),
+    )
   },
 }
 
@@ -177,9 +200,14 @@ async function createColumns(
     const mapped = clickHouseType(type, isModern)
     return `${identifier(name)} ${key.includes(name) ? mapped : `Nullable(${mapped})`}`
   }
-  const engine = key.length > 0 ? `ReplacingMergeTree ORDER BY (${key.map(identifier).join(', ')})` : 'MergeTree ORDER BY tuple()'
+  const engine =
+    key.length > 0
+      ? `ReplacingMergeTree ORDER BY (${key.map(identifier).join(', ')})`
+      : 'MergeTree ORDER BY tuple()'
   const settings = isModern ? 'SETTINGS non_replicated_deduplication_window = 1000' : ''
-  await session.run(`CREATE TABLE IF NOT EXISTS ${target} (${columns.map(declare).join(', ')}) ENGINE = ${engine} ${settings}`)
+  await session.run(
+    `CREATE TABLE IF NOT EXISTS ${target} (${columns.map(declare).join(', ')}) ENGINE = ${engine} ${settings}`,
+  )
   if (key.length > 0 && !(await isReplacing(session, target))) {
     throw new Fault('key-invalid', `Cannot upsert into ${target}: it is not a ReplacingMergeTree`, {
       hint: 'Use another mode, or let the pipeline create the table.',
@@ -189,15 +217,28 @@ async function createColumns(
   for (const column of columns) {
     const found = existing.find(({ name }) => name === column.name)
     if (found === undefined) await session.run(`ALTER TABLE ${target} ADD COLUMN ${declare(column)}`)
-    else if (engineType(found.type).startsWith('DECIMAL') && scaleOf(engineType(found.type)) < scaleOf(column.type)) {
-      throw new Fault('value-invalid', `The ${found.type} column "${column.name}" would round ${column.type} values`, {
-        hint: 'Widen the column, or cast the value in SQL.',
-      })
+    else if (
+      engineType(found.type).startsWith('DECIMAL') &&
+      scaleOf(engineType(found.type)) < scaleOf(column.type)
+    ) {
+      throw new Fault(
+        'value-invalid',
+        `The ${found.type} column "${column.name}" would round ${column.type} values`,
+        {
+          hint: 'Widen the column, or cast the value in SQL.',
+        },
+      )
     }
   }
 }
 
-async function insert(session: Session, target: string, table: Table, context: WriteContext, isModern: boolean): Promise<void> {
+async function insert(
+  session: Session,
+  target: string,
+  table: Table,
+  context: WriteContext,
+  isModern: boolean,
+): Promise<void> {
   if (table.rows === 0) return
   async function* lines(): AsyncGenerator<string> {
     for await (const chunk of context.workspace.textRows(table)) {

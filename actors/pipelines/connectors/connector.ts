@@ -55,7 +55,11 @@ export interface TableSchema {
   readonly name: string
   readonly columns: readonly (Column & { readonly isNullable: boolean })[]
   readonly primaryKey: readonly string[]
-  readonly foreignKeys: readonly { columns: readonly string[]; table: string; references: readonly string[] }[]
+  readonly foreignKeys: readonly {
+    columns: readonly string[]
+    table: string
+    references: readonly string[]
+  }[]
 }
 
 export interface Subscription {

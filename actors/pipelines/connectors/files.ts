@@ -56,7 +56,10 @@ export const s3: Driver<FileOptions & S3Options> = {
     return readFiles(keys, download, options, context)
   },
   async write(options, table, { workspace }) {
-    await new S3Client(options, workspace.signal).upload(options.path, await encode(workspace, table, options))
+    await new S3Client(options, workspace.signal).upload(
+      options.path,
+      await encode(workspace, table, options),
+    )
   },
 }
 
@@ -74,7 +77,9 @@ async function readFiles(
     try {
       tables.push(await format.read(workspace, file, { ...options, ...typing, previous, limit }))
     } catch (error) {
-      throw Fault.is(error) ? Fault.from({ ...error.toJSON(), message: `${basename(name)}: ${error.message}` }) : error
+      throw Fault.is(error)
+        ? Fault.from({ ...error.toJSON(), message: `${basename(name)}: ${error.message}` })
+        : error
     }
   }
   const [first] = tables
@@ -82,7 +87,9 @@ async function readFiles(
     throw new Fault('file-missing', `There is no file ${options.path}`, { hint: 'Check the path.' })
   }
   if (tables.length === 1) return { table: first }
-  return { table: await workspace.table(tables.map((table) => `FROM ${scan(table)}`).join(' UNION ALL BY NAME ')) }
+  return {
+    table: await workspace.table(tables.map((table) => `FROM ${scan(table)}`).join(' UNION ALL BY NAME ')),
+  }
 }
 
 async function encode(workspace: Workspace, table: Table, options: FileOptions): Promise<string> {
@@ -92,7 +99,12 @@ async function encode(workspace: Workspace, table: Table, options: FileOptions):
   return transformGzip(workspace, options.path, file, createGzip)
 }
 
-async function transformGzip(workspace: Workspace, name: string, file: string, create: () => Transform): Promise<string> {
+async function transformGzip(
+  workspace: Workspace,
+  name: string,
+  file: string,
+  create: () => Transform,
+): Promise<string> {
   if (!/\.gz$/i.test(name)) return file
   const result = workspace.file('data')
   await pipeline(createReadStream(file), create(), createWriteStream(result), { signal: workspace.signal })

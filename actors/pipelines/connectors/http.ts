@@ -30,15 +30,20 @@ export const http: Driver<HttpOptions> = {
     const writer = new RecordWriter(workspace)
     const seen = new Set<string>()
     let url: URL | undefined = firstUrl(options)
-    if (cursor !== undefined && options.cursorParam !== undefined) url.searchParams.set(options.cursorParam, cursor.value)
+    if (cursor !== undefined && options.cursorParam !== undefined)
+      url.searchParams.set(options.cursorParam, cursor.value)
     while (url !== undefined && writer.rows < limit) {
       const response = await request(options, url, workspace.signal)
       const text = await readBody(response)
       const digest = hash('sha1', `${response.headers.get('link')}${text}`)
       if (seen.has(digest) || seen.size >= httpPagesMax) {
-        throw new Fault('paging-invalid', `${url.pathname} repeats a page or has more than ${httpPagesMax} pages`, {
-          hint: 'Check the paging options against the API.',
-        })
+        throw new Fault(
+          'paging-invalid',
+          `${url.pathname} repeats a page or has more than ${httpPagesMax} pages`,
+          {
+            hint: 'Check the paging options against the API.',
+          },
+        )
       }
       seen.add(digest)
       const document = response.status === 204 ? [] : parseJson(text)
@@ -68,7 +73,9 @@ function firstUrl({ url: base, path, search = {}, pageParam }: HttpOptions): URL
     url.pathname = prefix + pathname
     for (const [name, value] of new URLSearchParams(query)) url.searchParams.append(name, value)
     if (!url.pathname.startsWith(prefix)) {
-      throw new Fault('path-denied', `The path "${path}" leads out of the base URL`, { hint: 'Remove ".." from it.' })
+      throw new Fault('path-denied', `The path "${path}" leads out of the base URL`, {
+        hint: 'Remove ".." from it.',
+      })
     }
   }
   for (const [name, value] of Object.entries(search)) url.searchParams.set(name, value)
@@ -76,7 +83,13 @@ function firstUrl({ url: base, path, search = {}, pageParam }: HttpOptions): URL
   return url
 }
 
-function nextUrl(options: HttpOptions, url: URL, response: Response, document: unknown, count: number): URL | undefined {
+function nextUrl(
+  options: HttpOptions,
+  url: URL,
+  response: Response,
+  document: unknown,
+  count: number,
+): URL | undefined {
   const next = new URL(url)
   const counter = options.pageParam ?? options.offsetParam
   if (counter !== undefined) {
@@ -94,7 +107,12 @@ function nextUrl(options: HttpOptions, url: URL, response: Response, document: u
 }
 
 /** Follows redirects and retries throttled requests. Credentials go only to the configured origin. */
-async function request(options: HttpOptions, url: URL, signal: AbortSignal, post?: { body: string; id: string }): Promise<Response> {
+async function request(
+  options: HttpOptions,
+  url: URL,
+  signal: AbortSignal,
+  post?: { body: string; id: string },
+): Promise<Response> {
   const headers = new Headers({ accept: 'application/json', ...options.headers })
   if (options.token !== undefined) headers.set('authorization', `Bearer ${options.token}`)
   if (post !== undefined) {
@@ -107,7 +125,12 @@ async function request(options: HttpOptions, url: URL, signal: AbortSignal, post
         hint: 'Set url to the origin that serves the data.',
       })
     }
-    const response = await fetch(url, { headers, signal, redirect: 'manual', ...(post && { method: 'POST', body: post.body }) })
+    const response = await fetch(url, {
+      headers,
+      signal,
+      redirect: 'manual',
+      ...(post && { method: 'POST', body: post.body }),
+    })
     if (response.ok) return response
     await response.body?.cancel()
     const location = post === undefined ? response.headers.get('location') : null
@@ -133,7 +156,9 @@ async function readBody(response: Response): Promise<string> {
   for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
     size += chunk.length
     if (size > documentBytesMax) {
-      throw new Fault('file-too-large', `A page has more than ${documentBytesMax} bytes`, { hint: 'Request smaller pages.' })
+      throw new Fault('file-too-large', `A page has more than ${documentBytesMax} bytes`, {
+        hint: 'Request smaller pages.',
+      })
     }
     chunks.push(chunk)
   }

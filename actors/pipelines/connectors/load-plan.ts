@@ -22,7 +22,11 @@ export interface LoadPlan {
 /** Records the id of each load in the same transaction as its rows. */
 export const loadsTable = '_troupe_loads'
 
-export async function planLoad(workspace: Workspace, table: Table, { mode, key = [] }: SinkOptions): Promise<LoadPlan> {
+export async function planLoad(
+  workspace: Workspace,
+  table: Table,
+  { mode, key = [] }: SinkOptions,
+): Promise<LoadPlan> {
   if (mode !== 'upsert') return { clears: mode === 'replace', key: [], rows: table }
   for (const name of key) requireColumn(table.columns, name)
   const change = hasChanges(table) ? changeColumn : `'upsert'`
@@ -31,9 +35,13 @@ export async function planLoad(workspace: Workspace, table: Table, { mode, key =
     SELECT count(*) FILTER (${change} = 'truncate'), count(*) FILTER (${change} <> 'truncate' AND (${hasNull})),
       count(*) - count(DISTINCT row(${nameList(key)})) FROM ${scan(table)}`)
   if (nulls !== '0') {
-    throw new Fault('key-invalid', `Cannot upsert: ${nulls} rows have no value for the key ${nameList(key)}`, {
-      hint: 'Reject these rows with a notNull check, or choose another key.',
-    })
+    throw new Fault(
+      'key-invalid',
+      `Cannot upsert: ${nulls} rows have no value for the key ${nameList(key)}`,
+      {
+        hint: 'Reject these rows with a notNull check, or choose another key.',
+      },
+    )
   }
   if (repeats !== '0') workspace.log(`${repeats} rows repeat a key; the last row of each key is written`)
   else if (!hasChanges(table)) return { clears: false, key, rows: table }

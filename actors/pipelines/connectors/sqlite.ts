@@ -28,7 +28,9 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
       })
     }
     const [filter, ...values] = cursorFilter(cursor, columns)
-    const select = database.prepare(`SELECT ${nameList(columns)} FROM ${quoteName(table)} ${filter} LIMIT ${limit ?? -1}`)
+    const select = database.prepare(
+      `SELECT ${nameList(columns)} FROM ${quoteName(table)} ${filter} LIMIT ${limit ?? -1}`,
+    )
     select.setReadBigInts(true)
     select.setReturnArrays(true)
     const stored = columns.map(() => new Set<TypeFamily>())
@@ -66,14 +68,19 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     const targets = columnsOf(database, options.table)
     async function runForRows(sql: string, rows: Table): Promise<void> {
       const statement = database.prepare(sql)
-      const binders = rows.columns.map((column) => binderOf(column, findColumn(targets, column.name)?.type ?? ''))
+      const binders = rows.columns.map((column) =>
+        binderOf(column, findColumn(targets, column.name)?.type ?? ''),
+      )
       for await (const chunk of workspace.textRows(rows)) {
         for (const row of chunk) statement.run(...binders.map((bind, index) => bind(row[index] ?? null)))
       }
     }
     if (plan.clears) database.exec(`DELETE FROM ${target}`)
     if (plan.deletes !== undefined) {
-      await runForRows(`DELETE FROM ${target} WHERE (${nameList(plan.key)}) = (${placeholders(plan.deletes)})`, plan.deletes)
+      await runForRows(
+        `DELETE FROM ${target} WHERE (${nameList(plan.key)}) = (${placeholders(plan.deletes)})`,
+        plan.deletes,
+      )
     }
     const insert = `INSERT INTO ${target} (${nameList(plan.rows.columns)}) VALUES (${placeholders(plan.rows)})`
     await runForRows(`${insert} ${conflictClause(plan)}`, plan.rows)
@@ -91,7 +98,8 @@ function placeholders(table: Table): string {
 }
 
 async function openSnapshot(path: string, signal: AbortSignal): Promise<DatabaseSync> {
-  if (!existsSync(path)) throw new Fault('file-missing', `There is no file ${path}`, { hint: 'Check the path.' })
+  if (!existsSync(path))
+    throw new Fault('file-missing', `There is no file ${path}`, { hint: 'Check the path.' })
   // A read-only connection could not roll back the journal of a writer that crashed.
   const database = new DatabaseSync(path, { readOnly: !existsSync(`${path}-journal`) })
   try {
@@ -189,11 +197,17 @@ function cursorFilter(cursor: Cursor | undefined, columns: readonly Column[]): [
   if (familyOf(cursor.column.type) === 'time') {
     return [`WHERE coalesce(julianday(${name}) >= julianday(?), true)`, cursor.value]
   }
-  const isNumeric = isInteger(cursor.column.type) && /INT/i.test(findColumn(columns, cursor.column.name)?.type ?? '')
+  const isNumeric =
+    isInteger(cursor.column.type) && /INT/i.test(findColumn(columns, cursor.column.name)?.type ?? '')
   return isNumeric ? [`WHERE ${name} >= ?`, BigInt(cursor.value)] : ['']
 }
 
-async function createColumns(workspace: Workspace, database: DatabaseSync, table: string, plan: LoadPlan): Promise<void> {
+async function createColumns(
+  workspace: Workspace,
+  database: DatabaseSync,
+  table: string,
+  plan: LoadPlan,
+): Promise<void> {
   const existing = columnsOf(database, table)
   const added = []
   for (const column of plan.rows.columns) {
@@ -218,19 +232,25 @@ async function sqliteType(workspace: Workspace, table: Table, { name, type }: Co
   return length > 15 ? type.replace(/^\w+/, 'DECIMAL_TEXT') : type
 }
 
+const isExact = (text: string): boolean => fitsNumber(text) || (/^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text))
+
 function binderOf({ name, type }: Column, targetType: string): (text: string | null) => SQLInputValue {
   const keepsText = /^$|CHAR|TEXT|CLOB|BLOB/i.test(targetType)
-  const isExact = (text: string): boolean =>
-    fitsNumber(text) || (/^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text))
+  
   return (text) => {
     if (text === null) return null
     if (type === 'BOOLEAN') return text === 'true' ? 1n : 0n
     if (type === 'BLOB') return Buffer.from(text.slice(2), 'hex')
     if (type === 'DOUBLE' && Number.isFinite(Number(text))) return Number(text)
     if (isInteger(type) && type !== 'UBIGINT') return BigInt(text)
-    if (keepsText || !/^[-+]?\d+(\.\d+)?$/.test(text) || (!/^(\+|0\d)/.test(text) && isExact(text))) return text
-    throw new Fault('value-invalid', `The ${targetType} column ${quoteName(name)} cannot store ${text} unchanged`, {
-      hint: 'Change the column to TEXT, or cast the value in SQL.',
-    })
+    if (keepsText || !/^[-+]?\d+(\.\d+)?$/.test(text) || (!/^(\+|0\d)/.test(text) && isExact(text)))
+      return text
+    throw new Fault(
+      'value-invalid',
+      `The ${targetType} column ${quoteName(name)} cannot store ${text} unchanged`,
+      {
+        hint: 'Change the column to TEXT, or cast the value in SQL.',
+      },
+    )
   }
 }

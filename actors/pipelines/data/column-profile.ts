@@ -141,8 +141,12 @@ export class ColumnProfile {
         ? ['a decimal or a thousands separator', 'Set decimal (--decimal) to "." or ",".']
         : ['the day or the month first', 'Set dateOrder (--date-order) to day-first or month-first.']
     const column = quoteName(this.plan.name)
-    return new Fault('value-ambiguous', `Column ${column} is ambiguous: "${this.#example}" could have ${problem}`, {
-      hint,
-    })
+    return new Fault(
+      'value-ambiguous',
+      `Column ${column} is ambiguous: "${this.#example}" could have ${problem}`,
+      {
+        hint,
+      },
+    )
   }
 }

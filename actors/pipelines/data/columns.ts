@@ -89,9 +89,13 @@ export function fitsNumber(text: string): boolean {
 export function requireColumn(columns: readonly Column[], name: string): Column {
   const column = columns.find((candidate) => candidate.name === name)
   if (column !== undefined) return column
-  throw new Fault('column-unknown', `There is no column ${quoteName(name)}: the columns are ${nameList(columns)}`, {
-    hint: 'Use one of these names, in the same case.',
-  })
+  throw new Fault(
+    'column-unknown',
+    `There is no column ${quoteName(name)}: the columns are ${nameList(columns)}`,
+    {
+      hint: 'Use one of these names, in the same case.',
+    },
+  )
 }
 
 /** Names blank columns and numbers repeated ones. DuckDB compares names without case. */

@@ -6,7 +6,10 @@ interface RawJson {
   readonly rawJSON: string
 }
 
-const json = JSON as unknown as { rawJSON(text: string): RawJson; isRawJSON(value: unknown): value is RawJson }
+const json = JSON as unknown as {
+  rawJSON(text: string): RawJson
+  isRawJSON(value: unknown): value is RawJson
+}
 
 /** A number that is kept as its digits, which `JSON.stringify` writes unchanged. */
 export const exactNumber: (text: string) => RawJson = json.rawJSON
@@ -16,7 +19,9 @@ export const isExactNumber: (value: unknown) => value is RawJson = json.isRawJSO
 export function parseJson(text: string, keep: (digits: string) => unknown = exactNumber): unknown {
   if (!/[\d.]{16}|\de\+?\d{3}/i.test(text)) return JSON.parse(text)
   return JSON.parse(text, (_, value: unknown, context?: { source: string }) =>
-    typeof value === 'number' && context !== undefined && !fitsNumber(context.source) ? keep(context.source) : value,
+    typeof value === 'number' && context !== undefined && !fitsNumber(context.source)
+      ? keep(context.source)
+      : value,
   )
 }
 
@@ -42,5 +47,6 @@ export function rowDecoder(
     if (families[index] !== 'number' || !Number.isFinite(Number(text))) return text
     return fitsNumber(text) ? Number(text) : keep(text)
   }
-  return (row) => Object.fromEntries(columns.map(({ name }, index) => [name, decode(row[index] ?? null, index)]))
+  return (row) =>
+    Object.fromEntries(columns.map(({ name }, index) => [name, decode(row[index] ?? null, index)]))
 }

@@ -16,5 +16,7 @@ export async function loadLibrary<T>(name: string, load: () => Promise<T> | T): 
 export function messageOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(messageOf).join('; ')
   if (!(error instanceof Error)) return String(error)
-  return error.cause instanceof Error && !Fault.is(error) ? `${error.message}: ${messageOf(error.cause)}` : error.message
+  return error.cause instanceof Error && !Fault.is(error)
+    ? `${error.message}: ${messageOf(error.cause)}`
+    : error.message
 }

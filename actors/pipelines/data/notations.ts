@@ -17,7 +17,18 @@ export interface Notation {
 }
 
 /** Values that mean null in a column of numbers, dates or booleans. */
-export const nullWords: readonly string[] = ['', '-', 'NA', 'N/A', 'n/a', '#N/A', 'NULL', 'null', 'None', '\\N']
+export const nullWords: readonly string[] = [
+  '',
+  '-',
+  'NA',
+  'N/A',
+  'n/a',
+  '#N/A',
+  'NULL',
+  'null',
+  'None',
+  '\\N',
+]
 
 const whole = (source: string): RegExp => new RegExp(`^(?:${source})$`, 'i')
 const unchanged = (value: string): string => value
@@ -63,7 +74,13 @@ function localDates(date: string, formats: readonly string[], dateOrder?: Notati
 /** In order of preference. */
 export const notations: readonly Notation[] = [
   { family: 'number', type: 'DECIMAL', pattern: whole(`-?${integer}`), normalize: unchanged },
-  { family: 'number', type: 'DECIMAL', decimal: '.', pattern: whole(`-?${integer}(?:\\.\\d+)?`), normalize: unchanged },
+  {
+    family: 'number',
+    type: 'DECIMAL',
+    decimal: '.',
+    pattern: whole(`-?${integer}(?:\\.\\d+)?`),
+    normalize: unchanged,
+  },
   localNumber('.'),
   localNumber(','),
   {

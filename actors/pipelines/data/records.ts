@@ -94,7 +94,11 @@ function planOf(name: string, seen: readonly TypeFamily[], fallback: string | un
 }
 
 /** A table of these objects. With `columns`, it has exactly those columns and types. */
-export function tableOf(workspace: Workspace, rows: Iterable<unknown>, columns?: readonly Column[]): Promise<Table> {
+export function tableOf(
+  workspace: Workspace,
+  rows: Iterable<unknown>,
+  columns?: readonly Column[],
+): Promise<Table> {
   if (columns === undefined) {
     const writer = new RecordWriter(workspace)
     for (const row of rows) writer.add(row)

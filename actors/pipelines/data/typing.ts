@@ -56,13 +56,18 @@ export async function typeColumns(
     })
     return await workspace.table(`SELECT ${list.join(', ')} FROM ${relation}`)
   } catch (error) {
-    if (!Fault.is(error) || !(error.code === 'value-ambiguous' || error.message.includes(misfitMarker))) throw error
+    if (!Fault.is(error) || !(error.code === 'value-ambiguous' || error.message.includes(misfitMarker)))
+      throw error
   }
   await examine(workspace, `${relation} OFFSET ${sampleRows}`, profiles)
   return convertOrReject(workspace, relation, conversionsOf(profiles, options))
 }
 
-async function examine(workspace: Workspace, from: string, profiles: readonly ColumnProfile[]): Promise<void> {
+async function examine(
+  workspace: Workspace,
+  from: string,
+  profiles: readonly ColumnProfile[],
+): Promise<void> {
   const open = profiles.filter((profile) => profile.isOpen)
   if (open.length === 0) return
   const list = open.map((profile) => `c${profiles.indexOf(profile)}`)
@@ -73,7 +78,11 @@ async function examine(workspace: Workspace, from: string, profiles: readonly Co
   }
 }
 
-async function convertOrReject(workspace: Workspace, relation: string, all: readonly Conversion[]): Promise<Table> {
+async function convertOrReject(
+  workspace: Workspace,
+  relation: string,
+  all: readonly Conversion[],
+): Promise<Table> {
   const reasons = all
     .filter(({ canFail }) => canFail)
     .map(({ profile, source, value, type }) => {
@@ -102,7 +111,8 @@ function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOption
       return { profile, source, type, value, canFail: true }
     }
     if (profile.isOpen && !profile.hasText) {
-      const type = plan.fallback ?? options.previous?.find(({ name }) => name === plan.name)?.type ?? 'VARCHAR'
+      const type =
+        plan.fallback ?? options.previous?.find(({ name }) => name === plan.name)?.type ?? 'VARCHAR'
       return { profile, source, type, value: `NULL::${type}`, canFail: true }
     }
     const type = plan.type ?? 'VARCHAR'

@@ -105,7 +105,9 @@ export class Workspace implements AsyncDisposable {
   /** Stores the result of a query. */
   async table(select: string): Promise<Table> {
     const columns = (await this.describe(select)).map(({ name, type }) => ({ name, type: parquetType(type) }))
-    const list = columns.map(({ name, type }, index) => `CAST(#${index + 1} AS ${type}) AS ${quoteName(name)}`)
+    const list = columns.map(
+      ({ name, type }, index) => `CAST(#${index + 1} AS ${type}) AS ${quoteName(name)}`,
+    )
     const file = this.file('parquet')
     const rows = await this.value(`COPY (SELECT ${list.join(', ')} FROM (${select})) TO ${quoteText(file)}`)
     return { file, columns, rows: Number(rows) }
@@ -177,7 +179,14 @@ export class Workspace implements AsyncDisposable {
     const hint = message.includes('Out of Memory')
       ? 'Raise memoryMiB of the task.'
       : 'Check the SQL and the types of its columns. A task can read only its inputs.'
-    return new Fault('sql-failed', message.trim().replaceAll(/\s*\n\s*/g, ' ').slice(0, 1000), { hint })
+    return new Fault(
+      'sql-failed',
+      message
+        .trim()
+        .replaceAll(/\s*\n\s*/g, ' ')
+        .slice(0, 1000),
+      { hint },
+    )
   }
 }
 

@@ -18,7 +18,9 @@ export function taskOrder(
     if (task === undefined || order.has(name)) return
     if (path.includes(name)) {
       const cycle = [...path.slice(path.indexOf(name)), name].toReversed().join(' → ')
-      throw new Fault('pipeline-cyclic', `The tasks form a cycle: ${cycle}`, { hint: 'Remove one of these dependencies.' })
+      throw new Fault('pipeline-cyclic', `The tasks form a cycle: ${cycle}`, {
+        hint: 'Remove one of these dependencies.',
+      })
     }
     for (const parent of parentsOf(task)) visit(parent, [...path, name])
     order.set(name, task)
@@ -29,7 +31,9 @@ export function taskOrder(
 
 /** The sources whose rows reach a task. */
 export function sourcesOf(pipeline: Pipeline, name: string): [name: string, task: TaskSpec][] {
-  return taskOrder(pipeline, [name], (task) => task.inputs ?? []).filter(([, task]) => task.read !== undefined)
+  return taskOrder(pipeline, [name], (task) => task.inputs ?? []).filter(
+    ([, task]) => task.read !== undefined,
+  )
 }
 
 /** The chain of dependent tasks with the longest total duration. */
@@ -37,7 +41,10 @@ export function criticalPath(pipeline: Pipeline, durationMs: (name: string) => n
   const chains = new Map<string, { totalMs: number; names: string[] }>()
   function longest(names: readonly string[]): { totalMs: number; names: string[] } {
     const candidates = names.flatMap((name) => chains.get(name) ?? [])
-    return candidates.reduce((best, each) => (each.totalMs >= best.totalMs ? each : best), { totalMs: 0, names: [] })
+    return candidates.reduce((best, each) => (each.totalMs >= best.totalMs ? each : best), {
+      totalMs: 0,
+      names: [],
+    })
   }
   for (const [name, task] of taskOrder(pipeline)) {
     const before = longest(dependenciesOf(task))

@@ -2,7 +2,7 @@
 import { Fault, nextCronTime } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
 import { dependenciesOf, taskOrder } from './graph.ts'
-import { kindOf, namePattern, pipelineTasksMax, taskKinds } from './pipeline.ts'
+import { formatIssue, kindOf, namePattern, pipelineTasksMax, taskKinds } from './pipeline.ts'
 import type { Issue, Pipeline, TaskSpec } from './pipeline.ts'
 
 /** Characters in a pipeline definition. */
@@ -21,18 +21,27 @@ export interface Parsed {
 /** @param source YAML, JSON or an object */
 export async function parseDefinition(source: unknown): Promise<Parsed> {
   const [yaml, { schemaIssues }] = await Promise.all([import('yaml'), import('./schema.ts')])
-  const text = typeof source === 'string' ? source.replaceAll(/\r\n?/g, '\n') : yaml.stringify(source ?? null, { aliasDuplicateObjects: false })
+  const text =
+    typeof source === 'string'
+      ? source.replaceAll(/\r\n?/g, '\n')
+      : yaml.stringify(source ?? null, { aliasDuplicateObjects: false })
   if (text.length > definitionLengthMax) {
     throw new Fault('pipeline-too-large', `The definition has more than ${definitionLengthMax} characters`, {
       hint: 'Split it into several pipelines.',
     })
   }
   const lineCounter = new yaml.LineCounter()
-  const document = yaml.parseDocument(text, { lineCounter, prettyErrors: false, merge: true, logLevel: 'error' })
+  const document = yaml.parseDocument(text, {
+    lineCounter,
+    prettyErrors: false,
+    merge: true,
+    logLevel: 'error',
+  })
   // YAML would read 007 as 7 and round long numbers.
   yaml.visit(document, {
     Scalar(_, node) {
-      if (typeof node.value === 'number' && /^(0\d+|-?\d{16,})$/.test(node.source ?? '')) node.value = node.source
+      if (typeof node.value === 'number' && /^(0\d+|-?\d{16,})$/.test(node.source ?? ''))
+        node.value = node.source
     },
   })
   function locate(issue: Issue): Issue {
@@ -45,13 +54,24 @@ export async function parseDefinition(source: unknown): Promise<Parsed> {
 
   let issues: Issue[] = document.errors
     .slice(0, 1)
-    .map(({ message, pos }) => ({ severity: 'error', path: '', message, line: lineCounter.linePos(pos[0]).line }))
+    .map(({ message, pos }) => ({
+      severity: 'error',
+      path: '',
+      message,
+      line: lineCounter.linePos(pos[0]).line,
+    }))
   let value: unknown
   // The round trip through JSON refuses circular aliases.
-  if (issues.length === 0) issues = issuesThrown('', () => (value = JSON.parse(JSON.stringify(document.toJS())) as unknown))
+  if (issues.length === 0)
+    issues = issuesThrown('', () => (value = JSON.parse(JSON.stringify(document.toJS())) as unknown))
   if (issues.length === 0) issues = await schemaIssues(value)
   if (issues.length === 0) issues = [...structureIssues(value as Pipeline)]
-  return { pipeline: issues.length === 0 ? (value as Pipeline) : undefined, issues: issues.map(locate), text, locate }
+  return {
+    pipeline: issues.length === 0 ? (value as Pipeline) : undefined,
+    issues: issues.map(locate),
+    text,
+    locate,
+  }
 }
 
 /** Parses YAML, JSON or an object. Rejects with `pipeline-invalid`. */
@@ -61,9 +81,7 @@ export async function parsePipeline(source: unknown): Promise<Pipeline> {
   return pipeline
 }
 
-export function formatIssue({ path, message, line }: Issue): string {
-  return [line === undefined ? '' : `line ${line}`, path, message].filter((part) => part !== '').join(': ')
-}
+
 
 export function pipelineInvalid(issues: readonly Issue[]): Fault {
   const errors = issues.filter(({ severity }) => severity === 'error').slice(0, 10)
@@ -92,7 +110,8 @@ function* structureIssues(pipeline: Pipeline): Generator<Issue> {
     yield error('tasks', `A pipeline has 1 to ${pipelineTasksMax} tasks`)
     return
   }
-  if (new Set(names.map((name) => name.toLowerCase())).size < names.length) yield error('tasks', 'Two names differ only in case')
+  if (new Set(names.map((name) => name.toLowerCase())).size < names.length)
+    yield error('tasks', 'Two names differ only in case')
   for (const [name, task] of Object.entries(pipeline.tasks)) {
     if (!namePattern.test(name)) yield error(`tasks.${name}`, nameRule)
     if (name in Object.prototype) yield error(`tasks.${name}`, 'This name is reserved')
@@ -105,9 +124,11 @@ function* structureIssues(pipeline: Pipeline): Generator<Issue> {
 function* taskProblems(task: TaskSpec, names: readonly string[]): Generator<string> {
   const kind = kindOf(task)
   const inputs = task.inputs?.length ?? 0
-  if (taskKinds.filter((each) => task[each] !== undefined).length !== 1) yield `A task has exactly one of ${taskKinds.join(', ')}`
+  if (taskKinds.filter((each) => task[each] !== undefined).length !== 1)
+    yield `A task has exactly one of ${taskKinds.join(', ')}`
   else if (kind === 'read' && inputs > 0) yield 'A read task has no inputs; use after to order it'
-  else if (kind === 'waitMs' ? inputs > 1 : kind !== 'read' && kind !== 'sql' && inputs !== 1) yield `A ${kind} task takes one task in inputs`
+  else if (kind === 'waitMs' ? inputs > 1 : kind !== 'read' && kind !== 'sql' && inputs !== 1)
+    yield `A ${kind} task takes one task in inputs`
   if (kind !== 'read' && task.drift !== undefined) yield 'Only a read task has a drift policy'
   for (const name of dependenciesOf(task)) if (!names.includes(name)) yield `There is no task "${name}"`
 }

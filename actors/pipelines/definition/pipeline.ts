@@ -54,7 +54,16 @@ export interface RetrySpec {
 }
 
 /** A task has exactly one of these. */
-export const taskKinds = ['read', 'sql', 'javascript', 'python', 'redact', 'check', 'write', 'waitMs'] as const
+export const taskKinds = [
+  'read',
+  'sql',
+  'javascript',
+  'python',
+  'redact',
+  'check',
+  'write',
+  'waitMs',
+] as const
 export type TaskKind = (typeof taskKinds)[number]
 
 export interface TaskSpec {
@@ -87,7 +96,11 @@ export interface Pipeline {
   readonly format?: 1
   readonly name: string
   readonly description?: string
-  readonly schedule?: { readonly cron: string; readonly timeZone?: string; readonly catchUp?: 'once' | 'each' | 'skip' }
+  readonly schedule?: {
+    readonly cron: string
+    readonly timeZone?: string
+    readonly catchUp?: 'once' | 'each' | 'skip'
+  }
   /** Defaults for `${params.NAME}`. */
   readonly params?: Params
   /** For runs without a server. A server uses the project's connections of the same names. */
@@ -113,4 +126,8 @@ export function definePipeline(pipeline: Pipeline): Pipeline {
 
 export function kindOf(task: TaskSpec): TaskKind {
   return taskKinds.find((kind) => task[kind] !== undefined) ?? 'waitMs'
+}
+
+export function formatIssue({ path, message, line }: Issue): string {
+  return [line === undefined ? '' : `line ${line}`, path, message].filter((part) => part !== '').join(': ')
 }

@@ -4,8 +4,10 @@ import { piiTypes } from '../pii/detect.ts'
 import { piiActions } from '../pii/redact.ts'
 import type { Issue } from './pipeline.ts'
 
-const optional = <T extends S.Top>(schema: T, description: string) => S.optionalKey(schema.annotate({ description }))
-const count = (minimum: number, maximum = Number.MAX_SAFE_INTEGER) => S.Int.check(S.isBetween({ minimum, maximum }))
+const optional = <T extends S.Top>(schema: T, description: string) =>
+  S.optionalKey(schema.annotate({ description }))
+const count = (minimum: number, maximum = Number.MAX_SAFE_INTEGER) =>
+  S.Int.check(S.isBetween({ minimum, maximum }))
 
 const weekMs = 7 * 86_400_000
 const names = S.Array(S.String)
@@ -20,7 +22,10 @@ const common = {
     S.Struct({
       attemptsMax: optional(count(1, 100), 'Attempts including the first; default 3'),
       delayMs: optional(count(0, weekMs), 'Delay before the first retry; default 1000'),
-      factor: optional(S.Finite.check(S.isBetween({ minimum: 1, maximum: 10 })), 'Growth of the delay; default 2'),
+      factor: optional(
+        S.Finite.check(S.isBetween({ minimum: 1, maximum: 10 })),
+        'Growth of the delay; default 2',
+      ),
     }),
   ),
 }
@@ -63,7 +68,10 @@ const task = S.Struct({
       onFailure: S.optionalKey(S.Literals(['fail', 'reject', 'warn'])),
     }),
   ),
-  drift: optional(S.Literals(['warn', 'fail', 'add', 'keep']), 'What to do when the columns of a source change'),
+  drift: optional(
+    S.Literals(['warn', 'fail', 'add', 'keep']),
+    'What to do when the columns of a source change',
+  ),
   rejectedMax: optional(count(0), 'The task fails with more rejected rows'),
   memoryMiB: optional(count(256, 65_536), 'Memory for SQL; default 512'),
 })
@@ -86,7 +94,9 @@ const pipeline = S.Struct({
   tasks: S.Record(S.String, task),
 })
 
-const standard = S.toStandardSchemaV1(pipeline, { parseOptions: { errors: 'all', onExcessProperty: 'error' } })
+const standard = S.toStandardSchemaV1(pipeline, {
+  parseOptions: { errors: 'all', onExcessProperty: 'error' },
+})
 
 export async function schemaIssues(value: unknown): Promise<Issue[]> {
   const { issues = [] } = await standard['~standard'].validate(value)
@@ -99,5 +109,10 @@ export async function schemaIssues(value: unknown): Promise<Issue[]> {
 
 export function jsonSchema(): Record<string, unknown> {
   const { schema, definitions } = S.toJsonSchemaDocument(pipeline, { onExcessProperty: 'error' })
-  return { $schema: 'https://json-schema.org/draft/2020-12/schema', title: 'Troupe pipeline', ...schema, $defs: definitions }
+  return {
+    $schema: 'https://json-schema.org/draft/2020-12/schema',
+    title: 'Troupe pipeline',
+    ...schema,
+    $defs: definitions,
+  }
 }

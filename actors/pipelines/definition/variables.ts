@@ -6,7 +6,8 @@ import type { Params, Pipeline } from './pipeline.ts'
 
 const placeholder = /\$\{((?:params|run|env)\.[\w-]+)\}/g
 // Quoted text and comments are matched whole, so that a placeholder inside them is recognized.
-const sqlToken = /\b[eE]'(?:[^'\\]|\\.|'')*'|'(?:[^']|'')*'|"[^"]*"|`[^`]*`|(\$\w*\$).*?\1|--[^\n]*|\/\*.*?\*\/|\$\{[^}]*\}/gs
+const sqlToken =
+  /\b[eE]'(?:[^'\\]|\\.|'')*'|'(?:[^']|'')*'|"[^"]*"|`[^`]*`|(\$\w*\$).*?\1|--[^\n]*|\/\*.*?\*\/|\$\{[^}]*\}/gs
 
 /** By full name, such as `run.date`. `logicalMs` is the scheduled time of the run, or its start. */
 export function variablesOf(pipeline: Pipeline, params: Params, run: number, logicalMs: number): Params {
@@ -16,7 +17,8 @@ export function variablesOf(pipeline: Pipeline, params: Params, run: number, log
     ...prefixed('params', params),
     'run.id': run,
     'run.time': time,
-    'run.date': timeZone === undefined ? time.slice(0, 10) : new Date(logicalMs).toLocaleDateString('sv', { timeZone }),
+    'run.date':
+      timeZone === undefined ? time.slice(0, 10) : new Date(logicalMs).toLocaleDateString('sv', { timeZone }),
   }
 }
 
@@ -30,9 +32,13 @@ export function resolveParams({ params = {} }: Pipeline, given: unknown = {}): P
     Object.hasOwn(params, name) && typeof value === typeof params[name] && String(value).length <= 4096
   if (isRecord(given) && Object.entries(given).every(isValid)) return { ...params, ...(given as Params) }
   const known = Object.entries(params).map(([name, value]) => `${name} (${typeof value})`)
-  throw new Fault('params-invalid', `The parameters do not match those of the pipeline: ${known.join(', ') || 'none'}`, {
-    hint: 'Pass an object with declared names and values of the same type, of up to 4096 characters.',
-  })
+  throw new Fault(
+    'params-invalid',
+    `The parameters do not match those of the pipeline: ${known.join(', ') || 'none'}`,
+    {
+      hint: 'Pass an object with declared names and values of the same type, of up to 4096 characters.',
+    },
+  )
 }
 
 function lookUp(variables: Params, name: string): Params[string] {
@@ -46,7 +52,8 @@ function lookUp(variables: Params, name: string): Params[string] {
 }
 
 export function substitute(value: unknown, variables: Params): unknown {
-  if (typeof value === 'string') return value.replaceAll(placeholder, (_, name: string) => String(lookUp(variables, name)))
+  if (typeof value === 'string')
+    return value.replaceAll(placeholder, (_, name: string) => String(lookUp(variables, name)))
   if (Array.isArray(value)) return value.map((item) => substitute(item, variables))
   if (!isRecord(value)) return value
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, substitute(item, variables)]))
@@ -60,9 +67,13 @@ export function substituteSql(sql: string, variables: Params): string {
     const value = name === undefined ? undefined : lookUp(variables, name)
     // Dialects disagree about backslashes.
     if (value === undefined || /[\\\0]/.test(String(value))) {
-      throw new Fault('variable-invalid', `Cannot substitute ${token}: it is inside quoted text, or has a backslash`, {
-        hint: 'Write the variable on its own, and join it to other text with ||.',
-      })
+      throw new Fault(
+        'variable-invalid',
+        `Cannot substitute ${token}: it is inside quoted text, or has a backslash`,
+        {
+          hint: 'Write the variable on its own, and join it to other text with ||.',
+        },
+      )
     }
     return typeof value === 'string' || token.startsWith("'") ? quoteText(String(value)) : `(${value})`
   })

@@ -13,6 +13,13 @@ import type { Batch } from '../storage/artifact-store.ts'
 import type { Environment } from './environment.ts'
 import type { Checkpoint } from './read-source.ts'
 
+/** Time for one attempt of a pipeline task. */
+const taskTimeoutMsDefault = 3_600_000
+
+export function timeoutOf(pipeline: Pipeline, task: TaskSpec): number {
+return task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0)
+}
+
 export interface TaskJob {
   readonly project: string
   readonly name: string
@@ -36,16 +43,28 @@ export interface Outcome {
 }
 
 /** A failure is part of the outcome. */
-export async function runAttempt(job: TaskJob, environment: Environment, cancel: AbortSignal, log: (message: string) => void): Promise<Outcome> {
+export async function runAttempt(
+  job: TaskJob,
+  environment: Environment,
+  cancel: AbortSignal,
+  log: (message: string) => void,
+): Promise<Outcome> {
   const { name, task, timeoutMs } = job
   const timeout = new AbortController()
   using _ = setTimeout(() => {
-    timeout.abort(new Fault('task-expired', `The task timed out after ${timeoutMs} ms`, { hint: 'Raise its timeoutMs.' }))
+    timeout.abort(
+      new Fault('task-expired', `The task timed out after ${timeoutMs} ms`, { hint: 'Raise its timeoutMs.' }),
+    )
   }, timeoutMs)
   const signal = AbortSignal.any([cancel, timeout.signal])
   const outcome: Outcome = {}
   try {
-    await using workspace = new Workspace({ signal, log, memoryMiB: task.memoryMiB, parent: environment.temporaryFolder })
+    await using workspace = new Workspace({
+      signal,
+      log,
+      memoryMiB: task.memoryMiB,
+      parent: environment.temporaryFolder,
+    })
     const store = await environment.store()
     const inputs = new Map<string, Table>()
     for (const [input, batch] of Object.entries(job.inputs)) {
@@ -60,14 +79,26 @@ export async function runAttempt(job: TaskJob, environment: Environment, cancel:
       return { key, columns: table.columns, rows: table.rows }
     }
     const loadId = `${job.runId}/${name}`
-    const result = await performTask(task, { ...job, mode: 'run', workspace, environment, store, inputs, loadId })
+    const result = await performTask(task, {
+      ...job,
+      mode: 'run',
+      workspace,
+      environment,
+      store,
+      inputs,
+      loadId,
+    })
     const rejected = await workspace.rejectedRows()
     outcome.rejected = await keep(rejected)
     await checkRejected(task, workspace, rejected)
     outcome.output = await keep(result.table)
     outcome.checkpoint = result.checkpoint
   } catch (error) {
-    outcome.fault = Fault.wrap(signal.aborted ? signal.reason : error, 'task-failed', `Cannot run "${name}"`).toJSON()
+    outcome.fault = Fault.wrap(
+      signal.aborted ? signal.reason : error,
+      'task-failed',
+      `Cannot run "${name}"`,
+    ).toJSON()
   }
   return outcome
 }
@@ -83,7 +114,9 @@ export function settleSource(
     const source = await resolveEndpoint(job.task.read ?? {}, 'read', { ...job, environment })
     const context = { workspace, taskId: job.taskId, store: await environment.store() }
     await withDriver(source, workspace.signal, (driver, options) =>
-      position === undefined ? driver.release?.(options, context) : driver.commit?.(options, position, context),
+      position === undefined
+        ? driver.release?.(options, context)
+        : driver.commit?.(options, position, context),
     )
   })
 }

@@ -21,7 +21,9 @@ const sampleRowsDefault = 10_000
 
 export interface DryRunOptions extends InspectOptions {
   /** Replaces the results of these tasks. Without `columns`, the types are inferred. */
-  readonly given?: Readonly<Record<string, { readonly rows: readonly Row[]; readonly columns?: readonly Column[] }>> | undefined
+  readonly given?:
+    | Readonly<Record<string, { readonly rows: readonly Row[]; readonly columns?: readonly Column[] }>>
+    | undefined
   readonly sourceRows?: number | undefined
   readonly params?: Params | undefined
   readonly checkpoints?: Readonly<Record<string, Checkpoint>> | undefined
@@ -51,7 +53,11 @@ export async function dryRunPipeline(pipeline: Pipeline, options: DryRunOptions 
   return { isSuccess: tasks.every(({ status }) => status === 'succeeded'), tasks }
 }
 
-export function evaluate(pipeline: Pipeline, mode: 'dry-run' | 'validate', options: DryRunOptions): Promise<DryRunTask[]> {
+export function evaluate(
+  pipeline: Pipeline,
+  mode: 'dry-run' | 'validate',
+  options: DryRunOptions,
+): Promise<DryRunTask[]> {
   const { environment = localEnvironment(), sourceRows: limit = sampleRowsDefault } = options
   return withTimeout(options, async (signal) => {
     const params = resolveParams(pipeline, options.params)
@@ -62,7 +68,15 @@ export function evaluate(pipeline: Pipeline, mode: 'dry-run' | 'validate', optio
     const tables = new Map<string, Table>()
     const results: DryRunTask[] = []
     for (const [name, task] of taskOrder(pipeline)) {
-      const result: DryRunTask = { name, status: 'skipped', columns: [], rows: [], rowCount: 0, rejected: [], logs: [] }
+      const result: DryRunTask = {
+        name,
+        status: 'skipped',
+        columns: [],
+        rows: [],
+        rowCount: 0,
+        rejected: [],
+        logs: [],
+      }
       results.push(result)
       const inputs = new Map([...tables].filter(([input]) => task.inputs?.includes(input) === true))
       if (task.inputs?.some((input) => !inputs.has(input)) === true) continue
@@ -70,7 +84,14 @@ export function evaluate(pipeline: Pipeline, mode: 'dry-run' | 'validate', optio
       await using workspace = new Workspace({ signal, log, parent: environment.temporaryFolder })
       const checkpoint = options.checkpoints?.[name]
       try {
-        const context = { ...common, workspace, inputs, checkpoint, taskId: 'troupe_preview', loadId: 'preview' }
+        const context = {
+          ...common,
+          workspace,
+          inputs,
+          checkpoint,
+          taskId: 'troupe_preview',
+          loadId: 'preview',
+        }
         const table = await evaluateTask(task, context, result, options)
         result.status = 'succeeded'
         if (table === undefined) continue
@@ -89,13 +110,22 @@ export function evaluate(pipeline: Pipeline, mode: 'dry-run' | 'validate', optio
   })
 }
 
-async function evaluateTask(task: TaskSpec, context: TaskContext, result: DryRunTask, { given, limit = 100 }: DryRunOptions): Promise<Table | undefined> {
+async function evaluateTask(
+  task: TaskSpec,
+  context: TaskContext,
+  result: DryRunTask,
+  { given, limit = 100 }: DryRunOptions,
+): Promise<Table | undefined> {
   const { workspace } = context
   const replacement = given?.[result.name]
-  const table = replacement === undefined ? (await performTask(task, context)).table : await tableOf(workspace, replacement.rows, replacement.columns)
+  const table =
+    replacement === undefined
+      ? (await performTask(task, context)).table
+      : await tableOf(workspace, replacement.rows, replacement.columns)
   if (table === undefined) return undefined
   result.columns = hasUnknownColumns(table) ? [] : table.columns
-  if (context.mode === 'validate') return table.rows === 0 ? table : workspace.table(`FROM ${scan(table)} LIMIT 0`)
+  if (context.mode === 'validate')
+    return table.rows === 0 ? table : workspace.table(`FROM ${scan(table)} LIMIT 0`)
   result.rows = await workspace.rows(table, limit)
   result.rowCount = table.rows
   const rejected = await workspace.rejectedRows()

@@ -32,7 +32,10 @@ const optionTypes: Readonly<Record<OptionSpec['type'], readonly [string, (value:
   count: ['a whole number', (value) => Number.isSafeInteger(value) && Number(value) >= 0],
   boolean: ['true or false', (value) => typeof value === 'boolean'],
   list: ['a list such as [a, b]', (value) => Array.isArray(value) && value.length > 0 && value.every(isText)],
-  map: ['a map of values', (value) => isRecord(value) && Object.values(value).every((each) => typeof each !== 'object')],
+  map: [
+    'a map of values',
+    (value) => isRecord(value) && Object.values(value).every((each) => typeof each !== 'object'),
+  ],
 }
 
 /** Rejects with `option-invalid`, `connection-unknown`, `connector-unknown` or `path-denied`. */
@@ -40,14 +43,21 @@ export async function resolveEndpoint(endpoint: Endpoint, use: Use, scope: Endpo
   const { environment } = scope
   if (!isRecord(endpoint)) throw optionInvalid('A source or sink must be an object', 'Write {path: FILE}.')
   const { connection, connector: named, ...own } = endpoint
-  const { connector: saved, ...shared } = connection === undefined ? {} : await environment.connection(connection, scope.connections)
+  const { connector: saved, ...shared } =
+    connection === undefined ? {} : await environment.connection(connection, scope.connections)
   const connector = getConnector(named ?? saved ?? connectorOfPath(own['path'] ?? shared['path']))
   // A PostgreSQL connection also serves `postgres-cdc`.
   if (saved !== undefined && saved.split('-')[0] !== connector.name.split('-')[0]) {
-    throw optionInvalid(`The connection "${connection}" is for ${saved}, not ${connector.name}`, 'Remove connector.')
+    throw optionInvalid(
+      `The connection "${connection}" is for ${saved}, not ${connector.name}`,
+      'Remove connector.',
+    )
   }
   if (environment.isConfined && connection === undefined && connector.isLocal !== true) {
-    throw optionInvalid(`On a server, ${connector.name} needs a named connection`, 'Add one with "connector save".')
+    throw optionInvalid(
+      `On a server, ${connector.name} needs a named connection`,
+      'Add one with "connector save".',
+    )
   }
   const variables = { ...environment.variables, ...scope.variables }
   const options = new Map(Object.entries(shared))
@@ -56,7 +66,10 @@ export async function resolveEndpoint(endpoint: Endpoint, use: Use, scope: Endpo
     if (connection !== undefined && spec?.scope === 'connection') {
       throw optionInvalid(`"${name}" is part of the connection "${connection}"`, 'Remove it from the task.')
     }
-    options.set(name, spec?.type === 'sql' ? substituteSql(String(value), variables) : substitute(value, variables))
+    options.set(
+      name,
+      spec?.type === 'sql' ? substituteSql(String(value), variables) : substitute(value, variables),
+    )
   }
   checkOptions(connector, Object.fromEntries(options), use)
   for (const [name, value] of options) {
@@ -70,17 +83,27 @@ export function connectorOfPath(path: unknown): string {
   const name = /\.(sqlite3?|db)$/i.test(text) ? 'sqlite' : formatOfPath(text)
   if (name !== undefined) return name
   throw optionInvalid(
-    text === '' ? 'A path, connection or connector is required' : `The extension of "${text}" names no supported format`,
+    text === ''
+      ? 'A path, connection or connector is required'
+      : `The extension of "${text}" names no supported format`,
     'Set connector, or use a .csv, .json, .jsonl, .parquet, .xlsx or .sqlite file.',
   )
 }
 
 export function checkOptions(connector: Connector, options: Options, use: Use): void {
   const all = Object.entries({ ...connector.options, ...sourceOptions })
-  const specs = new Map(all.filter(([, { scope }]) => scope === 'connection' || (use !== 'connection' && (scope ?? use) === use)))
-  const [problem] = use !== 'connection' && connector.guarantees[use] === undefined ? [`cannot ${use}`] : problems(specs, options)
+  const specs = new Map(
+    all.filter(([, { scope }]) => scope === 'connection' || (use !== 'connection' && (scope ?? use) === use)),
+  )
+  const [problem] =
+    use !== 'connection' && connector.guarantees[use] === undefined
+      ? [`cannot ${use}`]
+      : problems(specs, options)
   if (problem === undefined) return
-  throw optionInvalid(`The ${connector.name} connector ${problem}`, `Its options here are ${[...specs.keys()].join(', ')}.`)
+  throw optionInvalid(
+    `The ${connector.name} connector ${problem}`,
+    `Its options here are ${[...specs.keys()].join(', ')}.`,
+  )
 }
 
 function* problems(specs: ReadonlyMap<string, OptionSpec>, options: Options): Generator<string> {
@@ -89,14 +112,17 @@ function* problems(specs: ReadonlyMap<string, OptionSpec>, options: Options): Ge
   for (const [name, { type, choices, isRequired }] of specs) {
     if (!has(name) && isRequired !== true) continue
     const [expected, isValid] = optionTypes[type]
-    if (choices?.includes(options[name] as string) === false) yield `needs "${name}" to be one of: ${choices.join(' ')}`
+    if (choices?.includes(options[name] as string) === false)
+      yield `needs "${name}" to be one of: ${choices.join(' ')}`
     else if (!isValid(options[name])) yield `needs "${name}" to be ${expected}`
-    else if (['url', 'endpoint'].includes(name) && !URL.canParse(String(options[name]))) yield `needs "${name}" to be a URL`
+    else if (['url', 'endpoint'].includes(name) && !URL.canParse(String(options[name])))
+      yield `needs "${name}" to be a URL`
   }
   if (specs.has('table') && has('table') === has('query')) yield 'needs either "table" or, to read, "query"'
   if (options['mode'] === 'upsert' && !has('key')) yield 'needs "key" to upsert'
   for (const type of Object.values(options['types'] ?? {}).map(String)) {
-    if (!declarableType.test(type)) yield `has no type "${type}": use one such as VARCHAR, BIGINT, DECIMAL(18,2) or DATE`
+    if (!declarableType.test(type))
+      yield `has no type "${type}": use one such as VARCHAR, BIGINT, DECIMAL(18,2) or DATE`
   }
 }
 
@@ -111,14 +137,17 @@ export async function withDriver<T>(
   operation: (driver: Driver<Options>, options: Options) => Promise<T> | undefined,
 ): Promise<T | undefined> {
   try {
-    return await operation((await connector.load()) as Driver<Options>, options)
+    return await operation(await connector.load(), options)
   } catch (error) {
     signal.throwIfAborted()
     if (Fault.is(error)) throw error
     const secrets = Object.entries(options)
       .filter(([name]) => connector.options[name]?.isSecret === true)
       .flatMap(([, value]) => (isRecord(value) ? Object.values(value) : [value]).map(String))
-    const message = secrets.reduce((text, secret) => text.replaceAll(secret, '***'), hidePassword(messageOf(error)))
+    const message = secrets.reduce(
+      (text, secret) => text.replaceAll(secret, '***'),
+      hidePassword(messageOf(error)),
+    )
     throw new Fault('connector-failed', `${connector.title}: ${message.slice(0, 1000)}`, {
       hint: 'Check the options and credentials, and that the system is reachable.',
     })
@@ -127,7 +156,9 @@ export async function withDriver<T>(
 
 /** Hides passwords and keys in the URLs of a text. */
 export function hidePassword(text: string): string {
-  return text.replaceAll(/(:\/\/[^\s:/@]*:)[^\s/]+(?=@)/g, '$1***').replaceAll(/([?&][\w-]*(?:password|token|key|secret)=)[^\s&]+/gi, '$1***')
+  return text
+    .replaceAll(/(:\/\/[^\s:/@]*:)[^\s/]+(?=@)/g, '$1***')
+    .replaceAll(/([?&][\w-]*(?:password|token|key|secret)=)[^\s&]+/gi, '$1***')
 }
 
 function optionInvalid(message: string, hint: string): Fault {

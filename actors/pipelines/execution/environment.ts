@@ -3,10 +3,11 @@ import { hash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { appSettings, Fault } from 'troupe'
+import { clusterKey, vault } from 'troupe/identity'
 import { namePattern } from '../definition/pipeline.ts'
 import { prefixed, substitute } from '../definition/variables.ts'
 import { folderStore, s3Store } from '../storage/artifact-store.ts'
-import type { AppContext, AppSettings, Self } from 'troupe'
+import type { AppContext, AppSettings, Node, Self } from 'troupe'
 import type { Endpoint, Params, Pipeline } from '../definition/pipeline.ts'
 import type { ArtifactStore } from '../storage/artifact-store.ts'
 import type { S3Options } from '../storage/s3-client.ts'
@@ -22,8 +23,9 @@ export interface PipelinesConfig {
   readonly artifacts?: string | undefined
   readonly artifactRuns: number
   readonly exports?: readonly EventExport[] | undefined
-  /** Set only for a run without a server: the folder of the definition. */
+  /** Set only for a run without a server: the folders of the definition and of its state. */
   readonly localFolder?: string
+  readonly stateFolder?: string
 }
 
 export interface Environment {
@@ -40,15 +42,19 @@ export interface Environment {
 /** Holds the connections for artifacts and exports, which other projects must not read. */
 export const systemProject = 'system'
 
-export const connectionSecret = (project: string, name: string): string => `pipelines/${project}/connections/${name}`
-export const hashKeySecret = (project: string): string => `pipelines/${project}/hash-key`
+export const connectionSecret = (project: string, name: string): string =>
+  `pipelines/${project}/connections/${name}`
+const hashKeySecret = (project: string): string => `pipelines/${project}/hash-key`
 
 export function taskIdOf(pipelineId: string, task: string): string {
   return `troupe_${task.toLowerCase().replaceAll('-', '_').slice(0, 30)}_${hash('sha256', `${pipelineId}/${task}`).slice(0, 16)}`
 }
 
 /** Has the access of the current user. Relative paths start at `folder`. */
-export function localEnvironment(folder: string = process.cwd(), dataDir: string = join(folder, '.troupe')): Environment {
+export function localEnvironment(
+  folder: string = process.cwd(),
+  dataDir: string = join(folder, '.troupe'),
+): Environment {
   const variables = prefixed('env', process.env)
   const keyFile = join(dataDir, 'hash-key')
   return {
@@ -59,29 +65,30 @@ export function localEnvironment(folder: string = process.cwd(), dataDir: string
       if (Object.hasOwn(declared, name)) return substitute(declared[name], variables) as Endpoint
       throw connectionUnknown(name, 'Declare it under connections.')
     },
-    hashKey: async () => process.env['TROUPE_PII_KEY'] ?? (existsSync(keyFile) ? readFileSync(keyFile, 'utf8') : undefined),
+    hashKey: async () =>
+      process.env['TROUPE_PII_KEY'] ?? (existsSync(keyFile) ? readFileSync(keyFile, 'utf8') : undefined),
     store: async () => folderStore(join(dataDir, 'artifacts')),
   }
 }
 
 export function actorEnvironment(self: Pick<Self, 'ref' | 'lookup'>, project: string): Environment {
-  const settings = appSettings<PipelinesConfig>(self, 'pipelines')
-  return environmentOf(settings, project, async (name) => (await import('troupe/identity')).readSecret(self, name))
+return environmentOf(appSettings<PipelinesConfig>(self, 'pipelines'), project, self)
 }
 
 /** The environment of a project on a node that runs the pipelines app. The caller checks the user's role. */
-export function projectEnvironment(node: AppContext['node'], project: string): Environment {
-  const app = node.apps.get('pipelines') as AppContext<PipelinesConfig>
-  return environmentOf(app, project, async (name) => (await import('troupe/identity')).vault(node).get(name))
+export function projectEnvironment(node: Node, project: string): Environment {
+return environmentOf(node.apps.get('pipelines') as AppContext<PipelinesConfig>, project, node)
 }
 
 function environmentOf(
-  { config, dataDir }: Pick<AppSettings<PipelinesConfig>, 'config' | 'dataDir'>,
-  project: string,
-  secret: (name: string) => Promise<string>,
+{ config, dataDir }: Pick<AppSettings<PipelinesConfig>, 'config' | 'dataDir'>,
+project: string,
+host: Node | Pick<Self, 'ref' | 'lookup'>,
 ): Environment {
+const secret = (name: string): Promise<string> => ('apps' in host ? vault(host) : vault(host)).get(name)
   const temporaryFolder = resolve(dataDir, 'tmp')
-  if (config.localFolder !== undefined) return { ...localEnvironment(config.localFolder, dataDir), temporaryFolder }
+  if (config.localFolder !== undefined)
+    return { ...localEnvironment(config.localFolder, config.stateFolder), temporaryFolder }
   const root = resolve(config.files ?? join(dataDir, 'files'), checkName('project', project))
   async function connection(owner: string, name: string): Promise<Endpoint> {
     try {
@@ -103,7 +110,10 @@ function environmentOf(
       })
     },
     connection: (name) => connection(project, name),
-    hashKey: () => secret(hashKeySecret(project)),
+    hashKey: () => secret(hashKeySecret(project)).catch((error: unknown) => {
+if (!Fault.is(error) || error.code !== 'secret-missing') throw error
+return Buffer.from(clusterKey(host).derive(hashKeySecret(project))).toString('hex')
+}),
     async store() {
       const place = config.artifacts ?? join(dataDir, 'artifacts')
       if (!place.startsWith('s3:')) return folderStore(resolve(place))

@@ -23,7 +23,9 @@ export async function feedActors(source: Endpoint, options: FeedOptions): Promis
   const { group, signal, environment = localEnvironment() } = options
   const resolved = await resolveEndpoint(source, 'read', { environment })
   if ((await resolved.connector.load()).subscribe === undefined) {
-    throw new Fault('option-invalid', `${resolved.connector.name} is not a broker`, { hint: 'Use kafka, redis or mqtt.' })
+    throw new Fault('option-invalid', `${resolved.connector.name} is not a broker`, {
+      hint: 'Use kafka, redis or mqtt.',
+    })
   }
   let failures = 0
   async function handle(text: string): Promise<void> {
@@ -32,7 +34,9 @@ export async function feedActors(source: Endpoint, options: FeedOptions): Promis
   }
   while (!signal.aborted) {
     try {
-      await withDriver(resolved, signal, (driver, settings) => driver.subscribe?.(settings, { group, signal, handle }))
+      await withDriver(resolved, signal, (driver, settings) =>
+        driver.subscribe?.(settings, { group, signal, handle }),
+      )
     } catch (error) {
       if (signal.aborted) return
       options.onError(Fault.wrap(error, 'connector-failed', `Cannot feed "${group}"`))

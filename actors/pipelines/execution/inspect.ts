@@ -38,7 +38,10 @@ export interface SourceTable extends TableSchema {
   readonly read: Endpoint
 }
 
-export async function withTimeout<T>({ signal, timeoutMs = inspectionMsDefault }: InspectOptions, action: (signal: AbortSignal) => Promise<T>): Promise<T> {
+export async function withTimeout<T>(
+  { signal, timeoutMs = inspectionMsDefault }: InspectOptions,
+  action: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
   const timeout = new AbortController()
   using _ = setTimeout(() => {
     const hint = 'Simplify the query, or check that the sources respond.'
@@ -47,7 +50,10 @@ export async function withTimeout<T>({ signal, timeoutMs = inspectionMsDefault }
   return await action(signal === undefined ? timeout.signal : AbortSignal.any([signal, timeout.signal]))
 }
 
-export function inWorkspace<T>(options: InspectOptions, action: (workspace: Workspace) => Promise<T>): Promise<T> {
+export function inWorkspace<T>(
+  options: InspectOptions,
+  action: (workspace: Workspace) => Promise<T>,
+): Promise<T> {
   return withTimeout(options, async (signal) => {
     await using workspace = new Workspace({ signal, parent: options.environment?.temporaryFolder })
     return await action(workspace)
@@ -55,7 +61,12 @@ export function inWorkspace<T>(options: InspectOptions, action: (workspace: Work
 }
 
 /** Without a limit, an incremental source would be consumed. */
-export async function sampleSource(workspace: Workspace, source: Endpoint, limit: number, environment: Environment = localEnvironment()): Promise<Table> {
+export async function sampleSource(
+  workspace: Workspace,
+  source: Endpoint,
+  limit: number,
+  environment: Environment = localEnvironment(),
+): Promise<Table> {
   const resolved = await resolveEndpoint(source, 'read', { environment })
   const store = await environment.store()
   return (await readSource(resolved, { workspace, store, limit, taskId: 'troupe_preview' })).table
@@ -67,29 +78,42 @@ export async function previewOf(workspace: Workspace, table: Table, limit = 100)
 }
 
 /** The first rows of a source, and those among them that would be rejected. */
-export function previewSource(source: Endpoint, options: InspectOptions = {}): Promise<Preview & { rejected: Row[] }> {
+export function previewSource(
+  source: Endpoint,
+  options: InspectOptions = {},
+): Promise<Preview & { rejected: Row[] }> {
   const { limit = 100, environment } = options
   return inWorkspace(options, async (workspace) => {
     const table = await sampleSource(workspace, source, Math.max(limit + 1, 1000), environment)
     const rejected = await workspace.rejectedRows()
-    return { ...(await previewOf(workspace, table, limit)), rejected: rejected ? await workspace.rows(rejected, limit) : [] }
+    return {
+      ...(await previewOf(workspace, table, limit)),
+      rejected: rejected ? await workspace.rows(rejected, limit) : [],
+    }
   })
 }
 
 /** The tables of a database with their keys. Any other source is one table. */
 export async function describeSource(source: Endpoint, options: InspectOptions = {}): Promise<SourceTable[]> {
   const { environment = localEnvironment() } = options
-  const saved = source.connection === undefined ? undefined : await environment.connection(source.connection, undefined)
+  const saved =
+    source.connection === undefined ? undefined : await environment.connection(source.connection, undefined)
   const connector = getConnector(source.connector ?? saved?.connector ?? connectorOfPath(source['path']))
   if ((await connector.load()).tables === undefined) {
     const { columns } = await previewSource(source, { ...options, limit: 0 })
     const stem = typeof source['path'] === 'string' ? basename(source['path']).replace(/\..*/, '') : ''
-    const name = stem.replaceAll(/\W+/g, '_').replace(/^[^A-Za-z]+/, '').slice(0, 48) || 'data'
+    const name =
+      stem
+        .replaceAll(/\W+/g, '_')
+        .replace(/^[^A-Za-z]+/, '')
+        .slice(0, 48) || 'data'
     const nullable = columns.map((column) => ({ name: column.name, type: column.type, isNullable: true }))
     return [{ name, columns: nullable, primaryKey: [], foreignKeys: [], read: source }]
   }
   const resolved = await resolveEndpoint({ ...source, table: '*' }, 'read', { environment })
-  const tables = await withTimeout(options, (signal) => withDriver(resolved, signal, (driver, settings) => driver.tables?.(settings, signal)))
+  const tables = await withTimeout(options, (signal) =>
+    withDriver(resolved, signal, (driver, settings) => driver.tables?.(settings, signal)),
+  )
   return Array.from(tables ?? [], (table) => ({ ...table, read: { ...source, table: table.name } }))
 }
 
@@ -97,21 +121,37 @@ export async function describeSource(source: Endpoint, options: InspectOptions =
  * Runs one DuckDB query over copies of the tables that it names, so it cannot change the source.
  * With `explain`, the result is the plan. Rejects with `sql-invalid`, `sql-failed` or `table-too-large`.
  */
-export async function querySource(source: Endpoint, sql: string, options: InspectOptions & { readonly explain?: boolean } = {}): Promise<Preview> {
+export async function querySource(
+  source: Endpoint,
+  sql: string,
+  options: InspectOptions & { readonly explain?: boolean } = {},
+): Promise<Preview> {
   const { limit = 100, environment, explain = false } = options
   const available = await describeSource(source, options)
   return inWorkspace(options, async (workspace) => {
     const { select, tables } = await parseQuery(workspace, sql)
     const inputs = new Map<string, Table>()
     for (const { name, read } of available.filter((table) => tables.has(table.name.toLowerCase()))) {
-      const table = await sampleSource(workspace, read, explain || limit === 0 ? 1000 : queryTableRowsMax + 1, environment)
+      const table = await sampleSource(
+        workspace,
+        read,
+        explain || limit === 0 ? 1000 : queryTableRowsMax + 1,
+        environment,
+      )
       if (table.rows > queryTableRowsMax) {
-        throw new Fault('table-too-large', `"${name}" has more than ${queryTableRowsMax} rows`, { hint: 'Query it in a pipeline.' })
+        throw new Fault('table-too-large', `"${name}" has more than ${queryTableRowsMax} rows`, {
+          hint: 'Query it in a pipeline.',
+        })
       }
       inputs.set(name, table)
     }
     await exposeInputs(workspace, inputs)
-    if (!explain) return previewOf(workspace, await workspace.table(`${select} LIMIT ${limit === 0 ? 0 : limit + 1}`), limit)
+    if (!explain)
+      return previewOf(
+        workspace,
+        await workspace.table(`${select} LIMIT ${limit === 0 ? 0 : limit + 1}`),
+        limit,
+      )
     const rows = (await workspace.query(`EXPLAIN ${select}`)).map(([, plan]) => ({ plan }))
     return { columns: [{ name: 'plan', type: 'VARCHAR' }], rows, hasMore: false }
   })

@@ -30,7 +30,10 @@ export interface TaskContext extends WriteContext, EndpointScope {
   readonly limit?: number
 }
 
-export async function performTask(task: TaskSpec, context: TaskContext): Promise<{ table: Table | undefined; checkpoint?: Checkpoint }> {
+export async function performTask(
+  task: TaskSpec,
+  context: TaskContext,
+): Promise<{ table: Table | undefined; checkpoint?: Checkpoint }> {
   const { workspace, mode, params } = context
   const [input] = context.inputs.values()
   if (task.read !== undefined) {
@@ -38,29 +41,39 @@ export async function performTask(task: TaskSpec, context: TaskContext): Promise
   }
   if (task.sql !== undefined) return { table: await query(task.sql, context) }
   if (task.waitMs !== undefined || input === undefined) {
-    if (mode === 'run' && task.waitMs !== 0) await setTimeout(task.waitMs, undefined, { signal: workspace.signal })
+    if (mode === 'run' && task.waitMs !== 0)
+      await setTimeout(task.waitMs, undefined, { signal: workspace.signal })
     return { table: input }
   }
   const script = task.javascript ?? task.python
   if (script !== undefined) {
-    using interpreter = await (task.python === undefined ? startJavaScript(script, params) : startPython(script, params, workspace))
+    using interpreter = await (task.python === undefined
+      ? startJavaScript(script, params)
+      : startPython(script, params, workspace))
     const source = hash('sha256', script)
-    const previous = context.checkpoint?.source === source && mode === 'run' ? context.checkpoint.columns : undefined
+    const previous =
+      context.checkpoint?.source === source && mode === 'run' ? context.checkpoint.columns : undefined
     const table = await runScript(workspace, interpreter, input, previous)
     return { table, checkpoint: { source, columns: table.columns } }
   }
   if (task.check !== undefined) {
-    const spec = { ...task.check, ...(mode === 'validate' && { rowsMin: 0 }), ...(hasUnknownColumns(input) && { rules: [] }) }
+    const spec = {
+      ...task.check,
+      ...(mode === 'validate' && { rowsMin: 0 }),
+      ...(hasUnknownColumns(input) && { rules: [] }),
+    }
     return { table: await runCheck(workspace, spec, input, context.variables) }
   }
-  if (hasUnknownColumns(input)) workspace.log('Nothing to do: the input has no rows, and its columns are not known yet')
+  if (hasUnknownColumns(input))
+    workspace.log('Nothing to do: the input has no rows, and its columns are not known yet')
   else if (task.redact !== undefined) {
     const key = mode === 'run' ? await context.environment.hashKey() : 'dry-run'
     return { table: await runRedact(workspace, task.redact, input, key) }
   } else if (task.write !== undefined) {
     const sink = await resolveEndpoint(task.write, 'write', context)
     for (const name of (sink.options['key'] ?? []) as string[]) requireColumn(input.columns, name)
-    if (mode === 'run') await withDriver(sink, workspace.signal, (driver, options) => driver.write?.(options, input, context))
+    if (mode === 'run')
+      await withDriver(sink, workspace.signal, (driver, options) => driver.write?.(options, input, context))
   }
   return { table: input }
 }
@@ -77,7 +90,11 @@ async function query(text: string, { workspace, inputs, variables, mode }: TaskC
 }
 
 /** Throws `rows-rejected` if the task has rejected more rows than it may. */
-export async function checkRejected(task: TaskSpec, workspace: Workspace, rejected: Table | undefined): Promise<void> {
+export async function checkRejected(
+  task: TaskSpec,
+  workspace: Workspace,
+  rejected: Table | undefined,
+): Promise<void> {
   if (rejected === undefined) return
   const [first] = await workspace.rows(rejected, 1)
   const count = rejected.rows === 1 ? '1 row was rejected' : `${rejected.rows} rows were rejected, such as`

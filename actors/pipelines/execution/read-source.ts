@@ -24,17 +24,27 @@ export interface SourceRequest extends ConnectorContext {
   readonly limit?: number | undefined
 }
 
-export async function readSource(resolved: Resolved, request: SourceRequest): Promise<{ table: Table; checkpoint: Checkpoint }> {
+export async function readSource(
+  resolved: Resolved,
+  request: SourceRequest,
+): Promise<{ table: Table; checkpoint: Checkpoint }> {
   const { workspace } = request
   const { connector, options } = resolved
-  const source = JSON.stringify([connector.name, ...['table', 'topic', 'stream', 'cursor'].map((name) => options[name])])
+  const source = JSON.stringify([
+    connector.name,
+    ...['table', 'topic', 'stream', 'cursor'].map((name) => options[name]),
+  ])
   const last = request.checkpoint?.source === source ? request.checkpoint : undefined
   const typing = { types: options['types'] as Record<string, string> | undefined, previous: last?.columns }
   const context = { ...request, typing, position: last?.position, cursor: last?.cursor }
   async function read(limit: number | undefined): Promise<ReadResult> {
-    const result = await withDriver(resolved, workspace.signal, (driver) => driver.read?.(options, { ...context, limit }))
+    const result = await withDriver(resolved, workspace.signal, (driver) =>
+      driver.read?.(options, { ...context, limit }),
+    )
     if (result !== undefined) return result
-    throw new Fault('option-invalid', `The ${connector.name} connector cannot read`, { hint: 'Use another connector.' })
+    throw new Fault('option-invalid', `The ${connector.name} connector cannot read`, {
+      hint: 'Use another connector.',
+    })
   }
   const { table: all, position } = await read(request.limit).catch((error: unknown) => {
     // The rest of a file may settle what a sample leaves ambiguous.
@@ -50,13 +60,21 @@ export async function readSource(resolved: Resolved, request: SourceRequest): Pr
     const column = requireColumn(table.columns, options['cursor'])
     table = await rowsAfter(workspace, table, column, cursor, options['cursorInclusive'] === true)
     const name = quoteName(column.name)
-    const value = await workspace.value(`SELECT ${toText(column)} FROM (SELECT max(${name}) AS ${name} FROM ${scan(table)})`)
+    const value = await workspace.value(
+      `SELECT ${toText(column)} FROM (SELECT max(${name}) AS ${name} FROM ${scan(table)})`,
+    )
     if (value !== null) cursor = { column, value }
   }
   return { table, checkpoint: { source, columns: table.columns, cursor, position } }
 }
 
-async function rowsAfter(workspace: Workspace, table: Table, column: Column, cursor: Cursor | undefined, isInclusive: boolean): Promise<Table> {
+async function rowsAfter(
+  workspace: Workspace,
+  table: Table,
+  column: Column,
+  cursor: Cursor | undefined,
+  isInclusive: boolean,
+): Promise<Table> {
   if (table.rows === 0) return table
   const name = quoteName(column.name)
   const nulls = await workspace.value(`SELECT count(*) FROM ${scan(table)} WHERE ${name} IS NULL`)
@@ -69,12 +87,19 @@ async function rowsAfter(workspace: Workspace, table: Table, column: Column, cur
   return workspace.table(`FROM ${scan(table)} WHERE ${name} ${isInclusive ? '>=' : '>'} ${bound}`)
 }
 
-async function applyDrift(workspace: Workspace, table: Table, previous: readonly Column[], policy: NonNullable<TaskSpec['drift']>): Promise<Table> {
+async function applyDrift(
+  workspace: Workspace,
+  table: Table,
+  previous: readonly Column[],
+  policy: NonNullable<TaskSpec['drift']>,
+): Promise<Table> {
   const types = new Map(table.columns.map(({ name, type }) => [name, type]))
   const added = [...types.keys()]
     .filter((name) => !previous.some((column) => column.name === name))
     .map((name) => `${quoteName(name)} was added`)
-  const removed = previous.filter(({ name }) => !types.has(name)).map(({ name }) => `${quoteName(name)} was removed`)
+  const removed = previous
+    .filter(({ name }) => !types.has(name))
+    .map(({ name }) => `${quoteName(name)} was removed`)
   const retyped = previous
     .filter(({ name, type }) => familyOf(types.get(name) ?? type) !== familyOf(type))
     .map(({ name, type }) => `${quoteName(name)} changed from ${type} to ${types.get(name)}`)
@@ -84,7 +109,9 @@ async function applyDrift(workspace: Workspace, table: Table, previous: readonly
   if (refused.length > 0) throw drifted(refused)
   workspace.log(`The columns have changed: ${changes.join(', ')}`)
   if (policy !== 'keep') return table
-  const list = previous.map(({ name, type }) => (types.has(name) ? quoteName(name) : `NULL::${type} AS ${quoteName(name)}`))
+  const list = previous.map(({ name, type }) =>
+    types.has(name) ? quoteName(name) : `NULL::${type} AS ${quoteName(name)}`,
+  )
   return workspace.table(`SELECT ${list.join(', ')} FROM ${scan(table)}`)
 }
 

@@ -1,7 +1,7 @@
 // Finds the errors of a pipeline before it runs, by binding every task to the columns of its sources.
 import { Fault } from 'troupe'
 import { changeColumn } from '../data/columns.ts'
-import { sourcesOf } from '../definition/graph.ts'
+import { sourcesOf, taskOrder } from '../definition/graph.ts'
 import { parseDefinition } from '../definition/parse.ts'
 import { kindOf } from '../definition/pipeline.ts'
 import { resolveParams, variablesOf } from '../definition/variables.ts'
@@ -33,30 +33,43 @@ export interface ValidateOptions extends DryRunOptions {
 /** @param source YAML, JSON or an object */
 export async function validatePipeline(source: unknown, options: ValidateOptions = {}): Promise<Validation> {
   const { pipeline, text, locate, issues: syntax } = await parseDefinition(source)
-  if (pipeline === undefined) return { isValid: false, issues: syntax, pipeline, text, columns: {}, incremental: [] }
+  if (pipeline === undefined)
+    return { isValid: false, issues: syntax, pipeline, text, columns: {}, incremental: [] }
   const { environment = localEnvironment() } = options
   const variables = variablesOf(pipeline, resolveParams(pipeline, options.params), 0, Date.now())
   const scope = { environment, variables, connections: pipeline.connections }
-  const results = new Map((await evaluate(pipeline, 'validate', options)).map((result) => [result.name, result]))
   const issues = environment.isConfined ? credentialIssues(pipeline) : []
+const evaluated = await evaluate(pipeline, 'validate', options).catch((error: unknown) => {
+if (options.allowUnreadable !== true || !Fault.is(error) || error.code !== 'inspection-expired') throw error
+issues.push({ severity: 'warning', path: 'tasks', message: `The columns were not checked. ${error.message}` })
+return []
+})
+const results = new Map(evaluated.map((result) => [result.name, result]))
   const endpoints = new Map<string, Resolved>()
 
-  for (const [name, result] of results) {
-    const task = pipeline.tasks[name] ?? {}
-    const report = (severity: Issue['severity'], message: string): number => issues.push({ severity, path: `tasks.${name}.${kindOf(task)}`, message })
+  for (const [name, task] of taskOrder(pipeline)) {
+    const report = (severity: Issue['severity'], message: string): number =>
+      issues.push({ severity, path: `tasks.${name}.${kindOf(task)}`, message })
     const endpoint = task.read ?? task.write
     try {
-      if (endpoint !== undefined) endpoints.set(name, await resolveEndpoint(endpoint, task.read ? 'read' : 'write', scope))
+      if (endpoint !== undefined)
+        endpoints.set(name, await resolveEndpoint(endpoint, task.read ? 'read' : 'write', scope))
     } catch (error) {
       if (!Fault.is(error)) throw error
       report('error', `${error.message}. ${error.hint}`)
       continue
     }
-    if (result.fault !== undefined) {
+    const result = results.get(name)
+if (result === undefined) continue
+if (result.fault !== undefined) {
       const mayBeLate = options.allowUnreadable === true || task.after !== undefined
       const isTolerated = task.read !== undefined && mayBeLate && result.fault.code !== 'column-unknown'
-      report(isTolerated ? 'warning' : 'error', `${result.fault.message.replace(/[.!]$/, '')}. ${result.fault.hint}`)
-    } else if (result.status === 'skipped') report('error', 'An input has no rows to pass on; list it under after')
+      report(
+        isTolerated ? 'warning' : 'error',
+        `${result.fault.message.replace(/[.!]$/, '')}. ${result.fault.hint}`,
+      )
+    } else if (result.status === 'skipped')
+      report('error', 'An input has no rows to pass on; list it under after')
     else if (task.write !== undefined) {
       const sources = sourcesOf(pipeline, name).flatMap(([each]) => endpoints.get(each) ?? [])
       const problem = sinkProblem(task.write, endpoints.get(name), sources, result)
@@ -71,7 +84,9 @@ export async function validatePipeline(source: unknown, options: ValidateOptions
     pipeline,
     text,
     columns: Object.fromEntries([...results].map(([name, { columns }]) => [name, columns])),
-    incremental: [...endpoints].filter(([name, each]) => pipeline.tasks[name]?.read && isIncremental(each)).map(([name]) => name),
+    incremental: [...endpoints]
+      .filter(([name, each]) => pipeline.tasks[name]?.read && isIncremental(each))
+      .map(([name]) => name),
   }
 }
 
@@ -90,7 +105,12 @@ function sinkProblem(
     ]
   }
   const isCaptured = sources.some(({ connector }) => connector.name.endsWith('-cdc'))
-  if (isCaptured && write['mode'] === 'upsert' && columns.length > 0 && !columns.some(({ name }) => name === changeColumn)) {
+  if (
+    isCaptured &&
+    write['mode'] === 'upsert' &&
+    columns.length > 0 &&
+    !columns.some(({ name }) => name === changeColumn)
+  ) {
     return ['error', `Keep the column ${changeColumn}, or deleted rows would be written as empty ones`]
   }
   return undefined
@@ -103,7 +123,8 @@ function credentialIssues({ connections = {} }: Pipeline): Issue[] {
       const text = JSON.stringify(value)
       const isSecret = /password|token|secret|headers/i.test(option) || hidePassword(text) !== text
       if (!isSecret || text.includes('${env.')) return []
-      const message = 'A saved definition must not contain credentials. Use ${env.NAME} here and "connector save" on the server.'
+      const message =
+        'A saved definition must not contain credentials. Use ${env.NAME} here and "connector save" on the server.'
       return [{ severity: 'error', path: `connections.${name}.${option}`, message }]
     }),
   )

@@ -8,7 +8,15 @@ import { familyOf, quoteName, quoteText, scan, toText } from '../data/columns.ts
 import { rowBytesMax } from '../data/spool.ts'
 import { typeColumns } from '../data/typing.ts'
 import { decodeFile, detectEncoding } from './encoding.ts'
-import { bodyRows, dropEmptyColumns, findLayout, isFilled, isValue, mostCommon, totalLabel } from './layout.ts'
+import {
+  bodyRows,
+  dropEmptyColumns,
+  findLayout,
+  isFilled,
+  isValue,
+  mostCommon,
+  totalLabel,
+} from './layout.ts'
 import type { Options } from 'csv-parse'
 import type { Table, TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -31,12 +39,20 @@ export const csv: Format = {
     const dialect = await detectDialect(workspace, file, { ...options, encoding })
     async function convert(text: string): Promise<Table> {
       const { relation, kept } = await dropEmptyColumns(workspace, text, dialect.layout)
-      return typeColumns(workspace, relation, kept, { ...options, usualDecimal: dialect.delimiter === ';' ? ',' : '.' })
+      return typeColumns(workspace, relation, kept, {
+        ...options,
+        usualDecimal: dialect.delimiter === ';' ? ',' : '.',
+      })
     }
 
     const isRegular = encoding === 'utf-8' && !dialect.isPadded && (options.footerRows ?? 0) === 0
     // DuckDB would expand wildcards in the path.
-    if (isRegular && !/[*?[]/.test(file) && (await stat(file)).size > headBytes && !(await mayEndInTotal(file))) {
+    if (
+      isRegular &&
+      !/[*?[]/.test(file) &&
+      (await stat(file)).size > headBytes &&
+      !(await mayEndInTotal(file))
+    ) {
       try {
         return await convert(nativeRelation(file, dialect, options.limit))
       } catch (error) {
@@ -93,7 +109,8 @@ async function detectDialect(workspace: Workspace, file: string, options: Format
     .toSorted((a, b) => b.score - a.score)
   // A file with one column is split by a character that it does not contain.
   const unused = [',', ';', '\t'].find((candidate) => !head.includes(candidate)) ?? '\u001F'
-  const delimiter = options.delimiter?.replace('\\t', '\t') ?? announced?.[1] ?? ranked[0]?.candidate ?? unused
+  const delimiter =
+    options.delimiter?.replace('\\t', '\t') ?? announced?.[1] ?? ranked[0]?.candidate ?? unused
   const later = sample(delimiter).flatMap((row) => row.slice(1, 2))
   const isPadded = delimiter !== '\t' && later.length > 0 && later.every((cell) => cell.startsWith(' '))
   return { delimiter, isPadded, layout: findLayout(workspace, sample(delimiter, isPadded), options) }
@@ -108,9 +125,11 @@ function delimiterScore(sample: readonly string[][]): number {
   if (start < 0) return 0
   if (start > 0) {
     // Either titles precede the table, or this is one column of decimal commas or sentences.
-    const isText = (rows[start] ?? []).slice(1).every((cell) => cell.startsWith(' ')) && rows[start]?.length === width
+    const isText =
+      (rows[start] ?? []).slice(1).every((cell) => cell.startsWith(' ')) && rows[start]?.length === width
     const isSparse = regular.length < Math.max(2, (rows.length - start) * 0.6)
-    if (isText || isSparse || regular[0]?.every((cell) => isValue(cell) || /^\d+$/.test(cell)) === true) return 0
+    if (isText || isSparse || regular[0]?.every((cell) => isValue(cell) || /^\d+$/.test(cell)) === true)
+      return 0
   }
   const stray = regular.filter((row) => row.some((cell) => /^"|"$/.test(cell)))
   return (regular.length - stray.length / 2) / rows.length + Math.min(width, 3) / 1000
@@ -143,9 +162,17 @@ async function parsedRelation(
   const { names, unnamed } = dialect.layout
   const required = names.findLastIndex((_, position) => !unnamed.includes(position)) + 1
   const spool = workspace.spool()
-  for await (const { cells, number } of bodyRows(workspace, parseRows(file, dialect, options.encoding), options)) {
+  for await (const { cells, number } of bodyRows(
+    workspace,
+    parseRows(file, dialect, options.encoding),
+    options,
+  )) {
     if (cells.length >= required && !cells.slice(names.length).some(isFilled)) spool.add(cells)
-    else workspace.reject(`Row ${number} has ${cells.length} fields instead of ${names.length}`, JSON.stringify(cells))
+    else
+      workspace.reject(
+        `Row ${number} has ${cells.length} fields instead of ${names.length}`,
+        JSON.stringify(cells),
+      )
   }
   return spool.relation(names.length)
 }
@@ -161,12 +188,18 @@ async function* parseRows(
   const text = Readable.from(decodeFile(file, encoding)).on('error', (error) => parser.destroy(error))
   let number = 0
   try {
-    for await (const { record, raw } of text.pipe(parser) as AsyncIterable<{ record: string[]; raw: string }>) {
+    for await (const { record, raw } of text.pipe(parser) as AsyncIterable<{
+      record: string[]
+      raw: string
+    }>) {
       if (++number <= dialect.layout.start) continue
       // `cast` is slow, so only rows that may have a quoted empty field are parsed with it.
       const [exact] =
         record.includes('') && raw.includes('""')
-          ? parseText(raw, { ...options, cast: (cell, { quoting }) => (cell === '' && !quoting ? null : cell) })
+          ? parseText(raw, {
+              ...options,
+              cast: (cell, { quoting }) => (cell === '' && !quoting ? null : cell),
+            })
           : []
       yield { cells: exact ?? record.map((cell) => (cell === '' ? null : cell)), number }
     }

@@ -56,7 +56,8 @@ function unicodeEncoding(head: Buffer): string | undefined {
   }
   // In Latin, Greek and Cyrillic UTF-16, every second byte is below 5.
   const sample = head.subarray(0, 512)
-  const lowBytes = (parity: number): number => sample.filter((byte, index) => byte < 5 && index % 2 === parity).length
+  const lowBytes = (parity: number): number =>
+    sample.filter((byte, index) => byte < 5 && index % 2 === parity).length
   if (lowBytes(1) > sample.length / 3) return 'utf-16le'
   return lowBytes(0) > sample.length / 3 ? 'utf-16be' : undefined
 }

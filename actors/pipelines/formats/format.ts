@@ -30,7 +30,11 @@ export const documentBytesMax: number = 64 * 1024 * 1024
 export async function checkDocumentSize(file: string): Promise<void> {
   const { size } = await stat(file)
   if (size <= documentBytesMax) return
-  throw new Fault('file-too-large', `The file has ${size} bytes, and this format is limited to ${documentBytesMax}`, {
-    hint: 'Use CSV, JSON Lines or Parquet, which have no size limit.',
-  })
+  throw new Fault(
+    'file-too-large',
+    `The file has ${size} bytes, and this format is limited to ${documentBytesMax}`,
+    {
+      hint: 'Use CSV, JSON Lines or Parquet, which have no size limit.',
+    },
+  )
 }

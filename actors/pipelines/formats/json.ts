@@ -73,7 +73,9 @@ async function readRecords(
     if (line.trim() !== '' && head.push(line.trim()) === 2) break
   }
   const [first = '', second] = head
-  const hasLines = expectsLines ? !/^\[|^\{$/.test(first) : /^\{.*\}$/s.test(first) && second?.startsWith('{') === true
+  const hasLines = expectsLines
+    ? !/^\[|^\{$/.test(first)
+    : /^\{.*\}$/s.test(first) && second?.startsWith('{') === true
   const writer = new RecordWriter(workspace)
   if (hasLines) {
     let number = 0

@@ -37,7 +37,8 @@ export function findLayout(workspace: Workspace, sample: readonly TextRow[], opt
   if (options.skipRows === undefined && sample.slice(0, index).some((row) => row.some(isFilled))) {
     workspace.log(`The table starts in row ${index + 1}; set skipRows if that is wrong`)
   }
-  if (options.header === false) return { start: index, names: uniqueNames(header.map(() => null)), unnamed: [] }
+  if (options.header === false)
+    return { start: index, names: uniqueNames(header.map(() => null)), unnamed: [] }
   if (options.header === undefined && header.some(isValue)) {
     workspace.log('The header contains numbers or dates; set header to false if the file has none')
   }
@@ -48,12 +49,13 @@ export function findLayout(workspace: Workspace, sample: readonly TextRow[], opt
   }
 }
 
+const extent = (row: TextRow): number => row.findLastIndex(isFilled) + 1
+
 /** Title rows are narrower than the header, and the header has no numbers or dates unless they name periods. */
 function headerIndex(sample: readonly TextRow[]): number {
   const filled = sample.map((row) => row.filter(isFilled).length)
   const first = filled.findIndex((count) => count > 0)
   const usual = mostCommon(filled.filter((count) => count > 1).toReversed())
-  const extent = (row: TextRow): number => row.findLastIndex(isFilled) + 1
   const usualExtent = mostCommon(sample.filter((_, index) => filled[index] === usual).map(extent))
   const wide = sample.findIndex(
     (row, index) =>

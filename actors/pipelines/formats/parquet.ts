@@ -11,12 +11,18 @@ export const parquet: Format = {
     const link = workspace.file('parquet')
     await symlink(resolve(file), link)
     try {
-      return await workspace.table(`FROM read_parquet(${quoteText(link)}) ${limit === undefined ? '' : `LIMIT ${limit}`}`)
+      return await workspace.table(
+        `FROM read_parquet(${quoteText(link)}) ${limit === undefined ? '' : `LIMIT ${limit}`}`,
+      )
     } catch (error) {
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
-      throw new Fault('file-invalid', `The file cannot be read as Parquet: ${error.message.replace(link, file)}`, {
-        hint: 'Check that the file is complete.',
-      })
+      throw new Fault(
+        'file-invalid',
+        `The file cannot be read as Parquet: ${error.message.replace(link, file)}`,
+        {
+          hint: 'Check that the file is complete.',
+        },
+      )
     }
   },
   write: (_, table) => Promise.resolve(table.file),

@@ -38,14 +38,21 @@ export const xlsx: Format = {
 
   async write(workspace, table, { sheet = 'Sheet1' }) {
     if (table.rows * table.columns.length > sheetCellsMax || table.rows >= 2 ** 20) {
-      throw new Fault('file-too-large', `${table.rows} rows of ${table.columns.length} columns do not fit a workbook`, {
-        hint: `Write CSV or Parquet, or at most ${sheetCellsMax} cells.`,
-      })
+      throw new Fault(
+        'file-too-large',
+        `${table.rows} rows of ${table.columns.length} columns do not fit a workbook`,
+        {
+          hint: `Write CSV or Parquet, or at most ${sheetCellsMax} cells.`,
+        },
+      )
     }
     const library = await loadLibrary('write-excel-file', () => import('write-excel-file/node'))
-    const data: Cell[][] = [table.columns.map(({ name }) => ({ type: String, value: name, fontWeight: 'bold' }))]
+    const data: Cell[][] = [
+      table.columns.map(({ name }) => ({ type: String, value: name, fontWeight: 'bold' })),
+    ]
     for await (const chunk of workspace.textRows(table)) {
-      for (const row of chunk) data.push(table.columns.map(({ type }, index) => cellOf(row[index] ?? null, type)))
+      for (const row of chunk)
+        data.push(table.columns.map(({ type }, index) => cellOf(row[index] ?? null, type)))
     }
     const file = workspace.file('xlsx')
     const columns = table.columns.map(() => ({ width: 20 }))
@@ -55,7 +62,11 @@ export const xlsx: Format = {
 }
 
 /** The named sheet, or the first that has a table. */
-async function readSheet(workspace: Workspace, file: string, name: string | undefined): Promise<SheetCell[][]> {
+async function readSheet(
+  workspace: Workspace,
+  file: string,
+  name: string | undefined,
+): Promise<SheetCell[][]> {
   await checkDocumentSize(file)
   const library = await loadLibrary('read-excel-file', () => import('read-excel-file/node'))
   const sheets = await library
@@ -71,7 +82,9 @@ async function readSheet(workspace: Workspace, file: string, name: string | unde
       ? (sheets.find(({ data }) => data.length > 1 && (data[0]?.length ?? 0) > 1) ?? sheets[0])
       : sheets.find(({ sheet }) => sheet === name)
   if (chosen === undefined) {
-    throw new Fault('file-invalid', `The workbook has no sheet "${name}"`, { hint: `Set sheet to one of ${names}.` })
+    throw new Fault('file-invalid', `The workbook has no sheet "${name}"`, {
+      hint: `Set sheet to one of ${names}.`,
+    })
   }
   if (name === undefined && sheets.length > 1) workspace.log(`Reading sheet "${chosen.sheet}" of ${names}`)
   return chosen.data as unknown as SheetCell[][]
@@ -83,7 +96,10 @@ function textOf(value: SheetCell): string | null {
   if (value instanceof Date) {
     // Dates are stored as fractions of a day, which can be a millisecond short. Day zero marks a time without a date.
     const date = value.getUTCMilliseconds() === 999 ? new Date(value.getTime() + 1) : value
-    return date.toISOString().replace(/^1899-12-3[01]T/, '').replace(/(T00:00:00)?\.000Z$|Z$/, '')
+    return date
+      .toISOString()
+      .replace(/^1899-12-3[01]T/, '')
+      .replace(/(T00:00:00)?\.000Z$|Z$/, '')
   }
   // Excel stores 17 significant digits and shows 15.
   return /^-?\d+$/.test(value.digits) ? value.digits : String(Number(Number(value.digits).toPrecision(15)))

@@ -7,7 +7,11 @@ const baselineRunsMin = 5
 
 const measures = [
   { label: 'Rows read', of: (run: RunSummary): number => run.rowsRead ?? 0, negligible: 10 },
-  { label: 'Seconds taken', of: (run: RunSummary): number => Math.round(durationOf(run) / 1000), negligible: 30 },
+  {
+    label: 'Seconds taken',
+    of: (run: RunSummary): number => Math.round(durationOf(run) / 1000),
+    negligible: 30,
+  },
 ]
 
 /** A value is unusual if it is far from the median, in ratio and in spread, and unlike every recent value. */

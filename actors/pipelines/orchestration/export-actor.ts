@@ -9,17 +9,33 @@ import { inWorkspace } from '../execution/inspect.ts'
 import type { Self, TaskFailed } from 'troupe'
 import type { Column, Row } from '../data/columns.ts'
 import type { Environment, EventExport, PipelinesConfig } from '../execution/environment.ts'
+import type { Payloads } from './payloads.ts'
 import type { RunJob, Tasks } from './run-state.ts'
 
 /** Pipeline events that wait for one export. Later ones are dropped with a warning. */
 const exportQueueMax = 10_000
 
 const typed = (type: string, ...names: string[]): Column[] => names.map((name) => ({ name, type }))
-const runColumns = [...typed(instantType, 'at'), ...typed('VARCHAR', 'project', 'pipeline', 'status', 'error'), ...typed('BIGINT', 'run', 'duration_ms')]
+const runColumns = [
+  ...typed(instantType, 'at'),
+  ...typed('VARCHAR', 'project', 'pipeline', 'status', 'error'),
+  ...typed('BIGINT', 'run', 'duration_ms'),
+]
 const eventColumns: Readonly<Record<EventExport['events'], readonly Column[]>> = {
-  run: [...runColumns, ...typed('VARCHAR', 'trigger'), ...typed('BIGINT', 'version', 'rows_read', 'rows_written', 'rows_rejected')],
-  task: [...runColumns, ...typed('VARCHAR', 'task', 'node'), ...typed('BIGINT', 'attempts', 'rows', 'rows_rejected')],
-  audit: [...typed(instantType, 'at'), ...typed('VARCHAR', 'node', 'caller', 'action', 'outcome', 'resource')],
+  run: [
+    ...runColumns,
+    ...typed('VARCHAR', 'trigger'),
+    ...typed('BIGINT', 'version', 'rows_read', 'rows_written', 'rows_rejected'),
+  ],
+  task: [
+    ...runColumns,
+    ...typed('VARCHAR', 'task', 'node'),
+    ...typed('BIGINT', 'attempts', 'rows', 'rows_rejected'),
+  ],
+  audit: [
+    ...typed(instantType, 'at'),
+    ...typed('VARCHAR', 'node', 'caller', 'action', 'outcome', 'resource'),
+  ],
 }
 
 interface ExportState {
@@ -44,7 +60,7 @@ const events = {
   },
 }
 
-type ExportSelf = Self<ExportState, typeof events>
+type ExportSelf = Self<ExportState, Payloads<typeof events>>
 
 export const exportActor = defineActor('pipeline-export', {
   state: (key: string): ExportState => ({ key, queue: [], batch: undefined, dropped: 0 }),
@@ -54,7 +70,8 @@ export const exportActor = defineActor('pipeline-export', {
     async add(self: ExportSelf, rows: readonly Row[]): Promise<void> {
       const { queue, dropped } = self.state
       if (queue.length === 0) flushAfter(self, 500)
-      if (queue.length >= exportQueueMax) self.log.warn(`The queue is full; ${dropped + rows.length} events were dropped`)
+      if (queue.length >= exportQueueMax)
+        self.log.warn(`The queue is full; ${dropped + rows.length} events were dropped`)
       await self.persist('queued', rows)
     },
     async flush(self: ExportSelf): Promise<void> {
@@ -70,7 +87,11 @@ export const exportActor = defineActor('pipeline-export', {
       if (self.state.batch === undefined) await self.persist('batched', id)
       const rows = self.state.queue.slice(0, self.state.batch?.count)
       const environment = actorEnvironment(self, systemProject)
-      self.task((signal) => write(target, rows, id, environment, signal), { key: 'write', done: 'sent', failed: 'failed' })
+      self.task((signal) => write(target, rows, id, environment, signal), {
+        key: 'write',
+        done: 'sent',
+        failed: 'failed',
+      })
     },
     async sent(self: ExportSelf): Promise<void> {
       await self.persist('sent')
@@ -88,7 +109,13 @@ function flushAfter(self: ExportSelf, delayMs: number): void {
   self.after(delayMs, 'flush', undefined, { durable: true })
 }
 
-function write({ events: kind, ...endpoint }: EventExport, rows: readonly Row[], loadId: string, environment: Environment, signal: AbortSignal): Promise<void> {
+function write(
+  { events: kind, ...endpoint }: EventExport,
+  rows: readonly Row[],
+  loadId: string,
+  environment: Environment,
+  signal: AbortSignal,
+): Promise<void> {
   return inWorkspace({ environment, signal }, async (workspace) => {
     const sink = await resolveEndpoint(endpoint, 'write', { environment })
     const table = await tableOf(workspace, rows, eventColumns[kind])
@@ -106,9 +133,14 @@ export function exportKey(target: EventExport): string {
 }
 
 /** Queues events with the calling handler's next write. */
-export function exportEvents(self: Pick<Self, 'ref' | 'entity'>, kind: EventExport['events'], rows: () => Row[]): void {
+export function exportEvents(
+  self: Pick<Self, 'ref' | 'entity'>,
+  kind: EventExport['events'],
+  rows: () => Row[],
+): void {
   for (const target of configuredExports(self)) {
-    if (target.events === kind) self.entity(exportActor, exportKey(target)).tell('add', rows(), { reliable: true })
+    if (target.events === kind)
+      self.entity(exportActor, exportKey(target)).tell('add', rows(), { reliable: true })
   }
 }
 

@@ -11,6 +11,7 @@ import type { RefOf, Self } from 'troupe'
 import type { Params } from '../definition/pipeline.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
 import type { PipelineState, RunSummary, Settings, Version } from './pipeline-state.ts'
+import type { Payloads } from './payloads.ts'
 import type { RunResult } from './run-state.ts'
 
 /** Runs that wait in one pipeline, and so the length of a backfill. */
@@ -18,7 +19,7 @@ export const queuedRunsMax = 1000
 /** Finished runs in the history of one pipeline. */
 export const runHistoryMax = 500
 
-type PipelineSelf = Self<PipelineState, typeof pipelineEvents>
+type PipelineSelf = Self<PipelineState, Payloads<typeof pipelineEvents>>
 type Current = NonNullable<PipelineState['current']>
 
 interface SaveRequest extends Current, Pick<Version, 'text' | 'author' | 'message'> {
@@ -32,7 +33,8 @@ export interface TriggerRequest extends Pick<RunSummary, 'trigger' | 'caller' | 
   readonly times?: readonly number[] | undefined
 }
 
-export type PipelineInfo = Omit<PipelineState, 'versions' | 'current'> & Current & { readonly version: number }
+export type PipelineInfo = Omit<PipelineState, 'versions' | 'current'> &
+  Current & { readonly version: number }
 
 export const pipelineActor = defineActor('pipeline', {
   state: initialState,
@@ -40,7 +42,10 @@ export const pipelineActor = defineActor('pipeline', {
   snapshots: { deletesEvents: true },
   on: {
     /** Saving the latest text again adds no version. */
-    async save(self: PipelineSelf, { pipeline, incremental, baseVersion, ...details }: SaveRequest): Promise<number> {
+    async save(
+      self: PipelineSelf,
+      { pipeline, incremental, baseVersion, ...details }: SaveRequest,
+    ): Promise<number> {
       const { state } = self
       if (state.current !== undefined) requireLive(state)
       const { version: latest = 0, text } = state.versions.at(-1) ?? {}
@@ -50,8 +55,11 @@ export const pipelineActor = defineActor('pipeline', {
           hint: 'Load the latest version and repeat your change, or use another name.',
         })
       }
-      const isSameSchedule = JSON.stringify(pipeline.schedule) === JSON.stringify(state.current?.pipeline.schedule)
-      const nextMs = isSameSchedule ? state.nextMs : setTimer(self, { ...state, current: { pipeline, incremental } })
+      const isSameSchedule =
+        JSON.stringify(pipeline.schedule) === JSON.stringify(state.current?.pipeline.schedule)
+      const nextMs = isSameSchedule
+        ? state.nextMs
+        : setTimer(self, { ...state, current: { pipeline, incremental } })
       const version = { ...details, version: latest + 1, savedMs: self.now() }
       await self.persistAll([
         ['saved', { id: state.id || randomUUID(), current: { pipeline, incremental }, version }],
@@ -60,7 +68,10 @@ export const pipelineActor = defineActor('pipeline', {
       return version.version
     },
 
-    async configure(self: PipelineSelf, settings: Partial<Pick<Settings, 'isDeleted' | 'isPaused' | 'webhookHash'>>): Promise<void> {
+    async configure(
+      self: PipelineSelf,
+      settings: Partial<Pick<Settings, 'isDeleted' | 'isPaused' | 'webhookHash'>>,
+    ): Promise<void> {
       requireSaved(self.state)
       if (settings.isDeleted === true) {
         for (const run of self.state.runs.toReversed()) await cancel(self, run.number)
@@ -71,7 +82,8 @@ export const pipelineActor = defineActor('pipeline', {
     /** The next run reads every source from its beginning. */
     async reset(self: PipelineSelf): Promise<void> {
       requireSaved(self.state)
-      if (!self.state.runs.every(isFinished)) throw conflict('The pipeline has unfinished runs', 'Pause it, and wait or cancel them.')
+      if (!self.state.runs.every(isFinished))
+        throw conflict('The pipeline has unfinished runs', 'Pause it, and wait or cancel them.')
       await self.persist('changed', { checkpoints: {}, partlyLoaded: undefined })
     },
 
@@ -85,9 +97,18 @@ export const pipelineActor = defineActor('pipeline', {
       self.after(1000, 'due', undefined, { durable: true })
       if (queued.length >= queuedRunsMax) return
       const isMissed = catchUp === 'skip' && self.now() - nextMs > 60_000
-      const isCovered = catchUp !== 'each' && self.state.partlyLoaded === undefined && queued.some((run) => run.trigger === 'schedule')
+      const isCovered =
+        catchUp !== 'each' &&
+        self.state.partlyLoaded === undefined &&
+        queued.some((run) => run.trigger === 'schedule')
       if (isMissed) self.log.warn('Skipped a scheduled run that was missed', { scheduledMs: nextMs })
-      else if (!isCovered) await trigger(self, { trigger: 'schedule', caller: 'schedule', times: [nextMs], requestId: `schedule:${nextMs}` })
+      else if (!isCovered)
+        await trigger(self, {
+          trigger: 'schedule',
+          caller: 'schedule',
+          times: [nextMs],
+          requestId: `schedule:${nextMs}`,
+        })
       const afterMs = catchUp === 'each' ? nextMs : Math.max(nextMs, self.now())
       await self.persist('changed', { nextMs: setTimer(self, self.state, afterMs) })
     },
@@ -96,9 +117,14 @@ export const pipelineActor = defineActor('pipeline', {
       const { incremental } = requireLive(self.state)
       const run = requireRun(self.state, number)
       if (!isFinished(run)) return
-      const isSuperseded = incremental.length > 0 && self.state.runs.some((each) => each.runId !== undefined && (each.startedMs ?? 0) > (run.startedMs ?? Infinity))
+      const isSuperseded =
+        incremental.length > 0 &&
+        self.state.runs.some(
+          (each) => each.runId !== undefined && (each.startedMs ?? 0) > (run.startedMs ?? Infinity),
+        )
       if (run.status === 'succeeded') throw conflict(`Run ${number} has succeeded`, 'Start a new run.')
-      if (run.isExpired === true) throw conflict(`The stored rows of run ${number} have expired`, 'Start a new run.')
+      if (run.isExpired === true)
+        throw conflict(`The stored rows of run ${number} have expired`, 'Start a new run.')
       if (isSuperseded) throw conflict(`A later run has read the rows of run ${number}`, 'Start a new run.')
       await requeue(self, number)
     },
@@ -117,33 +143,47 @@ export const pipelineActor = defineActor('pipeline', {
     /** With the latest runs. */
     info({ state }: PipelineSelf, runs: number): PipelineInfo {
       const { versions, current: _, ...rest } = state
-      return { ...rest, ...requireSaved(state), version: versions.at(-1)?.version ?? 0, runs: state.runs.toReversed().slice(0, runs) }
+      return {
+        ...rest,
+        ...requireSaved(state),
+        version: versions.at(-1)?.version ?? 0,
+        runs: state.runs.toReversed().slice(0, runs),
+      }
     },
     versions({ state }: PipelineSelf): readonly Version[] {
       requireSaved(state)
       return state.versions
     },
     /** Default: the latest run. */
-    run: ({ state }: PipelineSelf, number: number | undefined): RunSummary => requireRun(state, number ?? state.lastNumber),
+    run: ({ state }: PipelineSelf, number: number | undefined): RunSummary =>
+      requireRun(state, number ?? state.lastNumber),
   },
 })
 
 /** Returns the numbers of the runs. */
-async function trigger(self: PipelineSelf, { times = [self.now()], params = {}, ...request }: TriggerRequest): Promise<number[]> {
+async function trigger(
+  self: PipelineSelf,
+  { times = [self.now()], params = {}, ...request }: TriggerRequest,
+): Promise<number[]> {
   const { runs, lastNumber, partlyLoaded } = self.state
   const { pipeline, incremental } = requireLive(self.state)
   resolveParams(pipeline, params)
   const repeated = runs.filter(({ requestId }) => requestId !== undefined && requestId === request.requestId)
   if (repeated.length > 0) return repeated.map(({ number }) => number)
   if (request.trigger === 'backfill' && incremental.length > 0) {
-    throw conflict(`Cannot backfill: "${incremental[0]}" is incremental`, 'Use "pipeline reset" to read everything again.')
+    throw conflict(
+      `Cannot backfill: "${incremental[0]}" is incremental`,
+      'Use "pipeline reset" to read everything again.',
+    )
   }
   if (partlyLoaded !== undefined) {
     if (isFinished(requireRun(self.state, partlyLoaded))) await requeue(self, partlyLoaded)
     return [partlyLoaded]
   }
   if (runs.filter(({ status }) => status === 'queued').length + times.length > queuedRunsMax) {
-    throw new Fault('queue-full', `A pipeline can have ${queuedRunsMax} waiting runs`, { hint: 'Wait, or cancel runs.' })
+    throw new Fault('queue-full', `A pipeline can have ${queuedRunsMax} waiting runs`, {
+      hint: 'Wait, or cancel runs.',
+    })
   }
   const added = Array.from(times, (logicalMs, index): RunSummary => ({
     ...request,
@@ -174,7 +214,17 @@ async function dispatch(self: PipelineSelf): Promise<void> {
   const current = requireSaved(self.state)
   const { number, logicalMs, runId = `runs/${project}/${name}/${number}-${randomUUID()}` } = run
   const params = { ...current.pipeline.params, ...run.params }
-  const job = { ...current, project, pipelineId: id, runId, number, params, logicalMs, checkpoints, owner: self.ref }
+  const job = {
+    ...current,
+    project,
+    pipelineId: id,
+    runId,
+    number,
+    params,
+    logicalMs,
+    checkpoints,
+    owner: self.ref,
+  }
   runRef(self, number).tell('start', job, { reliable: true })
   const version = versions.at(-1)?.version ?? 0
   await self.persist('runChanged', { number, status: 'running', runId, version, startedMs: self.now() })
@@ -183,7 +233,8 @@ async function dispatch(self: PipelineSelf): Promise<void> {
 async function cancel(self: PipelineSelf, number: number): Promise<void> {
   const { status } = requireRun(self.state, number)
   if (status === 'running') runRef(self, number).tell('cancel', undefined, { reliable: true })
-  else if (status === 'queued') await self.persist('runChanged', { number, status: 'cancelled', endedMs: self.now() })
+  else if (status === 'queued')
+    await self.persist('runChanged', { number, status: 'cancelled', endedMs: self.now() })
 }
 
 async function expireRuns(self: PipelineSelf): Promise<void> {
@@ -192,8 +243,9 @@ async function expireRuns(self: PipelineSelf): Promise<void> {
   const stored = finished.filter(({ runId, isExpired }) => runId !== undefined && isExpired !== true)
   const forgotten = finished.slice(0, -runHistoryMax)
   // Failed runs are counted apart, so that the successes of a backfill do not prevent their rerun.
-  const surplus = [...Map.groupBy(stored, ({ status }) => status === 'succeeded').values()].flatMap((group) => group.slice(0, -artifactRuns))
-  for (const { number } of stored.filter((run) => surplus.includes(run) || forgotten.includes(run))) {
+  const groups = [...Map.groupBy(stored, ({ status }) => status === 'succeeded').values()]
+const surplus = new Set([...forgotten, ...groups.flatMap((group) => group.slice(0, -artifactRuns))])
+  for (const { number } of stored.filter((run) => surplus.has(run))) {
     runRef(self, number).tell('removeArtifacts', undefined, { reliable: true })
     await self.persist('runChanged', { number, isExpired: true })
   }
@@ -204,9 +256,16 @@ async function expireRuns(self: PipelineSelf): Promise<void> {
 }
 
 /** Returns the time of the next scheduled run. Schedules need a server. */
-function setTimer(self: PipelineSelf, { current, isPaused, isDeleted }: PipelineState, afterMs = self.now()): number | undefined {
+function setTimer(
+  self: PipelineSelf,
+  { current, isPaused, isDeleted }: PipelineState,
+  afterMs = self.now(),
+): number | undefined {
   const isLocal = appSettings<PipelinesConfig>(self, 'pipelines').config.localFolder !== undefined
-  const nextMs = current === undefined || isPaused || isDeleted || isLocal ? undefined : nextScheduled(current.pipeline, afterMs)
+  const nextMs =
+    current === undefined || isPaused || isDeleted || isLocal
+      ? undefined
+      : nextScheduled(current.pipeline, afterMs)
   if (nextMs === undefined) self.cancel('due')
   else self.after(Math.max(0, nextMs - self.now()), 'due', undefined, { durable: true })
   return nextMs
@@ -218,7 +277,9 @@ function runRef(self: PipelineSelf, number: number): RefOf<typeof runActor> {
 
 function requireSaved({ current, project, name }: PipelineState): Current {
   if (current !== undefined) return current
-  throw new Fault('pipeline-unknown', `There is no pipeline "${name}" in the project "${project}"`, { hint: 'Add it with "pipeline save".' })
+  throw new Fault('pipeline-unknown', `There is no pipeline "${name}" in the project "${project}"`, {
+    hint: 'Add it with "pipeline save".',
+  })
 }
 
 function requireLive(state: PipelineState): Current {
@@ -233,7 +294,11 @@ function requireRun(state: PipelineState, number: number): RunSummary {
   requireSaved(state)
   const run = state.runs.find((each) => each.number === number)
   if (run !== undefined) return run
-  throw new Fault('run-unknown', `The pipeline "${state.name}" has no ${number === 0 ? 'runs' : `run ${number}`}`, { hint: 'See "pipeline runs".' })
+  throw new Fault(
+    'run-unknown',
+    `The pipeline "${state.name}" has no ${number === 0 ? 'runs' : `run ${number}`}`,
+    { hint: 'See "pipeline runs".' },
+  )
 }
 
 function conflict(message: string, hint: string): Fault {

@@ -90,9 +90,13 @@ function runChanged(state: PipelineState, change: Partial<RunSummary> & { number
 }
 
 export const pipelineEvents = {
-  saved(state: PipelineState, { id, current, version }: Pick<PipelineState, 'id' | 'current'> & { version: Version }): void {
+  saved(
+    state: PipelineState,
+    { id, current, version }: Pick<PipelineState, 'id' | 'current'> & { version: Version },
+  ): void {
     const versions = [...state.versions, version].slice(-pipelineVersionsMax)
-    while (versions.reduce((sum, { text }) => sum + text.length, 0) > pipelineHistoryLengthMax) versions.shift()
+    while (versions.reduce((sum, { text }) => sum + text.length, 0) > pipelineHistoryLengthMax)
+      versions.shift()
     Object.assign(state, { id, current, versions })
   },
   changed(state: PipelineState, settings: Partial<Settings>): void {
@@ -103,7 +107,10 @@ export const pipelineEvents = {
     state.lastNumber += runs.length
   },
   runChanged,
-  finished(state: PipelineState, result: RunResult & { endedMs: number; anomalies: readonly string[] }): void {
+  finished(
+    state: PipelineState,
+    result: RunResult & { endedMs: number; anomalies: readonly string[] },
+  ): void {
     const { checkpoints, isPartlyLoaded, ...summary } = result
     const before = state.runs.find(({ number }) => number === result.number)
     const totals = { ...state.totals, [result.status]: (state.totals[result.status] ?? 0) + 1 }
@@ -124,6 +131,12 @@ export function isFinished({ status }: Pick<RunSummary, 'status'>): boolean {
   return status !== 'queued' && status !== 'running'
 }
 
-export function durationOf({ startedMs, endedMs }: { startedMs?: number; endedMs?: number | undefined }): number {
+export function durationOf({
+  startedMs,
+  endedMs,
+}: {
+  startedMs?: number
+  endedMs?: number | undefined
+}): number {
   return startedMs === undefined || endedMs === undefined ? 0 : Math.round(endedMs - startedMs)
 }

@@ -4,7 +4,11 @@ import { durationOf } from './pipeline-state.ts'
 import type { Self } from 'troupe'
 import type { PipelineState, RunSummary } from './pipeline-state.ts'
 
-export function reportRun(self: Pick<Self, 'ref' | 'entity' | 'lookup' | 'log'>, { project, name }: PipelineState, run: RunSummary): void {
+export function reportRun(
+  self: Pick<Self, 'ref' | 'entity' | 'lookup' | 'log'>,
+  { project, name }: PipelineState,
+  run: RunSummary,
+): void {
   if (run.status === 'failed') self.log.warn(`Run ${run.number} failed`, { code: run.fault?.code })
   exportEvents(self, 'run', () => [
     {

@@ -2,18 +2,18 @@
 import { defineActor } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
 import { variablesOf } from '../definition/variables.ts'
-import { settleSource } from '../execution/attempt.ts'
+import { settleSource, timeoutOf } from '../execution/attempt.ts'
 import { actorEnvironment, taskIdOf } from '../execution/environment.ts'
 import { exportEvents, taskEvents } from './export-actor.ts'
 import { afterProgress, initialTasks, isActive, resultOf, schedule, withLog } from './run-state.ts'
 import { taskActor } from './task-actor.ts'
 import type { Self, TaskDone, TaskFailed } from 'troupe'
 import type { TaskJob } from '../execution/attempt.ts'
+import type { Payloads } from './payloads.ts'
 import type { RunJob, Tasks, TaskState } from './run-state.ts'
 import type { Progress } from './task-actor.ts'
 
-/** Time for one attempt of a pipeline task. */
-const taskTimeoutMsDefault = 3_600_000
+
 
 export interface RunState {
   job: RunJob | undefined
@@ -37,7 +37,7 @@ const events = {
   },
 }
 
-type RunSelf = Self<RunState, typeof events>
+type RunSelf = Self<RunState, Payloads<typeof events>>
 
 export const runActor = defineActor('pipeline-run', {
   state: (_key: string): RunState => ({ job: undefined, tasks: {}, isRunning: false, isCancelled: false }),
@@ -69,7 +69,8 @@ export const runActor = defineActor('pipeline-run', {
       if (job === undefined || before?.status !== 'running') return
       const task = afterProgress(job.pipeline, name, before, value, self.now())
       if (task.status !== 'running') return advance(self, { [name]: task })
-      if (task.node !== before.node || task.logged !== before.logged) await self.persist('tasksChanged', { [name]: task })
+      if (task.node !== before.node || task.logged !== before.logged)
+        await self.persist('tasksChanged', { [name]: task })
       poll(self, name)
     },
     pollFailed(self: RunSelf, { fault, context: name }: TaskFailed<string>): void {
@@ -77,7 +78,10 @@ export const runActor = defineActor('pipeline-run', {
       self.after(1000, 'poll', name, { key: `repoll:${name}` })
     },
 
-    async confirmed(self: RunSelf, { value: problems }: TaskDone<[name: string, message: string][]>): Promise<void> {
+    async confirmed(
+      self: RunSelf,
+      { value: problems }: TaskDone<[name: string, message: string][]>,
+    ): Promise<void> {
       for (const [name, message] of problems) {
         const task = self.state.tasks[name]
         if (task) await self.persist('tasksChanged', { [name]: withLog(task, { atMs: self.now(), message }) })
@@ -86,17 +90,19 @@ export const runActor = defineActor('pipeline-run', {
     },
 
     async removeArtifacts(self: RunSelf): Promise<void> {
-      const { job, tasks } = self.state
-      if (job === undefined) return
+      const { job } = self.state
+if (job === undefined) return
       try {
         await (await actorEnvironment(self, job.project).store()).remove(`${job.runId}/`)
       } catch (error) {
-        self.log.warn(`Cannot remove the results of ${Object.keys(tasks).length} tasks; retrying: ${messageOf(error)}`)
+        self.log.warn(
+          `Cannot remove the stored rows; retrying: ${messageOf(error)}`,
+        )
         self.after(600_000, 'removeArtifacts', undefined, { durable: true })
       }
     },
     // The history is deleted outside the reliable message, whose receipt is a record too.
-    expire: (self: RunSelf): void => void self.after(1000, 'forget'),
+    expire: (self: RunSelf): void => self.after(1000, 'forget'),
     forget: (self: RunSelf): Promise<void> => self.forget(),
     status: ({ state }: RunSelf): { pipeline: RunJob['pipeline'] | undefined; tasks: Tasks } => ({
       pipeline: state.job?.pipeline,
@@ -115,15 +121,22 @@ async function advance(self: RunSelf, ended: Tasks = {}): Promise<void> {
   const { job, isRunning, isCancelled } = self.state
   if (job === undefined || !isRunning) return
   const nowMs = self.now()
-  const changes = { ...ended, ...schedule(job.pipeline, { ...self.state.tasks, ...ended }, isCancelled, nowMs) }
+  const changes = {
+    ...ended,
+    ...schedule(job.pipeline, { ...self.state.tasks, ...ended }, isCancelled, nowMs),
+  }
   if (Object.keys(changes).length > 0) await self.persist('tasksChanged', changes)
   for (const name of Object.keys(changes)) poll(self, name, true)
 
   const tasks: TaskState[] = Object.values(self.state.tasks)
-  const delays = tasks.filter(isActive).map(({ retryAtMs = 0 }) => retryAtMs - nowMs).filter((delayMs) => delayMs > 0)
+  const delays = tasks
+    .filter(isActive)
+    .map(({ retryAtMs = 0 }) => retryAtMs - nowMs)
+    .filter((delayMs) => delayMs > 0)
   if (delays.length > 0) self.after(Math.min(...delays), 'advance')
   if (tasks.some(isActive)) return
-  if (job.incremental.length > 0 && tasks.every(({ status }) => status === 'succeeded')) confirmPositions(self, job)
+  if (job.incremental.length > 0 && tasks.every(({ status }) => status === 'succeeded'))
+    confirmPositions(self, job)
   else await end(self)
 }
 
@@ -131,7 +144,11 @@ function poll(self: RunSelf, name: string, starts = false): void {
   const { job, tasks, isCancelled } = self.state
   const task = tasks[name]
   if (job === undefined || task?.status !== 'running') return
-  const request = { attempt: task.attempt, job: starts ? taskJob(job, tasks, name) : undefined, cancels: isCancelled }
+  const request = {
+    attempt: task.attempt,
+    job: starts ? taskJob(job, tasks, name) : undefined,
+    cancels: isCancelled,
+  }
   const ref = self.entity(taskActor, `${job.project}.${job.pipeline.name}.${job.number}.${name}`)
   const options = { key: `poll:${name}`, done: 'polled', failed: 'pollFailed', context: name }
   self.task(() => ref.ask('poll', request, { timeoutMs: 15_000 }), options)
@@ -151,7 +168,7 @@ function taskJob(job: RunJob, tasks: Tasks, name: string): TaskJob {
     connections: pipeline.connections,
     variables: variablesOf(pipeline, params, job.number, job.logicalMs),
     checkpoint: job.checkpoints[name],
-    timeoutMs: task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0),
+    timeoutMs: timeoutOf(pipeline, task),
   }
 }
 

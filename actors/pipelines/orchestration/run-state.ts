@@ -55,14 +55,17 @@ export interface RunResult {
   readonly checkpoints: Readonly<Record<string, Checkpoint>>
 }
 
-export const isActive = ({ status }: TaskState): boolean => ['pending', 'running', 'retrying'].includes(status)
+export const isActive = ({ status }: TaskState): boolean =>
+  ['pending', 'running', 'retrying'].includes(status)
 
 export function withLog(task: TaskState, ...lines: readonly LogLine[]): TaskState {
   return { ...task, logs: [...task.logs, ...lines].slice(-taskLogLinesMax) }
 }
 
 function hasLoaded(pipeline: Pipeline, tasks: Tasks): boolean {
-  return Object.entries(tasks).some(([name, { attempt }]) => attempt > 0 && pipeline.tasks[name]?.write !== undefined)
+  return Object.entries(tasks).some(
+    ([name, { attempt }]) => attempt > 0 && pipeline.tasks[name]?.write !== undefined,
+  )
 }
 
 /**
@@ -75,11 +78,18 @@ export function initialTasks(job: RunJob, earlier: RunJob | undefined, old: Task
   for (const [name, spec] of taskOrder(job.pipeline)) {
     const before = old[name]
     const isCurrent =
-      isDeepStrictEqual(spec, earlier?.pipeline.tasks[name]) && (spec.inputs ?? []).every((input) => tasks[input]?.status === 'succeeded')
+      isDeepStrictEqual(spec, earlier?.pipeline.tasks[name]) &&
+      (spec.inputs ?? []).every((input) => tasks[input]?.status === 'succeeded')
     tasks[name] =
       before?.status === 'succeeded' && (isCurrent || spec.write !== undefined || pinned.includes(name))
         ? before
-        : { status: 'pending', attempt: before?.attempt ?? 0, failures: 0, interruptions: 0, logs: before?.logs ?? [] }
+        : {
+            status: 'pending',
+            attempt: before?.attempt ?? 0,
+            failures: 0,
+            interruptions: 0,
+            logs: before?.logs ?? [],
+          }
   }
   return tasks
 }
@@ -87,16 +97,28 @@ export function initialTasks(job: RunJob, earlier: RunJob | undefined, old: Task
 /** The tasks that start, are skipped or are cancelled now. */
 export function schedule(pipeline: Pipeline, tasks: Tasks, isCancelled: boolean, nowMs: number): Tasks {
   const changes: Record<string, TaskState> = {}
-  let free = (pipeline.parallelism ?? 4) - Object.values(tasks).filter(({ status }) => status === 'running').length
+  let free =
+    (pipeline.parallelism ?? 4) - Object.values(tasks).filter(({ status }) => status === 'running').length
   for (const [name, spec] of taskOrder(pipeline)) {
     const task = tasks[name]
     if (task?.status !== 'pending' && task?.status !== 'retrying') continue
     const parents = dependenciesOf(spec).map((parent) => (changes[parent] ?? tasks[parent])?.status)
     if (isCancelled) changes[name] = { ...task, status: 'cancelled' }
-    else if (parents.includes('failed') || parents.includes('skipped')) changes[name] = { ...task, status: 'skipped' }
-    else if (free > 0 && (task.retryAtMs ?? 0) <= nowMs && parents.every((status) => status === 'succeeded')) {
+    else if (parents.includes('failed') || parents.includes('skipped'))
+      changes[name] = { ...task, status: 'skipped' }
+    else if (
+      free > 0 &&
+      (task.retryAtMs ?? 0) <= nowMs &&
+      parents.every((status) => status === 'succeeded')
+    ) {
       free--
-      const cleared = { logged: 0, node: undefined, endedMs: undefined, fault: undefined, rejected: undefined }
+      const cleared = {
+        logged: 0,
+        node: undefined,
+        endedMs: undefined,
+        fault: undefined,
+        rejected: undefined,
+      }
       changes[name] = { ...task, ...cleared, status: 'running', attempt: task.attempt + 1, startedMs: nowMs }
     }
   }
@@ -104,10 +126,17 @@ export function schedule(pipeline: Pipeline, tasks: Tasks, isCancelled: boolean,
 }
 
 /** Another attempt would meet the same definition and data. */
-const permanentFault = /^(sql|sandbox|schema|rows|check|value|key|option|column|variable|library|path|python|pii)-/
+const permanentFault =
+  /^(sql|sandbox|schema|rows|check|value|key|option|column|variable|library|path|python|pii)-/
 
 /** @param progress null if the attempt was lost */
-export function afterProgress(pipeline: Pipeline, name: string, before: TaskState, progress: Progress | null, nowMs: number): TaskState {
+export function afterProgress(
+  pipeline: Pipeline,
+  name: string,
+  before: TaskState,
+  progress: Progress | null,
+  nowMs: number,
+): TaskState {
   if (progress === null) {
     const message = `Attempt ${before.attempt} was interrupted${before.node === undefined ? '' : ` on ${before.node}`}`
     const task = withLog({ ...before, interruptions: before.interruptions + 1 }, { atMs: nowMs, message })
@@ -120,21 +149,30 @@ export function afterProgress(pipeline: Pipeline, name: string, before: TaskStat
   if (outcome === undefined) return task
   const { fault } = outcome
   if (fault === undefined) return { ...task, status: 'succeeded', endedMs: nowMs }
-  if (fault.code === 'run-cancelled') return { ...task, status: 'cancelled', endedMs: nowMs, fault: undefined }
+  if (fault.code === 'run-cancelled')
+    return { ...task, status: 'cancelled', endedMs: nowMs, fault: undefined }
 
   const failed = { ...task, failures: task.failures + 1, endedMs: nowMs }
   const own = pipeline.tasks[name]?.retry
   const { attemptsMax = 3, delayMs = 1000, factor = 2 } = { ...pipeline.retry, ...own }
-  if (failed.failures >= attemptsMax || permanentFault.test(fault.code)) return { ...failed, status: 'failed' }
+  if (failed.failures >= attemptsMax || permanentFault.test(fault.code))
+    return { ...failed, status: 'failed' }
   const waitMs = Math.round(Math.min(delayMs * factor ** task.failures, Math.max(delayMs, 3_600_000)))
   const message = `Attempt ${task.attempt} failed, retrying in ${waitMs} ms: ${fault.message}`
   return withLog({ ...failed, status: 'retrying', retryAtMs: nowMs + waitMs }, { atMs: nowMs, message })
 }
 
-export function resultOf({ number, pipeline, incremental }: RunJob, tasks: Tasks, isCancelled: boolean): RunResult {
+export function resultOf(
+  { number, pipeline, incremental }: RunJob,
+  tasks: Tasks,
+  isCancelled: boolean,
+): RunResult {
   const entries = Object.entries(tasks)
   const rowsOf = (kind: 'read' | 'write'): number =>
-    entries.reduce((sum, [name, { output }]) => sum + (pipeline.tasks[name]?.[kind] ? (output?.rows ?? 0) : 0), 0)
+    entries.reduce(
+      (sum, [name, { output }]) => sum + (pipeline.tasks[name]?.[kind] ? (output?.rows ?? 0) : 0),
+      0,
+    )
   const isSuccess = entries.every(([, { status }]) => status === 'succeeded')
   const [name, failed] = entries.find(([, { status }]) => status === 'failed') ?? []
   const unsuccessful = isCancelled ? 'cancelled' : 'failed'
@@ -144,8 +182,14 @@ export function resultOf({ number, pipeline, incremental }: RunJob, tasks: Tasks
     rowsRead: rowsOf('read'),
     rowsWritten: rowsOf('write'),
     rowsRejected: entries.reduce((sum, [, { rejected }]) => sum + (rejected?.rows ?? 0), 0),
-    fault: failed?.fault && { code: failed.fault.code, message: `${name}: ${failed.fault.message}`, hint: failed.fault.hint },
+    fault: failed?.fault && {
+      code: failed.fault.code,
+      message: `${name}: ${failed.fault.message}`,
+      hint: failed.fault.hint,
+    },
     isPartlyLoaded: !isSuccess && incremental.length > 0 && hasLoaded(pipeline, tasks),
-    checkpoints: Object.fromEntries(entries.flatMap(([task, { checkpoint }]) => (isSuccess && checkpoint ? [[task, checkpoint]] : []))),
+    checkpoints: Object.fromEntries(
+      entries.flatMap(([task, { checkpoint }]) => (isSuccess && checkpoint ? [[task, checkpoint]] : [])),
+    ),
   }
 }

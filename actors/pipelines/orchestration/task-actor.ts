@@ -38,19 +38,29 @@ interface Attempt {
   outcome?: Outcome
 }
 
-type TaskSelf = Self<{ waiting: ReplyId<Progress | null>[] }, Record<never, never>, { slot: { attempt?: Attempt } }>
+type TaskSelf = Self<
+  { waiting: ReplyId<Progress | null>[] },
+  Record<never, never>,
+  { slot: { attempt?: Attempt } }
+>
 
 export const taskActor = defineActor('pipeline-task', {
   state: (_key: string): TaskSelf['state'] => ({ waiting: [] }),
   resources: { slot: (): { attempt?: Attempt } => ({}) },
   on: {
     /** Replies when the attempt ends or after a short wait, and with null if this actor does not have the attempt. */
-    poll(self: TaskSelf, { attempt: number, job, cancels }: Poll): Progress | null | ReplyId<Progress | null> {
+    poll(
+      self: TaskSelf,
+      { attempt: number, job, cancels }: Poll,
+    ): Progress | null | ReplyId<Progress | null> {
       const { slot } = self.resources
       if (job !== undefined && number > (slot.attempt?.number ?? 0)) start(self, number, job)
       if (slot.attempt?.number !== number) return null
       if (slot.attempt.outcome !== undefined) return progressOf(self)
-      if (cancels) slot.attempt.cancel.abort(new Fault('run-cancelled', 'The run was cancelled', { hint: 'Rerun it to continue.' }))
+      if (cancels)
+        slot.attempt.cancel.abort(
+          new Fault('run-cancelled', 'The run was cancelled', { hint: 'Rerun it to continue.' }),
+        )
       const id = self.defer<Progress | null>()
       self.state.waiting.push(id)
       self.after(pollMs, 'answer')
@@ -78,7 +88,8 @@ function start(self: TaskSelf, number: number, job: TaskJob): void {
   self.resources.slot.attempt = attempt
   const environment = actorEnvironment(self, job.project)
   function log(message: string): void {
-    if (attempt.logs.length < taskLogLinesMax) attempt.logs.push({ atMs: Date.now(), message: message.slice(0, 1000) })
+    if (attempt.logs.length < taskLogLinesMax)
+      attempt.logs.push({ atMs: Date.now(), message: message.slice(0, 1000) })
   }
   self.task((signal) => runAttempt(job, environment, AbortSignal.any([signal, attempt.cancel.signal]), log), {
     key: 'attempt',
@@ -89,7 +100,9 @@ function start(self: TaskSelf, number: number, job: TaskJob): void {
 
 function progressOf(self: TaskSelf): Progress | null {
   const { attempt } = self.resources.slot
-  return attempt === undefined ? null : { node: self.node.name, logs: [...attempt.logs], outcome: attempt.outcome }
+  return attempt === undefined
+    ? null
+    : { node: self.node.name, logs: [...attempt.logs], outcome: attempt.outcome }
 }
 
 function answer(self: TaskSelf): void {

@@ -16,13 +16,16 @@ export function isCard(digits: string): boolean {
 
 export function isIban(text: string): boolean {
   if (!/^[A-Z]{2}\d\d[A-Z\d]{11,30}$/i.test(text)) return false
-  const digits = (text.slice(4) + text.slice(0, 4)).replaceAll(/[A-Z]/gi, (letter) => String(parseInt(letter, 36)))
+  const digits = (text.slice(4) + text.slice(0, 4)).replaceAll(/[A-Z]/gi, (letter) =>
+    String(parseInt(letter, 36)),
+  )
   return BigInt(digits) % 97n === 1n
 }
 
 export function isInn(digits: string): boolean {
   const weights = [3, 7, 2, 4, 10, 3, 5, 9, 4, 6, 8]
-  const checks = (at: number): boolean => (weighted(digits, weights.slice(-at)) % 11) % 10 === Number(digits[at])
+  const checks = (at: number): boolean =>
+    (weighted(digits, weights.slice(-at)) % 11) % 10 === Number(digits[at])
   if (digits.startsWith('00')) return false
   return digits.length === 10 ? checks(9) : digits.length === 12 && checks(10) && checks(11)
 }

@@ -24,14 +24,16 @@ export interface DetectOptions {
 }
 
 const email = /(?<![\p{L}\d_%+])[\p{L}\d_][\p{L}\p{M}\d._%+'-]{0,63}@(?:[\p{L}\d-]{1,63}\.){1,8}\p{L}{2,24}/gu
-const iban = /(?<![\p{L}\d])[A-Z]{2}\d\d(?:[A-Z\d]{11,30}|(?:[ -][A-Z\d]{4}){2,7}(?:[ -][A-Z\d]{1,3})?)(?![\p{L}\d])/giu
+const iban =
+  /(?<![\p{L}\d])[A-Z]{2}\d\d(?:[A-Z\d]{11,30}|(?:[ -][A-Z\d]{4}){2,7}(?:[ -][A-Z\d]{1,3})?)(?![\p{L}\d])/giu
 const card = /(?<![\p{L}\d+]|\d\.)(?:\d{13,19}|\d{4}(?:[ .-]\d{3,6}){2,4})(?![\p{L}\d])/gu
 const snils = /(?<![\w+]|\d[.-])\d{3}[ -]?\d{3}[ -]?\d{3}[ -]?\d\d(?!\w|[.-]\d)/g
 const inn = /(?<![\w+]|\w[.-])\d{10}(?:\d\d)?(?!\w|[.-]\d)/g
 const phone = /(?<![\p{L}\d+]|\d[./:-]|\p{L}-)\+?\(?\d(?:[ .-]?[()]?[ -]?\d){6,16}(?![\p{L}\d])/gu
 const nationalPhone =
   /^((1[ .-]?)?(\([2-9]\d\d\) ?|[2-9]\d\d[ .-])\d{3}[ .-]\d{4}|[78][ -]?\(?[3489]\d\d\)?[ -]\d{3}[ -]?\d\d[ -]?\d\d|[78]\(\d{3,4}\)[\d -]{6,10}|[78]9\d{9}|0[1237]\d{1,3} \d{3,4} ?\d{3,4})$/
-const phoneCue = /(phone|(?<!\p{L})(tel|fax|mobile|cell|call|тел|телефон\p{L}*|моб|факс)(?!\p{L})|звони)\D*$/iu
+const phoneCue =
+  /(phone|(?<!\p{L})(tel|fax|mobile|cell|call|тел|телефон\p{L}*|моб|факс)(?!\p{L})|звони)\D*$/iu
 
 let phoneLibrary: typeof PhoneLibrary | undefined
 
@@ -50,9 +52,17 @@ const finders: Readonly<Record<PiiType, (text: string) => Span[]>> = {
   card: (text) => find(text, card, (value) => isCard(compact(value))),
   // One in ten or a hundred arbitrary numbers has valid check digits, so the weakest forms need a label.
   snils: (text) =>
-    find(text, snils, (value, before) => isSnils(compact(value)) && (value.length > 12 || /снилс|snils/i.test(before))),
+    find(
+      text,
+      snils,
+      (value, before) => isSnils(compact(value)) && (value.length > 12 || /снилс|snils/i.test(before)),
+    ),
   inn: (text) =>
-    find(text, inn, (value, before) => isInn(value) && (value.length === 12 || /инн|inn|tin\b|tax/i.test(before))),
+    find(
+      text,
+      inn,
+      (value, before) => isInn(value) && (value.length === 12 || /инн|inn|tin\b|tax/i.test(before)),
+    ),
   phone: (text) => find(text, phone, isPhone),
   name: findNames,
 }
@@ -96,7 +106,8 @@ function find(text: string, pattern: RegExp, isValid: (value: string, before: st
   for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
     const before = text.slice(Math.max(0, match.index - 30), match.index)
     let [value] = match
-    while (value !== '' && !isValid(value, before)) value = value.slice(0, Math.max(0, value.lastIndexOf(' ')))
+    while (value !== '' && !isValid(value, before))
+      value = value.slice(0, Math.max(0, value.lastIndexOf(' ')))
     if (value !== '') spans.push([match.index, match.index + value.length])
     const firstLength = (text.codePointAt(match.index) ?? 0) > 0xffff ? 2 : 1
     pattern.lastIndex = match.index + Math.max(firstLength, value.length)

@@ -35,7 +35,10 @@ export const ambiguousNames: ReadonlySet<string> = new Set(
 
 function declensions(name: string): string[] {
   const stem = name.slice(0, -1)
-  const forms = (base: string, endings: string): string[] => [name, ...words(endings).map((ending) => base + ending)]
+  const forms = (base: string, endings: string): string[] => [
+    name,
+    ...words(endings).map((ending) => base + ending),
+  ]
   if (name.endsWith('а')) return forms(stem, 'ы и е у ой ей')
   if (name.endsWith('я')) return forms(stem, 'и е ю ей')
   if (/[йь]$/.test(name)) return forms(stem, 'я ю ем е и ью')

@@ -42,7 +42,10 @@ export function folderStore(root: string): ArtifactStore {
     },
     async list(folder) {
       const names = existsSync(join(root, folder)) ? await readdir(join(root, folder)) : []
-      return names.filter((name) => !name.startsWith('.')).map((name) => `${folder}/${name}`).toSorted()
+      return names
+        .filter((name) => !name.startsWith('.'))
+        .map((name) => `${folder}/${name}`)
+        .toSorted()
     },
     remove: (key) => rm(join(root, key), { recursive: true, force: true }),
   }
@@ -60,7 +63,8 @@ export function s3Store(options: S3Options): ArtifactStore {
     },
     list: async (folder) => (await client.list(`${prefix}${folder}/`)).map((key) => key.slice(prefix.length)),
     async remove(key) {
-      for (const each of key.endsWith('/') ? await client.list(prefix + key) : [prefix + key]) await client.remove(each)
+      for (const each of key.endsWith('/') ? await client.list(prefix + key) : [prefix + key])
+        await client.remove(each)
     },
   }
 }

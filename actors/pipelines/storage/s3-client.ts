@@ -67,16 +67,31 @@ export class S3Client {
     for (let offset = 0; offset < size; offset += partBytes) {
       const partNumber = String(offset / partBytes + 1)
       const { bytesRead } = await handle.read(buffer, 0, partBytes, offset)
-      const response = await this.#request('PUT', key, { partNumber, uploadId }, buffer.subarray(0, bytesRead))
+      const response = await this.#request(
+        'PUT',
+        key,
+        { partNumber, uploadId },
+        buffer.subarray(0, bytesRead),
+      )
       await response.body?.cancel()
       parts += `<Part><PartNumber>${partNumber}</PartNumber><ETag>${response.headers.get('etag')}</ETag></Part>`
     }
-    const xml = await this.#text('POST', key, { uploadId }, `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`)
+    const xml = await this.#text(
+      'POST',
+      key,
+      { uploadId },
+      `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`,
+    )
     // This request can fail after it has sent status 200.
     if (xml.includes('<Error>')) throw this.#fault(key, 500, xml)
   }
 
-  async #text(method: string, key: string, query: Record<string, string> = {}, body?: Buffer | string): Promise<string> {
+  async #text(
+    method: string,
+    key: string,
+    query: Record<string, string> = {},
+    body?: Buffer | string,
+  ): Promise<string> {
     return (await this.#request(method, key, query, body)).text()
   }
 
@@ -88,7 +103,9 @@ export class S3Client {
   ): Promise<Response> {
     const { endpoint, bucket, region = 'us-east-1', accessKeyId, secretAccessKey } = this.#options
     if (key.split('/').includes('..')) {
-      throw new Fault('path-denied', `The key "${key}" leads out of the bucket`, { hint: 'Remove ".." from the key.' })
+      throw new Fault('path-denied', `The key "${key}" leads out of the bucket`, {
+        hint: 'Remove ".." from the key.',
+      })
     }
     const { AwsClient } = await loadLibrary('aws4fetch', () => import('aws4fetch'))
     const client = new AwsClient({ accessKeyId, secretAccessKey, region, service: 's3', retries: 3 })
@@ -113,6 +130,9 @@ const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 
 function elements(xml: string, name: string): string[] {
   return [...xml.matchAll(new RegExp(`<${name}>([^<]+)</${name}>`, 'g'))].map(([, text = '']) =>
-    text.replaceAll(/&#?(\w+);/g, (_, entity: string) => entities[entity] ?? String.fromCodePoint(Number(`0${entity}`))),
+    text.replaceAll(
+      /&#?(\w+);/g,
+      (_, entity: string) => entities[entity] ?? String.fromCodePoint(Number(`0${entity}`)),
+    ),
   )
 }

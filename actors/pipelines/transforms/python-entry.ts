@@ -37,7 +37,12 @@ def transform_rows(text):
 `
 
 // Pyodide reads these constants through an API that the permission model disables. The model does not cover signals.
-Object.assign(process, { binding: () => ({ fs: constants }), kill: undefined, _kill: undefined, _debugProcess: undefined })
+Object.assign(process, {
+  binding: () => ({ fs: constants }),
+  kill: undefined,
+  _kill: undefined,
+  _debugProcess: undefined,
+})
 
 const printed: string[] = []
 function print(line: string): void {
@@ -53,7 +58,7 @@ const parentId = process.ppid
 let polls = 0
 const orphanCheck = Object.defineProperty({}, 0, {
   get: () => (++polls % 1000 === 0 && process.ppid !== parentId ? process.exit(1) : 0),
-  set: () => undefined,
+  set() {},
 })
 python.setInterruptBuffer(orphanCheck as Uint8Array)
 
@@ -64,6 +69,9 @@ process.on('message', ({ name, text }: { name: string; text: string }) => {
   } catch (error) {
     const lines = String(error).trim().split('\n')
     const place = lines.findLast((line) => line.includes('"transform.py"'))?.trim()
-    process.send?.({ error: `${lines.at(-1)}${place === undefined ? '' : ` (${place})`}`, printed: printed.splice(0) })
+    process.send?.({
+      error: `${lines.at(-1)}${place === undefined ? '' : ` (${place})`}`,
+      printed: printed.splice(0),
+    })
   }
 })

@@ -14,15 +14,25 @@ import type { Interpreter } from './script.ts'
 /** MiB of memory for the Python interpreter of a pipeline task. */
 const pythonMemoryMiBMax = 1024
 
-export async function startPython(source: string, params: Params, { signal, log }: Workspace): Promise<Interpreter> {
+export async function startPython(
+  source: string,
+  params: Params,
+  { signal, log }: Workspace,
+): Promise<Interpreter> {
   if (!process.allowedNodeEnvironmentFlags.has('--allow-net')) {
-    throw new Fault('python-unsupported', `Node.js ${process.versions.node} cannot deny network access to Python`, {
-      hint: 'Use Node.js 25 or newer.',
-    })
+    throw new Fault(
+      'python-unsupported',
+      `Node.js ${process.versions.node} cannot deny network access to Python`,
+      {
+        hint: 'Use Node.js 25 or newer.',
+      },
+    )
   }
   const require = createRequire(import.meta.url)
   const library = await loadLibrary('pyodide', () => require.resolve('pyodide/pyodide.mjs'))
-  const entry = fileURLToPath(new URL(import.meta.url.endsWith('.ts') ? './python-entry.ts' : './python-entry.js', import.meta.url))
+  const entry = fileURLToPath(
+    new URL(import.meta.url.endsWith('.ts') ? './python-entry.ts' : './python-entry.js', import.meta.url),
+  )
   const child = fork(entry, [library], {
     env: {},
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
@@ -39,7 +49,9 @@ export async function startPython(source: string, params: Params, { signal, log 
   child.stderr?.on('data', (chunk: Buffer) => (errorText = (errorText + chunk.toString()).slice(-1000)))
   const exit = new AbortController()
   child.on('error', (error) => exit.abort(scriptFailed(error.message)))
-  child.on('close', (code, cause) => exit.abort(scriptFailed(`the process ended with ${cause ?? code}. ${errorText}`)))
+  child.on('close', (code, cause) =>
+    exit.abort(scriptFailed(`the process ended with ${cause ?? code}. ${errorText}`)),
+  )
   const ended = AbortSignal.any([signal, exit.signal])
 
   async function call(name: string, argument: unknown): Promise<unknown> {

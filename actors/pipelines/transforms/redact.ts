@@ -8,12 +8,20 @@ import type { Workspace } from '../data/workspace.ts'
 import type { RedactSpec } from '../definition/pipeline.ts'
 import type { RedactOptions } from '../pii/redact.ts'
 
-export async function runRedact(workspace: Workspace, spec: RedactSpec, table: Table, key: string | undefined): Promise<Table> {
+export async function runRedact(
+  workspace: Workspace,
+  spec: RedactSpec,
+  table: Table,
+  key: string | undefined,
+): Promise<Table> {
   const actions = new Map(Object.entries(spec.columns ?? {}))
   for (const name of [...actions.keys(), ...(spec.scan ?? [])]) requireColumn(table.columns, name)
   const kept = table.columns.filter(({ name }) => actions.get(name) !== 'drop')
-  if (kept.length === 0) throw new Fault('option-invalid', 'Every column is dropped', { hint: 'Keep at least one.' })
-  const changed = kept.filter((column) => actions.has(column.name) || (spec.scan?.includes(column.name) ?? mayHavePii(column)))
+  if (kept.length === 0)
+    throw new Fault('option-invalid', 'Every column is dropped', { hint: 'Keep at least one.' })
+  const changed = kept.filter(
+    (column) => actions.has(column.name) || (spec.scan?.includes(column.name) ?? mayHavePii(column)),
+  )
   const counts = new Map<string, number>()
 
   function redactorOf({ name, type }: Column): (text: string) => string {
@@ -38,11 +46,13 @@ export async function runRedact(workspace: Workspace, spec: RedactSpec, table: T
     const redactors = changed.map(redactorOf)
     const spool = workspace.spool()
     for await (const chunk of workspace.textRows({ ...table, columns: changed })) {
-      for (const row of chunk) spool.add(row.map((text, index) => (text === null ? null : (redactors[index]?.(text) ?? null))))
+      for (const row of chunk)
+        spool.add(row.map((text, index) => (text === null ? null : (redactors[index]?.(text) ?? null))))
     }
     from += ` POSITIONAL JOIN ${spool.relation(changed.length)} AS redacted`
   }
-  if (counts.size > 0) workspace.log(`Redacted ${[...counts].map(([finding, count]) => `${finding} (${count})`).join(', ')}`)
+  if (counts.size > 0)
+    workspace.log(`Redacted ${[...counts].map(([finding, count]) => `${finding} (${count})`).join(', ')}`)
   const list = kept.map((column) => {
     if (!changed.includes(column)) return `original.${quoteName(column.name)}`
     const type = familyOf(column.type) === 'json' && !actions.has(column.name) ? 'JSON' : 'VARCHAR'
@@ -53,6 +63,7 @@ export async function runRedact(workspace: Workspace, spec: RedactSpec, table: T
 
 /** Scanning makes a column text, so numbers are scanned only if the name suggests personal data. */
 function mayHavePii({ name, type }: Column): boolean {
-  const numberName = /(phone|mobile|card|(?<![a-z])(inn|tel|pan)|snils|инн|снилс|телефона?|карт[аы])[ _]?(number|num|no)?$/i
+  const numberName =
+    /(phone|mobile|card|(?<![a-z])(inn|tel|pan)|snils|инн|снилс|телефона?|карт[аы])[ _]?(number|num|no)?$/i
   return type === 'VARCHAR' || familyOf(type) === 'json' || (isInteger(type) && numberName.test(name))
 }

@@ -40,14 +40,21 @@ export async function startJavaScript(source: string, params: Params): Promise<I
     async transform(rows) {
       // The sandbox is synchronous, so other actors run between calls.
       await setImmediate()
-      return script.call('transformRows', [rows, params]).value as Awaited<ReturnType<Interpreter['transform']>>
+      return script.call('transformRows', [rows, params]).value as Awaited<
+        ReturnType<Interpreter['transform']>
+      >
     },
     [Symbol.dispose]: () => undefined,
   }
 }
 
 /** `transform` returns a row, a list of rows or null. A row for which it throws is rejected. */
-export async function runScript(workspace: Workspace, interpreter: Interpreter, table: Table, previous?: Table['columns']): Promise<Table> {
+export async function runScript(
+  workspace: Workspace,
+  interpreter: Interpreter,
+  table: Table,
+  previous?: Table['columns'],
+): Promise<Table> {
   const decode = rowDecoder(table.columns, interpreter.hasExactNumbers ? exactNumber : String)
   const writer = new RecordWriter(workspace)
   const isCaptured = hasChanges(table)
@@ -57,7 +64,8 @@ export async function runScript(workspace: Workspace, interpreter: Interpreter, 
       workspace.reject(error ?? 'transform must return a row, a list of rows or null', JSON.stringify(row))
       return
     }
-    for (const output of outputs) writer.add(isCaptured ? { [changeColumn]: row[changeColumn], ...output } : output)
+    for (const output of outputs)
+      writer.add(isCaptured ? { [changeColumn]: row[changeColumn], ...output } : output)
   }
   for await (const chunk of workspace.textRows(table)) {
     while (chunk.length > 0) {

@@ -29,10 +29,16 @@ export async function parseQuery(workspace: Workspace, sql: string): Promise<Que
 /** Confines the workspace, and makes each input a view. */
 export async function exposeInputs(workspace: Workspace, inputs: ReadonlyMap<string, Table>): Promise<void> {
   await workspace.confine([...inputs.values()])
-  for (const [name, table] of inputs) await workspace.query(`CREATE VIEW ${quoteName(name)} AS FROM ${scan(table)}`)
+  for (const [name, table] of inputs)
+    await workspace.query(`CREATE VIEW ${quoteName(name)} AS FROM ${scan(table)}`)
 }
 
-export async function runSql(workspace: Workspace, sql: string, inputs: ReadonlyMap<string, Table>, limit?: number): Promise<Table> {
+export async function runSql(
+  workspace: Workspace,
+  sql: string,
+  inputs: ReadonlyMap<string, Table>,
+  limit?: number,
+): Promise<Table> {
   await exposeInputs(workspace, inputs)
   const { select } = await parseQuery(workspace, sql)
   return workspace.table(limit === undefined ? select : `${select} LIMIT ${limit}`)

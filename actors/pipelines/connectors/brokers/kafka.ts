@@ -36,25 +36,32 @@ export const kafka: Driver<KafkaOptions> = {
     let isFull = false
     if (ends.size > 0) {
       // A new group need not wait for the session of a crashed attempt to expire.
-      await consume(client, topic, `${taskId}_${randomUUID()}`, workspace.signal, async (consumer, finish) => {
-        // This event also covers batches of only transaction markers or aborted messages.
-        consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload: { partition, lastOffset } }) => {
-          if (!isFull) offsets[partition] = Math.max(offsets[partition] ?? 0, Number(lastOffset) + 1)
-          if (isFull || [...ends].every(([each, end]) => (offsets[each] ?? 0) >= end)) finish()
-        })
-        await consumer.run({
-          autoCommit: false,
-          async eachMessage({ partition, message: { offset, value } }) {
-            if (isFull || Number(offset) < (offsets[partition] ?? 0)) return
-            if (value !== null) writer.addJson(value.toString(), `Offset ${offset} of partition ${partition}`)
-            offsets[partition] = Number(offset) + 1
-            isFull = --left <= 0
-          },
-        })
-        for (const [partition, offset] of Object.entries(offsets)) {
-          consumer.seek({ topic, partition: Number(partition), offset: String(offset) })
-        }
-      })
+      await consume(
+        client,
+        topic,
+        `${taskId}_${randomUUID()}`,
+        workspace.signal,
+        async (consumer, finish) => {
+          // This event also covers batches of only transaction markers or aborted messages.
+          consumer.on(consumer.events.END_BATCH_PROCESS, ({ payload: { partition, lastOffset } }) => {
+            if (!isFull) offsets[partition] = Math.max(offsets[partition] ?? 0, Number(lastOffset) + 1)
+            if (isFull || [...ends].every(([each, end]) => (offsets[each] ?? 0) >= end)) finish()
+          })
+          await consumer.run({
+            autoCommit: false,
+            async eachMessage({ partition, message: { offset, value } }) {
+              if (isFull || Number(offset) < (offsets[partition] ?? 0)) return
+              if (value !== null)
+                writer.addJson(value.toString(), `Offset ${offset} of partition ${partition}`)
+              offsets[partition] = Number(offset) + 1
+              isFull = --left <= 0
+            },
+          })
+          for (const [partition, offset] of Object.entries(offsets)) {
+            consumer.seek({ topic, partition: Number(partition), offset: String(offset) })
+          }
+        },
+      )
     }
     return { table: await writer.finish(typing), position: offsets }
   },
@@ -67,7 +74,10 @@ export const kafka: Driver<KafkaOptions> = {
     let bytes = 0
     let count = 0
     async function flush(): Promise<void> {
-      await abortable(producer.send({ topic: options.topic, acks: -1, messages: messages.splice(0) }), workspace.signal)
+      await abortable(
+        producer.send({ topic: options.topic, acks: -1, messages: messages.splice(0) }),
+        workspace.signal,
+      )
       bytes = 0
     }
     try {
@@ -98,7 +108,13 @@ export const kafka: Driver<KafkaOptions> = {
   },
 }
 
-async function createClient({ brokers, tls = false, mechanism = 'plain', username, password }: KafkaOptions): Promise<Kafka> {
+async function createClient({
+  brokers,
+  tls = false,
+  mechanism = 'plain',
+  username,
+  password,
+}: KafkaOptions): Promise<Kafka> {
   const { default: library } = await loadLibrary('kafkajs', () => import('kafkajs'))
   return new library.Kafka({
     clientId: 'troupe',
@@ -111,7 +127,12 @@ async function createClient({ brokers, tls = false, mechanism = 'plain', usernam
 }
 
 /** The end offsets of the partitions with new messages. Moves `offsets` into the range that the broker has. */
-async function unreadPartitions(client: Kafka, topic: string, offsets: Offsets, workspace: Workspace): Promise<Map<number, number>> {
+async function unreadPartitions(
+  client: Kafka,
+  topic: string,
+  offsets: Offsets,
+  workspace: Workspace,
+): Promise<Map<number, number>> {
   const admin = client.admin()
   const ends = new Map<number, number>()
   try {
@@ -119,7 +140,9 @@ async function unreadPartitions(client: Kafka, topic: string, offsets: Offsets, 
     for (const { partition, low, high } of await admin.fetchTopicOffsets(topic)) {
       let offset = offsets[partition] ?? Number(low)
       if (offset < Number(low) || offset > Number(high)) {
-        workspace.log(`Partition ${partition} no longer has offset ${offset}; messages before ${low} may be lost`)
+        workspace.log(
+          `Partition ${partition} no longer has offset ${offset}; messages before ${low} may be lost`,
+        )
         offset = Number(low)
       }
       offsets[partition] = offset

@@ -39,12 +39,14 @@ export const mqtt: Driver<MqttOptions> = {
     }
     const keys = (await pending()).slice(0, limit)
     const writer = new RecordWriter(workspace)
-    for (const key of keys) writer.addJson(await readFile(await store.get(key, workspace), 'utf8'), 'A message')
+    for (const key of keys)
+      writer.addJson(await readFile(await store.get(key, workspace), 'utf8'), 'A message')
     return { table: await writer.finish(typing), position: keys.at(-1) ?? consumed }
   },
 
   async commit(_, position, { store, taskId }) {
-    for (const key of await store.list(`inbox/${taskId}`)) if (key <= (position as string)) await store.remove(key)
+    for (const key of await store.list(`inbox/${taskId}`))
+      if (key <= (position as string)) await store.remove(key)
   },
 
   async release(options, { workspace, taskId }) {
@@ -54,7 +56,8 @@ export const mqtt: Driver<MqttOptions> = {
 
   async write(options, table, { workspace }) {
     await using session = await connect(options, workspace.signal, `troupe_${randomUUID()}`)
-    const publish = (line: string): Promise<unknown> => session.client.publishAsync(options.topic, line, { qos: 1 })
+    const publish = (line: string): Promise<unknown> =>
+      session.client.publishAsync(options.topic, line, { qos: 1 })
     for await (const lines of jsonLines(workspace, table)) {
       while (lines.length > 0) await session.wait(Promise.all(lines.splice(0, 10).map(publish)))
     }
@@ -101,7 +104,8 @@ async function connect(
       failure.abort()
       await handling
       // The last acknowledgement gets a moment to leave before the socket is destroyed.
-      if (client.connected) await Promise.race([client.endAsync(), setTimeout(1000, undefined, { ref: false })])
+      if (client.connected)
+        await Promise.race([client.endAsync(), setTimeout(1000, undefined, { ref: false })])
       client.end(true)
       client.stream.destroy()
     },

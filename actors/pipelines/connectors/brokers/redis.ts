@@ -30,7 +30,14 @@ export const redis: Driver<RedisOptions> = {
     let last = (position as string | undefined) ?? '0-0'
     for (let left = limit ?? options.batchRows ?? brokerRowsDefault; left > 0; left -= 1000) {
       const count = Math.min(left, 1000)
-      const entries = (await client.send('XRANGE', options.stream, `(${last}`, '+', 'COUNT', String(count))) as Entry[]
+      const entries = (await client.send(
+        'XRANGE',
+        options.stream,
+        `(${last}`,
+        '+',
+        'COUNT',
+        String(count),
+      )) as Entry[]
       for (const [id, fields] of entries) {
         writer.addJson(jsonOf(fields ?? []), `Entry ${id}`)
         last = id
@@ -44,7 +51,15 @@ export const redis: Driver<RedisOptions> = {
     using client = await connect(options, workspace.signal)
     let offset = 0
     for await (const lines of jsonLines(workspace, table)) {
-      await client.send('EVAL', appendOnce, '2', options.stream, `troupe:load:${loadId}`, String(offset), ...lines)
+      await client.send(
+        'EVAL',
+        appendOnce,
+        '2',
+        options.stream,
+        `troupe:load:${loadId}`,
+        String(offset),
+        ...lines,
+      )
       offset += lines.length
     }
   },
@@ -54,7 +69,18 @@ export const redis: Driver<RedisOptions> = {
     await client.send('XGROUP', 'CREATE', options.stream, group, '0', 'MKSTREAM').catch((error: unknown) => {
       if (!messageOf(error).startsWith('BUSYGROUP')) throw error
     })
-    const read = ['XREADGROUP', 'GROUP', group, 'troupe', 'COUNT', '100', 'BLOCK', '5000', 'STREAMS', options.stream]
+    const read = [
+      'XREADGROUP',
+      'GROUP',
+      group,
+      'troupe',
+      'COUNT',
+      '100',
+      'BLOCK',
+      '5000',
+      'STREAMS',
+      options.stream,
+    ]
     // `0` returns the entries that were delivered but not acknowledged, and `>` the new ones.
     let from = '0'
     while (!signal.aborted) {
@@ -80,7 +106,12 @@ async function connect(
   signal: AbortSignal,
 ): Promise<Disposable & { send(...args: string[]): Promise<unknown> }> {
   const { createClient } = await loadLibrary('@redis/client', () => import('@redis/client'))
-  const client = createClient({ url: options.url, ...loginOf(options), RESP: 2, socket: { reconnectStrategy: false } })
+  const client = createClient({
+    url: options.url,
+    ...loginOf(options),
+    RESP: 2,
+    socket: { reconnectStrategy: false },
+  })
   // A connection error also rejects the current or next command.
   client.on('error', () => undefined)
   await abortable(client.connect(), signal)

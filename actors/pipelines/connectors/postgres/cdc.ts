@@ -46,10 +46,18 @@ interface Changes {
 export const postgresCdc: Driver<CdcOptions> = {
   async read(options, { workspace, taskId, position, limit, typing }) {
     await using client = await connect(options, workspace.signal)
-    const capture: Capture = { options, workspace, client, slot: taskId, ...(await describeTable(client, options)) }
+    const capture: Capture = {
+      options,
+      workspace,
+      client,
+      slot: taskId,
+      ...(await describeTable(client, options)),
+    }
     const plans = [...(await plansOf(client, selectAll(capture))), { name: changeColumn, type: 'VARCHAR' }]
     if (limit !== undefined) {
-      return { table: await typeColumns(workspace, await currentRows(capture, `LIMIT ${limit}`), plans, typing) }
+      return {
+        table: await typeColumns(workspace, await currentRows(capture, `LIMIT ${limit}`), plans, typing),
+      }
     }
     const changes = position === undefined ? undefined : await changesSince(capture, position as Position)
     const { relation, lsn } = changes ?? (await snapshot(capture))
@@ -74,7 +82,7 @@ export const postgresCdc: Driver<CdcOptions> = {
 
   async tables(options, signal) {
     await using client = await connect(options, signal)
-    return tablesOf(client, options.schema)
+    return await tablesOf(client, options.schema)
   },
 }
 
@@ -96,9 +104,13 @@ async function describeTable(
   )
   // Publishing such a table would make the application's own updates fail.
   if (key.length === 0 || deferrable.rowCount !== 0 || !['d', 'f'].includes(rows[0]?.identity ?? '')) {
-    throw new Fault('key-invalid', `Cannot capture ${tableName(options)}: no primary key identifies its changes`, {
-      hint: 'Add a primary key that is not deferrable, and use REPLICA IDENTITY DEFAULT or FULL.',
-    })
+    throw new Fault(
+      'key-invalid',
+      `Cannot capture ${tableName(options)}: no primary key identifies its changes`,
+      {
+        hint: 'Add a primary key that is not deferrable, and use REPLICA IDENTITY DEFAULT or FULL.',
+      },
+    )
   }
   const signature = hash('sha256', JSON.stringify([rows, key]))
   return { columns: rows.map(({ name }) => name), sqlTypes: rows.map(({ type }) => type), key, signature }
@@ -130,7 +142,10 @@ async function idleSlot(client: Client, slot: string): Promise<string | undefine
 
 async function dropSlot(client: Client, slot: string): Promise<void> {
   await idleSlot(client, slot)
-  await client.query('SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1', [slot])
+  await client.query(
+    'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1',
+    [slot],
+  )
   await client.query(`DROP PUBLICATION IF EXISTS ${quoteName(slot)}`)
 }
 
@@ -146,7 +161,9 @@ async function snapshot(capture: Capture): Promise<Changes> {
     `CREATE_REPLICATION_SLOT ${quoteName(slot)} LOGICAL pgoutput EXPORT_SNAPSHOT`,
   )
   const { consistent_point: lsn = '', snapshot_name: name = '' } = rows[0] ?? {}
-  await client.query(`BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT ${quoteText(name)}`)
+  await client.query(
+    `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT ${quoteText(name)}`,
+  )
   workspace.log(`Taking a snapshot at ${lsn} for the replication slot ${slot}`)
   const truncate = `SELECT 'truncate' AS c${capture.columns.length}`
   return { relation: `(${truncate} UNION ALL BY NAME FROM ${await currentRows(capture)})`, lsn }
@@ -165,7 +182,9 @@ async function changesSince(capture: Capture, position: Position): Promise<Chang
     return undefined
   }
   // The marker ends the batch, and lets the slot advance while this table is idle.
-  const marker = await client.query<{ lsn: string }>(`SELECT pg_logical_emit_message(true, 'troupe', '') AS lsn`)
+  const marker = await client.query<{ lsn: string }>(
+    `SELECT pg_logical_emit_message(true, 'troupe', '') AS lsn`,
+  )
   const range = { fromLsn: position.lsn, untilLsn: marker.rows[0]?.lsn ?? position.lsn }
   const rowsMax = options.batchRows ?? changeRowsDefault
   const spool = workspace.spool()
@@ -179,7 +198,10 @@ async function changesSince(capture: Capture, position: Position): Promise<Chang
     const order = `c${columns.length + 1}::BIGINT`
     await workspace.query(`CREATE OR REPLACE TABLE changes AS FROM ${relation} WHERE ${order} >= ${received.truncatedAt}
       QUALIFY row_number() OVER (PARTITION BY ${keyColumns(capture)} ORDER BY ${order} DESC) = 1 ORDER BY ${order}`)
-    relation = received.partialTransactions.size === 0 ? 'changes' : await complete(capture, received.partialTransactions)
+    relation =
+      received.partialTransactions.size === 0
+        ? 'changes'
+        : await complete(capture, received.partialTransactions)
   }
   return { relation, lsn: received.lsn }
 }
@@ -201,7 +223,9 @@ async function complete(capture: Capture, transactions: ReadonlySet<number>): Pr
   const kind = `c${columns.length}`
   const values = key.map((name, index) => `(wanted ->> ${index})::${sqlTypes[columns.indexOf(name)]}`)
   const spool = workspace.spool()
-  for await (const keys of workspace.stream(`SELECT ${keyColumns(capture)} FROM changes WHERE ${kind} = 'partial'`)) {
+  for await (const keys of workspace.stream(
+    `SELECT ${keyColumns(capture)} FROM changes WHERE ${kind} = 'partial'`,
+  )) {
     const { rows } = await client.query<TextRow>({
       text: `${selectAll(capture)} WHERE (${nameList(key)}) IN (SELECT ${values.join(', ')} FROM json_array_elements($1) AS wanted)`,
       values: [JSON.stringify(keys)],

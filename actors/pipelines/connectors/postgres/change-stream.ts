@@ -40,8 +40,15 @@ export function lsnNumber(lsn: string): bigint {
 }
 
 /** Spools the columns of each change, its kind and its number. Stops at the end of a transaction. */
-export async function receiveChanges(client: Client, request: StreamRequest, spool: Spool): Promise<Received> {
-  const { PgoutputPlugin } = await loadLibrary('pg-logical-replication', () => import('pg-logical-replication'))
+export async function receiveChanges(
+  client: Client,
+  request: StreamRequest,
+  spool: Spool,
+): Promise<Received> {
+  const { PgoutputPlugin } = await loadLibrary(
+    'pg-logical-replication',
+    () => import('pg-logical-replication'),
+  )
   const plugin = new PgoutputPlugin({ protoVersion: 1, publicationNames: [request.slot], messages: true })
   const { columns, key } = request
   const received: Received = {
@@ -74,7 +81,9 @@ export async function receiveChanges(client: Client, request: StreamRequest, spo
       case 'relation':
         // The default parsers would round numbers and shift times.
         for (const column of message.columns) column.parser = String
-        received.isAltered = message.columns.length !== columns.length || message.columns.some(({ name }) => !columns.includes(name))
+        received.isAltered =
+          message.columns.length !== columns.length ||
+          message.columns.some(({ name }) => !columns.includes(name))
         return received.isAltered
       case 'commit':
         received.lsn = message.commitEndLsn ?? received.lsn
@@ -111,6 +120,8 @@ export async function receiveChanges(client: Client, request: StreamRequest, spo
     }
     client.connection.off('copyData', onData)
   })
-  plugin.start(client, request.slot, request.fromLsn).then(() => done.reject(new Error('Replication ended')), done.reject)
+  plugin
+    .start(client, request.slot, request.fromLsn)
+    .then(() => done.reject(new Error('Replication ended')), done.reject)
   return done.promise
 }

@@ -27,7 +27,14 @@ export const postgres: Driver<PostgresOptions & SinkOptions & { readonly query?:
         ? `WHERE ${quoteName(cursor.column.name)} >= ${quoteText(cursor.value)}`
         : ''
     const select = `SELECT * FROM (${source}) AS source ${filter} LIMIT ${limit ?? 'ALL'}`
-    return { table: await typeColumns(workspace, await copyOut(workspace, client, select, plans.length), plans, typing) }
+    return {
+      table: await typeColumns(
+        workspace,
+        await copyOut(workspace, client, select, plans.length),
+        plans,
+        typing,
+      ),
+    }
   },
 
   async write(options, table, { workspace, loadId }) {
@@ -47,7 +54,9 @@ export const postgres: Driver<PostgresOptions & SinkOptions & { readonly query?:
     }
     await createColumns(client, target, plan)
     async function stage(name: string, rows: Table): Promise<void> {
-      await client.query(`CREATE TEMP TABLE ${name} ON COMMIT DROP AS SELECT ${nameList(rows.columns)} FROM ${target} LIMIT 0`)
+      await client.query(
+        `CREATE TEMP TABLE ${name} ON COMMIT DROP AS SELECT ${nameList(rows.columns)} FROM ${target} LIMIT 0`,
+      )
       await copyIn(workspace, client, name, rows)
     }
     // Unlike TRUNCATE, DELETE lets readers see the old rows until the commit.
@@ -67,7 +76,7 @@ export const postgres: Driver<PostgresOptions & SinkOptions & { readonly query?:
 
   async tables(options, signal) {
     await using client = await connect(options, signal)
-    return tablesOf(client, options.schema)
+    return await tablesOf(client, options.schema)
   },
 }
 
@@ -118,12 +127,18 @@ async function createColumns(client: Client, target: string, { rows, key }: Load
   const added = []
   for (const { name, type } of rows.columns) {
     // PostgreSQL shortens names to 63 bytes.
-    const targetType = existing.get(new TextDecoder().decode(Buffer.from(name).subarray(0, 63), { stream: true }))
+    const targetType = existing.get(
+      new TextDecoder().decode(Buffer.from(name).subarray(0, 63), { stream: true }),
+    )
     if (targetType === undefined) added.push(`${quoteName(name)} ${postgresType(type)}`)
     else if (type === 'VARCHAR' && rows.rows > 0 && /^(bigint|integer|smallint)$/.test(targetType)) {
-      throw new Fault('value-invalid', `The ${targetType} column ${quoteName(name)} cannot store text unchanged`, {
-        hint: 'Change the column to text, which keeps leading zeros, or cast the value in SQL.',
-      })
+      throw new Fault(
+        'value-invalid',
+        `The ${targetType} column ${quoteName(name)} cannot store text unchanged`,
+        {
+          hint: 'Change the column to text, which keeps leading zeros, or cast the value in SQL.',
+        },
+      )
     }
   }
   if (existing.size > 0) {
@@ -151,6 +166,8 @@ async function copyIn(workspace: Workspace, client: Client, target: string, tabl
   const quoting = table.columns.length === 1 ? ', FORCE_QUOTE *' : ''
   await workspace.query(`COPY (SELECT ${table.columns.map(toText).join(', ')} FROM ${scan(table)})
     TO ${quoteText(file)} (FORMAT csv, HEADER false${quoting})`)
-  const stream = client.query(copy.from(`COPY ${target} (${nameList(table.columns)}) FROM STDIN (FORMAT csv)`))
+  const stream = client.query(
+    copy.from(`COPY ${target} (${nameList(table.columns)}) FROM STDIN (FORMAT csv)`),
+  )
   await pipeline(createReadStream(file, { highWaterMark: 1024 * 1024 }), stream)
 }

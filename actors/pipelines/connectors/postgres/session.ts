@@ -19,7 +19,11 @@ export interface PostgresOptions {
 export type Session = Client & AsyncDisposable
 
 /** Ending a session rolls back its transaction. */
-export async function connect(options: PostgresOptions, signal: AbortSignal, isReplication = false): Promise<Session> {
+export async function connect(
+  options: PostgresOptions,
+  signal: AbortSignal,
+  isReplication = false,
+): Promise<Session> {
   const url = new URL(options.url)
   if (options.username !== undefined) url.searchParams.set('user', options.username)
   if (options.password !== undefined) url.searchParams.set('password', options.password)
@@ -72,7 +76,8 @@ export function planOf(name: string, oid: number, modifier: number): ColumnPlan 
   if (oid !== numericOid) return { name, type: typesByOid[oid] ?? 'VARCHAR' }
   const precision = (modifier - 4) >> 16
   const scale = (modifier - 4) & 0xffff
-  if (modifier >= 0 && precision <= 38 && scale <= precision) return { name, type: `DECIMAL(${precision},${scale})` }
+  if (modifier >= 0 && precision <= 38 && scale <= precision)
+    return { name, type: `DECIMAL(${precision},${scale})` }
   return { name, families: ['number'], fallback: 'DECIMAL(38,0)' }
 }
 
@@ -80,11 +85,18 @@ export async function plansOf(client: Client, select: string): Promise<ColumnPla
   // A parameter selects the extended protocol, which accepts only one statement.
   const { fields } = await client.query(`SELECT * FROM (${select}) AS source LIMIT $1`, [0])
   const names = uniqueNames(fields.map(({ name }) => name))
-  return fields.map((field, index) => planOf(names[index] ?? field.name, field.dataTypeID, field.dataTypeModifier))
+  return fields.map((field, index) =>
+    planOf(names[index] ?? field.name, field.dataTypeID, field.dataTypeModifier),
+  )
 }
 
 /** A relation with the text columns `c0`, `c1`, and so on. */
-export async function copyOut(workspace: Workspace, client: Client, select: string, width: number): Promise<string> {
+export async function copyOut(
+  workspace: Workspace,
+  client: Client,
+  select: string,
+  width: number,
+): Promise<string> {
   const { default: copy } = await loadLibrary('pg-copy-streams', () => import('pg-copy-streams'))
   const file = workspace.file('csv')
   const stream = client.query(copy.to(`COPY (${select}) TO STDOUT (FORMAT csv, NULL '\\N', FORCE_QUOTE *)`))

@@ -1,0 +1,76 @@
+// The commands that stream to standard output: previews of files and PII redaction.
+import { isAscii } from 'node:buffer'
+import { createReadStream } from 'node:fs'
+import { pipeline } from 'node:stream/promises'
+import { Fault } from 'troupe'
+import { scan } from '../data/columns.ts'
+import { rowBytesMax } from '../data/spool.ts'
+import { Workspace } from '../data/workspace.ts'
+import { connectorOfPath } from '../execution/endpoint.ts'
+import { describeSource, previewOf, sampleSource } from '../execution/inspect.ts'
+import { encodingOf } from '../formats/encoding.ts'
+import { formats } from '../formats/formats.ts'
+import { hashPii, redactPii } from '../pii/redact.ts'
+import { previewText, printable } from '../service/render.ts'
+import type { CliContext } from 'troupe'
+import type { Endpoint } from '../definition/pipeline.ts'
+import type { RedactOptions } from '../pii/redact.ts'
+
+/** Throws `rows-rejected` after printing the rows that could be read. */
+export async function printPreview(
+  source: Endpoint,
+  format: 'table' | 'jsonl' | 'json' | 'csv',
+  limit: number | undefined,
+  { stdout, stderr, signal }: CliContext,
+): Promise<void> {
+  const log = (line: string): void => void stderr.write(`${printable(line)}\n`)
+  await using workspace = new Workspace({ signal, log })
+  const shown = limit ?? (format === 'table' ? 20 : Number.MAX_SAFE_INTEGER - 1)
+  const table = await sampleSource(workspace, await withTable(source), Math.max(shown + 1, 10_000))
+  if (format === 'table') stdout.write(`${previewText(await previewOf(workspace, table, shown))}\n`)
+  else {
+    const rows = table.rows > shown ? await workspace.table(`FROM ${scan(table)} LIMIT ${shown}`) : table
+    const file = await (await formats[format]()).write(workspace, rows, {})
+    await pipeline(createReadStream(file), stdout, { end: false, signal }).catch(ignoreClosedPipe)
+  }
+  const rejected = await workspace.rejectedRows()
+  if (rejected === undefined) return
+  for (const { reason, row } of await workspace.rows(rejected, 20)) log(`${String(reason)}: ${String(row).slice(0, 200)}`)
+  throw new Fault('rows-rejected', `${rejected.rows} of the rows cannot be read`, { hint: 'Correct them, or check the delimiter and the types.' })
+}
+
+async function withTable(source: Endpoint): Promise<Endpoint> {
+  if (source['table'] !== undefined || (source.connector ?? connectorOfPath(source['path'])) !== 'sqlite') return source
+  const tables = await describeSource(source)
+  if (tables.length === 1) return tables[0]?.read ?? source
+  throw new Fault('table-unknown', `The database has ${tables.length} tables: ${tables.map(({ name }) => name).join(', ')}`, {
+    hint: 'Choose one with --table.',
+  })
+}
+
+/** Redacts whole lines as they arrive, and writes UTF-8. */
+export async function redactStream(options: RedactOptions, { stdin, stdout, signal }: CliContext): Promise<void> {
+  // A missing key is reported before any output.
+  if (options.action === 'hash') hashPii('', options.key)
+  async function* redact(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
+    let decoder: InstanceType<typeof TextDecoder> | undefined
+    let rest = ''
+    for await (const chunk of chunks) {
+      // ASCII says nothing about the encoding of what follows.
+      if (!isAscii(chunk) || chunk.includes(0)) decoder ??= new TextDecoder(encodingOf(chunk))
+      const text = decoder?.decode(chunk, { stream: true }) ?? chunk.toString()
+      const end = Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1
+      if (end > 0) yield redactPii(rest + text.slice(0, end), options)
+      rest = end > 0 ? text.slice(end) : rest + text
+      if (rest.length > rowBytesMax) {
+        throw new Fault('line-too-large', `A line has more than ${rowBytesMax} characters`, { hint: 'Split the input into lines.' })
+      }
+    }
+    yield redactPii(rest + (decoder?.decode() ?? ''), options)
+  }
+  await pipeline(redact(stdin), stdout, { end: false, signal }).catch(ignoreClosedPipe)
+}
+
+function ignoreClosedPipe(error: unknown): void {
+  if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error
+}

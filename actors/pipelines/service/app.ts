@@ -1,0 +1,59 @@
+// The pipelines app.
+import { randomUUID } from 'node:crypto'
+import { defineApp, Fault, param } from 'troupe'
+import { retryUnavailable } from 'troupe/identity'
+import { isRecord } from '../data/json.ts'
+import { messageOf } from '../data/libraries.ts'
+import { entities, removeStaleFiles } from '../orchestration/engine.ts'
+import { exportActor, exportKey } from '../orchestration/export-actor.ts'
+import { connectorCommands } from './connector-commands.ts'
+import { pipelineMetrics } from './metrics.ts'
+import { pipelineCommands } from './pipeline-commands.ts'
+import { roles } from './project-command.ts'
+import { runCommands } from './run-commands.ts'
+import { addWebhookRoute, webhookCommand } from './webhooks.ts'
+import type { App } from 'troupe'
+import type { EventExport } from '../execution/environment.ts'
+
+const isExport = (value: unknown): boolean => isRecord(value) && ['run', 'task', 'audit'].includes(value['events'] as string)
+
+export const app: App = defineApp({
+  name: 'pipelines',
+  summary: 'Run data pipelines on a schedule across the cluster.',
+  requires: ['identity', 'ledger'],
+  entities,
+  roles,
+  config: {
+    files: param.option(param.text('the folder with a subfolder of files for each project; shared in a cluster')),
+    artifacts: param.option(param.text('where task results are stored: a folder that the nodes share, or s3:CONNECTION')),
+    artifactRuns: param.optionOr(param.count('runs of each pipeline whose rows are kept', { min: 1, max: 500 }), 10),
+    exports: param.option(param.json<EventExport[]>('sinks for run, task and audit events')),
+  },
+  start({ config: { exports = [], artifacts }, dataDir, node, log }) {
+    if (!Array.isArray(exports) || !exports.every(isExport)) {
+      throw new Fault('config-invalid', 'pipelines.exports must be a list of sinks with events: run, task or audit', {
+        hint: 'Write for example [{events: "run", connection: "bus", topic: "runs"}].',
+      })
+    }
+    if (node.cluster !== undefined && artifacts === undefined) {
+      log.warn('Set pipelines.artifacts and pipelines.files to shared storage, or tasks cannot read results from other nodes')
+    }
+    removeStaleFiles(dataDir)
+  },
+  audit({ details: _, ...event }, { config, node, log, signal }) {
+    for (const target of config.exports?.filter(({ events }) => events === 'audit') ?? []) {
+      const ref = node.entity(exportActor, exportKey(target))
+      const options = { idempotencyKey: randomUUID() }
+      retryUnavailable(() => ref.ask('add', [{ ...event, at: new Date(event.at) }], options), signal).catch((error: unknown) => {
+        log.warn(`Cannot queue an audit event for export: ${messageOf(error)}`)
+      })
+    }
+  },
+  commands: [...pipelineCommands, ...runCommands, webhookCommand, ...connectorCommands],
+  routes: addWebhookRoute,
+  metrics: pipelineMetrics,
+  pages: [
+    { id: 'pipelines', title: 'Pipelines', role: 'user' },
+    { id: 'connectors', title: 'Connectors', role: 'user' },
+  ],
+})

@@ -1,0 +1,71 @@
+// Formats runs, issues and rows for a terminal.
+import { formatIssue } from '../definition/pipeline.ts'
+import type { Issue } from '../definition/pipeline.ts'
+import type { DryRun } from '../execution/dry-run.ts'
+import type { Preview } from '../execution/inspect.ts'
+import type { RunView, TaskView } from '../orchestration/pipeline-client.ts'
+
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
+
+/** Data must not control the terminal. */
+export function printable(text: string): string {
+  return text.replaceAll(/\r?\n/g, '\\n').replaceAll('\t', '\\t').replaceAll(/\p{Cc}/gu, '\uFFFD')
+}
+
+function aligned(rows: readonly (readonly string[])[]): string[] {
+  const widths = (rows[0] ?? []).map((_, index) => rows.reduce((most, row) => Math.max(most, row[index]?.length ?? 0), 0))
+  return rows.map((row) => row.map((cell, index) => cell.padEnd(widths[index] ?? 0)).join('  ').trimEnd())
+}
+
+export function taskText({ status, rows, rejected, durationMs }: TaskView): string {
+  const parts: string[] = [status]
+  if (rows !== undefined) parts.push(`${rows} ${rows === 1 ? 'row' : 'rows'}`)
+  if (rejected > 0) parts.push(`${rejected} rejected`)
+  if (durationMs >= (status === 'running' ? 1000 : 1)) parts.push(seconds(durationMs))
+  return parts.join(', ')
+}
+
+export function runSummary(run: RunView): string {
+  const title = `Run ${run.number} of ${run.pipeline}`
+  if (run.rowsRead === undefined || run.endedMs === undefined) return `${title} is ${run.status}`
+  const counts = `${run.rowsRead} rows read, ${run.rowsWritten} written, ${run.rowsRejected} rejected`
+  const lines = [`${title} ${run.status} in ${seconds(run.durationMs)}: ${counts}`, ...(run.anomalies ?? [])]
+  if (run.fault !== undefined) lines.push(`${run.fault.message} (${run.fault.code})`, run.fault.hint)
+  return lines.map(printable).join('\n')
+}
+
+export function runDetails(run: RunView): string {
+  const logs = run.tasks.flatMap(({ name, logs: lines }) => lines.map(({ message }) => printable(`${name}: ${message}`)))
+  return [...aligned(run.tasks.map((task) => [task.name, task.node ?? '', taskText(task)])), ...logs, runSummary(run)].join('\n')
+}
+
+export function runExitCode({ status }: RunView): number {
+  return Number(status === 'failed' || status === 'cancelled')
+}
+
+
+
+export function validationText({ isValid, issues }: { isValid: boolean; issues: readonly Issue[] }): string {
+  const lines = issues.map((issue) => printable(`${issue.severity}: ${formatIssue(issue)}`))
+  return [...lines, `The pipeline is ${isValid ? 'valid' : 'invalid'}`].join('\n')
+}
+
+export function previewText({ columns, rows, hasMore }: Preview): string {
+  const body = rows.map((row) => columns.map(({ name }) => cellText(row[name])))
+  const lines = aligned([columns.map(({ name }) => printable(name)), columns.map(({ type }) => type), ...body])
+  const footer = `(${hasMore ? 'the first ' : ''}${rows.length} ${rows.length === 1 ? 'row' : 'rows'})`
+  return [...(columns.length > 0 ? lines : []), footer].join('\n')
+}
+
+function cellText(value: unknown): string {
+  const text = printable(typeof value === 'string' ? value : JSON.stringify(value))
+  return text.length > 200 ? `${text.slice(0, 199)}…` : text
+}
+
+export function dryRunText({ tasks }: DryRun): string {
+  const parts = tasks.map((task) => {
+    const notes = [`${task.name}: ${task.status}`, ...task.logs, ...(task.fault ? [task.fault.message] : [])]
+    return [...notes.map(printable), previewText({ ...task, hasMore: task.rowCount > task.rows.length })].join('\n')
+  })
+  return parts.join('\n\n')
+}
