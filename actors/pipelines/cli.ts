@@ -3,7 +3,15 @@ import { writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { defineCliCommand, param } from 'troupe'
 import { dateRange, limit, params, runNumber, taskRows } from './service/parameters.ts'
-import { dryRunText, previewText, printable, runDetails, runExitCode, runSummary, validationText } from './service/render.ts'
+import {
+  dryRunText,
+  previewText,
+  printable,
+  runDetails,
+  runExitCode,
+  runSummary,
+  validationText,
+} from './service/render.ts'
 import type { CliCommand, CliContext } from 'troupe'
 import type { LocalRunOptions } from './local/local-run.ts'
 import type { RunView } from './orchestration/pipeline-client.ts'
@@ -15,9 +23,13 @@ const countOption = (summary: string) => param.option(param.count(summary, { min
 
 const localRun = () => import('./local/local-run.ts')
 const pipelineFile = () => import('./local/pipeline-file.ts')
-const environmentOf = async (path: string) => (await import('./execution/environment.ts')).localEnvironment(dirname(path))
+const environmentOf = async (path: string) =>
+  (await import('./execution/environment.ts')).localEnvironment(dirname(path))
 
-async function run(input: LocalRunOptions & { file: string }, { signal, stderr, isJson }: CliContext): Promise<RunView> {
+async function run(
+  input: LocalRunOptions & { file: string },
+  { signal, stderr, isJson }: CliContext,
+): Promise<RunView> {
   const onProgress = (line: string): void => void (isJson || stderr.write(`${line}\n`))
   return (await localRun()).runPipelineFile(input.file, { ...input, signal, onProgress })
 }
@@ -52,21 +64,24 @@ export const commands: readonly CliCommand[] = [
     name: 'pipeline status',
     summary: 'Show the tasks and logs of a run, by default the latest.',
     parameters: { file, run: param.optional(runNumber), data },
-    run: async (input) => (await localRun()).withLocalPipeline(input.file, input, (client) => client.status(input.run)),
+    run: async (input) =>
+      (await localRun()).withLocalPipeline(input.file, input, (client) => client.status(input.run)),
     render: runDetails,
   }),
   defineCliCommand({
     name: 'pipeline rows',
     summary: 'Show the output or the rejected rows of a task.',
     parameters: { file, ...taskRows, data },
-    run: async (input) => (await localRun()).withLocalPipeline(input.file, input, (client) => client.rows(input.task, input)),
+    run: async (input) =>
+      (await localRun()).withLocalPipeline(input.file, input, (client) => client.rows(input.task, input)),
     render: previewText,
   }),
   defineCliCommand({
     name: 'pipeline reset',
     summary: 'Forget cursors and known columns, so that the next run reads everything.',
     parameters: { file, data },
-    run: async (input, { signal }) => (await localRun()).withLocalPipeline(input.file, input, (client) => client.reset(signal)),
+    run: async (input, { signal }) =>
+      (await localRun()).withLocalPipeline(input.file, input, (client) => client.reset(signal)),
   }),
   defineCliCommand({
     name: 'pipeline validate',
@@ -75,7 +90,11 @@ export const commands: readonly CliCommand[] = [
     async run(input, { signal }) {
       const { validatePipeline } = await import('./execution/validate.ts')
       const source = await (await pipelineFile()).readDefinition(input.file)
-      const { isValid, issues, columns } = await validatePipeline(source, { ...input, signal, environment: await environmentOf(input.file) })
+      const { isValid, issues, columns } = await validatePipeline(source, {
+        ...input,
+        signal,
+        environment: await environmentOf(input.file),
+      })
       return { isValid, issues, columns }
     },
     render: validationText,
@@ -99,7 +118,9 @@ export const commands: readonly CliCommand[] = [
     examples: ['pipeline preview orders.csv --format jsonl'],
     parameters: {
       file: param.text('CSV, JSON, JSON Lines, Parquet, XLSX or SQLite file'),
-      format: param.option(param.choice('output format; default table', ['table', 'jsonl', 'json', 'csv'])),
+      format: param.option(
+        param.choice('output format; default table', ['table', 'jsonl', 'json', 'csv'] as const),
+      ),
       limit: countOption('rows to print; default 20 in a table, otherwise all'),
       connector: textOption('format of the file; default by its extension'),
       table: textOption('table of a database'),
@@ -108,7 +129,9 @@ export const commands: readonly CliCommand[] = [
       encoding: textOption('such as windows-1251'),
       delimiter: textOption('field separator'),
       decimal: param.option(param.choice('decimal separator', ['.', ','])),
-      dateOrder: param.option(param.choice('order in dates such as 01/02/2024', ['day-first', 'month-first'])),
+      dateOrder: param.option(
+        param.choice('order in dates such as 01/02/2024', ['day-first', 'month-first']),
+      ),
       skipRows: countOption('rows above the header'),
       footerRows: countOption('rows to ignore at the end'),
       noHeader: param.flag('the first row is data'),
@@ -117,8 +140,15 @@ export const commands: readonly CliCommand[] = [
     },
     async run({ file: path, format, limit: rows, noHeader, raw, ...options }, context) {
       const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))
-      const source = { path, ...given, ...(noHeader && { header: false }), ...(raw && { types: { '*': 'VARCHAR' } }) }
-      await (await import('./local/filters.ts')).printPreview(source, format ?? (context.isJson ? 'json' : 'table'), rows, context)
+      const source = {
+        path,
+        ...given,
+        ...(noHeader && { header: false }),
+        ...(raw && { types: { '*': 'VARCHAR' } }),
+      }
+      await (
+        await import('./local/filters.ts')
+      ).printPreview(source, format ?? (context.isJson ? 'json' : 'table'), rows, context)
     },
   }),
   defineCliCommand({
@@ -127,14 +157,23 @@ export const commands: readonly CliCommand[] = [
     parameters: { file, airflow: param.flag('write a DAG for Airflow 3'), out: textOption('file to write') },
     async run(input) {
       const { pipeline } = await (await pipelineFile()).loadPipelineFile(input.file)
-      const text = input.airflow ? (await import('./local/airflow.ts')).airflowDag(pipeline, input.file) : JSON.stringify(pipeline, undefined, 2)
+      const text = input.airflow
+        ? (await import('./local/airflow.ts')).airflowDag(pipeline, input.file)
+        : JSON.stringify(pipeline, undefined, 2)
       return input.out === undefined ? text : writeFile(input.out, text)
     },
   }),
   defineCliCommand({
     name: 'pipeline task',
     summary: 'Run one task for another scheduler, as an exported DAG does.',
-    parameters: { file, task: param.text('task name, or _commit after all tasks'), run: param.text('id of the run'), time: param.text('its logical time'), params, data },
+    parameters: {
+      file,
+      task: param.text('task name, or _commit after all tasks'),
+      run: param.text('id of the run'),
+      time: param.text('its logical time'),
+      params,
+      data,
+    },
     async run(input, { signal, stderr }) {
       const { runExternalTask } = await import('./local/external-task.ts')
       return runExternalTask(input, signal, (line) => stderr.write(`${printable(line)}\n`))
@@ -145,11 +184,28 @@ export const commands: readonly CliCommand[] = [
     summary: 'Copy standard input to standard output without personal data.',
     details: 'The action hash needs a secret key in TROUPE_PII_KEY.',
     parameters: {
-      action: param.optionOr(param.choice('what to do with a match', ['mask', 'hash', 'drop']), 'mask'),
-      type: param.repeated(param.choice('redact only this type', ['email', 'phone', 'card', 'iban', 'inn', 'snils', 'name'])),
+      action: param.optionOr(
+        param.choice('what to do with a match', ['mask', 'hash', 'drop'] as const),
+        'mask',
+      ),
+      type: param.repeated(
+        param.choice('redact only this type', [
+          'email',
+          'phone',
+          'card',
+          'iban',
+          'inn',
+          'snils',
+          'name',
+        ] as const),
+      ),
     },
     async run({ action, type }, context) {
-      const options = { action, types: type.length > 0 ? type : undefined, key: context.env['TROUPE_PII_KEY'] }
+      const options = {
+        action,
+        types: type.length > 0 ? type : undefined,
+        key: context.env['TROUPE_PII_KEY'],
+      }
       await (await import('./local/filters.ts')).redactStream(options, context)
     },
   }),

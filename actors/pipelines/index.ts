@@ -16,7 +16,16 @@ export { app } from './service/app.ts'
 export type * from './connectors/connector.ts'
 export type { Column, Row, Table } from './data/columns.ts'
 export type { Workspace } from './data/workspace.ts'
-export type { CheckRule, CheckSpec, Endpoint, Issue, Params, Pipeline, RedactSpec, TaskSpec } from './definition/pipeline.ts'
+export type {
+  CheckRule,
+  CheckSpec,
+  Endpoint,
+  Issue,
+  Params,
+  Pipeline,
+  RedactSpec,
+  TaskSpec,
+} from './definition/pipeline.ts'
 export type { DryRun, DryRunOptions, DryRunTask } from './execution/dry-run.ts'
 export type { Environment } from './execution/environment.ts'
 export type { FeedOptions } from './execution/feed.ts'

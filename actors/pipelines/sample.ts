@@ -37,7 +37,15 @@ export async function writeSalesSample(folder: string, orders = 100): Promise<st
   const lines = ['\uFEFFOrder export;;;;', ';;;;', 'id;customer_id;day;amount;note']
   for (let id = 1; id <= orders; id++) {
     const amount = `${id % 50 === 0 ? '-' : ''}${10 + ((id * 37) % 900)},50`
-    lines.push([id, 1 + (id % 20), `${1 + (id % 28)}.03.2025`, amount, id % 3 === 1 ? 'call +1 202 555 0143' : ''].join(';'))
+    lines.push(
+      [
+        id,
+        1 + (id % 20),
+        `${1 + (id % 28)}.03.2025`,
+        amount,
+        id % 3 === 1 ? 'call +1 202 555 0143' : '',
+      ].join(';'),
+    )
   }
   writeFileSync(join(folder, 'orders.csv'), `${lines.join('\r\n')}\r\n`)
   writeFileSync(join(folder, 'sales.yaml'), definition)

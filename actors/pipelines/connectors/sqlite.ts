@@ -232,11 +232,12 @@ async function sqliteType(workspace: Workspace, table: Table, { name, type }: Co
   return length > 15 ? type.replace(/^\w+/, 'DECIMAL_TEXT') : type
 }
 
-const isExact = (text: string): boolean => fitsNumber(text) || (/^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text))
+const isExact = (text: string): boolean =>
+  fitsNumber(text) || (/^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text))
 
 function binderOf({ name, type }: Column, targetType: string): (text: string | null) => SQLInputValue {
   const keepsText = /^$|CHAR|TEXT|CLOB|BLOB/i.test(targetType)
-  
+
   return (text) => {
     if (text === null) return null
     if (type === 'BOOLEAN') return text === 'true' ? 1n : 0n

@@ -52,14 +52,12 @@ export async function parseDefinition(source: unknown): Promise<Parsed> {
     return issue
   }
 
-  let issues: Issue[] = document.errors
-    .slice(0, 1)
-    .map(({ message, pos }) => ({
-      severity: 'error',
-      path: '',
-      message,
-      line: lineCounter.linePos(pos[0]).line,
-    }))
+  let issues: Issue[] = document.errors.slice(0, 1).map(({ message, pos }) => ({
+    severity: 'error',
+    path: '',
+    message,
+    line: lineCounter.linePos(pos[0]).line,
+  }))
   let value: unknown
   // The round trip through JSON refuses circular aliases.
   if (issues.length === 0)
@@ -80,8 +78,6 @@ export async function parsePipeline(source: unknown): Promise<Pipeline> {
   if (pipeline === undefined) throw pipelineInvalid(issues)
   return pipeline
 }
-
-
 
 export function pipelineInvalid(issues: readonly Issue[]): Fault {
   const errors = issues.filter(({ severity }) => severity === 'error').slice(0, 10)

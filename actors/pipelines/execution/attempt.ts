@@ -17,7 +17,7 @@ import type { Checkpoint } from './read-source.ts'
 const taskTimeoutMsDefault = 3_600_000
 
 export function timeoutOf(pipeline: Pipeline, task: TaskSpec): number {
-return task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0)
+  return task.timeoutMs ?? pipeline.timeoutMs ?? taskTimeoutMsDefault + (task.waitMs ?? 0)
 }
 
 export interface TaskJob {

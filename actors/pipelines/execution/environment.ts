@@ -7,7 +7,7 @@ import { clusterKey, vault } from 'troupe/identity'
 import { namePattern } from '../definition/pipeline.ts'
 import { prefixed, substitute } from '../definition/variables.ts'
 import { folderStore, s3Store } from '../storage/artifact-store.ts'
-import type { AppContext, AppSettings, Node, Self } from 'troupe'
+import type { AppSettings, Node, Self } from 'troupe'
 import type { Endpoint, Params, Pipeline } from '../definition/pipeline.ts'
 import type { ArtifactStore } from '../storage/artifact-store.ts'
 import type { S3Options } from '../storage/s3-client.ts'
@@ -72,20 +72,20 @@ export function localEnvironment(
 }
 
 export function actorEnvironment(self: Pick<Self, 'ref' | 'lookup'>, project: string): Environment {
-return environmentOf(appSettings<PipelinesConfig>(self, 'pipelines'), project, self)
+  return environmentOf(appSettings<PipelinesConfig>(self, 'pipelines'), project, self)
 }
 
 /** The environment of a project on a node that runs the pipelines app. The caller checks the user's role. */
 export function projectEnvironment(node: Node, project: string): Environment {
-return environmentOf(node.apps.get('pipelines') as AppContext<PipelinesConfig>, project, node)
+  return environmentOf(node.apps.get<PipelinesConfig>('pipelines'), project, node)
 }
 
 function environmentOf(
-{ config, dataDir }: Pick<AppSettings<PipelinesConfig>, 'config' | 'dataDir'>,
-project: string,
-host: Node | Pick<Self, 'ref' | 'lookup'>,
+  { config, dataDir }: Pick<AppSettings<PipelinesConfig>, 'config' | 'dataDir'>,
+  project: string,
+  host: Node | Pick<Self, 'ref' | 'lookup'>,
 ): Environment {
-const secret = (name: string): Promise<string> => ('apps' in host ? vault(host) : vault(host)).get(name)
+  const secret = (name: string): Promise<string> => vault(host).get(name)
   const temporaryFolder = resolve(dataDir, 'tmp')
   if (config.localFolder !== undefined)
     return { ...localEnvironment(config.localFolder, config.stateFolder), temporaryFolder }
@@ -110,10 +110,11 @@ const secret = (name: string): Promise<string> => ('apps' in host ? vault(host) 
       })
     },
     connection: (name) => connection(project, name),
-    hashKey: () => secret(hashKeySecret(project)).catch((error: unknown) => {
-if (!Fault.is(error) || error.code !== 'secret-missing') throw error
-return Buffer.from(clusterKey(host).derive(hashKeySecret(project))).toString('hex')
-}),
+    hashKey: () =>
+      secret(hashKeySecret(project)).catch((error: unknown) => {
+        if (!Fault.is(error) || error.code !== 'secret-missing') throw error
+        return Buffer.from(clusterKey(host).derive(hashKeySecret(project))).toString('hex')
+      }),
     async store() {
       const place = config.artifacts ?? join(dataDir, 'artifacts')
       if (!place.startsWith('s3:')) return folderStore(resolve(place))

@@ -39,12 +39,17 @@ export async function validatePipeline(source: unknown, options: ValidateOptions
   const variables = variablesOf(pipeline, resolveParams(pipeline, options.params), 0, Date.now())
   const scope = { environment, variables, connections: pipeline.connections }
   const issues = environment.isConfined ? credentialIssues(pipeline) : []
-const evaluated = await evaluate(pipeline, 'validate', options).catch((error: unknown) => {
-if (options.allowUnreadable !== true || !Fault.is(error) || error.code !== 'inspection-expired') throw error
-issues.push({ severity: 'warning', path: 'tasks', message: `The columns were not checked. ${error.message}` })
-return []
-})
-const results = new Map(evaluated.map((result) => [result.name, result]))
+  const evaluated = await evaluate(pipeline, 'validate', options).catch((error: unknown) => {
+    if (options.allowUnreadable !== true || !Fault.is(error) || error.code !== 'inspection-expired')
+      throw error
+    issues.push({
+      severity: 'warning',
+      path: 'tasks',
+      message: `The columns were not checked. ${error.message}`,
+    })
+    return []
+  })
+  const results = new Map(evaluated.map((result) => [result.name, result]))
   const endpoints = new Map<string, Resolved>()
 
   for (const [name, task] of taskOrder(pipeline)) {
@@ -60,8 +65,8 @@ const results = new Map(evaluated.map((result) => [result.name, result]))
       continue
     }
     const result = results.get(name)
-if (result === undefined) continue
-if (result.fault !== undefined) {
+    if (result === undefined) continue
+    if (result.fault !== undefined) {
       const mayBeLate = options.allowUnreadable === true || task.after !== undefined
       const isTolerated = task.read !== undefined && mayBeLate && result.fault.code !== 'column-unknown'
       report(

@@ -31,10 +31,17 @@ interface Committed {
   readonly checkpoints: Record<string, Checkpoint | undefined>
 }
 
-export async function runExternalTask(request: ExternalTask, signal: AbortSignal, log: (line: string) => void): Promise<string> {
+export async function runExternalTask(
+  request: ExternalTask,
+  signal: AbortSignal,
+  log: (line: string) => void,
+): Promise<string> {
   const { pipeline, folder, stateFolder } = await loadPipelineFile(request.file, request.data)
   const logicalMs = Date.parse(request.time)
-  if (Number.isNaN(logicalMs) || (request.task !== commitTask && !Object.hasOwn(pipeline.tasks, request.task))) {
+  if (
+    Number.isNaN(logicalMs) ||
+    (request.task !== commitTask && !Object.hasOwn(pipeline.tasks, request.task))
+  ) {
     throw new Fault('task-unknown', `Cannot run the task "${request.task}" at "${request.time}"`, {
       hint: 'Give a task of the pipeline and an ISO 8601 time, or export the DAG again.',
     })
@@ -50,11 +57,15 @@ export async function runExternalTask(request: ExternalTask, signal: AbortSignal
   async function outcomeOf(name: string): Promise<Outcome> {
     const outcome = await readJson(outcomeFile(name))
     if (outcome !== undefined) return outcome
-    throw new Fault('artifact-missing', `The task "${name}" has no result in this run`, { hint: 'Run it first.' })
+    throw new Fault('artifact-missing', `The task "${name}" has no result in this run`, {
+      hint: 'Run it first.',
+    })
   }
   async function jobOf(name: string): Promise<TaskJob> {
     const task = pipeline.tasks[name] ?? {}
-    const inputs = await Promise.all((task.inputs ?? []).map(async (input) => [input, (await outcomeOf(input)).output] as const))
+    const inputs = await Promise.all(
+      (task.inputs ?? []).map(async (input) => [input, (await outcomeOf(input)).output] as const),
+    )
     return {
       project: 'default',
       name,
@@ -73,7 +84,8 @@ export async function runExternalTask(request: ExternalTask, signal: AbortSignal
 
   if (request.task !== commitTask) {
     const outcome = await runAttempt(await jobOf(request.task), environment, signal, log)
-    if (outcome.rejected !== undefined) log(`Rejected rows: ${join(stateFolder, 'artifacts', outcome.rejected.key)}`)
+    if (outcome.rejected !== undefined)
+      log(`Rejected rows: ${join(stateFolder, 'artifacts', outcome.rejected.key)}`)
     if (outcome.fault !== undefined) throw Fault.from(outcome.fault)
     await writeJson(outcomeFile(request.task), outcome)
     return `${request.task}: ${outcome.output?.rows ?? 0} rows`
@@ -85,7 +97,8 @@ export async function runExternalTask(request: ExternalTask, signal: AbortSignal
     await rm(join(stateFolder, 'artifacts', committed.runId), { recursive: true, force: true })
   }
   for (const [name, checkpoint] of Object.entries(checkpoints)) {
-    if (checkpoint?.position !== undefined) await settleSource(await jobOf(name), checkpoint.position, environment, signal)
+    if (checkpoint?.position !== undefined)
+      await settleSource(await jobOf(name), checkpoint.position, environment, signal)
   }
   return 'The run is committed'
 }

@@ -35,21 +35,32 @@ export async function printPreview(
   }
   const rejected = await workspace.rejectedRows()
   if (rejected === undefined) return
-  for (const { reason, row } of await workspace.rows(rejected, 20)) log(`${String(reason)}: ${String(row).slice(0, 200)}`)
-  throw new Fault('rows-rejected', `${rejected.rows} of the rows cannot be read`, { hint: 'Correct them, or check the delimiter and the types.' })
-}
-
-async function withTable(source: Endpoint): Promise<Endpoint> {
-  if (source['table'] !== undefined || (source.connector ?? connectorOfPath(source['path'])) !== 'sqlite') return source
-  const tables = await describeSource(source)
-  if (tables.length === 1) return tables[0]?.read ?? source
-  throw new Fault('table-unknown', `The database has ${tables.length} tables: ${tables.map(({ name }) => name).join(', ')}`, {
-    hint: 'Choose one with --table.',
+  for (const { reason, row } of await workspace.rows(rejected, 20))
+    log(`${String(reason)}: ${String(row).slice(0, 200)}`)
+  throw new Fault('rows-rejected', `${rejected.rows} of the rows cannot be read`, {
+    hint: 'Correct them, or check the delimiter and the types.',
   })
 }
 
+async function withTable(source: Endpoint): Promise<Endpoint> {
+  if (source['table'] !== undefined || (source.connector ?? connectorOfPath(source['path'])) !== 'sqlite')
+    return source
+  const tables = await describeSource(source)
+  if (tables.length === 1) return tables[0]?.read ?? source
+  throw new Fault(
+    'table-unknown',
+    `The database has ${tables.length} tables: ${tables.map(({ name }) => name).join(', ')}`,
+    {
+      hint: 'Choose one with --table.',
+    },
+  )
+}
+
 /** Redacts whole lines as they arrive, and writes UTF-8. */
-export async function redactStream(options: RedactOptions, { stdin, stdout, signal }: CliContext): Promise<void> {
+export async function redactStream(
+  options: RedactOptions,
+  { stdin, stdout, signal }: CliContext,
+): Promise<void> {
   // A missing key is reported before any output.
   if (options.action === 'hash') hashPii('', options.key)
   async function* redact(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
@@ -63,7 +74,9 @@ export async function redactStream(options: RedactOptions, { stdin, stdout, sign
       if (end > 0) yield redactPii(rest + text.slice(0, end), options)
       rest = end > 0 ? text.slice(end) : rest + text
       if (rest.length > rowBytesMax) {
-        throw new Fault('line-too-large', `A line has more than ${rowBytesMax} characters`, { hint: 'Split the input into lines.' })
+        throw new Fault('line-too-large', `A line has more than ${rowBytesMax} characters`, {
+          hint: 'Split the input into lines.',
+        })
       }
     }
     yield redactPii(rest + (decoder?.decode() ?? ''), options)

@@ -49,7 +49,8 @@ export async function withLocalPipeline<T>(
     apps: [localApp],
     config: { pipelines: { localFolder: folder, stateFolder, artifactRuns: 1 } },
   })
-  const save = (): Promise<unknown> => savePipeline(node, 'default', source, { author: 'local', params, signal })
+  const save = (): Promise<unknown> =>
+    savePipeline(node, 'default', source, { author: 'local', params, signal })
   return await action(new PipelineClient(node, 'default', pipeline.name), save)
 }
 
@@ -62,7 +63,8 @@ export function runPipelineFile(file: string, options: LocalRunOptions = {}): Pr
   return withLocalPipeline(file, options, async (client, save) => {
     const unfinished = (await client.find(Infinity))?.runs.filter((run) => !isFinished(run)) ?? []
     let numbers = unfinished.map(({ number }) => number).toReversed()
-    if (numbers.length > 0) onProgress(`Resuming the interrupted run ${numbers.join(', ')} instead of starting a new one`)
+    if (numbers.length > 0)
+      onProgress(`Resuming the interrupted run ${numbers.join(', ')} instead of starting a new one`)
     else {
       await save()
       numbers = await start(client, options)
@@ -79,10 +81,14 @@ export function runPipelineFile(file: string, options: LocalRunOptions = {}): Pr
   })
 }
 
-async function start(client: PipelineClient, { rerun, backfill, params, onProgress }: LocalRunOptions): Promise<number[]> {
+async function start(
+  client: PipelineClient,
+  { rerun, backfill, params, onProgress }: LocalRunOptions,
+): Promise<number[]> {
   if (backfill !== undefined) return client.backfill(backfill.from, backfill.to, { caller: 'local', params })
   const { lastNumber, partlyLoaded } = await client.info()
-  if (partlyLoaded !== undefined) onProgress?.(`Continuing run ${partlyLoaded}, which may have loaded part of its rows`)
+  if (partlyLoaded !== undefined)
+    onProgress?.(`Continuing run ${partlyLoaded}, which may have loaded part of its rows`)
   if (rerun !== true) return client.trigger({ trigger: 'manual', caller: 'local', params })
   await client.ask((ref) => ref.ask('rerun', lastNumber))
   return [lastNumber]
@@ -94,9 +100,15 @@ function progressReporter(report: (line: string) => void): (run: RunView) => voi
   return ({ tasks, status, startedMs = 0 }) => {
     const width = Math.max(...tasks.map(({ name }) => name.length))
     for (const task of status === 'queued' ? [] : tasks) {
-      const lines = task.logs.filter(({ atMs }) => atMs >= startedMs).map(({ atMs, message }) => [`${atMs} ${message}`, message])
-      const isQuiet = task.status === 'pending' || task.status === 'retrying' || (task.status === 'running' && task.durationMs < 1000)
-      if (!isQuiet) lines.push([`${task.attempt} ${task.status} ${Math.floor(task.durationMs / 10_000)}`, taskText(task)])
+      const lines = task.logs
+        .filter(({ atMs }) => atMs >= startedMs)
+        .map(({ atMs, message }) => [`${atMs} ${message}`, message])
+      const isQuiet =
+        task.status === 'pending' ||
+        task.status === 'retrying' ||
+        (task.status === 'running' && task.durationMs < 1000)
+      if (!isQuiet)
+        lines.push([`${task.attempt} ${task.status} ${Math.floor(task.durationMs / 10_000)}`, taskText(task)])
       for (const [key, text] of lines) {
         if (!seen.has(`${task.name} ${key}`)) report(printable(`${task.name.padEnd(width)}  ${text}`))
         seen.add(`${task.name} ${key}`)

@@ -21,7 +21,9 @@ export interface PipelineFile {
 /** The text of a YAML or JSON file, or the default export of a module. */
 export async function readDefinition(file: string): Promise<unknown> {
   if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
-    throw new Fault('file-missing', `There is no file ${file}`, { hint: 'Give the file of the definition, or --url for a pipeline on a server.' })
+    throw new Fault('file-missing', `There is no file ${file}`, {
+      hint: 'Give the file of the definition, or --url for a pipeline on a server.',
+    })
   }
   await checkDocumentSize(file)
   if (!/\.m?[jt]s$/.test(file)) return readText(file)
@@ -29,7 +31,9 @@ export async function readDefinition(file: string): Promise<unknown> {
     const module = (await import(pathToFileURL(file).href)) as { default?: unknown; pipeline?: unknown }
     return JSON.parse(JSON.stringify(module.default ?? module.pipeline ?? null))
   } catch (error) {
-    throw new Fault('pipeline-invalid', `Cannot load ${file}: ${messageOf(error)}`, { hint: 'Export definePipeline({…}) as the default.' })
+    throw new Fault('pipeline-invalid', `Cannot load ${file}: ${messageOf(error)}`, {
+      hint: 'Export definePipeline({…}) as the default.',
+    })
   }
 }
 
@@ -53,7 +57,9 @@ export function prepareStateFolder(folder: string): void {
     linkSync(temporary, keyFile)
   } catch (error) {
     if (!existsSync(keyFile)) {
-      throw new Fault('folder-unwritable', `Cannot keep the pipeline's state: ${messageOf(error)}`, { hint: 'Choose another folder with --data.' })
+      throw new Fault('folder-unwritable', `Cannot keep the pipeline's state: ${messageOf(error)}`, {
+        hint: 'Choose another folder with --data.',
+      })
     }
   }
   rmSync(temporary, { force: true })

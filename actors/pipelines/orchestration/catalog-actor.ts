@@ -5,7 +5,12 @@ import { defineActor, Fault } from 'troupe'
 const projectPipelinesMax = 1000
 
 export const catalogActor = defineActor('pipeline-catalog', {
-  state: (_key: string) => ({ projects: new Map<string, string[]>([['default', []], ['system', []]]) }),
+  state: (_key: string) => ({
+    projects: new Map<string, string[]>([
+      ['default', []],
+      ['system', []],
+    ]),
+  }),
   events: {
     projectAdded(state, project: string) {
       state.projects.set(project, [])
@@ -20,7 +25,9 @@ export const catalogActor = defineActor('pipeline-catalog', {
       if (projects.has(project)) return
       // They would share a folder on some file systems.
       if (projects.keys().some((name) => name.toLowerCase() === project.toLowerCase())) {
-        throw new Fault('project-taken', `A project differs from "${project}" only in case`, { hint: 'Use another name.' })
+        throw new Fault('project-taken', `A project differs from "${project}" only in case`, {
+          hint: 'Use another name.',
+        })
       }
       await self.persist('projectAdded', project)
     },
@@ -28,7 +35,9 @@ export const catalogActor = defineActor('pipeline-catalog', {
       const names = pipelinesOf(self.state.projects, project)
       if (names.includes(name)) return
       if (names.length >= projectPipelinesMax) {
-        throw new Fault('project-full', `"${project}" has ${projectPipelinesMax} pipelines`, { hint: 'Create another project.' })
+        throw new Fault('project-full', `"${project}" has ${projectPipelinesMax} pipelines`, {
+          hint: 'Create another project.',
+        })
       }
       await self.persist('pipelineAdded', { project, name })
     },
@@ -40,5 +49,7 @@ export const catalogActor = defineActor('pipeline-catalog', {
 function pipelinesOf(projects: ReadonlyMap<string, string[]>, project: string): string[] {
   const names = projects.get(project)
   if (names !== undefined) return names
-  throw new Fault('project-unknown', `There is no project "${project}"`, { hint: 'Add it with "pipeline project create".' })
+  throw new Fault('project-unknown', `There is no project "${project}"`, {
+    hint: 'Add it with "pipeline project create".',
+  })
 }

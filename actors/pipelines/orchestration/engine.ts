@@ -8,7 +8,13 @@ import { runActor } from './run-actor.ts'
 import { taskActor } from './task-actor.ts'
 import type { App } from 'troupe'
 
-export const entities: NonNullable<App['spec']['entities']> = [catalogActor, pipelineActor, runActor, taskActor, exportActor]
+export const entities: NonNullable<App['spec']['entities']> = [
+  catalogActor,
+  pipelineActor,
+  runActor,
+  taskActor,
+  exportActor,
+]
 
 /** Removes the temporary folders that earlier processes have left. */
 export function removeStaleFiles(dataDir: string): void {

@@ -244,7 +244,7 @@ async function expireRuns(self: PipelineSelf): Promise<void> {
   const forgotten = finished.slice(0, -runHistoryMax)
   // Failed runs are counted apart, so that the successes of a backfill do not prevent their rerun.
   const groups = [...Map.groupBy(stored, ({ status }) => status === 'succeeded').values()]
-const surplus = new Set([...forgotten, ...groups.flatMap((group) => group.slice(0, -artifactRuns))])
+  const surplus = new Set([...forgotten, ...groups.flatMap((group) => group.slice(0, -artifactRuns))])
   for (const { number } of stored.filter((run) => surplus.has(run))) {
     runRef(self, number).tell('removeArtifacts', undefined, { reliable: true })
     await self.persist('runChanged', { number, isExpired: true })

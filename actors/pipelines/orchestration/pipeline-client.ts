@@ -64,19 +64,29 @@ async function retrying<T>(request: () => Promise<T>): Promise<T> {
     try {
       return await request()
     } catch (error) {
-      const isFinal = !Fault.is(error) || /^(pipeline|project|run|version|params|queue)-|^handler-failed|^node-stopp/.test(error.code)
+      const isFinal =
+        !Fault.is(error) ||
+        /^(pipeline|project|run|version|params|queue)-|^handler-failed|^node-stopp/.test(error.code)
       if (isFinal || Date.now() > deadlineMs) throw error
     }
     await setTimeout(200)
   }
 }
 
-export function askCatalog<T>(node: Node, request: (ref: RefOf<typeof catalogActor>) => Promise<T>): Promise<T> {
+export function askCatalog<T>(
+  node: Node,
+  request: (ref: RefOf<typeof catalogActor>) => Promise<T>,
+): Promise<T> {
   return retrying(() => request(node.entity(catalogActor, 'main')))
 }
 
 /** Validates a definition and stores it as a new version. */
-export async function savePipeline(node: Node, project: string, source: unknown, options: SaveOptions): Promise<Saved> {
+export async function savePipeline(
+  node: Node,
+  project: string,
+  source: unknown,
+  options: SaveOptions,
+): Promise<Saved> {
   const { signal, params, ...details } = options
   const { name } = await parsePipeline(source)
   const client = new PipelineClient(node, project, name)
@@ -131,7 +141,11 @@ export class PipelineClient {
   }
 
   /** One run for each scheduled time, or each day, between two dates inclusive. */
-  async backfill(from: string, to: string, request: Pick<TriggerRequest, 'caller' | 'params'>): Promise<number[]> {
+  async backfill(
+    from: string,
+    to: string,
+    request: Pick<TriggerRequest, 'caller' | 'params'>,
+  ): Promise<number[]> {
     const { pipeline } = await this.info()
     const scheduled = { ...pipeline, schedule: pipeline.schedule ?? { cron: '0 0 * * *' } }
     const dateOf = (ms: number): string => String(variablesOf(pipeline, {}, 0, ms)['run.date'])
@@ -141,12 +155,22 @@ export class PipelineClient {
       let startMs = Date.parse(from) - 86_400_000
       while (dateOf(startMs) < from) startMs += 900_000
       let next = nextScheduled(scheduled, startMs - 1000)
-      for (; next !== undefined && dateOf(next) <= to && times.length <= queuedRunsMax; next = nextScheduled(scheduled, next)) times.push(next)
+      for (
+        ;
+        next !== undefined && dateOf(next) <= to && times.length <= queuedRunsMax;
+        next = nextScheduled(scheduled, next)
+      )
+        times.push(next)
     }
-    if (times.length > 0 && times.length <= queuedRunsMax) return this.trigger({ ...request, trigger: 'backfill', times })
-    throw new Fault('range-invalid', `"${from}" to "${to}" is not a range with 1 to ${queuedRunsMax} scheduled times`, {
-      hint: 'Give two dates such as 2025-01-31, the earlier first.',
-    })
+    if (times.length > 0 && times.length <= queuedRunsMax)
+      return this.trigger({ ...request, trigger: 'backfill', times })
+    throw new Fault(
+      'range-invalid',
+      `"${from}" to "${to}" is not a range with 1 to ${queuedRunsMax} scheduled times`,
+      {
+        hint: 'Give two dates such as 2025-01-31, the earlier first.',
+      },
+    )
   }
 
   /** Default: the latest run. */
@@ -159,7 +183,20 @@ export class PipelineClient {
       const { status, attempt, node, logs, fault, output, rejected } = task
       const counts = { rows: output?.rows, rejected: rejected?.rows ?? 0, columns: output?.columns ?? [] }
       const durationMs = durationOf({ ...task, endedMs: status === 'running' ? Date.now() : task.endedMs })
-      return [{ name, kind: kindOf(spec), dependencies: dependenciesOf(spec), status, attempt, node, logs, fault, durationMs, ...counts }]
+      return [
+        {
+          name,
+          kind: kindOf(spec),
+          dependencies: dependenciesOf(spec),
+          status,
+          attempt,
+          node,
+          logs,
+          fault,
+          durationMs,
+          ...counts,
+        },
+      ]
     })
     return {
       project: this.project,
@@ -167,11 +204,16 @@ export class PipelineClient {
       ...run,
       durationMs: durationOf({ ...run, endedMs: run.endedMs ?? Date.now() }),
       tasks: views,
-      criticalPath: pipeline === undefined ? [] : criticalPath(pipeline, (name) => durationOf(tasks[name] ?? {})),
+      criticalPath:
+        pipeline === undefined ? [] : criticalPath(pipeline, (name) => durationOf(tasks[name] ?? {})),
     }
   }
 
-  async wait(number: number | undefined, signal: AbortSignal | undefined, onStatus?: (run: RunView) => void): Promise<RunView> {
+  async wait(
+    number: number | undefined,
+    signal: AbortSignal | undefined,
+    onStatus?: (run: RunView) => void,
+  ): Promise<RunView> {
     for (let delayMs = 20; ; delayMs = Math.min(delayMs * 1.1, 500)) {
       signal?.throwIfAborted()
       const run = await this.status(number)
@@ -182,14 +224,21 @@ export class PipelineClient {
   }
 
   /** The output of a task, or its rejected rows. */
-  async rows(task: string, options: { run?: number | undefined; rejected: boolean; limit: number }): Promise<Preview> {
+  async rows(
+    task: string,
+    options: { run?: number | undefined; rejected: boolean; limit: number },
+  ): Promise<Preview> {
     const { number, isExpired } = await this.ask((ref) => ref.ask('run', options.run))
     const { tasks } = await this.#tasks(number)
     if (!Object.hasOwn(tasks, task)) {
-      throw new Fault('task-unknown', `Run ${number} has no task "${task}"`, { hint: `Use one of ${Object.keys(tasks).join(', ')}.` })
+      throw new Fault('task-unknown', `Run ${number} has no task "${task}"`, {
+        hint: `Use one of ${Object.keys(tasks).join(', ')}.`,
+      })
     }
     if (isExpired === true) {
-      throw new Fault('artifact-missing', `The stored rows of run ${number} have expired`, { hint: 'Raise pipelines.artifactRuns.' })
+      throw new Fault('artifact-missing', `The stored rows of run ${number} have expired`, {
+        hint: 'Raise pipelines.artifactRuns.',
+      })
     }
     const batch = tasks[task]?.[options.rejected ? 'rejected' : 'output']
     if (batch === undefined) return { columns: [], rows: [], hasMore: false }
@@ -203,7 +252,10 @@ export class PipelineClient {
   async releaseSources(signal: AbortSignal): Promise<string[]> {
     const { id, pipeline, incremental } = await this.info()
     const environment = projectEnvironment(this.#node, this.project)
-    const scope = { connections: pipeline.connections, variables: variablesOf(pipeline, resolveParams(pipeline), 0, Date.now()) }
+    const scope = {
+      connections: pipeline.connections,
+      variables: variablesOf(pipeline, resolveParams(pipeline), 0, Date.now()),
+    }
     const warnings: string[] = []
     for (const name of incremental) {
       const job = { ...scope, task: pipeline.tasks[name] ?? {}, taskId: taskIdOf(id, name) }

@@ -13,8 +13,6 @@ import type { Payloads } from './payloads.ts'
 import type { RunJob, Tasks, TaskState } from './run-state.ts'
 import type { Progress } from './task-actor.ts'
 
-
-
 export interface RunState {
   job: RunJob | undefined
   tasks: Tasks
@@ -91,13 +89,11 @@ export const runActor = defineActor('pipeline-run', {
 
     async removeArtifacts(self: RunSelf): Promise<void> {
       const { job } = self.state
-if (job === undefined) return
+      if (job === undefined) return
       try {
         await (await actorEnvironment(self, job.project).store()).remove(`${job.runId}/`)
       } catch (error) {
-        self.log.warn(
-          `Cannot remove the stored rows; retrying: ${messageOf(error)}`,
-        )
+        self.log.warn(`Cannot remove the stored rows; retrying: ${messageOf(error)}`)
         self.after(600_000, 'removeArtifacts', undefined, { durable: true })
       }
     },

@@ -15,7 +15,8 @@ import { addWebhookRoute, webhookCommand } from './webhooks.ts'
 import type { App } from 'troupe'
 import type { EventExport } from '../execution/environment.ts'
 
-const isExport = (value: unknown): boolean => isRecord(value) && ['run', 'task', 'audit'].includes(value['events'] as string)
+const isExport = (value: unknown): boolean =>
+  isRecord(value) && ['run', 'task', 'audit'].includes(value['events'] as string)
 
 export const app: App = defineApp({
   name: 'pipelines',
@@ -24,27 +25,43 @@ export const app: App = defineApp({
   entities,
   roles,
   config: {
-    files: param.option(param.text('the folder with a subfolder of files for each project; shared in a cluster')),
-    artifacts: param.option(param.text('where task results are stored: a folder that the nodes share, or s3:CONNECTION')),
-    artifactRuns: param.optionOr(param.count('runs of each pipeline whose rows are kept', { min: 1, max: 500 }), 10),
+    files: param.option(
+      param.text('the folder with a subfolder of files for each project; shared in a cluster'),
+    ),
+    artifacts: param.option(
+      param.text('where task results are stored: a folder that the nodes share, or s3:CONNECTION'),
+    ),
+    artifactRuns: param.optionOr(
+      param.count('runs of each pipeline whose rows are kept', { min: 1, max: 500 }),
+      10,
+    ),
     exports: param.option(param.json<EventExport[]>('sinks for run, task and audit events')),
   },
   start({ config: { exports = [], artifacts }, dataDir, node, log }) {
     if (!Array.isArray(exports) || !exports.every(isExport)) {
-      throw new Fault('config-invalid', 'pipelines.exports must be a list of sinks with events: run, task or audit', {
-        hint: 'Write for example [{events: "run", connection: "bus", topic: "runs"}].',
-      })
+      throw new Fault(
+        'config-invalid',
+        'pipelines.exports must be a list of sinks with events: run, task or audit',
+        {
+          hint: 'Write for example [{events: "run", connection: "bus", topic: "runs"}].',
+        },
+      )
     }
     if (node.cluster !== undefined && artifacts === undefined) {
-      log.warn('Set pipelines.artifacts and pipelines.files to shared storage, or tasks cannot read results from other nodes')
+      log.warn(
+        'Set pipelines.artifacts and pipelines.files to shared storage, or tasks cannot read results from other nodes',
+      )
     }
     removeStaleFiles(dataDir)
   },
-  audit({ details: _, ...event }, { config, node, log, signal }) {
+  audit(event, { config, node, log, signal }) {
     for (const target of config.exports?.filter(({ events }) => events === 'audit') ?? []) {
       const ref = node.entity(exportActor, exportKey(target))
       const options = { idempotencyKey: randomUUID() }
-      retryUnavailable(() => ref.ask('add', [{ ...event, at: new Date(event.at) }], options), signal).catch((error: unknown) => {
+      retryUnavailable(
+        () => ref.ask('add', [{ ...event, details: undefined, at: new Date(event.at) }], options),
+        signal,
+      ).catch((error: unknown) => {
         log.warn(`Cannot queue an audit event for export: ${messageOf(error)}`)
       })
     }

@@ -49,7 +49,8 @@ export const connectorCommands: readonly AppCommand[] = [
     summary: 'List the connectors with their options and delivery guarantees.',
     role: 'user',
     http: { method: 'GET', path: '/connectors/types' },
-    run: () => listConnectors().map(({ name, title, guarantees, options }) => ({ name, title, guarantees, options })),
+    run: () =>
+      listConnectors().map(({ name, title, guarantees, options }) => ({ name, title, guarantees, options })),
     render(connectors) {
       const parts = connectors.map(({ name, title, guarantees, options }) => [
         `${name}: ${title}`,
@@ -66,20 +67,31 @@ export const connectorCommands: readonly AppCommand[] = [
     http: { method: 'GET', path: '/connectors' },
     async run(_, { node, project, environment }) {
       const prefix = connectionSecret(project, '')
-      const names = (await vault(node).list()).flatMap(({ name }) => (name.startsWith(prefix) ? name.slice(prefix.length) : []))
-      return Promise.all(names.toSorted().map(async (name) => viewOf(name, await environment.connection(name, undefined))))
+      const names = (await vault(node).list()).flatMap(({ name }) =>
+        name.startsWith(prefix) ? name.slice(prefix.length) : [],
+      )
+      return Promise.all(
+        names.toSorted().map(async (name) => viewOf(name, await environment.connection(name, undefined))),
+      )
     },
   }),
   projectCommand({
     name: 'connector save',
     summary: 'Store a connection in the vault, replacing one of the same name.',
     role: 'pipeline-owner',
-    parameters: { name: connectionName, connector: param.text('such as postgres'), options: objectParam('its address and credentials') },
+    parameters: {
+      name: connectionName,
+      connector: param.text('such as postgres'),
+      options: objectParam('its address and credentials'),
+    },
     http: { method: 'POST', path: '/connectors', status: 201 },
     async run({ name, connector, options }, { node, project, environment }) {
       checkOptions(getConnector(connector), options, 'connection')
       if (typeof options['path'] === 'string') environment.resolvePath(options['path'])
-      await vault(node).set(connectionSecret(project, checkName('connection', name)), JSON.stringify({ ...options, connector }))
+      await vault(node).set(
+        connectionSecret(project, checkName('connection', name)),
+        JSON.stringify({ ...options, connector }),
+      )
       return viewOf(name, { ...options, connector })
     },
   }),
@@ -102,7 +114,12 @@ export const connectorCommands: readonly AppCommand[] = [
     parameters: { source },
     http: { method: 'POST', path: '/connectors/schema' },
     run: (input, { environment, signal }) => describeSource(input.source, { environment, signal }),
-    render: (tables) => tables.map(({ name, columns }) => `${name} (${columns.map((each) => `${each.name} ${each.type}`).join(', ')})`).join('\n'),
+    render: (tables) =>
+      tables
+        .map(
+          ({ name, columns }) => `${name} (${columns.map((each) => `${each.name} ${each.type}`).join(', ')})`,
+        )
+        .join('\n'),
   }),
   projectCommand({
     name: 'connector preview',
@@ -110,7 +127,8 @@ export const connectorCommands: readonly AppCommand[] = [
     role: 'pipeline-editor',
     parameters: { source, limit },
     http: { method: 'POST', path: '/connectors/preview' },
-    run: (input, { environment, signal }) => previewSource(input.source, { environment, signal, limit: input.limit }),
+    run: (input, { environment, signal }) =>
+      previewSource(input.source, { environment, signal, limit: input.limit }),
     render: previewText,
   }),
   projectCommand({
@@ -119,21 +137,27 @@ export const connectorCommands: readonly AppCommand[] = [
     role: 'pipeline-editor',
     parameters: { source, sql: param.text('one SELECT'), limit, explain: param.flag('show the plan') },
     http: { method: 'POST', path: '/connectors/query' },
-    run: (input, { environment, signal }) => querySource(input.source, input.sql, { ...input, environment, signal }),
+    run: (input, { environment, signal }) =>
+      querySource(input.source, input.sql, { ...input, environment, signal }),
     render: previewText,
   }),
   projectCommand({
     name: 'pipeline upload',
     summary: "Copy a file into a project's folder, replacing one of the same name.",
     role: 'pipeline-editor',
-    parameters: { file: param.content('the file'), path: param.option(param.text('its path in the project; default its name')) },
+    parameters: {
+      file: param.content('the file'),
+      path: param.option(param.text('its path in the project; default its name')),
+    },
     http: { method: 'POST', path: '/pipeline-projects/:project/files', status: 201 },
     run: ({ file, path = basename(file.name) }, { environment }) =>
       inWorkspace({ environment }, async (workspace) => {
         const temporary = workspace.file('upload')
         await writeFile(temporary, file.bytes)
         await publishFile(temporary, environment.resolvePath(path), true).catch((error: unknown) => {
-          throw new Fault('upload-failed', `Cannot store "${path}": ${messageOf(error)}`, { hint: 'Use another path.' })
+          throw new Fault('upload-failed', `Cannot store "${path}": ${messageOf(error)}`, {
+            hint: 'Use another path.',
+          })
         })
         return { path, bytes: file.bytes.length }
       }),

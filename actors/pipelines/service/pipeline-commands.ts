@@ -37,9 +37,18 @@ export interface PipelineDetails extends PipelineSummary {
 }
 
 const definition = param.content('YAML or JSON definition')
-const versionNumber = (summary: string) => param.option(param.count(summary, { min: 0, max: Number.MAX_SAFE_INTEGER }))
+const versionNumber = (summary: string) =>
+  param.option(param.count(summary, { min: 0, max: Number.MAX_SAFE_INTEGER }))
 
-function summaryOf({ name, version, isDeleted, isPaused, pipeline, nextMs, runs }: PipelineInfo): PipelineSummary {
+function summaryOf({
+  name,
+  version,
+  isDeleted,
+  isPaused,
+  pipeline,
+  nextMs,
+  runs,
+}: PipelineInfo): PipelineSummary {
   const finished = runs.find(({ endedMs }) => endedMs !== undefined)
   const liveState = isPaused ? 'paused' : 'active'
   return {
@@ -69,7 +78,10 @@ export const pipelineCommands: readonly AppCommand[] = [
     async run(_, { node, caller }) {
       const names = await askCatalog(node, (ref) => ref.ask('projects'))
       return names
-        .map((name) => ({ name, roles: Object.keys(roles).filter((role) => hasProjectRole(node, caller, role, name)) }))
+        .map((name) => ({
+          name,
+          roles: Object.keys(roles).filter((role) => hasProjectRole(node, caller, role, name)),
+        }))
         .filter((project) => project.roles.length > 0)
     },
   }),
@@ -100,7 +112,9 @@ export const pipelineCommands: readonly AppCommand[] = [
     parameters: { deleted: param.flag('include deleted pipelines') },
     http: { method: 'GET', path: '/pipelines' },
     async run({ deleted }, { node, project }) {
-      return (await listPipelines(node, project, 3)).filter(({ isDeleted }) => deleted || !isDeleted).map(summaryOf)
+      return (await listPipelines(node, project, 3))
+        .filter(({ isDeleted }) => deleted || !isDeleted)
+        .map(summaryOf)
     },
   }),
   projectCommand({
@@ -115,7 +129,12 @@ export const pipelineCommands: readonly AppCommand[] = [
     http: { method: 'POST', path: '/pipelines', status: 201 },
     async run(input, { app, node, project, caller, signal }) {
       const text = input.definition.text()
-      const options = { author: caller.id, message: input.message?.slice(0, 500), baseVersion: input.baseVersion, signal }
+      const options = {
+        author: caller.id,
+        message: input.message?.slice(0, 500),
+        baseVersion: input.baseVersion,
+        signal,
+      }
       const saved = await savePipeline(node, project, text, options)
       const details = { version: saved.version, sha256: hash('sha256', text) }
       app.audit({ action: 'pipeline version', caller, resource: `${project}/${saved.name}`, details })
@@ -142,7 +161,12 @@ export const pipelineCommands: readonly AppCommand[] = [
     name: 'pipeline dry-run',
     summary: 'Run a definition on samples, without writing.',
     role: 'pipeline-editor',
-    parameters: { definition, params, limit, given: param.option(param.json<DryRunOptions['given']>('{TASK: {rows}} to use instead of sources')) },
+    parameters: {
+      definition,
+      params,
+      limit,
+      given: param.option(param.json<DryRunOptions['given']>('{TASK: {rows}} to use instead of sources')),
+    },
     http: { method: 'POST', path: '/pipelines/dry-run' },
     run: async (input, { environment, signal }) =>
       dryRunPipeline(await parsePipeline(input.definition.text()), { ...input, environment, signal }),
@@ -158,13 +182,24 @@ export const pipelineCommands: readonly AppCommand[] = [
     async run({ name, at }, { pipeline }): Promise<PipelineDetails> {
       const info = await pipeline(name).info(3)
       const version = at ?? info.version
-      const text = (await pipeline(name).ask((ref) => ref.ask('versions'))).find((each) => each.version === version)?.text
+      const text = (await pipeline(name).ask((ref) => ref.ask('versions'))).find(
+        (each) => each.version === version,
+      )?.text
       if (text === undefined) {
-        throw new Fault('version-unknown', `"${name}" has no version ${version}`, { hint: 'See "pipeline versions".' })
+        throw new Fault('version-unknown', `"${name}" has no version ${version}`, {
+          hint: 'See "pipeline versions".',
+        })
       }
       const parsed = version === info.version ? info.pipeline : await parsePipeline(text)
       const hasWebhook = info.webhookHash !== undefined
-      return { ...summaryOf(info), version, text, pipeline: parsed, hasWebhook, partlyLoaded: info.partlyLoaded }
+      return {
+        ...summaryOf(info),
+        version,
+        text,
+        pipeline: parsed,
+        hasWebhook,
+        partlyLoaded: info.partlyLoaded,
+      }
     },
     render: ({ text }) => text,
   }),
@@ -176,7 +211,12 @@ export const pipelineCommands: readonly AppCommand[] = [
     http: { method: 'GET', path: '/pipelines/:name/versions' },
     async run({ name }, { pipeline }) {
       const versions = await pipeline(name).ask((ref) => ref.ask('versions'))
-      return versions.toReversed().map(({ version, author, message, savedMs }) => ({ version, saved: new Date(savedMs).toISOString(), author, message }))
+      return versions.toReversed().map(({ version, author, message, savedMs }) => ({
+        version,
+        saved: new Date(savedMs).toISOString(),
+        author,
+        message,
+      }))
     },
   }),
   projectCommand({
@@ -221,7 +261,9 @@ export const pipelineCommands: readonly AppCommand[] = [
     role: 'pipeline-viewer',
     http: { method: 'GET', path: '/pipeline-projects/:project/lineage' },
     async run(_, { node, project }) {
-      return (await listPipelines(node, project, 0)).flatMap(({ pipeline, isDeleted }) => (isDeleted ? [] : lineageOf(pipeline)))
+      return (await listPipelines(node, project, 0)).flatMap(({ pipeline, isDeleted }) =>
+        isDeleted ? [] : lineageOf(pipeline),
+      )
     },
   }),
 ]

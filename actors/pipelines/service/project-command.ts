@@ -34,17 +34,25 @@ export function projectCommand<P extends ParameterTable, R>(
 ): AppCommand {
   const { name: action, role } = spec
   return defineCommand({
-    ...spec,
+    ...(spec as Pick<AppCommand, 'name' | 'summary'>),
     role: 'user',
     details: `${spec.details ?? ''} Requires the role ${role} in the project.`.trim(),
-    parameters: { ...(spec.parameters as object), project: param.optionOr(param.text('project name'), 'default') },
-    async run(input, context) {
+    parameters: {
+      ...(spec.parameters as object),
+      project: param.optionOr(param.text('project name'), 'default'),
+    },
+    async run(input, context): Promise<unknown> {
       const { node, caller } = context
       const project = checkName('project', input.project)
       await authorizeProject(node, caller, { action, role, project })
       await askCatalog(node, (ref) => ref.ask('pipelines', project))
       const pipeline = (name: string): PipelineClient => new PipelineClient(node, project, name)
-      return spec.run(input as never, { ...context, project, pipeline, environment: projectEnvironment(node, project) })
+      return spec.run(input as never, {
+        ...context,
+        project,
+        pipeline,
+        environment: projectEnvironment(node, project),
+      })
     },
   })
 }

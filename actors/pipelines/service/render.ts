@@ -9,12 +9,22 @@ const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 /** Data must not control the terminal. */
 export function printable(text: string): string {
-  return text.replaceAll(/\r?\n/g, '\\n').replaceAll('\t', '\\t').replaceAll(/\p{Cc}/gu, '\uFFFD')
+  return text
+    .replaceAll(/\r?\n/g, '\\n')
+    .replaceAll('\t', '\\t')
+    .replaceAll(/\p{Cc}/gu, '\uFFFD')
 }
 
 function aligned(rows: readonly (readonly string[])[]): string[] {
-  const widths = (rows[0] ?? []).map((_, index) => rows.reduce((most, row) => Math.max(most, row[index]?.length ?? 0), 0))
-  return rows.map((row) => row.map((cell, index) => cell.padEnd(widths[index] ?? 0)).join('  ').trimEnd())
+  const widths = (rows[0] ?? []).map((_, index) =>
+    rows.reduce((most, row) => Math.max(most, row[index]?.length ?? 0), 0),
+  )
+  return rows.map((row) =>
+    row
+      .map((cell, index) => cell.padEnd(widths[index] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  )
 }
 
 export function taskText({ status, rows, rejected, durationMs }: TaskView): string {
@@ -35,15 +45,19 @@ export function runSummary(run: RunView): string {
 }
 
 export function runDetails(run: RunView): string {
-  const logs = run.tasks.flatMap(({ name, logs: lines }) => lines.map(({ message }) => printable(`${name}: ${message}`)))
-  return [...aligned(run.tasks.map((task) => [task.name, task.node ?? '', taskText(task)])), ...logs, runSummary(run)].join('\n')
+  const logs = run.tasks.flatMap(({ name, logs: lines }) =>
+    lines.map(({ message }) => printable(`${name}: ${message}`)),
+  )
+  return [
+    ...aligned(run.tasks.map((task) => [task.name, task.node ?? '', taskText(task)])),
+    ...logs,
+    runSummary(run),
+  ].join('\n')
 }
 
 export function runExitCode({ status }: RunView): number {
   return Number(status === 'failed' || status === 'cancelled')
 }
-
-
 
 export function validationText({ isValid, issues }: { isValid: boolean; issues: readonly Issue[] }): string {
   const lines = issues.map((issue) => printable(`${issue.severity}: ${formatIssue(issue)}`))
@@ -52,7 +66,11 @@ export function validationText({ isValid, issues }: { isValid: boolean; issues: 
 
 export function previewText({ columns, rows, hasMore }: Preview): string {
   const body = rows.map((row) => columns.map(({ name }) => cellText(row[name])))
-  const lines = aligned([columns.map(({ name }) => printable(name)), columns.map(({ type }) => type), ...body])
+  const lines = aligned([
+    columns.map(({ name }) => printable(name)),
+    columns.map(({ type }) => type),
+    ...body,
+  ])
   const footer = `(${hasMore ? 'the first ' : ''}${rows.length} ${rows.length === 1 ? 'row' : 'rows'})`
   return [...(columns.length > 0 ? lines : []), footer].join('\n')
 }
@@ -65,7 +83,10 @@ function cellText(value: unknown): string {
 export function dryRunText({ tasks }: DryRun): string {
   const parts = tasks.map((task) => {
     const notes = [`${task.name}: ${task.status}`, ...task.logs, ...(task.fault ? [task.fault.message] : [])]
-    return [...notes.map(printable), previewText({ ...task, hasMore: task.rowCount > task.rows.length })].join('\n')
+    return [
+      ...notes.map(printable),
+      previewText({ ...task, hasMore: task.rowCount > task.rows.length }),
+    ].join('\n')
   })
   return parts.join('\n\n')
 }

@@ -20,10 +20,16 @@ export interface RunRow extends Pick<RunSummary, 'number' | 'status' | 'trigger'
 
 const wait = param.flag('wait until the run has finished')
 
-function follow(client: PipelineClient, run: number | undefined, waits: boolean, context: AppCommandContext): Promise<RunView> {
+function follow(
+  client: PipelineClient,
+  run: number | undefined,
+  waits: boolean,
+  context: AppCommandContext,
+): Promise<RunView> {
   if (!waits) return client.status(run)
   return client.wait(run, context.signal, ({ tasks }) => {
-    if (tasks.length > 0) context.progress(tasks.filter(({ status }) => status === 'succeeded').length, tasks.length)
+    if (tasks.length > 0)
+      context.progress(tasks.filter(({ status }) => status === 'succeeded').length, tasks.length)
   })
 }
 
@@ -32,11 +38,21 @@ export const runCommands: readonly AppCommand[] = [
     name: 'pipeline run',
     summary: 'Start a run of a saved pipeline.',
     role: 'pipeline-runner',
-    parameters: { name: pipelineName, params, wait, requestId: param.option(param.text('a repeated id starts no second run')) },
+    parameters: {
+      name: pipelineName,
+      params,
+      wait,
+      requestId: param.option(param.text('a repeated id starts no second run')),
+    },
     http: { method: 'POST', path: '/pipelines/:name/runs', status: 201 },
     async run(input, context) {
       const client = context.pipeline(input.name)
-      const [run] = await client.trigger({ trigger: 'manual', caller: context.caller.id, params: input.params, requestId: input.requestId })
+      const [run] = await client.trigger({
+        trigger: 'manual',
+        caller: context.caller.id,
+        params: input.params,
+        requestId: input.requestId,
+      })
       return follow(client, run, input.wait, context)
     },
     render: runDetails,
@@ -49,13 +65,19 @@ export const runCommands: readonly AppCommand[] = [
     parameters: { name: pipelineName, ...dateRange, params },
     http: { method: 'POST', path: '/pipelines/:name/backfill', status: 201 },
     run: async (input, { pipeline, caller }) => ({
-      runs: await pipeline(input.name).backfill(input.from, input.to, { caller: caller.id, params: input.params }),
+      runs: await pipeline(input.name).backfill(input.from, input.to, {
+        caller: caller.id,
+        params: input.params,
+      }),
     }),
   }),
   ...(['cancel', 'rerun'] as const).map((verb) =>
     projectCommand({
       name: `pipeline ${verb}`,
-      summary: verb === 'cancel' ? 'Cancel a run.' : 'Continue a run from its failed tasks, with the latest version.',
+      summary:
+        verb === 'cancel'
+          ? 'Cancel a run.'
+          : 'Continue a run from its failed tasks, with the latest version.',
       role: 'pipeline-runner',
       parameters: { name: pipelineName, run: runNumber, wait },
       http: { method: 'POST', path: `/pipelines/:name/runs/:run/${verb}` },
@@ -81,7 +103,10 @@ export const runCommands: readonly AppCommand[] = [
     name: 'pipeline runs',
     summary: 'List the runs of a pipeline, newest first.',
     role: 'pipeline-viewer',
-    parameters: { name: pipelineName, limit: param.optionOr(param.count('runs to list', { min: 1, max: runHistoryMax + queuedRunsMax }), 50) },
+    parameters: {
+      name: pipelineName,
+      limit: param.optionOr(param.count('runs to list', { min: 1, max: runHistoryMax + queuedRunsMax }), 50),
+    },
     http: { method: 'GET', path: '/pipelines/:name/runs' },
     async run({ name, limit }, { pipeline }) {
       return (await pipeline(name).info(limit)).runs.map((run): RunRow => ({
