@@ -50,8 +50,8 @@ const mailbox: readonly Mutant[] = [
   {
     name: 'a busy actor handles the next message',
     file: 'runtime/cell-flags.ts',
-    find: 'export const blocked: number = busy | suspended',
-    plant: 'export const blocked: number = suspended',
+    find: 'busy | suspended',
+    plant: 'suspended',
   },
   {
     name: 'unstash turns the order round',
@@ -149,7 +149,7 @@ const lives: readonly Mutant[] = [
   {
     name: 'self stays valid after its incarnation ends',
     file: 'runtime/lifecycle/halt.ts',
-    find: 'cell.self?.expire()',
+    find: 'cell.self = undefined',
     plant: '',
   },
   {
@@ -203,8 +203,8 @@ const lives: readonly Mutant[] = [
   {
     name: 'a failed message is handled again',
     file: 'runtime/scheduling/turn.ts',
-    find: 'if (triesMax === 1 ||',
-    plant: 'if (triesMax === 0 ||',
+    find: 'triesMax === 1 ||',
+    plant: 'triesMax === 0 ||',
   },
 ]
 
