@@ -1,0 +1,116 @@
+// Sends an alert by webhook, Slack or SMTP, with retries.
+import { hash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Fault } from 'troupe'
+import { errorText } from '../error-text.ts'
+import type { AlertTarget, SmtpTarget, WebhookTarget } from './targets.ts'
+
+export type Severity = 'info' | 'warning' | 'critical'
+
+export interface Alert {
+  /** The same for a problem's firing and resolved notices. */
+  readonly id: string
+  readonly status: 'firing' | 'resolved'
+  readonly title: string
+  readonly text: string
+  readonly severity?: Severity | undefined
+  readonly source?: string | undefined
+  readonly link?: string | undefined
+  readonly details?: unknown
+}
+
+export interface SendOptions {
+  readonly signal?: AbortSignal | undefined
+  /** Default 3. */
+  readonly attemptsMax?: number
+  /** For each attempt; default 10,000. */
+  readonly timeoutMs?: number
+}
+
+/**
+ * Every attempt has the same `Idempotency-Key` or `Message-ID`, so a receiver can drop duplicates.
+ * @throws {Fault} `alert-failed`
+ */
+export async function sendAlert(target: AlertTarget, alert: Alert, options: SendOptions = {}): Promise<void> {
+  const { signal = new AbortController().signal, attemptsMax = 3, timeoutMs = 10_000 } = options
+  for (let attempt = 1; ; attempt++) {
+    try {
+      if (target.type === 'smtp') return await sendMail(target, alert, timeoutMs)
+      return await post(target, alert, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]))
+    } catch (error) {
+      if (attempt >= attemptsMax || signal.aborted) {
+        // The rest of the URL may be a secret.
+        const host = URL.parse(target.url)?.host
+        throw new Fault(
+          'alert-failed',
+          `Cannot send a ${target.type} alert to ${host}: ${errorText(error)}`,
+          {
+            hint: "Check the target's address and credentials.",
+          },
+        )
+      }
+      await sleep(100 * 2 ** attempt)
+    }
+  }
+}
+
+async function post({ type, url, headers }: WebhookTarget, alert: Alert, signal: AbortSignal): Promise<void> {
+  const response = await fetch(url, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json', 'idempotency-key': keyOf(alert), ...headers },
+    body: JSON.stringify(type === 'slack' ? slackMessage(alert) : { version: 1, ...alert }),
+    redirect: 'manual',
+    signal,
+  })
+  await response.body?.cancel()
+  if (!response.ok) throw new Error(`HTTP ${response.status}`)
+}
+
+function slackMessage(alert: Alert): object {
+  const text = `${subjectOf(alert)}\n${bodyOf(alert)}`
+  return {
+    text: text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
+    mrkdwn: false,
+  }
+}
+
+async function sendMail({ url, from, to }: SmtpTarget, alert: Alert, timeoutMs: number): Promise<void> {
+  const { createTransport } = await import('nodemailer')
+  // The URL is not passed on, because its query could select a transport that runs a program.
+  const { protocol, hostname, port, username, password } = new URL(url)
+  const secure = protocol === 'smtps:'
+  const auth = { user: decodeURIComponent(username), pass: decodeURIComponent(password) }
+  const isLoopback = ['localhost', '127.0.0.1', '[::1]'].includes(hostname)
+  const transport = createTransport({
+    host: hostname.replaceAll(/[[\]]/g, ''),
+    port: Number(port) || (secure ? 465 : 587),
+    secure,
+    ...(username === '' ? {} : { auth, requireTLS: !isLoopback }),
+    connectionTimeout: timeoutMs,
+    greetingTimeout: timeoutMs,
+    socketTimeout: timeoutMs,
+  })
+  try {
+    await transport.sendMail({
+      from,
+      to: [to].flat(),
+      subject: subjectOf(alert),
+      text: bodyOf(alert),
+      messageId: `<${keyOf(alert)}@troupe.invalid>`,
+    })
+  } finally {
+    transport.close()
+  }
+}
+
+function subjectOf({ status, title }: Alert): string {
+  return `[${status.toUpperCase()}] ${title.replaceAll(/\s+/g, ' ')}`
+}
+
+function bodyOf({ text, link }: Alert): string {
+  return link === undefined ? text : `${text}\n${link}`
+}
+
+function keyOf({ source, id, status }: Alert): string {
+  return hash('sha256', JSON.stringify([source, id, status])).slice(0, 32)
+}

@@ -1,0 +1,67 @@
+// A streaming anomaly detector: sums the novelty of a series' value, level, volatility and daily and weekly pattern.
+import { AverageNovelty, SeasonalResidual, ValueNovelty } from './novelty.ts'
+
+/** The score from which a sample counts as anomalous. */
+export const anomalyThreshold = 0.5
+
+const noveltyAtThreshold = 0.08
+/** For this many samples after an anomaly, only a much larger one is reported. */
+const quietSamples = 60
+const hourMs = 3_600_000
+
+export interface DetectorOptions {
+  /** Initial samples that score 0; default 32. */
+  readonly warmup?: number
+}
+
+export class AnomalyDetector {
+  readonly #warmup: number
+  readonly #values = new ValueNovelty()
+  readonly #levels = [new AverageNovelty(4), new AverageNovelty(16)]
+  readonly #volatility = new AverageNovelty(16)
+  readonly #seasons = [
+    { residual: new SeasonalResidual(hourMs / 2, 48), novelty: new AverageNovelty(4), weight: 1 },
+    { residual: new SeasonalResidual(hourMs, 168), novelty: new AverageNovelty(4), weight: 0.5 },
+  ]
+  #count = 0
+  #previous: number | undefined
+  #reported = { count: -Infinity, novelty: 0 }
+
+  constructor({ warmup = 32 }: DetectorOptions = {}) {
+    this.#warmup = warmup
+  }
+
+  /** Scores a sample from 0 to 1, then learns it. A value that is not finite scores 0 and is ignored. */
+  score(value: number, atMs: number = Number.NaN): number {
+    if (!Number.isFinite(value)) return 0
+    // The bounds keep sums and ratios finite.
+    const novelty = Math.min(1e6, this.#novelty(Math.max(-1e150, Math.min(1e150, value)), atMs))
+    if (++this.#count <= this.#warmup) return 0
+    const score = novelty / (novelty + noveltyAtThreshold)
+    const isRepeat =
+      this.#count - this.#reported.count <= quietSamples && novelty < 4 * this.#reported.novelty
+    if (isRepeat) return score / 4
+    if (score >= anomalyThreshold) this.#reported = { count: this.#count, novelty }
+    return score
+  }
+
+  #novelty(value: number, atMs: number): number {
+    const noise = 1e-4 * Math.abs(value)
+    let sum = this.#values.next(value)
+    for (const level of this.#levels) sum += level.next(value, noise)
+    sum += this.#volatility.next(Math.abs(value - (this.#previous ?? value)), noise) / 2
+    this.#previous = value
+    if (!Number.isFinite(atMs)) return sum
+    for (const { residual, novelty, weight } of this.#seasons) {
+      const difference = residual.next(value, atMs)
+      if (difference !== undefined) sum += weight * novelty.next(difference, noise)
+    }
+    return sum
+  }
+}
+
+/** Scores evenly spaced values, each from the earlier ones only. */
+export function scoreSeries(values: readonly number[], options?: DetectorOptions): number[] {
+  const detector = new AnomalyDetector(options)
+  return values.map((value) => detector.score(value))
+}
