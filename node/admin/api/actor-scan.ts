@@ -5,6 +5,7 @@ import { choice, count, option, optionOr, repeated, text } from '../parameter.ts
 import { gather } from '../dispatch/gather.ts'
 import { inputOf } from '../input.ts'
 import { listedDefault, listedMax } from '../inspect/scan.ts'
+import { readablePath } from './readable-path.ts'
 import { tallyOf } from '../../../runtime/diagnostics/accounting.ts'
 import { threadTimeoutMs } from './node-query.ts'
 import type { ActorQuery, ActorStatistics } from './statistics.ts'
@@ -83,14 +84,14 @@ export const nodeActors: NodeQuery<Gathered<ScanResult>> = {
 function matchingCells(runtime: Runtime, scan: Scan): Cell[] {
   if (scan.path !== undefined) return [runtime.cellAt(scan.path)].filter((cell) => cell !== undefined)
   const { under, definition, status } = scan
-  const search = scan.search?.toLowerCase()
+  const search = scan.search === undefined ? undefined : readablePath(scan.search).toLowerCase()
   const collapsed = new Set(scan.collapsed)
   const matches = (cell: Cell): boolean =>
     (definition === undefined || cell.definition.name === definition) &&
     (status === undefined || statusOf(cell) === status) &&
     (under === undefined || `${cell.path}/`.startsWith(`${under}/`)) &&
     (search === undefined ||
-      cell.path.toLowerCase().includes(search) ||
+      readablePath(cell.path).toLowerCase().includes(search) ||
       cell.definition.name.toLowerCase().includes(search))
   const cells: Cell[] = []
   const visit = (parent: Cell): void => {

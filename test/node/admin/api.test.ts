@@ -1,7 +1,6 @@
 // `node.admin`: statistics and actions across threads and nodes.
 import { expect, test } from 'vitest'
 import { counter } from '../../../scenarios/hello/counter.ts'
-import { createAdmin } from '../../../node/admin/api/create-admin.ts'
 import { nodes } from '../../../node/admin/cluster/nodes.ts'
 import { startNode } from 'troupe'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -10,7 +9,7 @@ const load = ['scenarios/hello/counter.ts']
 
 test('reads and controls actors on a standalone node', async () => {
   await using node = await startNode()
-  const admin = createAdmin(node)
+  const { admin } = node
   const clicks = await node.spawn(counter, 'web/clicks')
   await node.spawn(counter, 'website')
   await expect(clicks.ask('crash')).rejects.toThrow('told to crash')
@@ -43,7 +42,7 @@ test('reads and controls actors on a standalone node', async () => {
 test('counts, moves and drains actors in worker threads of other nodes', async () => {
   await using cluster = new TestCluster()
   const [a, b] = await cluster.startAll(['a', 'b', 'c'], { load, threads: 1 })
-  const admin = createAdmin(a.node)
+  const { admin } = a.node
   const clicks = await cluster.through(b.node.spawn(counter, 'clicks'))
   await cluster.through(clicks.ask('increment'))
   expect(await cluster.through(admin.actor('clicks'))).toMatchObject({ node: 'b', thread: 1 })
@@ -53,6 +52,8 @@ test('counts, moves and drains actors in worker threads of other nodes', async (
   await cluster.through(admin.move('clicks', { node: 'c' }))
   const reports = await cluster.through(admin.nodes())
   expect(reports.map(({ statistics }) => statistics.actors)).toEqual([0, 0, 1])
+  // A message counts where it was handled, also after a move.
+  expect(reports.map(({ statistics }) => statistics.handled)).toEqual([0, 1, 0])
   expect(await cluster.through(admin.drain('c'))).toMatchObject({ moved: 1, roots: 0 })
   cluster.freeze('c')
   expect((await cluster.through(admin.nodes()))[2]).toMatchObject({
@@ -68,7 +69,7 @@ test('pages through a long list with each actor exactly once', async () => {
   const members = await cluster.startAll(['a', 'b'], { load, threads: 2 })
   const spawning = Array.from({ length: 600 }, (_, index) => members[index % 2].node.spawn(counter))
   const refs = await cluster.through(Promise.all(spawning))
-  const admin = createAdmin(members[0].node)
+  const { admin } = members[0].node
   const paths = []
   for (let offset = 0; offset < 600; offset += 70) {
     const page = await cluster.through(admin.actors({ offset, limit: 70 }))

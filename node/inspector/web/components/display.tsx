@@ -1,6 +1,7 @@
 // Small read-only elements: badges, figures, key-value lists and links.
 import { href } from '../data/router.ts'
 import { formatNumber } from '../data/format.ts'
+import { readablePath } from '../../../admin/api/readable-path.ts'
 import type { Params } from '../data/router.ts'
 import type { PropsWithChildren, ReactNode } from 'react'
 
@@ -89,7 +90,7 @@ export function Link({
 export function ActorLink({ path }: { path: string }): ReactNode {
   return (
     <a className="actor-link" href={href('actor', { path })} title={path}>
-      {path}
+{readablePath(path)}
     </a>
   )
 }

@@ -18,6 +18,7 @@ import { plural } from '../data/format.ts'
 import { StatusBadge } from './status.tsx'
 import { useFeed } from '../data/queries.ts'
 import { useThrottled } from '../data/throttle.ts'
+import { readablePath } from '../../../admin/api/readable-path.ts'
 import type { ActorRow, ActorWindow } from '../../actor-window.ts'
 import type { KeyboardEvent, ReactNode } from 'react'
 
@@ -185,7 +186,7 @@ function Cells({
           />
         )}
         <a href={href('actor', { path })} title={path} tabIndex={-1}>
-          {depth === 0 ? path : path.slice(path.lastIndexOf('/') + 1)}
+          {depth === 0 ? readablePath(path) : path.slice(path.lastIndexOf('/') + 1)}
         </a>
       </div>
       <div role="gridcell" className="muted">

@@ -24,6 +24,7 @@ import {
 } from '../index.ts'
 import { EventTable } from './event-table.tsx'
 import { StatusBadge } from './status.tsx'
+import { readablePath } from '../../../admin/api/readable-path.ts'
 import type { Diagnosis, Why } from '../../../admin/inspect/why.ts'
 import type { Info } from '../../../admin/inspect/info.ts'
 import type { MailboxView } from '../../../admin/inspect/mailbox.ts'
@@ -40,7 +41,7 @@ export default function Actor(): ReactNode {
   return (
     <Page
       key={actor}
-      title={actor || 'Actor'}
+      title={readablePath(actor) || 'Actor'}
       description={why && <Summary why={why} />}
       actions={info.data && <ActorActions info={info.data} />}
     >

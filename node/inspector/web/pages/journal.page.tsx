@@ -18,6 +18,7 @@ import {
 } from '../index.ts'
 import { shorten } from '../data/format.ts'
 import { useThrottled } from '../data/throttle.ts'
+import { readablePath } from '../../../admin/api/readable-path.ts'
 import type { JournalActor } from '../../../admin/journal/ls.ts'
 import type { ReactNode } from 'react'
 import type { ReplayStep } from '../../../admin/journal/replay.ts'
@@ -57,7 +58,7 @@ function DurableActors(): ReactNode {
                   title: 'Actor',
                   cell: ({ path }) => (
                     <Link page="journal" params={{ actor: path }}>
-                      {path}
+                    {readablePath(path)}
                     </Link>
                   ),
                 },
@@ -81,7 +82,7 @@ function History({ actor }: { actor: string }): ReactNode {
   const query = useCommand<JournalActor[]>('inspector journal', { glob: actor })
   return (
     <Page
-      title={`Journal of ${actor}`}
+      title={`Journal of ${readablePath(actor)}`}
       description="State is rebuilt in a copy; the actor is not affected"
       actions={
         <>

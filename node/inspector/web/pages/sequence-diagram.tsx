@@ -1,5 +1,6 @@
 // Draws a trace with one lane per actor and one arrow per message.
 import { formatDuration, plural, shorten } from '../data/format.ts'
+import { readablePath } from '../../../admin/api/readable-path.ts'
 import type { MessageSpan } from '../../../telemetry/span-recorder.ts'
 import type { ReactNode } from 'react'
 
@@ -28,7 +29,7 @@ export function SequenceDiagram({ spans }: { spans: readonly MessageSpan[] }): R
             <line y1={44} y2={height} />
             <rect x={8 - laneWidth / 2} y={1} width={laneWidth - 16} height={44} rx={8} />
             <text y={nodes.has(path) ? 20 : 27} fontWeight={600}>
-              {shorten(path || 'caller', 22)}
+              {shorten(readablePath(path) || 'caller', 22)}
             </text>
             <text y={36}>{nodes.get(path)}</text>
           </g>
