@@ -27,7 +27,10 @@ async function measure(mode: Mode, actors: number, read: (node: Node) => Promise
   await populate(node, actors)
   if (service !== undefined && mode === 'one viewer') {
     const client = cleanup.use(connect(service.url, { token: service.token }))
-    for (const stream of [client.stream('inspector cluster'), client.stream('inspector actors', { sort: 'restarts', limit: 5 })]) {
+    for (const stream of [
+      client.stream('inspector cluster'),
+      client.stream('inspector actors', { sort: 'restarts', limit: 5 }),
+    ]) {
       const feed = stream[Symbol.asyncIterator]()
       await feed.next()
       // Ends with a fault when the client closes.
@@ -65,7 +68,8 @@ async function throughput(report: Report): Promise<void> {
   const runs = 5
   const rates = new Map(modes.map((mode) => [mode, [] as number[]]))
   await measure('one viewer', 1_000, messageRate)
-  for (let run = 0; run < runs; run++) for (const [mode, list] of rates) list.push(await measure(mode, 1_000, messageRate))
+  for (let run = 0; run < runs; run++)
+    for (const [mode, list] of rates) list.push(await measure(mode, 1_000, messageRate))
   for (const [peer, list] of rates) {
     const [slowest = 0, , median = 0, , fastest = 0] = list.toSorted((a, b) => a - b)
     report({ peer, metric: 'median', value: median, unit: 'messages per CPU second', runs })
@@ -75,7 +79,13 @@ async function throughput(report: Report): Promise<void> {
 
 async function cpu(report: Report): Promise<void> {
   for (const actors of [1_000, 100_000])
-    for (const peer of modes.slice(1)) report({ peer, metric: `${actors} idle actors`, value: await measure(peer, actors, idlePercent), unit: '% of the thread' })
+    for (const peer of modes.slice(1))
+      report({
+        peer,
+        metric: `${actors} idle actors`,
+        value: await measure(peer, actors, idlePercent),
+        unit: '% of the thread',
+      })
 }
 
 const scrollFrames = `(async () => {
@@ -97,8 +107,13 @@ async function browser(report: Report): Promise<void> {
   await using service = await serve()
   await populate(service.node, 100_000)
   await using ui = await openInspector(service)
-  const evaluate = async (metric: string, unit: string, script: string): Promise<void> => report({ peer: 'troupe', metric, unit, value: await ui.page.evaluate<number>(script) })
-  await evaluate('first page', 'KB', 'performance.getEntries().reduce((sum, entry) => sum + (entry.encodedBodySize ?? 0), 0) / 1000')
+  const evaluate = async (metric: string, unit: string, script: string): Promise<void> =>
+    report({ peer: 'troupe', metric, unit, value: await ui.page.evaluate<number>(script) })
+  await evaluate(
+    'first page',
+    'KB',
+    'performance.getEntries().reduce((sum, entry) => sum + (entry.encodedBodySize ?? 0), 0) / 1000',
+  )
   await ui.page.goto('about:blank')
   await ui.page.goto(`${service.url}/#/actors`, { waitUntil: 'commit' })
   await evaluate('first rows of 100,000', 'ms', firstRowsMs)

@@ -7,13 +7,19 @@ export const feedIntervalMs = 1_000
 /** The longest pause between two updates of an inspector page. */
 const feedPauseMsMax = 3_000
 
+/** A page has up to two feeds, which together should take under 3 % of a thread. */
+const pauseFactor = 80
+
 /** Reads only when the subscriber pulls, and less often while reading is slow, to leave a busy node its time. */
 export async function* feed(read: () => Promise<object>, signal: AbortSignal): AsyncGenerator<Change[]> {
   let last: object | undefined
   while (!signal.aborted) {
     const startMs = performance.now()
     const value = await read()
-    const pauseMs = Math.min(feedPauseMsMax, Math.max(feedIntervalMs, 20 * (performance.now() - startMs)))
+    const pauseMs = Math.min(
+      feedPauseMsMax,
+      Math.max(feedIntervalMs, pauseFactor * (performance.now() - startMs)),
+    )
     const changes = changesBetween(last, value)
     last = value
     if (changes.length > 0) yield changes

@@ -64,8 +64,8 @@ export class Timeline {
     }
     if (change.type !== 'home-changed' || change.cause === 'claimed' || change.cause === 'released') return
     const [from, to] = [this.#nameOf(change.from), this.#nameOf(change.to)]
-    const unplaced = change.cause === 'stopped' ? 'and stopped' : 'and waiting for a node'
-    const text = `${from && `from ${from} `}${to ? `to ${to}` : unplaced}`
+    const unplaced = change.cause === 'stopped' ? 'stopped with its node' : 'waiting for a node'
+    const text = to === '' ? unplaced : `${from && `from ${from} `}to ${to}`
     this.#add(change.cause === 'moved' ? 'moved' : 'failover', to || from, change.top, text)
   }
 

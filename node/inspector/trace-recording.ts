@@ -1,6 +1,7 @@
 // Records an actor's next messages, and every message that they cause on any node.
 import { randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { Fault } from '../../runtime/fault.ts'
 import { nodeSpans } from '../admin/api/spans.ts'
 import { queryNodes } from '../admin/api/node-query.ts'
 import type { MessageSpan } from '../telemetry/span-recorder.ts'
@@ -28,7 +29,14 @@ export async function* recordTraces(
     (await queryNodes(node, nodeSpans, { id, actor, ...options })).flatMap(({ data }) => data ?? [])
   try {
     // Every thread must be following before the first trace starts.
-    await collect({ count: 0, leaseMs })
+    const answers = await queryNodes(node, nodeSpans, { id, actor, count: 0, leaseMs })
+    const outdated = answers.find(({ isOutdated }) => isOutdated)
+    if (outdated !== undefined)
+      throw new Fault(
+        'trace-refused',
+        `Cannot record a trace: node "${outdated.node}" would reject traced messages`,
+        { hint: 'Finish upgrading the cluster, or use the "trace" command.' },
+      )
     const endMs = performance.now() + recordingMsMax
     const traces = new Set<string>()
     let room = recordedSpansMax

@@ -1,69 +1,104 @@
 // `npm run demo` in Chromium: find the crashing actor, read why, move it, kill its node and watch it recover.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { globSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { hasChromium, openInspector } from '../support/browser.ts'
 
 const program = ['--conditions=troupe-source', 'scenarios/demo/main.ts']
 const patient = { timeout: 120_000, interval: 250 }
 
-test.skipIf(!hasChromium)('an actor recovers from the loss of the node that also serves the page', async () => {
-  const demo = spawn(process.execPath, [...program, '--only', 'none'])
+async function runDemo(...args: string[]) {
+  const demo = spawn(process.execPath, [...program, ...args])
   onTestFinished(() => void demo.kill())
   let output = ''
   for (const stream of [demo.stdout, demo.stderr]) stream.on('data', (chunk) => (output += chunk))
   await expect.poll(() => output, patient).toContain('Ctrl-C')
   const url = /http:\S+code=\w+/.exec(output)![0]
-  await using ui = await openInspector({ url })
-  const { page } = ui
-  const open = (name: string) => page.getByRole('link', { name, exact: true }).first().click()
-  const see = (text: string | RegExp) => page.getByText(text).first().waitFor()
-  const charges = async () => Number(await page.locator('.json-number').first().textContent())
+  return { demo, url, output: () => output }
+}
 
-  await page.goto(url)
-  await see('3 nodes up')
-  await open('payments')
-  await page.getByRole('alert').getByText('no exchange rate for CHF').waitFor()
-  await see(/at charge .*shop\.ts/)
-  expect(await ui.axe()).toEqual([])
+test.skipIf(!hasChromium)(
+  'an actor recovers from the loss of the node that also serves the page',
+  async () => {
+    const { demo, url, output } = await runDemo('--only', 'none')
+    await using ui = await openInspector({ url })
+    const { page } = ui
+    const open = (name: string) => page.getByRole('link', { name, exact: true }).first().click()
+    const see = (text: string | RegExp) => page.getByText(text).first().waitFor()
+    const charges = async () => Number(await page.locator('.json-number').first().textContent())
 
-  await ui.goto('trace?actor=shop/asia/checkout')
-  await page.getByRole('row', { name: /charge shop\/asia\/checkout payments n\d/ }).waitFor()
-  expect(await ui.axe()).toEqual([])
+    await page.goto(url)
+    await see('3 nodes up')
+    await open('payments')
+    await page.getByRole('alert').getByText('no exchange rate for CHF').waitFor()
+    await see(/at charge .*shop\.ts/)
+    expect(await ui.axe()).toEqual([])
 
-  await ui.goto('actor?path=payments')
-  await page.getByRole('button', { name: 'Move' }).click()
-  await page.getByLabel('Destination').selectOption('n1')
-  await page.getByRole('dialog').getByRole('button', { name: 'Move' }).click()
-  await see('payments v1 on n1')
-  const before = await charges()
+    await ui.goto('trace?actor=shop/asia/checkout')
+    await page.getByRole('row', { name: /charge shop\/asia\/checkout payments n\d/ }).waitFor()
+    expect(await ui.axe()).toEqual([])
 
-  await open('Cluster')
-  await expect.poll(() => page.getByText('in sync', { exact: true }).count(), patient).toBe(3)
-  expect(await ui.axe()).toEqual([])
-  await open('Demo tour')
-  expect(await ui.axe()).toEqual([])
-  await page.getByRole('button', { name: 'Kill n1' }).click()
-  await open('Show failovers')
-  await page.getByRole('row', { name: /node lost n1/ }).waitFor()
-  await page.getByRole('row', { name: /recovered n[23] payments/ }).first().waitFor()
-  if (process.env.SHOT) await ui.screenshot('/tmp/insp-t.png')
-  await open('payments')
-  await see(/payments v1 on n[23]/)
-  const after = await charges()
-  expect(after).toBeGreaterThanOrEqual(before)
-  await expect.poll(charges, patient).toBeGreaterThan(after)
-  await open('Overview')
-  await see('3 nodes up')
-  expect(ui.errors).toEqual([])
+    await ui.goto('actor?path=payments')
+    await page.getByRole('button', { name: 'Move' }).click()
+    await page.getByLabel('Destination').selectOption('n1')
+    await page.getByRole('dialog').getByRole('button', { name: 'Move' }).click()
+    await see('payments v1 on n1')
+    const before = await charges()
 
-  demo.kill('SIGINT')
-  expect(await once(demo, 'exit')).toEqual([0, null])
-  for (const [, pid] of output.matchAll(/process (\d+)/g)) expect(() => process.kill(Number(pid), 0)).toThrow('ESRCH')
-}, 360_000)
+    await ui.goto('timeline?show=moves')
+    await see(/from n[23] to n1/)
+    await open('Cluster')
+    await expect.poll(() => page.getByText('in sync', { exact: true }).count(), patient).toBe(3)
+    expect(await ui.axe()).toEqual([])
+    await open('Demo tour')
+    expect(await ui.axe()).toEqual([])
+    await page.getByRole('button', { name: 'Kill n1' }).click()
+    await open('Show failovers')
+    await page.getByRole('row', { name: /node lost n1/ }).waitFor()
+    await page
+      .getByRole('row', { name: /recovered n[23] payments/ })
+      .first()
+      .waitFor()
+    await open('payments')
+    await see(/payments v1 on n[23]/)
+    const after = await charges()
+    expect(after).toBeGreaterThanOrEqual(before)
+    await expect.poll(charges, patient).toBeGreaterThan(after)
+    await open('Overview')
+    await see('3 nodes up')
+    expect(ui.errors).toEqual([])
+
+    demo.kill('SIGINT')
+    expect(await once(demo, 'exit')).toEqual([0, null])
+    for (const [, pid] of output().matchAll(/process (\d+)/g))
+      expect(() => process.kill(Number(pid), 0)).toThrow('ESRCH')
+  },
+  360_000,
+)
+
+test.skipIf(!hasChromium)(
+  'seeds every family and opens every page',
+  async () => {
+    const { url, output } = await runDemo()
+    await expect
+      .poll(() => output().match(/is ready|seeding failed/g) ?? [], patient)
+      .toHaveLength(globSync('actors/*/demo.ts').length)
+    expect(output()).not.toContain('seeding failed')
+    await using ui = await openInspector({ url, token: /the token (\S+)/.exec(output())![1] })
+    for (const link of await ui.page.getByRole('navigation', { name: 'Pages' }).getByRole('link').all()) {
+      const route = (await link.getAttribute('href'))!.slice(2)
+      await ui.goto(route)
+      expect(ui.errors, route).toEqual([])
+    }
+  },
+  360_000,
+)
 
 test('names the choices for an unknown family', () => {
-  const { status, stderr } = spawnSync(process.execPath, [...program, '--only', 'nothing'], { encoding: 'utf8' })
+  const { status, stderr } = spawnSync(process.execPath, [...program, '--only', 'nothing'], {
+    encoding: 'utf8',
+  })
   expect(status).toBe(1)
   expect(stderr).toMatch(/"nothing" has no demo\nChoose from: .*none/)
 })

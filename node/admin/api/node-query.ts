@@ -19,6 +19,8 @@ export interface NodeAnswer<D> {
   /** Undefined if the node did not respond or refused. */
   readonly data: D | undefined
   readonly tookMs: number
+  /** The node runs a version without this query. */
+  readonly isOutdated?: boolean
 }
 
 /** Returns the answers in the order of the node names. */
@@ -46,6 +48,7 @@ export async function queryNodes<D>(
       controller.abort()
     } catch (error) {
       if (!Fault.is(error)) throw error
+      if (error.code === 'command-unknown') return { ...answer(), isOutdated: true }
     }
     return answer()
   }

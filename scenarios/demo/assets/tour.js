@@ -59,7 +59,7 @@ export default function createTour({
       { title: 'Demo tour', description: 'Three processes on this machine run a shop with live traffic' },
       h(
         Grid,
-        null,
+        { min: 490 },
         step(
           '1. Find the crashing actor',
           'One actor fails every few seconds. Open it to read why.',

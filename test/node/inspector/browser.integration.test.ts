@@ -23,7 +23,9 @@ describe.skipIf(!hasChromium)('the inspector', () => {
 
   test('transfers at most 200 KB for the first page', async () => {
     await page.getByRole('img', { name: 'Memory by node' }).waitFor()
-    const bytes = await page.evaluate('performance.getEntries().reduce((sum, entry) => sum + (entry.encodedBodySize ?? 0), 0)')
+    const bytes = await page.evaluate(
+      'performance.getEntries().reduce((sum, entry) => sum + (entry.encodedBodySize ?? 0), 0)',
+    )
     expect(bytes).toBeGreaterThan(50_000)
     expect(bytes).toBeLessThanOrEqual(200_000)
   })
@@ -38,7 +40,15 @@ describe.skipIf(!hasChromium)('the inspector', () => {
     await service.node.admin.suspend(entity)
     entity.tell('add', markup)
     const path = encodeURIComponent(entity.path)
-    for (const route of ['overview', 'actors?search=JOSÉ', `actor?path=${path}&tab=mailbox`, 'timeline', 'dead-letters', 'journal', `journal?actor=${path}&at=2`]) {
+    for (const route of [
+      'overview',
+      'actors?search=JOSÉ',
+      `actor?path=${path}&tab=mailbox`,
+      'timeline',
+      'dead-letters',
+      'journal',
+      `journal?actor=${path}&at=2`,
+    ]) {
       await ui.goto(route)
       await see(markup)
       expect(await page.locator('#injected').count(), route).toBe(0)
@@ -134,7 +144,6 @@ describe.skipIf(!hasChromium)('the inspector', () => {
   test("loads an app's page with an editor and graphs, and contains its failure", async () => {
     await ui.goto('widgets')
     expect(await ui.axe()).toEqual([])
-    if (process.env.SHOT) await ui.screenshot('/tmp/insp-w.png')
     await click('clean')
     await page.getByLabel('Source').press('End')
     await page.keyboard.type(' + 12')

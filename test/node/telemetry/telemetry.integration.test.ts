@@ -25,7 +25,11 @@ let cluster, first, second
 beforeAll(async () => {
   await once(collector.listen(0, '127.0.0.1'), 'listening')
   const telemetry = { otlpEndpoint: `http://127.0.0.1:${collector.address().port}`, sampleRatio: 1 }
-  cluster = await serveProcesses({ count: 2, apps: ['./test/node/inspector/fixture-app.ts'], config: { telemetry } })
+  cluster = await serveProcesses({
+    count: 2,
+    apps: ['./test/node/inspector/fixture-app.ts'],
+    config: { telemetry },
+  })
   ;[first, second] = cluster.nodes
   for (const path of ['a', 'b']) await first.call('spawn', { definition: 'relay', path })
   await second.call('spawn', { definition: 'relay', path: 'c' })
@@ -47,37 +51,67 @@ print(json.dumps([
   for scope in r.scope_spans for s in scope.spans if s.name == "pass relay"]))`
 
 test.skipIf(python === undefined)('exports one trace across threads and nodes', async () => {
-  await expect(first.call('ask', { actor: 'a', message: 'pass', payload: ['b', 'c', 'fail'] })).rejects.toThrow('told to fail')
+  await expect(
+    first.call('ask', { actor: 'a', message: 'pass', payload: ['b', 'c', 'fail'] }),
+  ).rejects.toThrow('told to fail')
   // Concatenated protobuf messages decode as one.
-  const spans = () => JSON.parse(execFileSync(join(python!, 'python'), ['-c', decoder], { input: Buffer.concat(received), encoding: 'utf8' }))
+  const spans = () =>
+    JSON.parse(
+      execFileSync(join(python!, 'python'), ['-c', decoder], {
+        input: Buffer.concat(received),
+        encoding: 'utf8',
+      }),
+    )
   await expect.poll(spans, patient).toHaveLength(3)
   const { a, b, c } = Object.fromEntries(spans().map((span) => [span['troupe.actor.path'], span]))
   expect(a).toMatchObject({ parent: '', 'service.instance.id': 'n1', 'troupe.thread': 1 })
   expect(b).toMatchObject({ parent: a.id, trace: a.trace, 'troupe.thread': 0 })
-  expect(c).toMatchObject({ parent: b.id, trace: a.trace, 'service.instance.id': 'n2', status: 2, 'error.type': 'RangeError' })
+  expect(c).toMatchObject({
+    parent: b.id,
+    trace: a.trace,
+    'service.instance.id': 'n2',
+    status: 2,
+    'error.type': 'RangeError',
+  })
   expect(Math.abs(Date.now() - a.startMs)).toBeLessThan(180_000)
 })
 
 test('counts the spans that the collector refuses', async () => {
   isRefusing = true
-  expect(await first.call('ask', { actor: 'a', message: 'pass', payload: [] })).toMatchObject({ reply: 'done' })
-  await expect.poll(async () => (await first.fetch('/metrics')).text(), patient).toMatch(/troupe_spans_total\{outcome="dropped"\} [1-9]/)
+  expect(await first.call('ask', { actor: 'a', message: 'pass', payload: [] })).toMatchObject({
+    reply: 'done',
+  })
+  await expect
+    .poll(async () => (await first.fetch('/metrics')).text(), patient)
+    .toMatch(/troupe_spans_total\{outcome="dropped"\} [1-9]/)
 })
 
 test.skipIf(prometheus === undefined)('promtool accepts the metrics and the alert rules', async () => {
   expect((await fetch(`${first.url}/metrics`)).status).toBe(401)
   const input = await (await first.fetch('/metrics')).text()
   execFileSync('promtool', ['check', 'metrics'], { input })
-  expect(execFileSync('promtool', ['test', 'rules', 'deploy/monitoring/alerts.test.yml'], { encoding: 'utf8' })).toContain('SUCCESS')
-  for (const name of readFileSync('deploy/monitoring/alerts.yml', 'utf8').match(/troupe_\w+/g)!) expect(input).toContain(`# TYPE ${name} `)
+  expect(
+    execFileSync('promtool', ['test', 'rules', 'deploy/monitoring/alerts.test.yml'], { encoding: 'utf8' }),
+  ).toContain('SUCCESS')
+  for (const name of readFileSync('deploy/monitoring/alerts.yml', 'utf8').match(/troupe_\w+/g)!)
+    expect(input).toContain(`# TYPE ${name} `)
 })
 
 test.skipIf(prometheus === undefined)('Prometheus answers every query of the dashboard', async () => {
   const targets = cluster.nodes.map(({ url }) => new URL(url).host)
-  const job = { job_name: 'troupe', scrape_interval: '2s', authorization: { credentials: first.token }, static_configs: [{ targets }] }
+  const job = {
+    job_name: 'troupe',
+    scrape_interval: '2s',
+    authorization: { credentials: first.token },
+    static_configs: [{ targets }],
+  }
   writeFileSync(join(cluster.folder, 'prometheus.yml'), JSON.stringify({ scrape_configs: [job] }))
   const address = `127.0.0.1:${await freePort()}`
-  const server = spawn(prometheus!, ['--config.file=prometheus.yml', '--storage.tsdb.path=tsdb', `--web.listen-address=${address}`], { cwd: cluster.folder, env: offlineEnv, stdio: 'ignore' })
+  const server = spawn(
+    prometheus!,
+    ['--config.file=prometheus.yml', '--storage.tsdb.path=tsdb', `--web.listen-address=${address}`],
+    { cwd: cluster.folder, env: offlineEnv, stdio: 'ignore' },
+  )
   const exited = once(server, 'exit')
   onTestFinished(async () => {
     server.kill('SIGKILL')

@@ -14,13 +14,23 @@ test('the number of series does not grow with the number of actors', async () =>
   const { length } = await scrape()
   await (await node.spawn(relay, 'many')).ask('grow', 500)
   expect(await scrape()).toHaveLength(length)
-  expect(await scrape()).toEqual(expect.arrayContaining(['troupe_actors{definition="leaf"} 501', 'troupe_messages_handled_total{thread="0"} 2']))
+  expect(await scrape()).toEqual(
+    expect.arrayContaining([
+      'troupe_actors{definition="leaf"} 501',
+      'troupe_messages_handled_total{thread="0"} 2',
+    ]),
+  )
 })
 
 test('escapes labels, and leaves out invalid metrics and excess series', async () => {
   const warnings: string[] = []
   const wide = Array.from({ length: 1_500 }, (_, id) => ({ labels: { id: `"\n${id}` }, value: 1 }))
-  const metrics = [metric('bad name', 'x', 1), metric('down_total', 'x', -1), metric('wide', 'x', wide), metric('empty', 'x', [])]
+  const metrics = [
+    metric('bad name', 'x', 1),
+    metric('down_total', 'x', -1),
+    metric('wide', 'x', wide),
+    metric('empty', 'x', []),
+  ]
   const lines = (await exposition(metrics, (problem) => warnings.push(problem))).match(/^troupe.*/gm)
   expect(lines).toHaveLength(1_000)
   expect(lines[0]).toBe(String.raw`troupe_wide{id="\"\n0"} 1`)
@@ -41,9 +51,16 @@ test("samples whole traces, and obeys the caller's decision", async () => {
   expect(traces.length).toBeLessThan(100)
   const parent = `00-${'a'.repeat(32)}-${'b'.repeat(16)}`
   expect(await spansOf(`${parent}-00`)).toEqual([])
-  expect((await spansOf(`${parent}-01`)).map(({ traceId }) => traceId)).toEqual(Array(200).fill('a'.repeat(32)))
+  expect((await spansOf(`${parent}-01`)).map(({ traceId }) => traceId)).toEqual(
+    Array(200).fill('a'.repeat(32)),
+  )
 })
 
-test.each([{ otlpEndpoint: 'not a url' }, { sampleRatio: 2 }])('refuses the configuration %o', async (telemetry) => {
-  await expect(startNode({ apps: [telemetryApp], config: { telemetry } })).rejects.toThrow(Object.keys(telemetry)[0])
-})
+test.each([{ otlpEndpoint: 'not a url' }, { sampleRatio: 2 }])(
+  'refuses the configuration %o',
+  async (telemetry) => {
+    await expect(startNode({ apps: [telemetryApp], config: { telemetry } })).rejects.toThrow(
+      Object.keys(telemetry)[0],
+    )
+  },
+)

@@ -90,7 +90,7 @@ export function Link({
 export function ActorLink({ path }: { path: string }): ReactNode {
   return (
     <a className="actor-link" href={href('actor', { path })} title={path}>
-{readablePath(path)}
+      {readablePath(path)}
     </a>
   )
 }

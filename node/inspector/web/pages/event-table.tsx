@@ -22,7 +22,11 @@ export function isAboutNode({ kind }: Entry): boolean {
 
 const subjectColumns: Column<Entry>[] = [
   { title: 'Node', cell: ({ node }) => node },
-  { title: 'Subject', cell: (event) => (isAboutNode(event) ? event.path : <ActorLink path={event.path} />) },
+  {
+    title: 'Subject',
+    cell: (event) =>
+      isAboutNode(event) ? event.path !== event.node && event.path : <ActorLink path={event.path} />,
+  },
 ]
 
 export function EventTable({

@@ -58,7 +58,7 @@ function DurableActors(): ReactNode {
                   title: 'Actor',
                   cell: ({ path }) => (
                     <Link page="journal" params={{ actor: path }}>
-                    {readablePath(path)}
+                      {readablePath(path)}
                     </Link>
                   ),
                 },

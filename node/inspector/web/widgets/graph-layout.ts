@@ -12,6 +12,21 @@ export const nodeSize = { width: 176, height: 58 }
 
 export const layouts = { layers, circle, force }
 
+/** How far each edge curves sideways, so that no other edge or node hides it. */
+export function bendsOf(points: readonly Point[], pairs: readonly Pair[]): number[] {
+  const byDirection = Map.groupBy(pairs, (pair) => pair.join())
+  return pairs.map((pair) => {
+    const [a, b] = pair.map((index) => points[index]) as [Point, Point]
+    const isInTheWay = ({ x, y }: Point): boolean => {
+      const along = (x - a.x) / (b.x - a.x)
+      return along > 0 && along < 1 && Math.abs(a.y + along * (b.y - a.y) - y) < nodeSize.height / 2
+    }
+    const lane =
+      (byDirection.get(pair.join())?.indexOf(pair) ?? 0) + Number(byDirection.has(pair.toReversed().join()))
+    return 40 * lane + (points.some(isInTheWay) ? 90 : 0)
+  })
+}
+
 /** Left to right by the longest path from a source. Edges that close a cycle are ignored. */
 function layers(count: number, pairs: readonly Pair[]): Point[] {
   const incoming = Map.groupBy(pairs, ([, to]) => to)

@@ -2,7 +2,7 @@
 import '@xyflow/react/dist/style.css'
 import { Background, BaseEdge, Controls, Handle, MarkerType, Position, ReactFlow } from '@xyflow/react'
 import { useMemo } from 'react'
-import { layouts, nodeSize } from './graph-layout.ts'
+import { bendsOf, layouts, nodeSize } from './graph-layout.ts'
 import type { Edge, EdgeProps, Node, NodeProps } from '@xyflow/react'
 import type { Pair, Point } from './graph-layout.ts'
 import type { ReactNode } from 'react'
@@ -51,7 +51,7 @@ export default function Graph({
   const drawn = edges.filter(({ from, to }) => from !== to && indexes.has(from) && indexes.has(to))
   const pairs = drawn.map(({ from, to }) => [indexes.get(from), indexes.get(to)] as Pair)
   const points = useMemo(() => layouts[layout](nodes.length, pairs), [layout, nodes.length, pairs.join()])
-  const directions = new Set(pairs.map((pair) => pair.join()))
+  const bends = useMemo(() => bendsOf(points, pairs), [points])
 
   // Indexes serve as ids, because React Flow puts ids into selectors.
   const boxes = nodes.map((node, index): BoxNode => ({
@@ -73,7 +73,7 @@ export default function Graph({
       ariaLabel: `${nodes[from]?.label} to ${nodes[to]?.label} ${edge.label ?? ''}`,
       markerEnd: { type: MarkerType.ArrowClosed, color },
       style: { stroke: color, strokeWidth: 1.5, strokeDasharray: edge.dashed ? '5 5' : undefined },
-      data: { bend: directions.has(`${to},${from}`) ? 40 : 0 },
+      data: { bend: bends[index] ?? 0 },
     }
   })
   return (
@@ -130,7 +130,7 @@ function Box({ data: { node, isSelected, onSelect } }: NodeProps<BoxNode>): Reac
   )
 }
 
-/** The handles are at the centres of the boxes. Edges in both directions bend away from each other. */
+/** The handles are at the centres of the boxes. */
 function Arrow({
   sourceX,
   sourceY,
