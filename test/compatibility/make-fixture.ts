@@ -25,7 +25,7 @@ for (const path of fs.globSync('dist/**/*.js')) {
   const code = fs
     .readFileSync(path, 'utf8')
     .replace('authorityLifeMsDefault = 31536e7', 'authorityLifeMsDefault = 31536e8')
-    .replace(/compactBytes \?\? (?:4194304|compactBytesDefault)/, 'compactBytes ?? 16384')
+    .replace(/compactBytes \?\? (?:4194304|compactBytesDefault)/, 'compactBytes ?? 8192')
   fs.writeFileSync(path, code)
 }
 
