@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { defineActor, startNode, startService } from 'troupe'
 import { connect } from 'troupe/client'
+import { SpanRecorder } from '../../node/telemetry/span-recorder.ts'
 import type { Node, Service } from 'troupe'
 import type { Report, Workloads } from '../standalone.ts'
 
@@ -50,7 +51,7 @@ async function messageRate(node: Node): Promise<number> {
   const ref = await node.spawn(counter)
   const start = cpuSeconds()
   let handled = 0
-  while (cpuSeconds() - start < 1.5) {
+  while (cpuSeconds() - start < 1) {
     for (let index = 0; index < 1_000; index++) ref.tell('add')
     handled = await ref.ask('value')
   }
@@ -75,6 +76,17 @@ async function throughput(report: Report): Promise<void> {
     report({ peer, metric: 'median', value: median, unit: 'messages per CPU second', runs })
     report({ peer, metric: 'spread', value: (100 * (fastest - slowest)) / median, unit: '%', runs })
   }
+}
+
+/** The cost of deciding not to sample, which every message pays while export is on. */
+async function tracing(report: Report): Promise<void> {
+  await using node = await startNode()
+  const unit = 'messages per CPU second'
+  report({ peer: 'off', metric: 'empty handler', value: await messageRate(node), unit })
+  node.runtime.intercept(
+    new SpanRecorder(node.runtime, { key: 'traceparent', prefix: '', ratio: 0 }).intercept,
+  )
+  report({ peer: 'on, unsampled', metric: 'empty handler', value: await messageRate(node), unit })
 }
 
 async function cpu(report: Report): Promise<void> {
@@ -114,10 +126,26 @@ async function browser(report: Report): Promise<void> {
     'KB',
     'performance.getEntries().reduce((sum, entry) => sum + (entry.encodedBodySize ?? 0), 0) / 1000',
   )
-  await ui.page.goto('about:blank')
+  await ui.page.goto(`${service.url}/livez`)
+  const devtools = await ui.page.context().newCDPSession(ui.page)
+  await devtools.send('Performance.enable')
+  const pageCpuMs = async (): Promise<number> => {
+    const { metrics } = await devtools.send('Performance.getMetrics')
+    return 1_000 * (metrics.find(({ name }) => name === 'ThreadTime')?.value ?? Number.NaN)
+  }
+  const nodeBefore = cpuSeconds()
   await ui.page.goto(`${service.url}/#/actors`, { waitUntil: 'commit' })
   await evaluate('first rows of 100,000', 'ms', firstRowsMs)
+  const loadedMs = await pageCpuMs()
+  report({ peer: 'node', metric: 'first rows, CPU', value: 1_000 * (cpuSeconds() - nodeBefore), unit: 'ms' })
+  report({ peer: 'page', metric: 'first rows, CPU', value: loadedMs, unit: 'ms' })
   await evaluate('scrolling', 'frames/s', scrollFrames)
+  report({
+    peer: 'page',
+    metric: 'scrolling, CPU',
+    value: ((await pageCpuMs()) - loadedMs) / 180,
+    unit: 'ms per frame',
+  })
 }
 
-export const workloads: Workloads = { throughput, cpu, browser }
+export const workloads: Workloads = { throughput, cpu, browser, tracing }

@@ -1,5 +1,5 @@
 // A virtualized tree grid that subscribes only to the rows around the viewport.
-import { useEffect, useRef, useState } from 'react'
+import { memo, useEffect, useRef, useState } from 'react'
 import { useVirtualizer } from '@tanstack/react-virtual'
 import {
   Badge,
@@ -132,7 +132,7 @@ export function ActorTree({
                   aria-selected={index === active}
                 >
                   {row ? (
-                    <Cells
+                    <StableCells
                       row={row}
                       depth={depth}
                       isExpanded={isExpanded(row)}
@@ -158,6 +158,9 @@ export function ActorTree({
     </>
   )
 }
+
+/** Scrolling and deltas keep the identity of unchanged rows. Only a row with children uses `onToggle`. */
+const StableCells = memo(Cells, (a, b) => a.row === b.row && a.depth === b.depth && b.row.children === 0)
 
 function Cells({
   row,

@@ -181,7 +181,9 @@ function Supervision({ why: { care }, info }: { why: Why; info: Info }): ReactNo
           Strategy: care?.strategy,
           'Restart type': info.restart,
           'Restart budget':
-            care && `${care.left} of ${care.intensity} left per ${formatDuration(care.periodMs)}`,
+            care?.backoff === null
+              ? `${care.left} of ${care.intensity} left per ${formatDuration(care.periodMs)}`
+              : undefined,
           Backoff: care?.backoff
             ? `${formatDuration(care.backoff.minMs)} to ${formatDuration(care.backoff.maxMs)}`
             : 'none',
