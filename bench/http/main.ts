@@ -45,7 +45,7 @@ export const workloads: Workloads = {
   },
 }
 
-/** Returns a function that loads the server for three seconds. */
+/** Returns a function that sends a fixed number of requests, so that a slow machine warms up as fully as a fast one. */
 async function startServer(
   args: readonly string[],
   cleanup: DisposableStack,
@@ -65,7 +65,9 @@ async function startServer(
       headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` },
       body: JSON.stringify({ path: 'echo', message: 'echo', payload: { amount: 5, note: 'thanks' } }),
       connections: 256,
-      duration: 3,
+      amount: 25_600,
+      sampleInt: 20,
+      timeout: 60,
     })
     return {
       rate: result['2xx'] / result.duration,
