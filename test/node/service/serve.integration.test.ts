@@ -104,6 +104,11 @@ test(
     await cluster.nodes.find(({ name }) => name === nodeName).stop()
     // A drained actor keeps its memory.
     expect(await eventually(() => manager.ask('next'))).toBeGreaterThan(count)
+
+    await Promise.all(cluster.nodes.map((node) => node.stop()))
+    await Promise.all(cluster.nodes.map((node) => node.restart()))
+    for (const cart of carts) expect(await eventually(() => cart.ask('items'))).toEqual(['tea'])
+    expect(await eventually(() => client.call('user list'))).toEqual([])
   },
 )
 
