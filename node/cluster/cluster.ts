@@ -1,4 +1,6 @@
 // A node's cluster service: wires together discovery, membership, consensus and remote messaging.
+import { leasesOf, settingsOf } from './consensus/coordination.ts'
+import type { Leases, Settings } from './consensus/coordination.ts'
 import { CouncilClient } from './consensus/council-client.ts'
 import { MemberLinks } from './peers/member-links.ts'
 import { ClusterResolver } from './roots/cluster-resolver.ts'
@@ -54,6 +56,8 @@ export class Cluster {
   /** Serves RPCs from other nodes. */
   readonly errands: PeerRpc
   readonly trustedPeers: TrustedPeers = new TrustedPeers(this)
+  readonly leases: Leases = leasesOf(this)
+  readonly settings: Settings = settingsOf(this)
 
   private constructor(deps: ClusterDeps) {
     this.#deps = deps
@@ -327,7 +331,7 @@ export class Cluster {
       member: () => this.member,
       isEntity: (path) => this.#entityTypes.isEntity(path),
       events: (input) => serveEvents(deps.runtime.host.durability?.journal, this, input),
-      moves: (method, input, from) => this.moves.desk.handle(method, input, from),
+      moves: (method) => this.moves.desk.methods.get(method),
     })
   }
 

@@ -1,4 +1,6 @@
 // Validates, authorizes and dispatches RPCs and control messages from other nodes.
+import { anyInput, rpcMethod, rpcTable, textInput } from '../rpc/rpc-table.ts'
+import type { RpcMethod, RpcTable } from '../rpc/rpc-table.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isTrusted } from '../../runtime/cluster/state/member.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
@@ -40,8 +42,8 @@ export interface PeerRpcHandlerDeps {
   verb(order: CommandRequest, member: number): Promise<string>
   /** Serves a reader of cluster-wide events. */
   events?(input: unknown): Promise<unknown> | undefined
-  /** Handles a move RPC; undefined if it is unknown or malformed. */
-  moves(method: string, input: unknown, member: number): unknown
+  /** Looks up a move RPC. */
+  moves(method: string): RpcMethod | undefined
   /** Handles a call from an app on a trusted node. */
   app(request: unknown): unknown
   /** Reports an unknown, malformed or forbidden request. */
@@ -50,38 +52,32 @@ export interface PeerRpcHandlerDeps {
 
 export class PeerRpcHandler implements LinkRpcHandler {
   readonly #deps: PeerRpcHandlerDeps
+  readonly #methods: RpcTable
 
   constructor(deps: PeerRpcHandlerDeps) {
     this.#deps = deps
+    this.#methods = rpcTable({
+      ping: rpcMethod('any', anyInput, () => null),
+      spawn: rpcMethod('any', parseSpawnRequest, (request, member) => {
+        // As with moves, the definition decides whether an untrusted node may spawn it.
+        if (!deps.goesAnywhere(request.definition)) this.#checkTrust(-member, 'spawn')
+        return deps.spawn(request)
+      }),
+      verb: rpcMethod('trusted', parseCommandRequest, deps.verb),
+      events: rpcMethod('trusted', anyInput, (input, member) =>
+        this.#checked(-member, 'events', deps.events?.(input)),
+      ),
+      app: rpcMethod('trusted', anyInput, deps.app),
+    })
   }
 
-  call(link: Link, method: string, input: unknown): unknown {
-    if (method === 'ping') return null
-    const { spawn, verb: run } = this.#deps
-    if (method === 'spawn') {
-      const request = this.#checked(link, method, parseSpawnRequest(input))
-      // As with moves, the definition decides whether an untrusted node may spawn it.
-      if (!this.#deps.goesAnywhere(request.definition)) this.#checkTrust(link, method)
-      return spawn(request)
+  call({ thread: node }: Link, name: string, input: unknown): unknown {
+    const method = this.#methods.get(name) ?? this.#deps.moves(name)
+    if (method !== undefined) {
+      if (method.callers === 'trusted') this.#checkTrust(node, name)
+      return method.handle(this.#checked(node, name, method.parse(input)), -node) ?? null
     }
-    if (method === 'verb') {
-      this.#checkTrust(link, method)
-      return run(this.#checked(link, method, parseCommandRequest(input)), -link.thread)
-    }
-    if (method === 'events') {
-      this.#checkTrust(link, method)
-      return this.#checked(link, method, this.#deps.events?.(input))
-    }
-    if (method === 'app') {
-      this.#checkTrust(link, method)
-      return this.#deps.app(input)
-    }
-    if (method.startsWith('move-')) {
-      if (trustedMoves.has(method)) this.#checkTrust(link, method)
-      const answer = this.#deps.moves(method, input, -link.thread)
-      return answer === undefined ? this.#checked(link, method, answer) : answer
-    }
-    this.#deps.refused(link.thread, method)
+    this.#deps.refused(node, name)
     throw new Fault('call-unknown', 'Cannot handle a call from another node: the method is unknown', {
       hint: 'Run the same version on all nodes of the cluster.',
     })
@@ -118,9 +114,9 @@ export class PeerRpcHandler implements LinkRpcHandler {
     }
   }
 
-  #checked<T>(link: Link, method: string, input: T | undefined): T {
+  #checked<T>(node: number, method: string, input: T | undefined): T {
     if (input !== undefined) return input
-    this.#deps.refused(link.thread, method)
+    this.#deps.refused(node, method)
     throw new Fault('call-invalid', `Cannot do "${method}" for another node: what it sent is malformed`, {
       hint: 'Run the same version on all nodes of the cluster.',
     })
@@ -130,10 +126,10 @@ export class PeerRpcHandler implements LinkRpcHandler {
    * Untrusted nodes (`local`, `proxy`) may send messages and spawn unrestricted definitions, but not administer
    * other nodes.
    */
-  #checkTrust(link: Link, method: string): void {
-    const member = this.#deps.member(link.thread)
+  #checkTrust(node: number, method: string): void {
+    const member = this.#deps.member(node)
     if (member !== undefined && isTrusted(member)) return
-    this.#deps.refused(link.thread, method)
+    this.#deps.refused(node, method)
     throw new Fault(
       'call-forbidden',
       `Cannot do "${method}" for another node: it is of the kind "${member?.kind ?? 'unknown'}"`,
@@ -145,15 +141,6 @@ export class PeerRpcHandler implements LinkRpcHandler {
 const hints: Readonly<Record<string, string>> = {
   spawn: "Spawn it on an initial or trusted node, or set moves: 'anywhere' in its definition.",
 }
-
-/** Methods that concern roots the caller does not own. */
-const trustedMoves: ReadonlySet<string> = new Set([
-  'move-root',
-  'move-plan',
-  'move-nameless',
-  'move-trace',
-  'move-bequeath',
-])
 
 const causes: ReadonlySet<unknown> = new Set<Exit['cause']>([
   'stopped',
@@ -179,10 +166,6 @@ function isCause(value: unknown): value is Exit['cause'] {
   return causes.has(value)
 }
 
-function textIn(value: unknown): string | undefined {
-  return typeof value === 'string' ? value : undefined
-}
-
 function parseSpawnRequest(input: unknown): RemoteSpawnRequest | undefined {
   const { definition, version, name, args, options, onLoss, isSingleton, owner } = Object(input) as Record<
     string,
@@ -193,7 +176,7 @@ function parseSpawnRequest(input: unknown): RemoteSpawnRequest | undefined {
   if (typeof options !== 'object' || options === null) return undefined
   if (!losses.has(onLoss)) return undefined
   // Their contents are validated at the point of use.
-  const rest = { name: textIn(name), owner: textIn(owner), isSingleton: isSingleton === true }
+  const rest = { name: textInput(name), owner: textInput(owner), isSingleton: isSingleton === true }
   // `onLoss` was checked above.
   return { definition, version, args, options, onLoss: onLoss as OnLoss, ...rest }
 }

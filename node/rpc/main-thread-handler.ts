@@ -1,7 +1,6 @@
 // Handles the RPCs that only the main thread serves: lookups, activation, remote spawns and the journal.
-import type { NodeRequest } from '../../runtime/contracts/node-services.ts'
+import { threadTable } from './rpc-table.ts'
 import type { IdTranslator } from '../../transports/link/id-translation.ts'
-import type { ThreadCalls } from './thread-protocol.ts'
 import type { NodeDirectory } from '../threads/directory/node-directory.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { Host } from '../../runtime/cell.ts'
@@ -22,24 +21,25 @@ export class MainThreadHandler {
     this.#deps = deps
   }
 
-  /** @returns undefined for any other method */
-  handle(thread: number, method: string, input: unknown): Promise<unknown> | undefined {
-    const { office, host, journal } = this.#deps
-    if (method === 'resolve')
-      return new Promise((resolve) =>
-        office.resolve(input as string, (home) => resolve(this.#homeFor(thread, home))),
-      )
-    if (method === 'node-request') return host.services?.call(input as NodeRequest)
-    if (method === 'start-far') {
-      const { child, owner } = input as ThreadCalls['start-far']['input']
-      return host.remoteSpawner?.start(child, owner).then(() => null)
-    }
-    if (method !== 'awaken') return journal?.handle(thread, method, input)
-    const { path, waitMs } = input as ThreadCalls['awaken']['input']
-    return new Promise((resolve) =>
-      office.awaken(path, waitMs, (found) =>
-        resolve(typeof found === 'string' ? found : this.#homeFor(thread, found)),
+  readonly #methods = threadTable({
+    resolve: (path, thread) =>
+      new Promise((resolve) =>
+        this.#deps.office.resolve(path, (home) => resolve(this.#homeFor(thread, home))),
       ),
+    awaken: ({ path, waitMs }, thread) =>
+      new Promise((resolve) =>
+        this.#deps.office.awaken(path, waitMs, (found) =>
+          resolve(typeof found === 'string' ? found : this.#homeFor(thread, found)),
+        ),
+      ),
+    'node-request': (request) => this.#deps.host.services?.call(request),
+    'start-far': ({ child, owner }) => this.#deps.host.remoteSpawner?.start(child, owner).then(() => null),
+  })
+
+  /** @returns undefined for any other method */
+  handle(thread: number, method: string, input: unknown): unknown {
+    return (
+      this.#methods.get(method)?.handle(input, thread) ?? this.#deps.journal?.handle(thread, method, input)
     )
   }
 

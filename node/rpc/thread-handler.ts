@@ -1,4 +1,5 @@
 // Dispatches the RPCs that every thread serves.
+import { threadTable } from './rpc-table.ts'
 import { countersOf } from '../threads/message-counters.ts'
 import { threadLoadOf } from '../threads/placement/root-load.ts'
 import { preflightOf } from '../migration/preflight.ts'
@@ -10,7 +11,7 @@ import type { Link } from '../../transports/link/link.ts'
 import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
 import type { CommandRequest } from './command-protocol.ts'
 import type { Mover } from '../migration/thread/mover.ts'
-import type { ThreadCalls } from './thread-protocol.ts'
+import type { RpcTable } from './rpc-table.ts'
 import type { RootHost } from '../threads/root-host.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 
@@ -27,6 +28,7 @@ export interface ThreadRpcHandlerDeps {
 
 export class ThreadRpcHandler implements LinkRpcHandler {
   readonly #deps: () => ThreadRpcHandlerDeps
+  #methods: RpcTable | undefined
 
   constructor(deps: () => ThreadRpcHandlerDeps) {
     this.#deps = deps
@@ -38,55 +40,44 @@ export class ThreadRpcHandler implements LinkRpcHandler {
     return own === undefined ? this.handle(method, input) : own
   }
 
-  /** Also called directly by the main thread. Inputs are trusted to match `ThreadCalls`. */
-  handle(method: string, input: unknown): unknown {
-    const { resident: rootHost, mover, verb: run } = this.#deps()
-    const { station: endpoint } = rootHost
-    switch (method) {
-      case 'spawn':
-        return rootHost.spawn(input as ThreadCalls['spawn']['input'])
-      case 'leave':
-        return mover.leave(input as ThreadCalls['leave']['input'])
-      case 'arrive': {
-        const { order, captured } = input as ThreadCalls['arrive']['input']
-        mover.arrive(order, captured)
-        return null
-      }
-      case 'survey': {
-        const { path, isWeighed } = input as ThreadCalls['survey']['input']
-        return preflightOf(rootAt(endpoint, { top: path }), { isWeighed })
-      }
-      case 'load':
-        return rootHost.definitions.load(input as string)
-      case 'app-settings':
-        Object.assign(settingsTable(endpoint.runtime.host), input)
-        return null
-      case 'stop':
-        return stop(endpoint)
-      case 'ping':
-        return null
-      case 'evict': {
-        const { name, count } = input as ThreadCalls['evict']['input']
-        return rootHost.evict(name ?? undefined, count)
-      }
-      case 'lull':
-        return rootHost.passivateShards(input as ThreadCalls['lull']['input'])
-      case 'wards':
-        return [...rootHost.residents.lrus()].map(activationStats)
-      case 'books':
-        return countersOf(endpoint.thread, endpoint.runtime)
-      case 'shares':
-        return threadLoadOf(endpoint.runtime)
-      default:
-        if (method === 'verb' && run !== undefined) return run(input as ThreadCalls['verb']['input'])
-        throw unknownMethod(method)
-    }
+  /** Also called directly by the main thread. */
+  handle(name: string, input: unknown): unknown {
+    this.#methods ??= methodsOf(this.#deps())
+    const method = this.#methods.get(name)
+    if (method === undefined) throw unknownMethod(name)
+    return method.handle(input, 0)
   }
 
   control(link: Link, method: string, input: unknown): void {
     const { resident: rootHost, otherNote } = this.#deps()
     if (!rootHost.handleNotification(method, input)) otherNote?.(link, method, input)
   }
+}
+
+function methodsOf({ resident: rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
+  const { station: endpoint } = rootHost
+  return threadTable({
+    ping: () => null,
+    spawn: (request) => rootHost.spawn(request),
+    leave: (request) => mover.leave(request),
+    arrive({ order, captured }) {
+      mover.arrive(order, captured)
+      return null
+    },
+    survey: ({ path, isWeighed }) => preflightOf(rootAt(endpoint, { top: path }), { isWeighed }),
+    load: (file) => rootHost.definitions.load(file),
+    'app-settings'(settings) {
+      Object.assign(settingsTable(endpoint.runtime.host), settings)
+      return null
+    },
+    stop: () => stop(endpoint),
+    evict: ({ name, count }) => rootHost.evict(name ?? undefined, count),
+    lull: (shards) => rootHost.passivateShards(shards),
+    wards: () => [...rootHost.residents.lrus()].map(activationStats),
+    books: () => countersOf(endpoint.thread, endpoint.runtime),
+    shares: () => threadLoadOf(endpoint.runtime),
+    ...(verb === undefined ? {} : { verb }),
+  })
 }
 
 /** Stops all actors and flushes a worker's appends. The main thread's journal stays open. */

@@ -1,4 +1,5 @@
 // The RPC protocol between the threads of a node.
+import type { NodeRequest } from '../../runtime/contracts/node-services.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { RemoteChild } from '../../runtime/contracts/remote-spawner.ts'
 import type { Fault, FaultRecord } from '../../runtime/fault.ts'
@@ -39,6 +40,8 @@ export interface MoveOutcome {
 
 /** Request and response types by method. */
 export interface ThreadCalls extends JournalCalls {
+  /** A handler's call to the node API. */
+  'node-request': { readonly input: NodeRequest; readonly answer: unknown }
   /** Spawns a root; responds when its start has finished. */
   spawn: { readonly input: RootSpawnRequest; readonly answer: null }
   /** Moves a root away; responds on commit or abort. */

@@ -35,7 +35,6 @@ export class Proposals {
     const answer = await this.propose(command)
     if (answer.type !== 'refused') return answer
     const { code, why } = answer
-    const hint = 'Check "nodes" and "homes".'
-    throw refusalFault(`Cannot do "${command.type}"`, code, { why, hint })
+    throw refusalFault(`Cannot do "${command.type}"`, code, { why })
   }
 }

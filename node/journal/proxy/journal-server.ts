@@ -1,4 +1,5 @@
 // Serves journal requests from worker threads.
+import { threadTable } from '../../rpc/rpc-table.ts'
 import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
@@ -29,31 +30,18 @@ export class JournalServer {
     this.#isAlive = isAlive
   }
 
-  /**
-   * Returns undefined for non-journal methods. Inputs come from local threads and are trusted to match
-   * `ThreadCalls`.
-   */
-  handle(thread: number, method: string, input: unknown): Promise<unknown> | undefined {
-    switch (method) {
-      case 'journal-append':
-        return this.#append(input as ThreadCalls['journal-append']['input'])
-      case 'journal-recover':
-        return this.#recover(thread, input as ThreadCalls['journal-recover']['input'])
-      case 'journal-read':
-        return this.#read(input as ThreadCalls['journal-read']['input'])
-      case 'journal-feed':
-        return this.#feed(input as ThreadCalls['journal-feed']['input'])
-      case 'journal-heads': {
-        const { after, countMax } = input as ThreadCalls['journal-heads']['input']
-        return this.#journal.heads(after ?? undefined, countMax)
-      }
-      case 'journal-wakes': {
-        const { untilMs, countMax, after } = input as ThreadCalls['journal-wakes']['input']
-        return this.#journal.wakes(untilMs, countMax, after)
-      }
-      default:
-        return undefined
-    }
+  readonly #methods = threadTable({
+    'journal-append': (batch) => this.#append(batch),
+    'journal-recover': (request, thread) => this.#recover(thread, request),
+    'journal-read': (request) => this.#read(request),
+    'journal-feed': (request) => this.#feed(request),
+    'journal-heads': ({ after, countMax }) => this.#journal.heads(after ?? undefined, countMax),
+    'journal-wakes': ({ untilMs, countMax, after }) => this.#journal.wakes(untilMs, countMax, after),
+  })
+
+  /** @returns undefined for any other method */
+  handle(thread: number, method: string, input: unknown): unknown {
+    return this.#methods.get(method)?.handle(input, thread)
   }
 
   release({ id, epoch }: { readonly id: string; readonly epoch: number }): void {

@@ -1,4 +1,6 @@
 // Handles the `move-*` RPCs from other nodes.
+import { anyInput, numberInput, rpcMethod, rpcTable, textInput } from '../../rpc/rpc-table.ts'
+import type { RpcTable } from '../../rpc/rpc-table.ts'
 import {
   parseReserveRequest,
   parseTransferRequest,
@@ -29,61 +31,45 @@ export interface MoveHandlerDeps extends Pick<ClusterDeps, 'fleet' | 'definition
 }
 
 export class MoveHandler {
+  readonly methods: RpcTable
   readonly #deps: MoveHandlerDeps
 
   constructor(deps: MoveHandlerDeps) {
     this.#deps = deps
+    const { inbound, requests, fleet, freight } = deps
+    this.methods = rpcTable({
+      'move-book': rpcMethod('any', parseReserveRequest, (request, member) =>
+        inbound.reserve(member, request),
+      ),
+      'move-load': rpcMethod('any', parseTransferRequest, (transfer, member) =>
+        inbound.load(member, transfer),
+      ),
+      'move-cancel': rpcMethod('any', numberInput, (id, member) => inbound.cancel(member, id)),
+      'move-recall': rpcMethod('any', numberInput, (id, member) => requests.cancel(member, id)),
+      'move-look': rpcMethod('any', numberInput, (id, member) => requests.progress(member, id)),
+      'move-return': rpcMethod('any', parseTexts, (definitions) => this.#checkDowngrade(definitions)),
+      'move-landed': rpcMethod('any', textInput, (rootPath) => this.#awaitHandoff(rootPath)),
+      // These concern roots that the caller does not own.
+      'move-talk': rpcMethod('trusted', parseSampleMs, (ms) => sampleTraffic(fleet, ms)),
+      'move-nameless': rpcMethod('trusted', anyInput, () => this.nameless()),
+      'move-trace': rpcMethod('trusted', parseTexts, (rootPaths) => freight()?.traces(rootPaths) ?? []),
+      'move-bequeath': rpcMethod(
+        'trusted',
+        (input) => parseTexts([input].flat()),
+        (keys, member) => this.#sendRecords(keys, member),
+      ),
+      'move-root': rpcMethod('trusted', parseMoveRequest, (request, member) =>
+        requests.move(request, member),
+      ),
+      'move-plan': rpcMethod('trusted', parseMoveRequest, (request) => requests.plan(request)),
+    })
   }
 
-  /**
-   * Returns undefined for an unknown or malformed request.
-   * @throws {Fault}
-   */
-  handle(method: string, input: unknown, member: number): unknown {
-    const { inbound, requests: departures, fleet, freight } = this.#deps
-    switch (method) {
-      case 'move-book': {
-        const booking = parseReserveRequest(input)
-        if (booking !== undefined) inbound.reserve(member, booking)
-        return booking === undefined ? undefined : null
-      }
-      case 'move-load': {
-        const transfer = parseTransferRequest(input)
-        if (transfer !== undefined) inbound.load(member, transfer)
-        return transfer === undefined ? undefined : null
-      }
-      case 'move-cancel':
-        if (typeof input === 'number') inbound.cancel(member, input)
-        return null
-      case 'move-recall':
-        if (typeof input === 'number') departures.cancel(member, input)
-        return null
-      case 'move-look':
-        return typeof input === 'number' ? (departures.progress(member, input) ?? null) : undefined
-      case 'move-talk':
-        return typeof input === 'number' && input <= trafficSampleMsMax
-          ? sampleTraffic(fleet, Math.max(0, input))
-          : undefined
-      case 'move-return':
-        return isStringArray(input) ? this.#checkDowngrade(input) : undefined
-      case 'move-nameless':
-        return this.nameless()
-      case 'move-trace':
-        return isStringArray(input) ? (freight()?.traces(input) ?? []) : undefined
-      case 'move-bequeath':
-        if (typeof input === 'string') return this.#sendRecords([input], member)
-        return isStringArray(input) ? this.#sendRecords(input, member) : undefined
-      case 'move-landed':
-        return typeof input === 'string' ? this.#awaitHandoff(input) : undefined
-      case 'move-root':
-      case 'move-plan': {
-        const request = parseMoveRequest(input)
-        if (request === undefined) return undefined
-        return method === 'move-root' ? departures.move(request, member) : departures.plan(request)
-      }
-      default:
-        return undefined
-    }
+  /** Handles a request of this node itself. Returns undefined if it is malformed. */
+  handle(name: string, input: unknown, member: number): unknown {
+    const method = this.methods.get(name)
+    const request = method?.parse(input)
+    return request === undefined ? undefined : (method?.handle(request, member) ?? null)
   }
 
   /** Lists the local anonymous roots that are not registered with the council. */
@@ -124,4 +110,12 @@ export class MoveHandler {
     await new Promise<void>((resolve) => this.#deps.agreement.applied.catchUp(() => resolve()))
     return (await this.#deps.handoff.ended(rootPath))?.toJSON() ?? null
   }
+}
+
+function parseTexts(input: unknown): readonly string[] | undefined {
+  return isStringArray(input) ? input : undefined
+}
+
+function parseSampleMs(input: unknown): number | undefined {
+  return typeof input === 'number' && input <= trafficSampleMsMax ? Math.max(0, input) : undefined
 }

@@ -76,6 +76,12 @@ test('a lease has one holder until that is lost, and a setting is known to all',
   await cluster.until(() => a!.facts.memberCount === 2)
   await take(a!)
   expect(a!.facts.lease('nightly')?.member).toBe(a!.member)
+  await cluster.through(a.leases.release('nightly', a.leases.get('nightly').epoch))
+  const epoch = await cluster.through(b.leases.acquire('nightly'))
+  expect(b.leases.get('nightly')).toMatchObject({ member: b.member, epoch })
+  await cluster.through(b.settings.set('size', 'large'))
+  await cluster.through(b.settings.delete('colour'))
+  expect([b.settings.get('size'), b.settings.get('colour')]).toEqual(['large', undefined])
 })
 
 test('passivates and reactivates entities when a join moves their shards', async () => {
