@@ -128,6 +128,12 @@ export class Node implements AsyncDisposable {
     return new ReminderPoller({ clock: host.clock, journal, wake })
   }
 
+  /** Where this node's cluster keys are, for tools that enrol other nodes. */
+  get clusterFiles(): { readonly folder: string; readonly passphraseFile: string | undefined } | undefined {
+    const { folder, passphraseFile } = this.#options.cluster ?? {}
+    return folder === undefined ? undefined : { folder, passphraseFile }
+  }
+
   #durability(journal: Journal | undefined): Durability | undefined {
     if (journal === undefined) return undefined
     const kept = this.#options.cluster === undefined ? journal : new MirroredJournal(journal)

@@ -16,7 +16,6 @@ const falsePositiveWeight = 0.11
 export const hasNab: boolean = existsSync(join(folder, 'windows.json'))
 
 export function loadNab(): LabelledSeries[] {
-  const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
   const labels = JSON.parse(read('windows.json')) as Record<string, [string, string][]>
   return Object.entries(labels).map(([name, windows]) => {
     const rows = read(name).trim().split('\n').slice(1)
@@ -61,6 +60,10 @@ function rawScore({ windows }: LabelledSeries, detections: readonly boolean[]): 
 
 function sigmoid(position: number): number {
   return position > 3 ? -1 : 2 / (1 + Math.exp(5 * position)) - 1
+}
+
+function read(name: string): string {
+  return readFileSync(join(folder, name), 'utf8')
 }
 
 function timeOf(text: string): number {

@@ -41,12 +41,18 @@ export interface Played {
  */
 export async function playScenario(name: string, options: Partial<PlayOrder> = {}): Promise<Played> {
   const { signal } = new AbortController()
-  return await runScenario(await findScenario(name), { mode: 'sim', seed: 1, signal, ...options })
+  const loaded = await findScenario(name)
+  return await runScenario(loaded, { mode: loaded.modes?.[0] ?? 'sim', seed: 1, signal, ...options })
 }
 
 /** @throws {Fault} `act-impossible` `argument-invalid` before any node starts, or a fault from the script */
 export async function runScenario(loaded: LoadedScenario, options: PlayOrder): Promise<Played> {
   const { mode, seed } = options
+  if (loaded.modes?.includes(mode) === false) {
+    throw new Fault('argument-invalid', `Cannot run "${loaded.name}" in the mode ${mode}`, {
+      hint: `Run it with --mode ${loaded.modes.join(' or ')}.`,
+    })
+  }
   checkActs(mode, loaded.acts ?? [])
   const count = countOf(loaded, options.nodes)
   const { threads = 0, isDurable = false, kinds = {}, load, config = {} } = loaded

@@ -43,10 +43,10 @@ const ls: ExtensionTask = extensionTask<
     examples: ['scenario ls'],
     async run() {
       const builtIns = await builtInScenarios()
-      const scenarios = builtIns.map(({ name, summary, nodes = 0, acts = [] }) => ({
+      const scenarios = builtIns.map(({ name, summary, nodes = 0, acts = [], modes: declared = modes }) => ({
         name,
         nodes: nodes + 1,
-        modes: modes.filter(
+        modes: declared.filter(
           (mode) =>
             (mode !== 'local' || nodes <= localNodesMax) &&
             acts.every((act) => unsupportedActs[mode][act] === undefined),
@@ -64,7 +64,7 @@ const ls: ExtensionTask = extensionTask<
 
 interface RunInput {
   readonly scenario: string
-  readonly mode: Mode
+  readonly mode: Mode | undefined
   readonly seed: number
   readonly nodes: number | undefined
   readonly cluster: string | undefined
@@ -84,7 +84,7 @@ const run: ExtensionTask = extensionTask<RunInput, Played>(
     role: 'admin',
     parameters: {
       scenario: text('a name from "scenario ls", or the path of a file that exports one'),
-      mode: optionOr(choice('sim, local or attach', modes), 'sim'),
+      mode: option(choice('sim, local or attach; default sim if the scenario supports it', modes)),
       seed: optionOr(count('random seed for the simulator', { min: 0, max: 4_294_967_295 }), 1),
       nodes: option(
         count('nodes in addition to the script node; default set by the scenario', { min: 0, max: nodesMax }),
@@ -100,6 +100,7 @@ const run: ExtensionTask = extensionTask<RunInput, Played>(
       const isShown = !quiet && !surface.isJson
       return await runScenario(loaded, {
         ...options,
+        mode: options.mode ?? loaded.modes?.[0] ?? 'sim',
         signal,
         ...(isShown ? { said: (line) => show(line, surface) } : {}),
       })

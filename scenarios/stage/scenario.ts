@@ -1,6 +1,6 @@
 // A scenario is a script with an expected result that runs on a simulated or real cluster.
 import { Fault } from '../../runtime/fault.ts'
-import type { Act, Kinds } from './environment.ts'
+import type { Act, Kinds, Mode } from './environment.ts'
 import type { Stage } from './stage.ts'
 
 export interface ScenarioSpec {
@@ -23,6 +23,8 @@ export interface ScenarioSpec {
   readonly config?: Readonly<Record<string, unknown>>
   /** The node operations that the script uses. Modes without them reject the scenario. */
   readonly acts?: readonly Act[]
+  /** The modes that it runs in, with its default first. Default: all, with `sim` first. */
+  readonly modes?: readonly Mode[]
   /** The expected last line; `…` matches any text. */
   readonly promise: string
   /** The script. @returns the last line */

@@ -9,7 +9,7 @@ const count = 3
 /** Needs an idle machine; run it manually. */
 const quick = 'moves'
 const kind = (await builtInScenarios()).filter(({ name, acts = [] }) => acts.length === 0 && name !== quick)
-const fit = kind.filter(({ nodes = 0 }) => nodes <= count)
+const fit = kind.filter(({ nodes = 0, modes }) => nodes <= count && modes?.includes('attach') !== false)
 
 test('scenarios without node operations pass repeatedly in attach mode', async () => {
   const files = new Set(fit.flatMap(({ load }) => load))

@@ -5,6 +5,7 @@ import { findActor, listActors } from './list-actors.ts'
 import { inputOf } from '../input.ts'
 import { kill } from '../actors/kill.ts'
 import { move } from '../placement/move.ts'
+import { nodeHotspots } from './hotspots.ts'
 import { nodeReports, nodeStatistics } from './node-statistics.ts'
 import { restart } from '../actors/restart.ts'
 import { resume } from '../actors/resume.ts'
@@ -25,6 +26,7 @@ export function createAdmin(node: Node): NodeAdmin {
     statistics: () => nodeStatistics.run(node, null, newSignal()),
     nodes: () => nodeReports(node),
     actors: (query = {}) => listActors(node, query),
+    hotspots: (query = {}) => nodeHotspots(node, query, newSignal()),
     actor: (actor) => findActor(node, pathOf(actor)),
     restart: (actor, options) => run(restart, { actor: pathOf(actor), timeout: options?.timeoutMs }),
     kill: async (actor) => void (await run(kill, { actor: pathOf(actor) })),

@@ -1,5 +1,13 @@
 // The type of `node.admin`, and a facade that loads its implementation on first use.
-import type { ActorPage, ActorQuery, ActorStatistics, NodeReport, NodeStatistics } from './statistics.ts'
+import type {
+  ActorPage,
+  ActorQuery,
+  ActorStatistics,
+  HotspotQuery,
+  Hotspots,
+  NodeReport,
+  NodeStatistics,
+} from './statistics.ts'
 import type { ActorStatus } from '../../../runtime/diagnostics/inspect.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Moved } from '../placement/move-result.ts'
@@ -27,6 +35,8 @@ export interface NodeAdmin {
   nodes(): Promise<NodeReport[]>
   /** Lists running actors. @throws {Fault} `argument-invalid` `node-unknown` */
   actors(query?: ActorQuery): Promise<ActorPage>
+  /** This node's actors that stand out in load, failures or state size since the previous call, and its pools. */
+  hotspots(query?: HotspotQuery): Promise<Hotspots>
   /** Undefined if no responding node runs the actor. Does not activate an entity. */
   actor(actor: ActorTarget): Promise<ActorStatistics | undefined>
   /** Restarts an actor after its current message, so a handler must not await its own restart. */
@@ -57,6 +67,7 @@ export function lazyAdmin(load: () => Promise<NodeAdmin>): NodeAdmin {
     statistics: async () => (await admin()).statistics(),
     nodes: async () => (await admin()).nodes(),
     actors: async (...args) => (await admin()).actors(...args),
+    hotspots: async (...args) => (await admin()).hotspots(...args),
     actor: async (...args) => (await admin()).actor(...args),
     restart: async (...args) => (await admin()).restart(...args),
     kill: async (...args) => (await admin()).kill(...args),

@@ -1,6 +1,7 @@
 // The statistics queries that threads and nodes answer.
 import { actorsProbe, nodeActors } from './actor-scan.ts'
 import { countersProbe, nodeStatistics } from './node-statistics.ts'
+import { hotspotsProbe } from './hotspots.ts'
 import { nodeRecentEvents, recentEventsProbe } from './recent-events.ts'
 import { nodeJournalActors, nodeReplay, replayProbe } from './journal-actors.ts'
 import { nodeSpans, spansProbe } from './spans.ts'
@@ -10,6 +11,7 @@ import type { NodeQuery } from './node-query.ts'
 export const statisticsProbes: readonly AnyProbe[] = [
   actorsProbe,
   countersProbe,
+  hotspotsProbe,
   recentEventsProbe,
   replayProbe,
   spansProbe,

@@ -132,3 +132,32 @@ export interface RecentEvent {
   readonly path: string
   readonly text: string
 }
+
+export interface HotspotQuery {
+  /** Paths to report even if they do not stand out. */
+  readonly include?: readonly string[]
+  /** Subtrees to leave out. */
+  readonly exclude?: readonly string[]
+}
+
+export interface Hotspot extends ActorView {
+  readonly thread: number
+  readonly root: string
+  readonly parent: string | null
+  readonly isDurable: boolean
+  readonly isPool: boolean
+  /** Messages whose handler returned, and those whose handler threw. */
+  readonly succeeded: number
+  readonly failed: number
+  readonly lastFault: string | null
+  /** An estimate, refreshed less often on a thread with many active actors. */
+  readonly stateBytes: number
+  /** The actors that sent the running message and the first queued ones, most frequent first. */
+  readonly senders: readonly { readonly path: string; readonly share: number; readonly isAsking: boolean }[]
+}
+
+export interface Hotspots {
+  readonly actors: readonly Hotspot[]
+  /** Slots of the threads that did not respond. */
+  readonly silentThreads: readonly number[]
+}

@@ -1,0 +1,150 @@
+// Selects the actors of a node that stand out in load, failures or memory since the previous reading.
+import { describe } from '../../../runtime/diagnostics/inspect.ts'
+import { estimateBytes } from './state-size.ts'
+import { gather } from '../dispatch/gather.ts'
+import { threadTimeoutMs } from './node-query.ts'
+import type { Hotspot, HotspotQuery, Hotspots } from './statistics.ts'
+import type { Cell } from '../../../runtime/cell.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { Node } from '../../node.ts'
+import type { Probe } from '../probes/probe.ts'
+
+/** Actors that a thread reports for each measure, such as mailbox length or state size. */
+const hotspotsPerMeasureMax = 6
+/** Pools that a thread reports as hotspots. */
+const hotspotPoolsMax = 32
+/** Time that a thread spends on estimating state sizes in one reading. */
+const stateSizingMsMax = 2
+
+interface Reading {
+  handled: number
+  cpuMs: number
+  failures: number
+  stateBytes: number
+  /** `handled + failures` when the state was last measured. */
+  sizedAt: number
+  sizeDueMs: number
+}
+
+const readings = new WeakMap<Cell, Reading>()
+
+const measures: readonly ((cell: Cell, last: Reading) => number)[] = [
+  (cell) => cell.waiting,
+  (cell) => (cell.isBusy ? cell.host.clock.now() - (cell.busySinceMs ?? Infinity) : 0),
+  (cell, last) => failuresOf(cell) - last.failures,
+  (cell, last) => cell.handled - last.handled,
+  (cell, last) => cell.cpuMs - last.cpuMs,
+  (_, last) => last.stateBytes - 65_536,
+]
+
+export const hotspotsProbe: Probe<HotspotQuery, Omit<Hotspot, 'thread'>[]> = {
+  name: 'thread-hotspots',
+  run({ runtime }, { include = [], exclude = [] }) {
+    const prefixes = exclude.map((path) => `${path}/`)
+    const cells: Cell[] = []
+    const visit = (parent: Cell): void => {
+      for (let cell = parent.firstChild; cell !== undefined; cell = cell.next) {
+        const { path } = cell
+        if (exclude.includes(path) || prefixes.some((prefix) => path.startsWith(prefix))) continue
+        if (cell.accepted > 0 || failuresOf(cell) > 0 || isPool(cell)) cells.push(cell)
+        visit(cell)
+      }
+    }
+    visit(runtime.guardian)
+    measureStates(cells, runtime.host.clock)
+    const selected = new Set([
+      ...include.flatMap((path) => runtime.cellAt(path) ?? []),
+      ...cells.filter(isPool).slice(0, hotspotPoolsMax),
+      ...measures.flatMap((measure) => largest(cells, measure)),
+    ])
+    for (const cell of cells)
+      Object.assign(readingOf(cell), { handled: cell.handled, cpuMs: cell.cpuMs, failures: failuresOf(cell) })
+    return [...selected].map(rowOf)
+  },
+}
+
+export async function nodeHotspots(node: Node, input: HotspotQuery, signal: AbortSignal): Promise<Hotspots> {
+  const { parts, silent } = await gather(node, hotspotsProbe, { input, signal, ms: threadTimeoutMs })
+  const actors = parts.flatMap(({ slot, data }) => data.map((row) => Object.assign(row, { thread: slot })))
+  return { actors, silentThreads: silent }
+}
+
+/** Measures the largest states, then the others in turn until the time is used up. */
+function measureStates(cells: readonly Cell[], clock: Clock): void {
+  const nowMs = clock.now()
+  const changed = cells.filter((cell) => {
+    const { sizedAt, sizeDueMs } = readingOf(cell)
+    return sizedAt !== cell.handled + failuresOf(cell) && sizeDueMs <= nowMs
+  })
+  changed.sort((a, b) => readingOf(a).sizeDueMs - readingOf(b).sizeDueMs)
+  const queue = [...new Set([...largest(changed, (_, last) => last.stateBytes), ...changed])]
+  let spentMs = 0
+  for (const [index, cell] of queue.entries()) {
+    if (index >= 2 * hotspotsPerMeasureMax && spentMs > stateSizingMsMax) return
+    const startMs = clock.now()
+    const reading = readingOf(cell)
+    reading.stateBytes = estimateBytes(cell.state)
+    reading.sizedAt = cell.handled + failuresOf(cell)
+    const tookMs = clock.now() - startMs
+    // Listing the keys of a huge object is slow, so it is done less often.
+    reading.sizeDueMs = nowMs + 50 * tookMs
+    spentMs += tookMs
+  }
+}
+
+function largest(cells: readonly Cell[], measure: (cell: Cell, last: Reading) => number): Cell[] {
+  const top: { cell: Cell; value: number }[] = []
+  for (const cell of cells) {
+    const value = measure(cell, readingOf(cell))
+    if (value <= (top[hotspotsPerMeasureMax - 1]?.value ?? 0)) continue
+    top.push({ cell, value })
+    top.sort((a, b) => b.value - a.value)
+    top.splice(hotspotsPerMeasureMax)
+  }
+  return top.map(({ cell }) => cell)
+}
+
+function rowOf(cell: Cell): Omit<Hotspot, 'thread'> {
+  let root = cell
+  while (root.parent?.parent !== undefined) root = root.parent
+  return {
+    ...describe(cell),
+    root: root.path,
+    parent: root === cell ? null : (cell.parent?.path ?? null),
+    isDurable: cell.definition.isDurable,
+    isPool: isPool(cell),
+    succeeded: cell.handled - (cell.extrasIfAny?.faults ?? 0),
+    failed: failuresOf(cell) - (cell.extrasIfAny?.restarts ?? 0),
+    lastFault: cell.extrasIfAny?.lastFault?.message.slice(0, 300) ?? null,
+    stateBytes: readingOf(cell).stateBytes,
+    senders: sendersOf(cell),
+  }
+}
+
+function sendersOf(cell: Cell): Hotspot['senders'] {
+  const messages = [cell.current ?? [], cell.waiting > 0 ? cell.mailbox.peek(32) : []].flat()
+  const senders = []
+  for (const [path, sent] of Map.groupBy(messages, ({ from }) => from?.path)) {
+    if (path === undefined || path === cell.path) continue
+    const isAsking = sent.some(({ origin }) => origin?.isAsk === true)
+    senders.push({ path, share: sent.length / messages.length, isAsking })
+  }
+  return senders.toSorted((a, b) => b.share - a.share)
+}
+
+function readingOf(cell: Cell): Reading {
+  let reading = readings.get(cell)
+  if (reading === undefined) {
+    reading = { handled: 0, cpuMs: 0, failures: 0, stateBytes: 0, sizedAt: -1, sizeDueMs: 0 }
+    readings.set(cell, reading)
+  }
+  return reading
+}
+
+function failuresOf({ extrasIfAny: extras }: Cell): number {
+  return extras === undefined ? 0 : extras.faults + (extras.dead.get('handler-failed') ?? 0) + extras.restarts
+}
+
+function isPool(cell: Cell): boolean {
+  return cell.definition.understands('poolStatus')
+}
