@@ -1,0 +1,4 @@
+// Components that other apps' pages may use.
+export { Dag } from './dag.tsx'
+export { ErDiagram } from './er-diagram.tsx'
+export { RowsTable } from './rows-table.tsx'

@@ -1,0 +1,57 @@
+// The selected project and the caller's roles in it.
+import { useState } from 'react'
+import { Button, call, Dialog, Empty, Field, Form, Loaded, navigate, Page, useCommand, useSession, useUrlState } from 'troupe/inspector'
+import type { ReactNode } from 'react'
+
+export interface ProjectProps {
+  readonly project: string
+  readonly can: (role: 'runner' | 'editor' | 'owner') => boolean
+  /** Controls that switch or create a project. */
+  readonly picker: ReactNode
+}
+
+export function WithProject({ page, view: View }: { page: string; view: (props: ProjectProps) => ReactNode }): ReactNode {
+  const query = useCommand<{ name: string; roles: string[] }[]>('pipeline project list', {})
+  const [chosen] = useUrlState('project')
+  return (
+    <Loaded query={query}>
+      {(projects) => {
+        const project = chosen === '' ? (projects.find(({ name }) => name === 'default') ?? projects[0]) : projects.find(({ name }) => name === chosen)
+        if (project === undefined) {
+          return (
+            <Page title="No project">
+              <Empty title="Ask an administrator for a role such as pipeline-viewer in a project." />
+            </Page>
+          )
+        }
+        const picker = <ProjectPicker page={page} project={project.name} names={projects.map(({ name }) => name)} />
+        return <View key={project.name} project={project.name} can={(role) => project.roles.includes(`pipeline-${role}`)} picker={picker} />
+      }}
+    </Loaded>
+  )
+}
+
+function ProjectPicker({ page, project, names }: { page: string; project: string; names: string[] }): ReactNode {
+  const [isOpen, setOpen] = useState(false)
+  const session = useSession()
+  async function create({ name }: { name: string }): Promise<void> {
+    await call('pipeline project create', { name })
+    setOpen(false)
+    navigate(page, { project: name })
+  }
+  return (
+    <>
+      <select aria-label="Project" value={project} onChange={({ target }) => navigate(page, { project: target.value })}>
+        {names.map((name) => <option key={name}>{name}</option>)}
+      </select>
+      {session.can('pipeline-owner') && <Button onClick={() => setOpen(true)}>New project</Button>}
+      {isOpen && (
+        <Dialog title="New project" onClose={() => setOpen(false)}>
+          <Form submit="Create" onSubmit={create}>
+            <Field label="Name" name="name" required />
+          </Form>
+        </Dialog>
+      )}
+    </>
+  )
+}

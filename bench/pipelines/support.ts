@@ -1,0 +1,34 @@
+// Generated data and timed runs.
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DuckDBInstance } from '@duckdb/node-api'
+import type { Pipeline, RunView } from 'troupe/pipelines'
+
+export const scratch = (): Disposable & { path: string } => mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-'))
+
+export const orders = (rows: number): string => `SELECT range AS id, 'customer ' || hash(range) % 100000 AS customer,
+  (hash(range) % 99999 / 100)::DECIMAL(9,2) AS amount, DATE '2024-01-01' + (range % 365)::INT AS day,
+  ['DE', 'FR', 'US'][1 + range % 3] AS country FROM range(${rows})`
+
+export async function duckdb(sql: string): Promise<void> {
+  const instance = await DuckDBInstance.create(':memory:', { autoinstall_known_extensions: 'false' })
+  const connection = await instance.connect()
+  await connection.run(sql)
+  connection.closeSync()
+  instance.closeSync()
+}
+
+export async function runTasks(folder: string, tasks: Pipeline['tasks']): Promise<RunView> {
+  const { runPipelineFile } = await import('troupe/pipelines')
+  writeFileSync(join(folder, 'bench.json'), JSON.stringify({ name: 'bench', tasks }))
+  const run = await runPipelineFile(join(folder, 'bench.json'))
+  if (run.status !== 'succeeded') throw new Error(run.fault?.message)
+  return run
+}
+
+export async function timeMs(action: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now()
+  await action()
+  return performance.now() - startMs
+}

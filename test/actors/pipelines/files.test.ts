@@ -1,0 +1,103 @@
+// Files as people save them.
+import { readFileSync } from 'node:fs'
+import writeWorkbook from 'write-excel-file/node'
+import { expect, test } from 'vitest'
+import { project } from './fixtures.ts'
+
+const read = (content: string | Uint8Array, options = {}, path = 'a.csv') => project({ [path]: content }).read({ path, ...options })
+const clean = 'zip,city,amount,day\n01067,Köln,1234.5,2024-01-31\n10115,Berlin,-2,2024-02-01\n'
+const expected = [
+  { zip: '01067', city: 'Köln', amount: 1234.5, day: '2024-01-31' },
+  { zip: '10115', city: 'Berlin', amount: -2, day: '2024-02-01' },
+]
+
+test.each(
+  Object.entries({
+    'a BOM and mixed line ends': `\uFEFF${clean.replace('\n', '\r\n')}`,
+    'UTF-16 and tabs': Buffer.from(`\uFEFF${clean.replaceAll(',', '\t')}`, 'utf16le'),
+    'UTF-16BE without a BOM': Buffer.from(clean, 'utf16le').swap16(),
+    'Windows-1252': Buffer.from(clean, 'latin1'),
+    'title and empty rows': `Sales, by city\nExported:,2024-03-01,,\n\n${clean.replaceAll('\n', '\n,,,\n  \n')}`,
+    'a sep line and trailing separators': `sep=|\n${clean.replaceAll(',', '|').replaceAll('\n', '|\n')}`,
+    'German conventions': 'zip;city;amount;day\n01067;Köln;1.234,50;31.01.2024\n10115;Berlin;-2;01.02.2024',
+    'US conventions': 'zip, city, amount, day\n01067, Köln, "1,234.50", 1/31/2024\n10115, Berlin, (2), 2/1/2024',
+  }),
+)('reads CSV with %s', async (_, content) => {
+  expect(await read(content)).toMatchObject({ rows: expected, rejected: [] })
+})
+
+test('reads Windows-1251, and a single column of decimal commas', async () => {
+  expect((await read(Buffer.from('c3eef0eee40accEEf1eae2e0', 'hex'))).rows).toEqual([{ Город: 'Москва' }])
+  expect((await read('price\n1,5\n2,05\n')).rows).toEqual([{ price: 1.5 }, { price: 2.05 }])
+})
+
+test.each([
+  ['id,x\n1,01/02/2024', { dateOrder: 'day-first' }, '2024-02-01'],
+  ['id;x\n1;1.234', { decimal: ',' }, 1234],
+  ['id,x\n1,5\nTotal,5', { footerRows: 1 }, 5],
+])('asks about %j instead of guessing', async (content, option, x) => {
+  await expect(read(content)).rejects.toMatchObject({ code: 'value-ambiguous', hint: expect.stringContaining(Object.keys(option)[0]!) })
+  expect((await read(content, option)).rows).toEqual([{ id: 1, x }])
+})
+
+test.each(['utf8', 'latin1'] as const)('takes the last row of a large %s file into account', async (encoding) => {
+  const content = `Title\n\nzip,n,day,late,pad\n${`1,2,01/02/2024,,${'x'.repeat(300)}\n`.repeat(2100)}007,2.125,13/02/2024,5,Köln\n`
+  const { rows } = await read(Buffer.from(content, encoding))
+  expect(rows).toHaveLength(2101)
+  expect(rows[0]).toMatchObject({ zip: '1', n: 2, day: '2024-02-01', late: null })
+  expect(rows.at(-1)).toEqual({ zip: '007', n: 2.125, day: '2024-02-13', late: 5, pad: 'Köln' })
+})
+
+test('rejects rows of the wrong width or type, with reasons', async () => {
+  const { rows, rejected } = await read('id,n\n1,N/A\n2,2,2\n3,1.5\n4,many\n5,007\n', { types: { n: 'INTEGER' } })
+  expect(rows).toEqual([{ id: 1, n: null }, { id: 5, n: 7 }])
+  expect(rejected).toEqual([
+    { reason: 'Row 3 has 3 fields instead of 2', row: '["2","2","2"]' },
+    { reason: '"n" is not a valid INTEGER', row: '{"id":"3","n":"1.5"}' },
+    { reason: '"n" is not a valid INTEGER', row: '{"id":"4","n":"many"}' },
+  ])
+})
+
+test.each([
+  ['a.csv', '', 'no header'],
+  ['a.csv', 'a,b\n1,"open', 'Quote Not Closed'],
+  ['a.csv', 'PK\u0003\u0004', 'not text'],
+  ['a.json', '[{"a": 1},]', 'not valid JSON'],
+  ['a.xlsx', 'a,b', 'cannot be read as XLSX'],
+  ['a.parquet', 'a,b', 'cannot be read as Parquet'],
+])('names the problem of %s with %j', async (path, content, message) => {
+  await expect(read(content, {}, path)).rejects.toThrow(message)
+})
+
+test('reads JSON Lines with varying keys, and keeps a broken line', async () => {
+  const { rows, rejected } = await read('{"a":"1"}\n\n{"a\n{"b":{"c":[12345678901234567890]}}', {}, 'a.jsonl')
+  expect(rows).toEqual([{ a: '1', b: null }, { a: null, b: { c: ['12345678901234567890'] } }])
+  expect(rejected).toEqual([{ reason: 'Line 3 is not valid JSON', row: '{"a' }])
+})
+
+test('finds the table in a workbook', async () => {
+  const rows = expected.map(({ zip, city, amount, day }) => [null, zip, city, amount, new Date(day)])
+  const data = [['Sales'], [], [null, 'zip', 'city', 'amount', 'day'], ...rows]
+  const bytes = await writeWorkbook([{ data: [['Cover']], sheet: 'Cover' }, { data, sheet: 'Data', dateFormat: 'dd.mm.yyyy' }]).toBuffer()
+  expect((await read(bytes, {}, 'a.xlsx')).rows).toEqual(expected)
+})
+
+test('never writes text as a formula', async () => {
+  const local = project()
+  const rows = [{ '=name': '=1+1', n: -5 }]
+  await local.write({ path: 'a.csv' }, rows)
+  expect(readFileSync(local.path('a.csv'), 'utf8')).toBe("'=name,n\n'=1+1,-5\n")
+  await local.write({ path: 'a.xlsx' }, rows)
+  expect((await local.read({ path: 'a.xlsx' })).rows).toEqual(rows)
+})
+
+test('applies each drift policy', async () => {
+  const local = project({ 'old.csv': 'a,b\n1,2', 'added.csv': 'a,b,c\n1,2,3', 'renamed.csv': 'a,c\n1,3' })
+  const { checkpoint } = await local.read({ path: 'old.csv' })
+  const next = (path: string, drift: string) => local.read({ path }, { checkpoint, drift })
+  await expect(next('added.csv', 'fail')).rejects.toThrow('"c" was added')
+  await expect(next('renamed.csv', 'add')).rejects.toThrow('"b" was removed')
+  expect((await next('added.csv', 'add')).rows).toEqual([{ a: 1, b: 2, c: 3 }])
+  expect((await next('renamed.csv', 'keep')).rows).toEqual([{ a: 1, b: null }])
+  expect((await next('*.csv', 'warn')).logs).toEqual(['The columns have changed: "c" was added'])
+})

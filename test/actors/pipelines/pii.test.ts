@@ -1,0 +1,41 @@
+// Detection and redaction of personal data. All values are documentation examples or made up.
+import fc from 'fast-check'
+import { detectPii, redactPii } from 'troupe/pipelines'
+import { expect, test } from 'vitest'
+
+test.each([
+  ["to 'a.b+c@mail.example.com', почта@пример.рф.", "to '[EMAIL]', [EMAIL]."],
+  ['4111 1111 1111 1111 123 or 3782-822463-10005', '[CARD] 123 or [CARD]'],
+  ['in 2024 4111 1111 1111 1111', 'in 2024 [CARD]'],
+  ['４１１１１１１１１１１１１１１１', '[CARD]'],
+  ['DE89 3704 0044 0532 0130 00, BE68 5390 0754 7034 from GB82WEST12345698765432', '[IBAN], [IBAN] from [IBAN]'],
+  ['ИНН 7707083893, 500100732259; 112-233-445 95', 'ИНН [INN], [INN]; [SNILS]'],
+  ['+44 20 7946 0958, (202) 555-0143, 8 (912) 345-67-89, tel. 5550143', '[PHONE], [PHONE], [PHONE], tel. [PHONE]'],
+  ['(202-555-0143) or 202-555-0144 202-555-0145', '([PHONE]) or [PHONE] [PHONE]'],
+  ['{"text":"a\\njo@example.com\\nJane Doe"}', '{"text":"a\\n[EMAIL]\\n[NAME]"}'],
+  ["Ask John Q. O'Neil or Dr. Okafor.", 'Ask [NAME] or Dr. [NAME].'],
+  ['Передайте Ивану Петрову, Сидоровой Анне Сергеевне и Кузнецову А.Б.', 'Передайте [NAME], [NAME] и [NAME]'],
+])('redacts %s', (text, expected) => {
+  expect(redactPii(text)).toBe(expected)
+})
+
+test.each([
+  '4111 1111 1111 1112 and DE89 3704 0044 0532 0130 01',
+  'ИНН 7707083894, СНИЛС 112-233-445 96',
+  'At 2024-01-31 10:15:00 +0300, 192.168.100.200 paid 1 234 567.89 for order 1700000000 and logo@2x.png',
+  'Mark the Bill as paid in New York. Вера в успех. Нижний Новгород',
+])('leaves %s', (text) => {
+  expect(detectPii(text)).toEqual([])
+})
+
+test('hashes equal values equally, and only with a key', () => {
+  const hash = (text: string, key?: string) => redactPii(text, { action: 'hash', key })
+  expect(hash('4111 1111 1111 1111', 'k')).toBe(hash('4111111111111111', 'k'))
+  expect(hash('a@example.com', 'k')).not.toBe(hash('a@example.com', 'other'))
+  expect(() => hash('a@example.com')).toThrow('without a key')
+})
+
+test('finds an address in any surrounding text', () => {
+  const text = fc.string({ unit: fc.constantFrom(...'aZЯ09+-.@(\\n １𝒜🙂') })
+  fc.assert(fc.property(text, text, (before, after) => !redactPii(`${before} jo@example.com ${after}`).includes('jo@example')), { seed: 1 })
+})
