@@ -22,7 +22,11 @@ export function config({ dataDir }: Pick<DemoContext, 'dataDir'>): { files: stri
 
 export async function seed(context: DemoContext): Promise<void> {
   const sales = await writeSalesSample(join(config(context).files, 'default'), 500)
-  await context.call('connector save', { name: 'shop', connector: 'sqlite', options: { path: 'shop.sqlite' } })
+  await context.call('connector save', {
+    name: 'shop',
+    connector: 'sqlite',
+    options: { path: 'shop.sqlite' },
+  })
   await context.call('pipeline save', { definition: `${sales}schedule: { cron: "*/2 * * * *" }\n` })
   await context.call('pipeline save', { definition: revenue })
   await context.call('pipeline run', { name: 'sales' })

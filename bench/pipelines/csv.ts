@@ -8,7 +8,12 @@ export async function csvToParquet(report: Report): Promise<void> {
     using folder = scratch()
     await duckdb(`COPY (${orders(millions * 1e6)}) TO '${folder.path}/in.csv'`)
     for (const peer of ['duckdb', 'troupe']) {
-      const output = execFileSync(process.execPath, [...process.execArgv, import.meta.filename, peer, folder.path])
+      const output = execFileSync(process.execPath, [
+        ...process.execArgv,
+        import.meta.filename,
+        peer,
+        folder.path,
+      ])
       for (const [metric, value, unit] of JSON.parse(output.toString()) as [string, number, string][]) {
         report({ peer, metric: `${millions}M rows ${metric}`, value, unit })
       }
@@ -25,5 +30,11 @@ if (import.meta.main) {
       : await timeMs(() => duckdb(`COPY (FROM '${folder}/in.csv') TO '${folder}/bare.parquet'`))
   const { maxRSS, userCPUTime, systemCPUTime } = process.resourceUsage()
   const cpuMs = (userCPUTime + systemCPUTime) / 1000
-  console.log(JSON.stringify([['run', durationMs, 'ms'], ['CPU with start-up', cpuMs, 'ms'], ['peak memory', maxRSS / 1024, 'MiB']]))
+  console.log(
+    JSON.stringify([
+      ['run', durationMs, 'ms'],
+      ['CPU with start-up', cpuMs, 'ms'],
+      ['peak memory', maxRSS / 1024, 'MiB'],
+    ]),
+  )
 }

@@ -5,4 +5,10 @@ import { piiAccuracy } from './pii.ts'
 import { changeCapture, postgresLoad } from './postgres.ts'
 import type { Workloads } from '../standalone.ts'
 
-export const workloads: Workloads = { csv: csvToParquet, load: postgresLoad, cdc: changeCapture, overhead: taskOverhead, pii: piiAccuracy }
+export const workloads: Workloads = {
+  csv: csvToParquet,
+  load: postgresLoad,
+  cdc: changeCapture,
+  overhead: taskOverhead,
+  pii: piiAccuracy,
+}

@@ -50,7 +50,12 @@ with DAG('chain', schedule='@once', start_date=pendulum.datetime(2024, 1, 1), is
 `
 
 export async function taskOverhead(report: Report): Promise<void> {
-  const peers = { 'troupe, SELECT 1': () => troupe({ sql: 'SELECT 1' }, 10), troupe: () => troupe({ waitMs: 0 }, 50), temporal, airflow }
+  const peers = {
+    'troupe, SELECT 1': () => troupe({ sql: 'SELECT 1' }, 10),
+    troupe: () => troupe({ waitMs: 0 }, 50),
+    temporal,
+    airflow,
+  }
   for (const [peer, measure] of Object.entries(peers)) {
     const value = await measure()
     if (value === undefined) console.error(`Skipped ${peer}: it cannot be installed`)
@@ -60,7 +65,10 @@ export async function taskOverhead(report: Report): Promise<void> {
 
 async function troupe(task: TaskSpec, count: number): Promise<number> {
   using folder = scratch()
-  const chain = Array.from({ length: count }, (_, index) => [`t${index}`, { ...task, after: index > 0 ? [`t${index - 1}`] : [] }] as const)
+  const chain = Array.from(
+    { length: count },
+    (_, index) => [`t${index}`, { ...task, after: index > 0 ? [`t${index - 1}`] : [] }] as const,
+  )
   return (await runTasks(folder.path, Object.fromEntries(chain))).durationMs / count
 }
 
@@ -69,8 +77,13 @@ async function temporal(): Promise<number | undefined> {
   if (bin === undefined || python === undefined) return undefined
   const port = await freePort()
   const args = `server start-dev --ip 127.0.0.1 --port ${port} --headless --db-filename state.db`.split(' ')
-  await using _ = await launch([join(bin, 'temporal'), ...args], async (output) => output.includes('Metrics:'))
-  return Number((await run(join(python, 'python'), ['-c', temporalProgram, `127.0.0.1:${port}`], { env: offlineEnv })).stdout)
+  await using _ = await launch([join(bin, 'temporal'), ...args], async (output) =>
+    output.includes('Metrics:'),
+  )
+  return Number(
+    (await run(join(python, 'python'), ['-c', temporalProgram, `127.0.0.1:${port}`], { env: offlineEnv }))
+      .stdout,
+  )
 }
 
 /** The scheduler with its local executor. The first task is not counted. */
@@ -98,7 +111,8 @@ async function airflow(): Promise<number | undefined> {
   const { pid } = spawn(program, ['scheduler', '--skip-serve-logs'], { env, detached: true, stdio: 'ignore' })
   if (pid !== undefined) cleanup.defer(() => void process.kill(-pid, 'SIGKILL'))
   using database = new DatabaseSync(join(folder.path, 'airflow.db'), { readOnly: true, timeout: 60_000 })
-  const select = database.prepare(`SELECT (julianday(max(end_date)) - julianday(min(end_date))) * 86400000 / 4 AS ms
+  const select =
+    database.prepare(`SELECT (julianday(max(end_date)) - julianday(min(end_date))) * 86400000 / 4 AS ms
     FROM task_instance WHERE state = 'success' HAVING count(*) = 5`)
   for (let seconds = 0; seconds < 400; seconds++) {
     const [row] = select.all()

@@ -18,7 +18,12 @@ export async function postgresLoad(report: Report): Promise<void> {
   await duckdb(`COPY (${orders(rows)}) TO '${folder.path}/in.csv' (HEADER false)`)
   const client = new Client(server.url)
   await client.connect()
-  const bareMs = await timeMs(() => pipeline(createReadStream(`${folder.path}/in.csv`), client.query(copy.from('COPY bare FROM STDIN (FORMAT csv)'))))
+  const bareMs = await timeMs(() =>
+    pipeline(
+      createReadStream(`${folder.path}/in.csv`),
+      client.query(copy.from('COPY bare FROM STDIN (FORMAT csv)')),
+    ),
+  )
   await client.end()
   const write = { connector: 'postgres', url: server.url, table: 'loaded', mode: 'append' }
   const { tasks } = await runTasks(folder.path, { a: { sql: orders(rows) }, b: { inputs: ['a'], write } })
@@ -29,20 +34,32 @@ export async function changeCapture(report: Report): Promise<void> {
   const rows = 200_000
   using folder = scratch()
   await using server = await startPostgres()
-  await server.query(`CREATE TABLE orders (${columns}, PRIMARY KEY (id)); CREATE PUBLICATION bare FOR TABLE orders`)
+  await server.query(
+    `CREATE TABLE orders (${columns}, PRIMARY KEY (id)); CREATE PUBLICATION bare FOR TABLE orders`,
+  )
   await server.query(`SELECT pg_create_logical_replication_slot('bare', 'pgoutput')`)
   const tasks = { a: { read: { connector: 'postgres-cdc', url: server.url, table: 'orders' } } }
   await runTasks(folder.path, tasks)
-  await server.query(`INSERT INTO orders SELECT n, 'customer ' || n, n / 100.0, now(), 'DE' FROM generate_series(1, ${rows}) n`)
+  await server.query(
+    `INSERT INTO orders SELECT n, 'customer ' || n, n / 100.0, now(), 'DE' FROM generate_series(1, ${rows}) n`,
+  )
 
-  const service = new LogicalReplicationService({ connectionString: server.url }, { acknowledge: { auto: false, timeoutSeconds: 0 } })
-  const bareMs = await timeMs(() => new Promise((resolve, reject) => {
-    let count = 0
-    service.on('data', (_, { tag }: { tag: string }) => {
-      if (tag === 'insert' && ++count === rows) resolve(count)
-    })
-    service.subscribe(new PgoutputPlugin({ protoVersion: 1, publicationNames: ['bare'] }), 'bare').catch(reject)
-  }))
+  const service = new LogicalReplicationService(
+    { connectionString: server.url },
+    { acknowledge: { auto: false, timeoutSeconds: 0 } },
+  )
+  const bareMs = await timeMs(
+    () =>
+      new Promise((resolve, reject) => {
+        let count = 0
+        service.on('data', (_, { tag }: { tag: string }) => {
+          if (tag === 'insert' && ++count === rows) resolve(count)
+        })
+        service
+          .subscribe(new PgoutputPlugin({ protoVersion: 1, publicationNames: ['bare'] }), 'bare')
+          .catch(reject)
+      }),
+  )
   await service.stop()
   const run = await runTasks(folder.path, tasks)
   if (run.rowsRead !== rows) throw new Error(`Captured ${run.rowsRead} of ${rows} rows`)
@@ -50,5 +67,6 @@ export async function changeCapture(report: Report): Promise<void> {
 }
 
 function reportRates(report: Report, rows: number, durationsMs: Record<string, number>): void {
-  for (const [peer, ms] of Object.entries(durationsMs)) report({ peer, metric: 'throughput', value: (rows / ms) * 1000, unit: 'rows/s' })
+  for (const [peer, ms] of Object.entries(durationsMs))
+    report({ peer, metric: 'throughput', value: (rows / ms) * 1000, unit: 'rows/s' })
 }

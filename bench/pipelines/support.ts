@@ -5,9 +5,12 @@ import { join } from 'node:path'
 import { DuckDBInstance } from '@duckdb/node-api'
 import type { Pipeline, RunView } from 'troupe/pipelines'
 
-export const scratch = (): Disposable & { path: string } => mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-'))
+export const scratch = (): Disposable & { path: string } =>
+  mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-'))
 
-export const orders = (rows: number): string => `SELECT range AS id, 'customer ' || hash(range) % 100000 AS customer,
+export const orders = (
+  rows: number,
+): string => `SELECT range AS id, 'customer ' || hash(range) % 100000 AS customer,
   (hash(range) % 99999 / 100)::DECIMAL(9,2) AS amount, DATE '2024-01-01' + (range % 365)::INT AS day,
   ['DE', 'FR', 'US'][1 + range % 3] AS country FROM range(${rows})`
 

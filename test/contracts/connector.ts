@@ -25,16 +25,40 @@ const columns = Object.entries({
 }).map(([name, type]) => ({ name, type }))
 
 const rows = [
-  [1, '007', '9223372036854775807', '12345678901234567890.123456789', '2024-03-31T02:30:00.123456+05:30', '1969-12-31', "x'); DROP TABLE t; --"],
-  [2, '10115', '-9007199254740993', 0.1, '2024-01-01T00:00:00Z', '2024-02-29', 'two\nlines,\t"quoted" \\N \\ Привет 🙂 '],
+  [
+    1,
+    '007',
+    '9223372036854775807',
+    '12345678901234567890.123456789',
+    '2024-03-31T02:30:00.123456+05:30',
+    '1969-12-31',
+    "x'); DROP TABLE t; --",
+  ],
+  [
+    2,
+    '10115',
+    '-9007199254740993',
+    0.1,
+    '2024-01-01T00:00:00Z',
+    '2024-02-29',
+    'two\nlines,\t"quoted" \\N \\ Привет 🙂 ',
+  ],
   [3, null, null, null, null, null, null],
 ].map((values) => Object.fromEntries(columns.map(({ name }, index) => [name, values[index]])))
 
 const byId = (list: any[]) => list.toSorted((a, b) => a.id - b.id)
-const numbered = (from: number, count: number) => Array.from({ length: count }, (_, index) => ({ id: from + index }))
+const numbered = (from: number, count: number) =>
+  Array.from({ length: count }, (_, index) => ({ id: from + index }))
 
-export function connectorContract({ kind, endpoint, isAtLeastOnce }: ConnectorSubject, isAvailable = () => true) {
-  function behaviour(title: string, name: string, body: (subject: Awaited<ReturnType<typeof open>>) => Promise<void>) {
+export function connectorContract(
+  { kind, endpoint, isAtLeastOnce }: ConnectorSubject,
+  isAvailable = () => true,
+) {
+  function behaviour(
+    title: string,
+    name: string,
+    body: (subject: Awaited<ReturnType<typeof open>>) => Promise<void>,
+  ) {
     test(title, async ({ skip }) => {
       skip(!isAvailable(), 'the server cannot be installed')
       await body(await open(name))
@@ -49,17 +73,27 @@ export function connectorContract({ kind, endpoint, isAtLeastOnce }: ConnectorSu
     return { read, write, source, sink }
   }
 
-  behaviour('keeps leading zeros, big integers, decimals, instants, nulls and odd names', 'exact', async ({ read, write, source, sink }) => {
-    await write(sink, rows, { columns })
-    expect(byId((await read(source)).rows)).toEqual(rows.with(0, { ...rows[0], at: '2024-03-30T21:00:00.123456Z' }))
-  })
+  behaviour(
+    'keeps leading zeros, big integers, decimals, instants, nulls and odd names',
+    'exact',
+    async ({ read, write, source, sink }) => {
+      await write(sink, rows, { columns })
+      expect(byId((await read(source)).rows)).toEqual(
+        rows.with(0, { ...rows[0], at: '2024-03-30T21:00:00.123456Z' }),
+      )
+    },
+  )
 
-  behaviour('keeps its delivery guarantee when a write is retried', 'retried', async ({ read, write, source, sink }) => {
-    const many = numbered(0, source.connector === 'mqtt' ? 15 : 2100)
-    for (const _ of [1, 2]) await write(sink, many, { loadId: 'same' })
-    const ids = byId((await read(source)).rows).map(({ id }) => id)
-    expect(isAtLeastOnce ? [...new Set(ids)] : ids).toEqual(many.map(({ id }) => id))
-  })
+  behaviour(
+    'keeps its delivery guarantee when a write is retried',
+    'retried',
+    async ({ read, write, source, sink }) => {
+      const many = numbered(0, source.connector === 'mqtt' ? 15 : 2100)
+      for (const _ of [1, 2]) await write(sink, many, { loadId: 'same' })
+      const ids = byId((await read(source)).rows).map(({ id }) => id)
+      expect(isAtLeastOnce ? [...new Set(ids)] : ids).toEqual(many.map(({ id }) => id))
+    },
+  )
 
   if (kind !== 'stream') {
     behaviour('writes and reads an empty table', 'empty', async ({ read, write, source, sink }) => {
@@ -69,50 +103,76 @@ export function connectorContract({ kind, endpoint, isAtLeastOnce }: ConnectorSu
   }
 
   if (kind !== 'file') {
-    behaviour('continues at a checkpoint, and repeats the rows of a failed run', 'resumed', async ({ read, write, source, sink }) => {
-      const incremental = kind === 'table' ? { ...source, cursor: 'id' } : source
-      await write(sink, numbered(0, 10))
-      const { checkpoint } = await read(incremental)
-      await write(sink, numbered(10, 5))
-      await read(incremental, { checkpoint })
-      const again = await read(incremental, { checkpoint })
-      expect(byId(again.rows)).toEqual(numbered(10, 5))
-      expect((await read(incremental, { checkpoint: again.checkpoint })).rows).toEqual([])
-    })
+    behaviour(
+      'continues at a checkpoint, and repeats the rows of a failed run',
+      'resumed',
+      async ({ read, write, source, sink }) => {
+        const incremental = kind === 'table' ? { ...source, cursor: 'id' } : source
+        await write(sink, numbered(0, 10))
+        const { checkpoint } = await read(incremental)
+        await write(sink, numbered(10, 5))
+        await read(incremental, { checkpoint })
+        const again = await read(incremental, { checkpoint })
+        expect(byId(again.rows)).toEqual(numbered(10, 5))
+        expect((await read(incremental, { checkpoint: again.checkpoint })).rows).toEqual([])
+      },
+    )
   }
 
   if (kind === 'table') {
     behaviour('upserts, adds columns and replaces', 'odd "table"; --', async ({ read, write, source }) => {
       const upsert = { ...source, mode: 'upsert', key: ['id'] }
       await write(upsert, numbered(1, 2))
-      await write(upsert, [{ id: 2, note: 'old' }, { id: 2, note: 'new' }, { id: 3, note: '' }])
+      await write(upsert, [
+        { id: 2, note: 'old' },
+        { id: 2, note: 'new' },
+        { id: 3, note: '' },
+      ])
       await expect(write(upsert, [{ id: 4 }, { id: null }])).rejects.toMatchObject({ code: 'key-invalid' })
-      expect(byId((await read(source)).rows)).toEqual([{ id: 1, note: null }, { id: 2, note: 'new' }, { id: 3, note: '' }])
+      expect(byId((await read(source)).rows)).toEqual([
+        { id: 1, note: null },
+        { id: 2, note: 'new' },
+        { id: 3, note: '' },
+      ])
       await write({ ...source, mode: 'replace' }, [{ id: 9, note: 'only' }])
       expect((await read(source)).rows).toEqual([{ id: 9, note: 'only' }])
       const { table, ...server } = source
-      expect(await describeSource(server)).toContainEqual(expect.objectContaining({ name: table, primaryKey: ['id'] }))
+      expect(await describeSource(server)).toContainEqual(
+        expect.objectContaining({ name: table, primaryKey: ['id'] }),
+      )
     })
   }
 
   if (kind === 'stream') {
-    behaviour('feeds an actor, and delivers a refused message again', 'fed', async ({ write, source, sink }) => {
-      await using node = await startNode({ threads: 0 })
-      const ref = await node.spawn(collector, 'collector')
-      const stop = new AbortController()
-      let refusals = 0
-      const deliver = (message: any) => (message.id === 2 && refusals++ === 0 ? Promise.reject(new Error('busy')) : ref.ask('add', message.id))
-      const feed = feedActors(source, { group: 'collector', signal: stop.signal, deliver, onError() {} })
-      await expect.poll(() => write(sink, [{ id: 0 }]).then(() => ref.ask('ids')), { ...eventually, interval: 500 }).toEqual([0])
-      await write(sink, numbered(1, 3))
-      await expect.poll(() => ref.ask('ids'), eventually).toEqual([0, 1, 2, 3])
-      stop.abort()
-      await feed
-    })
+    behaviour(
+      'feeds an actor, and delivers a refused message again',
+      'fed',
+      async ({ write, source, sink }) => {
+        await using node = await startNode({ threads: 0 })
+        const ref = await node.spawn(collector, 'collector')
+        const stop = new AbortController()
+        let refusals = 0
+        const deliver = (message: any) =>
+          message.id === 2 && refusals++ === 0
+            ? Promise.reject(new Error('busy'))
+            : ref.ask('add', message.id)
+        const feed = feedActors(source, { group: 'collector', signal: stop.signal, deliver, onError() {} })
+        await expect
+          .poll(() => write(sink, [{ id: 0 }]).then(() => ref.ask('ids')), { ...eventually, interval: 500 })
+          .toEqual([0])
+        await write(sink, numbered(1, 3))
+        await expect.poll(() => ref.ask('ids'), eventually).toEqual([0, 1, 2, 3])
+        stop.abort()
+        await feed
+      },
+    )
   }
 }
 
 const collector = defineActor('collector', {
   state: () => ({ ids: new Set<number>() }),
-  on: { add: (self, id: number) => void self.state.ids.add(id), ids: (self) => [...self.state.ids].toSorted() },
+  on: {
+    add: (self, id: number) => void self.state.ids.add(id),
+    ids: (self) => [...self.state.ids].toSorted(),
+  },
 })

@@ -28,6 +28,8 @@ interface Conversion {
   /** SQL for the typed value, which is null if the text does not fit. */
   readonly value: string
   readonly canFail: boolean
+  /** A plain cast understands the notation. */
+  readonly isStandard?: boolean
 }
 
 const sampleRows = 2048
@@ -49,12 +51,7 @@ export async function typeColumns(
 
   await examine(workspace, `${relation} LIMIT ${sampleRows}`, profiles)
   try {
-    const list = conversionsOf(profiles, options).map(({ profile, source, value, canFail }) => {
-      const blank = profile.isEmpty ? `${source} IS NULL` : isBlank(source)
-      const checked = canFail ? `coalesce(${value}, if(${blank}, NULL, error('${misfitMarker}')))` : value
-      return `${checked} AS ${quoteName(profile.plan.name)}`
-    })
-    return await workspace.table(`SELECT ${list.join(', ')} FROM ${relation}`)
+    return await convertOrFail(workspace, relation, conversionsOf(profiles, options))
   } catch (error) {
     if (!Fault.is(error) || !(error.code === 'value-ambiguous' || error.message.includes(misfitMarker)))
       throw error
@@ -76,6 +73,25 @@ async function examine(
       for (const value of new Set(chunk.map((row) => row[index] ?? null))) profile.add(value)
     }
   }
+}
+
+async function convertOrFail(
+  workspace: Workspace,
+  relation: string,
+  all: readonly Conversion[],
+): Promise<Table> {
+  const casts = ['*']
+  const list = all.map(({ profile, source, type, value, canFail, isStandard }) => {
+    const name = quoteName(profile.plan.name)
+    if (!canFail) return `${value} AS ${name}`
+    const blank = profile.isEmpty ? `${source} IS NULL` : isBlank(source)
+    const checked = `coalesce(${value}, if(${blank}, NULL, error('${misfitMarker}')))`
+    if (isStandard !== true) return `${checked} AS ${name}`
+    // Most values are written as DuckDB would write them, and need no regular expression.
+    casts.push(`TRY_CAST(${source} AS ${type}) AS ${source}_cast`)
+    return `if(${source}_cast::VARCHAR = ${source}, ${source}_cast, ${checked}) AS ${name}`
+  })
+  return workspace.table(`SELECT ${list.join(', ')} FROM (SELECT ${casts.join(', ')} FROM ${relation})`)
 }
 
 async function convertOrReject(
@@ -108,7 +124,7 @@ function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOption
     if (choice !== undefined || declared !== undefined) {
       const type = choice?.type ?? declared ?? 'VARCHAR'
       const value = parse(source, type, choice?.notation, declared !== undefined)
-      return { profile, source, type, value, canFail: true }
+      return { profile, source, type, value, canFail: true, isStandard: choice?.notation.isLocal !== true }
     }
     if (profile.isOpen && !profile.hasText) {
       const type =
@@ -135,11 +151,7 @@ function parse(source: string, type: string, notation: Notation | undefined, isD
   const text = trimmed(source)
   const matches = `regexp_matches(${text}, ${quoteText(notation.pattern.source)}, 'i')`
   const otherwise = isDeclared && notation.isLocal !== true ? exactCast(text, type) : 'NULL'
-  const general = `if(${matches}, ${exactCast(notation.normalize(text), type)}, ${otherwise})`
-  if (notation.isLocal === true) return general
-  // Most values are written as DuckDB would write them, and need no regular expression.
-  const cast = `TRY_CAST(${source} AS ${type})`
-  return `if(${cast}::VARCHAR = ${source}, ${cast}, ${general})`
+  return `if(${matches}, ${exactCast(notation.normalize(text), type)}, ${otherwise})`
 }
 
 /** DuckDB's cast would round surplus decimal places. */
@@ -153,6 +165,8 @@ function trimmed(source: string): string {
   return `trim(${source}, ' \t\r\n\u00A0\u202F\u3000')`
 }
 
+/** DuckDB would turn `IN` into a join, which it evaluates for every row. */
 function isBlank(source: string): string {
-  return `(${source} IS NULL OR ${trimmed(source)} IN (${nullWords.map(quoteText).join(', ')}))`
+  const words = quoteText(nullWords.join('|').replaceAll('\\', '\\\\'))
+  return `(${source} IS NULL OR regexp_full_match(${trimmed(source)}, ${words}))`
 }

@@ -7,6 +7,7 @@ import { Fault } from 'troupe'
 import { quoteName, quoteText, scan, toText, uniqueNames } from './columns.ts'
 import { rowDecoder } from './json.ts'
 import { loadLibrary, messageOf } from './libraries.ts'
+import { resultOf } from './pending-result.ts'
 import { Spool } from './spool.ts'
 import type { DuckDBConnection, DuckDBInstance } from '@duckdb/node-api'
 import type { Column, Row, Table, TextRow } from './columns.ts'
@@ -55,8 +56,10 @@ export class Workspace implements AsyncDisposable {
   async query(sql: string): Promise<TextRow[]> {
     const connection = await this.#connect()
     try {
-      const result = await connection.runAndReadAll(sql)
-      return result.getRows().map((row) => row.map((value) => (value === null ? null : String(value))))
+      const result = await resultOf(await connection.start(sql))
+      return (await result.getRows()).map((row) =>
+        row.map((value) => (value === null ? null : String(value))),
+      )
     } catch (error) {
       throw this.#fault(error)
     }
@@ -72,7 +75,7 @@ export class Workspace implements AsyncDisposable {
     const connection = await this.#connect()
     let result
     try {
-      result = await connection.stream(sql)
+      result = await resultOf(await connection.startStream(sql))
       for await (const rows of result.yieldRows()) {
         this.signal.throwIfAborted()
         yield rows as TextRow[]
@@ -162,6 +165,7 @@ export class Workspace implements AsyncDisposable {
       autoload_known_extensions: 'false',
       memory_limit: `${memoryMiB}MiB`,
       threads: String(Math.min(availableParallelism(), Math.ceil(memoryMiB / 128))),
+      external_threads: '0',
       temp_directory: join(this.folder, 'spill'),
     })
     const connection = await instance.connect()

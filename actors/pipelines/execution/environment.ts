@@ -22,6 +22,7 @@ export interface PipelinesConfig {
   /** A folder, or `s3:NAME` for a connection of the system project. */
   readonly artifacts?: string | undefined
   readonly artifactRuns: number
+  readonly alerts?: readonly unknown[] | undefined
   readonly exports?: readonly EventExport[] | undefined
   /** Set only for a run without a server: the folders of the definition and of its state. */
   readonly localFolder?: string

@@ -14,7 +14,8 @@ export const alertActor = defineActor('pipeline-alert', {
   state: (key: string): AlertSelf['state'] => ({ index: Number(key), queue: [] }),
   on: {
     add(self: AlertSelf, alert: Alert): void {
-      if (self.state.queue.length >= waitingAlertsMax) self.log.warn(`The queue is full; dropped the alert "${alert.title}"`)
+      if (self.state.queue.length >= waitingAlertsMax)
+        self.log.warn(`The queue is full; dropped the alert "${alert.title}"`)
       else if (self.state.queue.push(alert) === 1) self.after(0, 'send', undefined, { durable: true })
     },
     send(self: AlertSelf): void {

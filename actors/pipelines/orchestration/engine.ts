@@ -1,6 +1,7 @@
 // What a node needs in order to run pipelines, with or without a server.
 import { mkdirSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { alertActor } from './alert-actor.ts'
 import { catalogActor } from './catalog-actor.ts'
 import { exportActor } from './export-actor.ts'
 import { pipelineActor } from './pipeline-actor.ts'
@@ -14,6 +15,7 @@ export const entities: NonNullable<App['spec']['entities']> = [
   runActor,
   taskActor,
   exportActor,
+  alertActor,
 ]
 
 /** Removes the temporary folders that earlier processes have left. */

@@ -60,6 +60,8 @@ export interface PipelineState extends Settings {
   versions: readonly Version[]
   runs: readonly RunSummary[]
   lastNumber: number
+  /** The first run that has failed since the last success. */
+  failingSince?: number | undefined
   totals: Readonly<Record<string, number>>
 }
 
@@ -119,6 +121,8 @@ export const pipelineEvents = {
     }
     runChanged(state, summary)
     state.totals = totals
+    if (result.status === 'failed') state.failingSince ??= result.number
+    if (result.status === 'succeeded') state.failingSince = undefined
     state.checkpoints = { ...state.checkpoints, ...checkpoints }
     state.partlyLoaded = isPartlyLoaded ? result.number : undefined
   },

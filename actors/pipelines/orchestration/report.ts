@@ -1,14 +1,23 @@
-// Reports a finished run to the log and the configured exports.
+// Reports a finished run to the log, the alert targets and the exports.
+import { appSettings } from 'troupe'
+import { alertActor } from './alert-actor.ts'
 import { exportEvents } from './export-actor.ts'
 import { durationOf } from './pipeline-state.ts'
 import type { Self } from 'troupe'
+import type { Alert } from 'troupe/healing'
+import type { PipelinesConfig } from '../execution/environment.ts'
 import type { PipelineState, RunSummary } from './pipeline-state.ts'
 
 export function reportRun(
-  self: Pick<Self, 'ref' | 'entity' | 'lookup' | 'log'>,
-  { project, name }: PipelineState,
+  self: Pick<Self, 'ref' | 'entity' | 'log'>,
+  state: PipelineState,
   run: RunSummary,
 ): void {
+  const { project, name } = state
+  for (const index of appSettings<PipelinesConfig>(self, 'pipelines').config.alerts?.keys() ?? []) {
+    for (const alert of alertsOf(state, run))
+      self.entity(alertActor, String(index)).tell('add', alert, { reliable: true })
+  }
   if (run.status === 'failed') self.log.warn(`Run ${run.number} failed`, { code: run.fault?.code })
   exportEvents(self, 'run', () => [
     {
@@ -26,4 +35,37 @@ export function reportRun(
       rows_rejected: run.rowsRejected,
     },
   ])
+}
+
+/** A series of failures is one alert, which the next success resolves. Messages of faults may quote data, and are left out. */
+function* alertsOf({ project, name, id, failingSince }: PipelineState, run: RunSummary): Generator<Alert> {
+  const subject = `Pipeline ${project}/${name}`
+  const failure = {
+    source: 'pipelines',
+    id: `${id}-${failingSince ?? run.number}`,
+    severity: 'critical',
+  } as const
+  const details = `See: troupe pipeline status ${name} ${run.number} --project ${project}`
+  if (run.status === 'failed' && failingSince === undefined) {
+    yield {
+      ...failure,
+      status: 'firing',
+      title: `${subject} failed`,
+      text: `The fault is ${run.fault?.code}. ${details}`,
+    }
+  }
+  if (run.status === 'succeeded' && failingSince !== undefined) {
+    yield { ...failure, status: 'resolved', title: `${subject} succeeded again`, text: details }
+  }
+  if (run.anomalies !== undefined && run.anomalies.length > 0) {
+    const text = [...run.anomalies, details].join('. ')
+    yield {
+      source: 'pipelines',
+      id: `${id}-${run.number}-unusual`,
+      severity: 'warning',
+      status: 'firing',
+      title: `${subject} had an unusual run`,
+      text,
+    }
+  }
 }

@@ -35,9 +35,11 @@ export const app: App = defineApp({
       param.count('runs of each pipeline whose rows are kept', { min: 1, max: 500 }),
       10,
     ),
+    alerts: param.option(param.json<unknown[]>('webhook, Slack or SMTP targets for failed and unusual runs')),
     exports: param.option(param.json<EventExport[]>('sinks for run, task and audit events')),
   },
-  start({ config: { exports = [], artifacts }, dataDir, node, log }) {
+  async start({ config: { exports = [], artifacts, alerts }, dataDir, node, log }) {
+    if (alerts !== undefined) (await import('troupe/healing')).parseAlertTargets(alerts)
     if (!Array.isArray(exports) || !exports.every(isExport)) {
       throw new Fault(
         'config-invalid',

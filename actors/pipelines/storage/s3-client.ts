@@ -90,7 +90,7 @@ export class S3Client {
     method: string,
     key: string,
     query: Record<string, string> = {},
-    body?: Buffer | string,
+    body?: Buffer<ArrayBuffer> | string,
   ): Promise<string> {
     return (await this.#request(method, key, query, body)).text()
   }
@@ -99,7 +99,7 @@ export class S3Client {
     method: string,
     key: string,
     query: Record<string, string> = {},
-    body?: Buffer | string,
+    body?: Buffer<ArrayBuffer> | string,
   ): Promise<Response> {
     const { endpoint, bucket, region = 'us-east-1', accessKeyId, secretAccessKey } = this.#options
     if (key.split('/').includes('..')) {

@@ -5,25 +5,47 @@ import type { ReactNode } from 'react'
 import type { Connector, OptionSpec } from '../connectors/connector.ts'
 import type { ConnectionView } from '../service/connector-commands.ts'
 
-const settingsOf = (connector: Connector | undefined) => Object.entries(connector?.options ?? {}).filter(([, { scope }]) => scope === 'connection')
+const settingsOf = (connector: Connector | undefined) =>
+  Object.entries(connector?.options ?? {}).filter(([, { scope }]) => scope === 'connection')
 
-export function ConnectionDialog({ project, connection, onClose }: { project: string; connection: ConnectionView; onClose: () => void }): ReactNode {
+export function ConnectionDialog({
+  project,
+  connection,
+  onClose,
+}: {
+  project: string
+  connection: ConnectionView
+  onClose: () => void
+}): ReactNode {
   const { data: connectors = [] } = useCommand<Connector[]>('connector types', {})
   const [type, setType] = useState(connection.connector)
   const connector = connectors.find(({ name }) => name === type)
   async function save(values: Record<string, string>): Promise<void> {
-    const options = settingsOf(connector).map(([name, spec]) => [name, parseOption(values[`option.${name}`] ?? '', spec)] as const)
-    await call('connector save', { project, name: values['name'], connector: type, options: Object.fromEntries(options) })
+    const options = settingsOf(connector).map(
+      ([name, spec]) => [name, parseOption(values[`option.${name}`] ?? '', spec)] as const,
+    )
+    await call('connector save', {
+      project,
+      name: values['name'],
+      connector: type,
+      options: Object.fromEntries(options),
+    })
     onClose()
   }
-  const choices = connectors.filter((each) => settingsOf(each).length > 0).map(({ name, title }) => ({ value: name, label: title }))
+  const choices = connectors
+    .filter((each) => settingsOf(each).length > 0)
+    .map(({ name, title }) => ({ value: name, label: title }))
   return (
     <Dialog title="Connection" onClose={onClose}>
       <Form submit="Save connection" success="Saved" onSubmit={save}>
         <Field label="Name" name="name" defaultValue={connection.name} required />
         <Field label="Connector" options={choices} value={type} onChange={setType} />
-        {settingsOf(connector).map(([name, spec]) => <OptionField key={`${type} ${name}`} name={name} spec={spec} saved={connection.options[name]} />)}
-        <Facts items={{ Reads: connector?.guarantees.read ?? 'no', Writes: connector?.guarantees.write ?? 'no' }} />
+        {settingsOf(connector).map(([name, spec]) => (
+          <OptionField key={`${type} ${name}`} name={name} spec={spec} saved={connection.options[name]} />
+        ))}
+        <Facts
+          items={{ Reads: connector?.guarantees.read ?? 'no', Writes: connector?.guarantees.write ?? 'no' }}
+        />
       </Form>
     </Dialog>
   )

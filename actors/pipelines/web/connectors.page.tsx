@@ -1,6 +1,21 @@
 // A project's connections and files, and the schema and rows of a source.
 import { useState } from 'react'
-import { Button, call, Card, Field, Form, Grid, Loaded, Notice, Page, parseJson, Row, Table, useCommand, useUrlState } from 'troupe/inspector'
+import {
+  Button,
+  call,
+  Card,
+  Field,
+  Form,
+  Grid,
+  Loaded,
+  Notice,
+  Page,
+  parseJson,
+  Row,
+  Table,
+  useCommand,
+  useUrlState,
+} from 'troupe/inspector'
 import { ConnectionDialog } from './connection-dialog.tsx'
 import { ErDiagram } from './er-diagram.tsx'
 import { WithProject } from './project.tsx'
@@ -28,14 +43,42 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
   }
   const actionsOf = (connection: ConnectionView): ReactNode => (
     <Row>
-      <Button disabled={!can('editor')} onClick={() => explore({ connection: connection.name })}>Explore</Button>
-      <Button disabled={!can('owner')} onClick={() => setEdited(connection)}>Edit</Button>
-      <Button danger disabled={!can('owner')} confirm={`Delete ${connection.name}?`} onClick={() => call('connector delete', { project, name: connection.name })}>Delete</Button>
+      <Button disabled={!can('editor')} onClick={() => explore({ connection: connection.name })}>
+        Explore
+      </Button>
+      <Button disabled={!can('owner')} onClick={() => setEdited(connection)}>
+        Edit
+      </Button>
+      <Button
+        danger
+        disabled={!can('owner')}
+        confirm={`Delete ${connection.name}?`}
+        onClick={() => call('connector delete', { project, name: connection.name })}
+      >
+        Delete
+      </Button>
     </Row>
   )
-  const add = <Button primary disabled={!can('owner')} onClick={() => setEdited({ name: '', connector: 'postgres', options: {} })}>Add connection</Button>
+  const add = (
+    <Button
+      primary
+      disabled={!can('owner')}
+      onClick={() => setEdited({ name: '', connector: 'postgres', options: {} })}
+    >
+      Add connection
+    </Button>
+  )
   return (
-    <Page title="Connectors" description="Connections and files for the pipelines of a project. Credentials are kept in the vault." actions={<>{picker}{add}</>}>
+    <Page
+      title="Connectors"
+      description="Connections and files for the pipelines of a project. Credentials are kept in the vault."
+      actions={
+        <>
+          {picker}
+          {add}
+        </>
+      }
+    >
       <Card title="Connections" flush>
         <Loaded query={query}>
           {(rows) => (
@@ -47,7 +90,13 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
               columns={[
                 { title: 'Name', cell: ({ name }) => name },
                 { title: 'Connector', cell: ({ connector }) => connector },
-                { title: 'Settings', cell: ({ options }) => Object.entries(options).map(([name, value]) => `${name}: ${String(value)}`).join(', ') },
+                {
+                  title: 'Settings',
+                  cell: ({ options }) =>
+                    Object.entries(options)
+                      .map(([name, value]) => `${name}: ${String(value)}`)
+                      .join(', '),
+                },
                 { title: 'Actions', cell: actionsOf },
               ]}
             />
@@ -58,18 +107,32 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
         <Grid>
           <Card title="Upload a file">
             <Form reset submit="Upload" success="Uploaded" onSubmit={upload}>
-              <Field label="File" name="file" type="file" hint="CSV, JSON, Parquet, XLSX or SQLite. It replaces a file of the same name." required />
+              <Field
+                label="File"
+                name="file"
+                type="file"
+                hint="CSV, JSON, Parquet, XLSX or SQLite. It replaces a file of the same name."
+                required
+              />
             </Form>
           </Card>
           <Card title="Explore a source">
             <Form<{ text: string }> key={source} submit="Show" onSubmit={({ text }) => setSource(text)}>
-              <Field label="Source" name="text" defaultValue={source} hint='A file name, or options such as {connection: "bus", topic: "orders"}' required />
+              <Field
+                label="Source"
+                name="text"
+                defaultValue={source}
+                hint='A file name, or options such as {connection: "bus", topic: "orders"}'
+                required
+              />
             </Form>
           </Card>
         </Grid>
       )}
       {source !== '' && <Source key={source} project={project} text={source} />}
-      {edited && <ConnectionDialog project={project} connection={edited} onClose={() => setEdited(undefined)} />}
+      {edited && (
+        <ConnectionDialog project={project} connection={edited} onClose={() => setEdited(undefined)} />
+      )}
     </Page>
   )
 }
@@ -86,7 +149,10 @@ function Source({ project, text }: { project: string; text: string }): ReactNode
   const schema = useCommand<SourceTable[]>('connector schema', { project, source: endpointOf(text) })
   const [selected, select] = useState<string>()
   const table = schema.data?.find(({ name }) => name === selected) ?? schema.data?.[0]
-  const rows = useCommand<Preview & { rejected: { reason: string }[] }>('connector preview', table ? { project, source: table.read, limit: 20 } : null)
+  const rows = useCommand<Preview & { rejected: { reason: string }[] }>(
+    'connector preview',
+    table ? { project, source: table.read, limit: 20 } : null,
+  )
   const rejected = rows.data?.rejected[0]
   return (
     <>

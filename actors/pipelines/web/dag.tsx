@@ -8,19 +8,36 @@ import type { RunView } from '../orchestration/pipeline-client.ts'
 
 export function Dag({ pipeline, issues = [] }: { pipeline: Pipeline; issues?: readonly Issue[] }): ReactNode {
   const tasks = Object.entries(pipeline.tasks)
-  const invalid = new Set(issues.filter(({ severity }) => severity === 'error').map(({ path }) => path.split('.')[1]))
+  const invalid = new Set(
+    issues.filter(({ severity }) => severity === 'error').map(({ path }) => path.split('.')[1]),
+  )
   return (
     <Graph
       label="Tasks"
       height={280}
-      nodes={tasks.map(([id, task]) => ({ id, label: id, detail: kindOf(task), tone: invalid.has(id) ? 'bad' : 'neutral' }))}
-      edges={tasks.flatMap(([to, { inputs = [], after = [] }]) => inputs.concat(after).map((from) => ({ from, to, dashed: !inputs.includes(from) })))}
+      nodes={tasks.map(([id, task]) => ({
+        id,
+        label: id,
+        detail: kindOf(task),
+        tone: invalid.has(id) ? 'bad' : 'neutral',
+      }))}
+      edges={tasks.flatMap(([to, { inputs = [], after = [] }]) =>
+        inputs.concat(after).map((from) => ({ from, to, dashed: !inputs.includes(from) })),
+      )}
     />
   )
 }
 
-export function RunDag({ run, ...selection }: { run: RunView; selected: string | undefined; onSelect: (task: string) => void }): ReactNode {
-  const isCritical = (from: string, to: string): boolean => run.criticalPath[run.criticalPath.indexOf(to) - 1] === from
+export function RunDag({
+  run,
+  ...selection
+}: {
+  run: RunView
+  selected: string | undefined
+  onSelect: (task: string) => void
+}): ReactNode {
+  const isCritical = (from: string, to: string): boolean =>
+    run.criticalPath[run.criticalPath.indexOf(to) - 1] === from
   return (
     <Graph
       label="Tasks of the run"
@@ -31,7 +48,9 @@ export function RunDag({ run, ...selection }: { run: RunView; selected: string |
         detail: rows === undefined ? status : `${status} · ${formatNumber(rows)} rows`,
         tone: toneOf(status),
       }))}
-      edges={run.tasks.flatMap(({ name: to, dependencies }) => dependencies.map((from) => ({ from, to, tone: isCritical(from, to) ? 'info' : 'neutral' })))}
+      edges={run.tasks.flatMap(({ name: to, dependencies }) =>
+        dependencies.map((from) => ({ from, to, tone: isCritical(from, to) ? 'info' : 'neutral' })),
+      )}
       {...selection}
     />
   )

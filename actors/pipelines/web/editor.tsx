@@ -1,6 +1,19 @@
 // Edits a definition, with validation while typing and a dry run. An unsaved draft survives navigation.
 import { useEffect, useState } from 'react'
-import { Button, call, Card, Editor, ErrorNotice, Field, Form, navigate, Notice, Stack, Tabs, useCommand } from 'troupe/inspector'
+import {
+  Button,
+  call,
+  Card,
+  Editor,
+  ErrorNotice,
+  Field,
+  Form,
+  navigate,
+  Notice,
+  Stack,
+  Tabs,
+  useCommand,
+} from 'troupe/inspector'
 import { formatIssue } from '../definition/pipeline.ts'
 import { Dag } from './dag.tsx'
 import { RowsTable } from './rows-table.tsx'
@@ -14,13 +27,28 @@ interface Draft {
   readonly baseVersion: number
 }
 
-export function PipelineEditor({ project, name, initial, version }: { project: string; name: string; initial: string; version: number }): ReactNode {
+export function PipelineEditor({
+  project,
+  name,
+  initial,
+  version,
+}: {
+  project: string
+  name: string
+  initial: string
+  version: number
+}): ReactNode {
   const storageKey = `pipeline-draft/${project}/${name}`
-  const [draft, setDraft] = useState(() => JSON.parse(sessionStorage.getItem(storageKey) ?? 'null') as Draft | null)
+  const [draft, setDraft] = useState(
+    () => JSON.parse(sessionStorage.getItem(storageKey) ?? 'null') as Draft | null,
+  )
   const { text, baseVersion } = draft ?? { text: initial, baseVersion: version }
   const [settled, setSettled] = useState(text)
   const [dryRun, setDryRun] = useState<DryRun>()
-  const { data: validation, error } = useCommand<Validation>('pipeline validate', { project, definition: settled })
+  const { data: validation, error } = useCommand<Validation>('pipeline validate', {
+    project,
+    definition: settled,
+  })
   useEffect(() => {
     const timer = setTimeout(() => setSettled(text), 800)
     return () => clearTimeout(timer)
@@ -32,26 +60,49 @@ export function PipelineEditor({ project, name, initial, version }: { project: s
     setDryRun(undefined)
   }
   async function save({ message }: { message: string }): Promise<void> {
-    const saved = await call<Saved>('pipeline save', { project, definition: text, baseVersion, message: message || undefined })
+    const saved = await call<Saved>('pipeline save', {
+      project,
+      definition: text,
+      baseVersion,
+      message: message || undefined,
+    })
     change(null)
     navigate('pipelines', { project, name: saved.name })
   }
   const actions = (
     <>
-      <Button disabled={draft === null} confirm="Discard your changes?" onClick={() => change(null)}>Discard changes</Button>
-      <Button onClick={async () => setDryRun(await call<DryRun>('pipeline dry-run', { project, definition: text, limit: 20 }))}>Dry run</Button>
+      <Button disabled={draft === null} confirm="Discard your changes?" onClick={() => change(null)}>
+        Discard changes
+      </Button>
+      <Button
+        onClick={async () =>
+          setDryRun(await call<DryRun>('pipeline dry-run', { project, definition: text, limit: 20 }))
+        }
+      >
+        Dry run
+      </Button>
     </>
   )
   return (
     <Stack>
       <Card title="Definition" actions={actions}>
         <Stack>
-          <Editor label="Definition" language="yaml" height={380} value={text} onChange={(next) => change(next === initial ? null : { text: next, baseVersion })} />
+          <Editor
+            label="Definition"
+            language="yaml"
+            height={380}
+            value={text}
+            onChange={(next) => change(next === initial ? null : { text: next, baseVersion })}
+          />
           <ErrorNotice error={error} />
           {validation?.issues.map((issue) => (
-            <Notice key={formatIssue(issue)} tone={issue.severity === 'error' ? 'bad' : 'warn'}>{formatIssue(issue)}</Notice>
+            <Notice key={formatIssue(issue)} tone={issue.severity === 'error' ? 'bad' : 'warn'}>
+              {formatIssue(issue)}
+            </Notice>
           ))}
-          {validation?.isValid === true && settled === text && <Notice tone="good">The pipeline is valid.</Notice>}
+          {validation?.isValid === true && settled === text && (
+            <Notice tone="good">The pipeline is valid.</Notice>
+          )}
           <Form inline submit="Save version" success="Saved" onSubmit={save}>
             <Field label="What has changed" name="message" />
           </Form>
@@ -71,8 +122,19 @@ function DryRunResult({ result }: { result: DryRun }): ReactNode {
   const failed = result.tasks.find(({ fault }) => fault !== undefined)
   return (
     <Card title="Sample rows; nothing was written">
-      {failed && <Notice tone="bad">{failed.name}: {failed.fault?.message}</Notice>}
-      <Tabs param="sample" tabs={result.tasks.map((task) => ({ id: task.name, title: task.name, content: <RowsTable label={`Sample of ${task.name}`} preview={task} /> }))} />
+      {failed && (
+        <Notice tone="bad">
+          {failed.name}: {failed.fault?.message}
+        </Notice>
+      )}
+      <Tabs
+        param="sample"
+        tabs={result.tasks.map((task) => ({
+          id: task.name,
+          title: task.name,
+          content: <RowsTable label={`Sample of ${task.name}`} preview={task} />,
+        }))}
+      />
     </Card>
   )
 }

@@ -8,7 +8,13 @@ interface DiagramTable extends TableSchema {
   readonly foreignKeys: readonly (TableSchema['foreignKeys'][number] & { readonly isInferred?: boolean })[]
 }
 
-export function ErDiagram({ tables, onSelect }: { tables: readonly DiagramTable[]; onSelect?: (table: string) => void }): ReactNode {
+export function ErDiagram({
+  tables,
+  onSelect,
+}: {
+  tables: readonly DiagramTable[]
+  onSelect?: (table: string) => void
+}): ReactNode {
   const [selected, setSelected] = useState<string>()
   const table = tables.find(({ name }) => name === selected) ?? tables[0]
   return (
@@ -16,8 +22,19 @@ export function ErDiagram({ tables, onSelect }: { tables: readonly DiagramTable[
       <Graph
         label="Tables and foreign keys"
         height={tables.length > 4 ? 440 : 220}
-        nodes={tables.map(({ name, columns }) => ({ id: name, label: name, detail: `${columns.length} columns` }))}
-        edges={tables.flatMap(({ name, foreignKeys }) => foreignKeys.map((key) => ({ from: name, to: key.table, label: key.columns.join(', '), dashed: key.isInferred })))}
+        nodes={tables.map(({ name, columns }) => ({
+          id: name,
+          label: name,
+          detail: `${columns.length} columns`,
+        }))}
+        edges={tables.flatMap(({ name, foreignKeys }) =>
+          foreignKeys.map((key) => ({
+            from: name,
+            to: key.table,
+            label: key.columns.join(', '),
+            dashed: key.isInferred,
+          })),
+        )}
         selected={table?.name}
         onSelect={(name) => {
           setSelected(name)

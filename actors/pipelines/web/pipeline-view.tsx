@@ -1,6 +1,27 @@
 // One pipeline: its runs, definition, versions and triggers.
 import { useState } from 'react'
-import { Button, call, Card, Code, Facts, Field, Form, formatTime, Grid, Link, Loaded, navigate, Notice, Page, parseJson, Row, Stack, Table, Tabs, useCommand } from 'troupe/inspector'
+import {
+  Button,
+  call,
+  Card,
+  Code,
+  Facts,
+  Field,
+  Form,
+  formatTime,
+  Grid,
+  Link,
+  Loaded,
+  navigate,
+  Notice,
+  Page,
+  parseJson,
+  Row,
+  Stack,
+  Table,
+  Tabs,
+  useCommand,
+} from 'troupe/inspector'
 import { Dag } from './dag.tsx'
 import { PipelineEditor } from './editor.tsx'
 import { RunHistory, RunPanel } from './run-view.tsx'
@@ -11,7 +32,11 @@ import type { ProjectProps } from './project.tsx'
 type DetailProps = ProjectProps & { readonly details: PipelineDetails }
 
 export function PipelineView({ name, ...props }: ProjectProps & { name: string }): ReactNode {
-  const query = useCommand<PipelineDetails>('pipeline show', { project: props.project, name }, { refreshMs: 2000 })
+  const query = useCommand<PipelineDetails>(
+    'pipeline show',
+    { project: props.project, name },
+    { refreshMs: 2000 },
+  )
   return <Loaded query={query}>{(details) => <Details details={details} {...props} />}</Loaded>
 }
 
@@ -26,22 +51,63 @@ function Details(props: DetailProps): ReactNode {
   const target = { project, name }
   const actions =
     details.state === 'deleted' ? (
-      <Button primary disabled={!can('editor')} onClick={() => call('pipeline restore', target)}>Restore</Button>
+      <Button primary disabled={!can('editor')} onClick={() => call('pipeline restore', target)}>
+        Restore
+      </Button>
     ) : (
       <>
-        <Button danger disabled={!can('editor')} confirm={`Delete ${name} and cancel its runs?`} onClick={() => call('pipeline delete', target)}>Delete</Button>
-        <Button primary disabled={!can('runner')} onClick={() => start(project, name)}>Run now</Button>
+        <Button
+          danger
+          disabled={!can('editor')}
+          confirm={`Delete ${name} and cancel its runs?`}
+          onClick={() => call('pipeline delete', target)}
+        >
+          Delete
+        </Button>
+        <Button primary disabled={!can('runner')} onClick={() => start(project, name)}>
+          Run now
+        </Button>
       </>
     )
-  const latest = lastRun === undefined ? <Card title="No runs yet" flush><Dag pipeline={pipeline} /></Card> : <RunPanel {...target} latest={lastRun} can={can} />
+  const latest =
+    lastRun === undefined ? (
+      <Card title="No runs yet" flush>
+        <Dag pipeline={pipeline} />
+      </Card>
+    ) : (
+      <RunPanel {...target} latest={lastRun} can={can} />
+    )
   return (
-    <Page title={name} description={pipeline.description ?? `Version ${version}`} actions={<><Link page="pipelines" params={{ project }}>All pipelines</Link>{actions}</>}>
-      {partlyLoaded !== undefined && <Notice tone="warn">Run {partlyLoaded} may have loaded part of its rows. It must succeed before new rows are read.</Notice>}
+    <Page
+      title={name}
+      description={pipeline.description ?? `Version ${version}`}
+      actions={
+        <>
+          <Link page="pipelines" params={{ project }}>
+            All pipelines
+          </Link>
+          {actions}
+        </>
+      }
+    >
+      {partlyLoaded !== undefined && (
+        <Notice tone="warn">
+          Run {partlyLoaded} may have loaded part of its rows. It must succeed before new rows are read.
+        </Notice>
+      )}
       <Tabs
         tabs={[
           { id: 'run', title: 'Run', content: latest },
           { id: 'history', title: 'History', content: <RunHistory {...target} /> },
-          { id: 'definition', title: 'Definition', content: can('editor') ? <PipelineEditor {...target} initial={text} version={version} /> : <Code>{text}</Code> },
+          {
+            id: 'definition',
+            title: 'Definition',
+            content: can('editor') ? (
+              <PipelineEditor {...target} initial={text} version={version} />
+            ) : (
+              <Code>{text}</Code>
+            ),
+          },
           { id: 'versions', title: 'Versions', content: <Versions {...props} /> },
           { id: 'triggers', title: 'Triggers', content: <Triggers {...props} /> },
         ]}
@@ -52,9 +118,18 @@ function Details(props: DetailProps): ReactNode {
 
 function Versions({ project, can, details: { name, version: latest } }: DetailProps): ReactNode {
   const [at, setAt] = useState(latest)
-  const query = useCommand<{ version: number; saved: string; author: string; message?: string }[]>('pipeline versions', { project, name })
+  const query = useCommand<{ version: number; saved: string; author: string; message?: string }[]>(
+    'pipeline versions',
+    { project, name },
+  )
   const shown = useCommand<PipelineDetails>('pipeline show', { project, name, at })
-  const revert = () => call('pipeline save', { project, definition: shown.data?.text, baseVersion: latest, message: `Revert to version ${at}` })
+  const revert = () =>
+    call('pipeline save', {
+      project,
+      definition: shown.data?.text,
+      baseVersion: latest,
+      message: `Revert to version ${at}`,
+    })
   return (
     <Grid>
       <Card flush>
@@ -65,7 +140,10 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
               rows={rows}
               isSelected={({ version }) => version === at}
               columns={[
-                { title: 'Version', cell: ({ version }) => <Button onClick={() => setAt(version)}>{version}</Button> },
+                {
+                  title: 'Version',
+                  cell: ({ version }) => <Button onClick={() => setAt(version)}>{version}</Button>,
+                },
                 { title: 'Saved', cell: ({ saved }) => formatTime(saved) },
                 { title: 'Author', cell: ({ author }) => author },
                 { title: 'Change', cell: ({ message }) => message },
@@ -74,35 +152,78 @@ function Versions({ project, can, details: { name, version: latest } }: DetailPr
           )}
         </Loaded>
       </Card>
-      <Card title={`Version ${at}`} actions={<Button disabled={!can('editor') || at === latest} success="Saved as a new version" onClick={revert}>Revert to this</Button>}>
+      <Card
+        title={`Version ${at}`}
+        actions={
+          <Button
+            disabled={!can('editor') || at === latest}
+            success="Saved as a new version"
+            onClick={revert}
+          >
+            Revert to this
+          </Button>
+        }
+      >
         <Loaded query={shown}>{({ text }) => <Code>{text}</Code>}</Loaded>
       </Card>
     </Grid>
   )
 }
 
-function Triggers({ project, can, details: { name, state, pipeline, nextRun, hasWebhook } }: DetailProps): ReactNode {
+function Triggers({
+  project,
+  can,
+  details: { name, state, pipeline, nextRun, hasWebhook },
+}: DetailProps): ReactNode {
   const [webhook, setWebhook] = useState<{ path?: string; secret?: string }>({})
   const verb = state === 'paused' ? 'Resume' : 'Pause'
-  const changeWebhook = async (disable: boolean) => setWebhook(await call<typeof webhook>('pipeline webhook', { project, name, disable }))
+  const changeWebhook = async (disable: boolean) =>
+    setWebhook(await call<typeof webhook>('pipeline webhook', { project, name, disable }))
   return (
     <Grid>
-      <Card title="Schedule" actions={<Button disabled={!can('runner') || !pipeline.schedule} onClick={() => call(`pipeline ${verb.toLowerCase()}`, { project, name })}>{verb}</Button>}>
-        <Facts items={{ Cron: pipeline.schedule?.cron ?? 'none', 'Time zone': pipeline.schedule?.timeZone ?? 'UTC', 'Next run': nextRun ? formatTime(nextRun) : 'none' }} />
+      <Card
+        title="Schedule"
+        actions={
+          <Button
+            disabled={!can('runner') || !pipeline.schedule}
+            onClick={() => call(`pipeline ${verb.toLowerCase()}`, { project, name })}
+          >
+            {verb}
+          </Button>
+        }
+      >
+        <Facts
+          items={{
+            Cron: pipeline.schedule?.cron ?? 'none',
+            'Time zone': pipeline.schedule?.timeZone ?? 'UTC',
+            'Next run': nextRun ? formatTime(nextRun) : 'none',
+          }}
+        />
       </Card>
       <Card title="Webhook">
         <Stack>
           <p className="muted">Another system can start a run with a secret, which is shown only once.</p>
-          {webhook.secret && <Code>{`curl -X POST ${location.origin}${webhook.path} \\\n  -H 'X-Webhook-Secret: ${webhook.secret}'`}</Code>}
+          {webhook.secret && (
+            <Code>{`curl -X POST ${location.origin}${webhook.path} \\\n  -H 'X-Webhook-Secret: ${webhook.secret}'`}</Code>
+          )}
           <Row>
-            <Button disabled={!can('editor')} onClick={() => changeWebhook(false)}>{hasWebhook ? 'Replace secret' : 'Create secret'}</Button>
-            <Button disabled={!can('editor') || !hasWebhook} onClick={() => changeWebhook(true)}>Disable</Button>
+            <Button disabled={!can('editor')} onClick={() => changeWebhook(false)}>
+              {hasWebhook ? 'Replace secret' : 'Create secret'}
+            </Button>
+            <Button disabled={!can('editor') || !hasWebhook} onClick={() => changeWebhook(true)}>
+              Disable
+            </Button>
           </Row>
         </Stack>
       </Card>
       {can('runner') && (
         <Card title="Backfill">
-          <Form inline submit="Queue runs" success="Queued" onSubmit={(dates) => call('pipeline backfill', { project, name, ...dates })}>
+          <Form
+            inline
+            submit="Queue runs"
+            success="Queued"
+            onSubmit={(dates) => call('pipeline backfill', { project, name, ...dates })}
+          >
             <Field label="From" name="from" type="date" required />
             <Field label="To" name="to" type="date" required />
           </Form>
@@ -110,8 +231,16 @@ function Triggers({ project, can, details: { name, state, pipeline, nextRun, has
       )}
       {can('runner') && pipeline.params && (
         <Card title="Run with parameters">
-          <Form<{ params: string }> submit="Run" onSubmit={({ params }) => start(project, name, parseJson(params))}>
-            <Field label="Parameters" name="params" rows={4} defaultValue={JSON.stringify(pipeline.params, undefined, 2)} />
+          <Form<{ params: string }>
+            submit="Run"
+            onSubmit={({ params }) => start(project, name, parseJson(params))}
+          >
+            <Field
+              label="Parameters"
+              name="params"
+              rows={4}
+              defaultValue={JSON.stringify(pipeline.params, undefined, 2)}
+            />
           </Form>
         </Card>
       )}

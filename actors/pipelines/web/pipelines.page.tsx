@@ -1,5 +1,20 @@
 // The dashboard of a project's pipelines, and the entry to each of them.
-import { Button, Card, Empty, formatTime, Graph, Link, Loaded, navigate, Page, Stat, Stats, Table, useCommand, useUrlState } from 'troupe/inspector'
+import {
+  Button,
+  Card,
+  Empty,
+  formatTime,
+  Graph,
+  Link,
+  Loaded,
+  navigate,
+  Page,
+  Stat,
+  Stats,
+  Table,
+  useCommand,
+  useUrlState,
+} from 'troupe/inspector'
 import { PipelineEditor } from './editor.tsx'
 import { PipelineView } from './pipeline-view.tsx'
 import { WithProject } from './project.tsx'
@@ -37,16 +52,36 @@ function Pipelines(props: ProjectProps): ReactNode {
 }
 
 function Dashboard({ project, can, picker }: ProjectProps): ReactNode {
-  const query = useCommand<PipelineSummary[]>('pipeline list', { project, deleted: true }, { refreshMs: 2000 })
+  const query = useCommand<PipelineSummary[]>(
+    'pipeline list',
+    { project, deleted: true },
+    { refreshMs: 2000 },
+  )
   const live = query.data?.filter(({ state }) => state !== 'deleted') ?? []
   const alerts = live.filter(({ alert }) => alert !== undefined).length
-  const create = <Button primary disabled={!can('editor')} onClick={() => navigate('pipelines', { project, view: 'new' })}>New pipeline</Button>
+  const create = (
+    <Button primary disabled={!can('editor')} onClick={() => navigate('pipelines', { project, view: 'new' })}>
+      New pipeline
+    </Button>
+  )
   return (
-    <Page title="Pipelines" description="Move, check and redact tables on a schedule." actions={<>{picker}{create}</>}>
+    <Page
+      title="Pipelines"
+      description="Move, check and redact tables on a schedule."
+      actions={
+        <>
+          {picker}
+          {create}
+        </>
+      }
+    >
       <Stats>
         <Stat label="Pipelines" value={live.length} />
         <Stat label="Scheduled" value={live.filter(({ nextRun }) => nextRun !== undefined).length} />
-        <Stat label="Running or queued" value={live.filter(({ status }) => status === 'running' || status === 'queued').length} />
+        <Stat
+          label="Running or queued"
+          value={live.filter(({ status }) => status === 'running' || status === 'queued').length}
+        />
         <Stat label="Need attention" value={alerts} tone={alerts > 0 ? 'bad' : 'good'} />
       </Stats>
       <Card flush>
@@ -58,7 +93,14 @@ function Dashboard({ project, can, picker }: ProjectProps): ReactNode {
               rowKey={({ name }) => name}
               empty="This project has no pipelines yet"
               columns={[
-                { title: 'Name', cell: ({ name }) => <Link page="pipelines" params={{ project, name }}>{name}</Link> },
+                {
+                  title: 'Name',
+                  cell: ({ name }) => (
+                    <Link page="pipelines" params={{ project, name }}>
+                      {name}
+                    </Link>
+                  ),
+                },
                 { title: 'State', cell: ({ state }) => <Status value={state} /> },
                 { title: 'Last run', cell: ({ status }) => status && <Status value={status} /> },
                 { title: 'Schedule', cell: ({ schedule }) => schedule ?? 'manual' },
@@ -87,8 +129,14 @@ function Lineage({ project }: { project: string }): ReactNode {
           <Graph
             label="Lineage"
             height={300}
-            nodes={datasets.map((id) => ({ id, label: id.split(':').at(-1) ?? id, detail: id.split(':').slice(0, -1).join(':') || 'file' }))}
-            edges={flows.flatMap(({ pipeline, sources, target }) => sources.map((from) => ({ from, to: target, label: pipeline })))}
+            nodes={datasets.map((id) => ({
+              id,
+              label: id.split(':').at(-1) ?? id,
+              detail: id.split(':').slice(0, -1).join(':') || 'file',
+            }))}
+            edges={flows.flatMap(({ pipeline, sources, target }) =>
+              sources.map((from) => ({ from, to: target, label: pipeline })),
+            )}
           />
         )
       }}

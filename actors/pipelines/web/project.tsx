@@ -1,6 +1,19 @@
 // The selected project and the caller's roles in it.
 import { useState } from 'react'
-import { Button, call, Dialog, Empty, Field, Form, Loaded, navigate, Page, useCommand, useSession, useUrlState } from 'troupe/inspector'
+import {
+  Button,
+  call,
+  Dialog,
+  Empty,
+  Field,
+  Form,
+  Loaded,
+  navigate,
+  Page,
+  useCommand,
+  useSession,
+  useUrlState,
+} from 'troupe/inspector'
 import type { ReactNode } from 'react'
 
 export interface ProjectProps {
@@ -10,13 +23,22 @@ export interface ProjectProps {
   readonly picker: ReactNode
 }
 
-export function WithProject({ page, view: View }: { page: string; view: (props: ProjectProps) => ReactNode }): ReactNode {
+export function WithProject({
+  page,
+  view: View,
+}: {
+  page: string
+  view: (props: ProjectProps) => ReactNode
+}): ReactNode {
   const query = useCommand<{ name: string; roles: string[] }[]>('pipeline project list', {})
   const [chosen] = useUrlState('project')
   return (
     <Loaded query={query}>
       {(projects) => {
-        const project = chosen === '' ? (projects.find(({ name }) => name === 'default') ?? projects[0]) : projects.find(({ name }) => name === chosen)
+        const project =
+          chosen === ''
+            ? (projects.find(({ name }) => name === 'default') ?? projects[0])
+            : projects.find(({ name }) => name === chosen)
         if (project === undefined) {
           return (
             <Page title="No project">
@@ -24,14 +46,31 @@ export function WithProject({ page, view: View }: { page: string; view: (props: 
             </Page>
           )
         }
-        const picker = <ProjectPicker page={page} project={project.name} names={projects.map(({ name }) => name)} />
-        return <View key={project.name} project={project.name} can={(role) => project.roles.includes(`pipeline-${role}`)} picker={picker} />
+        const picker = (
+          <ProjectPicker page={page} project={project.name} names={projects.map(({ name }) => name)} />
+        )
+        return (
+          <View
+            key={project.name}
+            project={project.name}
+            can={(role) => project.roles.includes(`pipeline-${role}`)}
+            picker={picker}
+          />
+        )
       }}
     </Loaded>
   )
 }
 
-function ProjectPicker({ page, project, names }: { page: string; project: string; names: string[] }): ReactNode {
+function ProjectPicker({
+  page,
+  project,
+  names,
+}: {
+  page: string
+  project: string
+  names: string[]
+}): ReactNode {
   const [isOpen, setOpen] = useState(false)
   const session = useSession()
   async function create({ name }: { name: string }): Promise<void> {
@@ -41,8 +80,15 @@ function ProjectPicker({ page, project, names }: { page: string; project: string
   }
   return (
     <>
-      <select aria-label="Project" value={project} onChange={({ target }) => navigate(page, { project: target.value })}>
-        {names.map((name) => <option key={name}>{name}</option>)}
+      <select
+        className="button"
+        aria-label="Project"
+        value={project}
+        onChange={({ target }) => navigate(page, { project: target.value })}
+      >
+        {names.map((name) => (
+          <option key={name}>{name}</option>
+        ))}
       </select>
       {session.can('pipeline-owner') && <Button onClick={() => setOpen(true)}>New project</Button>}
       {isOpen && (

@@ -3,7 +3,13 @@ import { Table } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { Preview } from '../execution/inspect.ts'
 
-export function RowsTable({ label, preview }: { label: string; preview: Pick<Preview, 'columns' | 'rows'> }): ReactNode {
+export function RowsTable({
+  label,
+  preview,
+}: {
+  label: string
+  preview: Pick<Preview, 'columns' | 'rows'>
+}): ReactNode {
   return (
     <Table
       label={label}
@@ -12,7 +18,7 @@ export function RowsTable({ label, preview }: { label: string; preview: Pick<Pre
       columns={preview.columns.map(({ name, type }) => ({
         title: name,
         numeric: /^(\w*INT|INTEGER|DOUBLE|FLOAT|DECIMAL.*\))$/.test(type),
-        cell: (row) => <Value value={row[name] ?? null} type={type} />,
+        cell: (row: Preview['rows'][number]) => <Value value={row[name] ?? null} type={type} />,
       }))}
     />
   )

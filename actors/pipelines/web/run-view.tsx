@@ -1,5 +1,24 @@
 // A run with its live graph, logs and rows, and the history of runs.
-import { Button, call, Card, Chart, Code, formatDuration, formatNumber, formatTime, Grid, Link, Loaded, Notice, Stack, Stat, Stats, Table, useCommand, useUrlState } from 'troupe/inspector'
+import {
+  Button,
+  call,
+  Card,
+  Chart,
+  Code,
+  formatDuration,
+  formatNumber,
+  formatTime,
+  Grid,
+  Link,
+  Loaded,
+  Notice,
+  Stack,
+  Stat,
+  Stats,
+  Table,
+  useCommand,
+  useUrlState,
+} from 'troupe/inspector'
 import { RunDag } from './dag.tsx'
 import { RowsTable } from './rows-table.tsx'
 import { Status, toneOf } from './status.tsx'
@@ -14,28 +33,58 @@ type Access = Pick<ProjectProps, 'can'>
 const count = (value: number | undefined): string => (value === undefined ? '–' : formatNumber(value))
 const targetOf = ({ project, pipeline, number }: RunView) => ({ project, name: pipeline, run: number })
 
-export function RunPanel({ project, name, latest, can }: Access & { project: string; name: string; latest: number }): ReactNode {
+export function RunPanel({
+  project,
+  name,
+  latest,
+  can,
+}: Access & { project: string; name: string; latest: number }): ReactNode {
   const [number] = useUrlState('run', String(latest))
-  const query = useCommand<RunView>('pipeline status', { project, name, run: Number(number) }, { refreshMs: 1000 })
+  const query = useCommand<RunView>(
+    'pipeline status',
+    { project, name, run: Number(number) },
+    { refreshMs: 1000 },
+  )
   return <Loaded query={query}>{(run) => <Run run={run} can={can} />}</Loaded>
 }
 
 function Run({ run, can }: Access & { run: RunView }): ReactNode {
   const [selected, select] = useUrlState('task')
-  const task = run.tasks.find(({ name }) => name === selected) ?? run.tasks.find(({ status }) => status === 'failed') ?? run.tasks.at(-1)
-  const [verb, label] = run.endedMs === undefined ? ['cancel', 'Cancel run'] : ['rerun', 'Rerun unfinished tasks']
-  const action = run.status !== 'succeeded' && <Button disabled={!can('runner')} onClick={() => call(`pipeline ${verb}`, targetOf(run))}>{label}</Button>
+  const task =
+    run.tasks.find(({ name }) => name === selected) ??
+    run.tasks.find(({ status }) => status === 'failed') ??
+    run.tasks.at(-1)
+  const [verb, label] =
+    run.endedMs === undefined ? ['cancel', 'Cancel run'] : ['rerun', 'Rerun unfinished tasks']
+  const action = run.status !== 'succeeded' && (
+    <Button disabled={!can('runner')} onClick={() => call(`pipeline ${verb}`, targetOf(run))}>
+      {label}
+    </Button>
+  )
   return (
     <Stack>
       <Stats>
-        <Stat label={`Run ${run.number}`} value={run.status} tone={toneOf(run.status)} hint={`${run.trigger}, ${formatTime(run.logicalMs)}`} />
+        <Stat
+          label={`Run ${run.number}`}
+          value={run.status}
+          tone={toneOf(run.status)}
+          hint={`${run.trigger}, ${formatTime(run.logicalMs)}`}
+        />
         <Stat label="Duration" value={formatDuration(run.durationMs)} />
         <Stat label="Rows read" value={count(run.rowsRead)} />
         <Stat label="Rows written" value={count(run.rowsWritten)} />
         <Stat label="Rows rejected" value={count(run.rowsRejected)} />
       </Stats>
-      {run.fault && <Notice tone="bad">{run.fault.message}. {run.fault.hint}</Notice>}
-      {run.anomalies?.map((text) => <Notice key={text} tone="warn">{text}</Notice>)}
+      {run.fault && (
+        <Notice tone="bad">
+          {run.fault.message}. {run.fault.hint}
+        </Notice>
+      )}
+      {run.anomalies?.map((text) => (
+        <Notice key={text} tone="warn">
+          {text}
+        </Notice>
+      ))}
       <Card title="Tasks" actions={action}>
         <Stack>
           <RunDag run={run} selected={task?.name} onSelect={select} />
@@ -55,21 +104,43 @@ function Task({ run, task, can }: Access & { run: RunView; task: TaskView }): Re
     <>
       <Card title={`Task ${task.name}`} actions={<Status value={task.status} />}>
         <Stack>
-          <p className="muted">{task.node === undefined ? 'Not started' : `Attempt ${task.attempt} on ${task.node}, ${formatDuration(task.durationMs)}`}</p>
+          <p className="muted">
+            {task.node === undefined
+              ? 'Not started'
+              : `Attempt ${task.attempt} on ${task.node}, ${formatDuration(task.durationMs)}`}
+          </p>
           {task.fault && <Notice tone="bad">{task.fault.message}</Notice>}
           {lines.length > 0 && <Code>{lines.join('\n')}</Code>}
         </Stack>
       </Card>
-      {showsRows && task.rejected > 0 && <TaskRows title="Rejected rows" total={task.rejected} input={{ ...input, rejected: true }} />}
+      {showsRows && task.rejected > 0 && (
+        <TaskRows title="Rejected rows" total={task.rejected} input={{ ...input, rejected: true }} />
+      )}
       {showsRows && task.rows !== undefined && <TaskRows title="Output" total={task.rows} input={input} />}
     </>
   )
 }
 
-function TaskRows({ title, total, input }: { title: string; total: number; input: Record<string, unknown> }): ReactNode {
+function TaskRows({
+  title,
+  total,
+  input,
+}: {
+  title: string
+  total: number
+  input: Record<string, unknown>
+}): ReactNode {
   const query = useCommand<Preview>('pipeline rows', input)
   return (
-    <Card title={title} actions={<span className="muted">{count(query.data?.rows.length)} of {count(total)}</span>} flush>
+    <Card
+      title={title}
+      actions={
+        <span className="muted">
+          {count(query.data?.rows.length)} of {count(total)}
+        </span>
+      }
+      flush
+    >
       <Loaded query={query}>{(preview) => <RowsTable label={title} preview={preview} />}</Loaded>
     </Card>
   )
@@ -77,17 +148,31 @@ function TaskRows({ title, total, input }: { title: string; total: number; input
 
 export function RunHistory({ project, name }: { project: string; name: string }): ReactNode {
   const query = useCommand<RunRow[]>('pipeline runs', { project, name, limit: 500 }, { refreshMs: 3000 })
-  const charted = (query.data ?? []).filter(({ status }) => status === 'succeeded').toSorted((a, b) => a.time.localeCompare(b.time))
+  const charted = (query.data ?? [])
+    .filter(({ status }) => status === 'succeeded')
+    .toSorted((a, b) => a.time.localeCompare(b.time))
   const times = charted.map(({ time }) => Date.parse(time))
   return (
     <Stack>
       {charted.length > 1 && (
         <Grid>
           <Card title="Rows">
-            <Chart label="Rows of each run" times={times} series={(['read', 'written', 'rejected'] as const).map((label) => ({ label, values: charted.map((run) => run[label] ?? 0) }))} />
+            <Chart
+              label="Rows of each run"
+              times={times}
+              series={(['read', 'written', 'rejected'] as const).map((label) => ({
+                label,
+                values: charted.map((run) => run[label] ?? 0),
+              }))}
+            />
           </Card>
           <Card title="Duration">
-            <Chart label="Duration of each run" times={times} format={formatDuration} series={[{ label: 'duration', values: charted.map(({ durationMs }) => durationMs) }]} />
+            <Chart
+              label="Duration of each run"
+              times={times}
+              format={formatDuration}
+              series={[{ label: 'duration', values: charted.map(({ durationMs }) => durationMs) }]}
+            />
           </Card>
         </Grid>
       )}
@@ -99,7 +184,14 @@ export function RunHistory({ project, name }: { project: string; name: string })
               rows={rows}
               empty="No runs yet"
               columns={[
-                { title: 'Run', cell: ({ number }) => <Link page="pipelines" params={{ project, name, run: number }}>Run {number}</Link> },
+                {
+                  title: 'Run',
+                  cell: ({ number }) => (
+                    <Link page="pipelines" params={{ project, name, run: number }}>
+                      Run {number}
+                    </Link>
+                  ),
+                },
                 { title: 'Status', cell: ({ status }) => <Status value={status} /> },
                 { title: 'Trigger', cell: ({ trigger }) => trigger },
                 { title: 'Time', cell: ({ time }) => formatTime(time) },

@@ -3,7 +3,13 @@ import { Badge } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { Tone } from 'troupe/inspector'
 
-const tones: Readonly<Record<string, Tone>> = { running: 'info', succeeded: 'good', retrying: 'warn', paused: 'warn', failed: 'bad' }
+const tones: Readonly<Record<string, Tone>> = {
+  running: 'info',
+  succeeded: 'good',
+  retrying: 'warn',
+  paused: 'warn',
+  failed: 'bad',
+}
 
 export function toneOf(status: string): Tone {
   return tones[status] ?? 'neutral'

@@ -18,17 +18,25 @@ describe.skipIf(postgresBin() === undefined)('change capture', () => {
         connections: { db: { connector: 'postgres', url: server.url } },
         tasks: {
           [table]: { read: { connection: 'db', connector: 'postgres-cdc', table } },
-          copy: { inputs: [table], write: { connection: 'db', table: `${table}_copy`, mode: 'upsert', key: ['id'] } },
+          copy: {
+            inputs: [table],
+            write: { connection: 'db', table: `${table}_copy`, mode: 'upsert', key: ['id'] },
+          },
           history: { inputs: [table], write: { path: 'log.db', table: 'log', mode: 'append' } },
         },
       })
     async function expectSynchronized() {
       const result = await run()
       expect(result.fault).toBeUndefined()
-      expect(await server.query(`TABLE ${table}_copy ORDER BY id`)).toEqual(await server.query(`TABLE ${table} ORDER BY id`))
+      expect(await server.query(`TABLE ${table}_copy ORDER BY id`)).toEqual(
+        await server.query(`TABLE ${table} ORDER BY id`),
+      )
       return result
     }
-    const slot = () => server.query(`SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name LIKE 'troupe_${table}%'`)
+    const slot = () =>
+      server.query(
+        `SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name LIKE 'troupe_${table}%'`,
+      )
     return { ...local, run, expectSynchronized, slot }
   }
 
@@ -56,12 +64,17 @@ describe.skipIf(postgresBin() === undefined)('change capture', () => {
     let isWriting = true
     let count = 0
     const writing = (async () => {
-      for (; isWriting; count++) await Promise.all([server.query('INSERT INTO busy DEFAULT VALUES'), setTimeout(10)])
+      for (; isWriting; count++)
+        await Promise.all([server.query('INSERT INTO busy DEFAULT VALUES'), setTimeout(10)])
     })()
-    await run().then(run).finally(() => (isWriting = false))
+    await run()
+      .then(run)
+      .finally(() => (isWriting = false))
     await writing
     await expectSynchronized()
-    expect(sql('log.db', 'SELECT count(id) AS rows, count(DISTINCT id) AS ids FROM log')).toEqual([{ rows: count, ids: count }])
+    expect(sql('log.db', 'SELECT count(id) AS rows, count(DISTINCT id) AS ids FROM log')).toEqual([
+      { rows: count, ids: count },
+    ])
   })
 
   test('confirms a position only after every sink has committed, also across a server crash', async () => {
@@ -69,7 +82,9 @@ describe.skipIf(postgresBin() === undefined)('change capture', () => {
     const { run, expectSynchronized, slot, sql } = replicate('guarded')
     await expectSynchronized()
     const before = await slot()
-    await server.query('ALTER TABLE guarded_copy ADD CONSTRAINT small CHECK (id < 2); INSERT INTO guarded VALUES (1), (2)')
+    await server.query(
+      'ALTER TABLE guarded_copy ADD CONSTRAINT small CHECK (id < 2); INSERT INTO guarded VALUES (1), (2)',
+    )
     expect((await run()).status).toBe('failed')
     expect(await slot()).toEqual(before)
     await server.query('ALTER TABLE guarded_copy DROP CONSTRAINT small')

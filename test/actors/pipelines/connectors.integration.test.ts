@@ -36,20 +36,29 @@ describe('http', () => {
       const base = await api(({ url, body, raw }, response) => {
         if (raw.method === 'POST') return void pages.set(raw.headers['idempotency-key'], body)
         const page = Number(url.searchParams.get('page'))
-        if (page + 1 < pages.size) response.setHeader('link', `</?page=0>; rel="first", </?page=${page + 1}>; rel="next"`)
+        if (page + 1 < pages.size)
+          response.setHeader('link', `</?page=0>; rel="first", </?page=${page + 1}>; rel="next"`)
         return [...pages.values()][page] ?? []
       })
       return { connector: 'http', url: base }
     },
   })
 
-  test.each([{ pageParam: 'page' }, { offsetParam: 'from' }, { next: 'meta.token', tokenParam: 'from' }, { next: 'meta.url' }])('pages with %j and waits when throttled', async (paging) => {
+  test.each([
+    { pageParam: 'page' },
+    { offsetParam: 'from' },
+    { next: 'meta.token', tokenParam: 'from' },
+    { next: 'meta.url' },
+  ])('pages with %j and waits when throttled', async (paging) => {
     let requests = 0
     const base = await api(({ url: { searchParams: query }, raw }, response) => {
       if (raw.headers.authorization !== 'Bearer secret') return void response.writeHead(401)
       if (++requests === 2) return void response.writeHead(429, { 'retry-after': '0' })
       const from = query.has('page') ? 2 * (Number(query.get('page')) - 1) : Number(query.get('from'))
-      return { items: [0, 1, 2, 3, 4].slice(from, from + 2), meta: from < 4 ? { token: from + 2, url: `?from=${from + 2}` } : {} }
+      return {
+        items: [0, 1, 2, 3, 4].slice(from, from + 2),
+        meta: from < 4 ? { token: from + 2, url: `?from=${from + 2}` } : {},
+      }
     })
     const { rows } = await project().read({ connector: 'http', url: base, token: 'secret', ...paging })
     expect(rows.map(({ value }) => value)).toEqual([0, 1, 2, 3, 4])
@@ -66,7 +75,12 @@ describe('http', () => {
 })
 
 /** Runs the contract, and returns a function that declares further tests with the server. */
-function withServer(connector: keyof typeof servers, kind: ConnectorSubject['kind'], dataset: (name: string) => object, isAtLeastOnce = false) {
+function withServer(
+  connector: keyof typeof servers,
+  kind: ConnectorSubject['kind'],
+  dataset: (name: string) => object,
+  isAtLeastOnce = false,
+) {
   let server: Server | undefined
   beforeAll(async () => void (server = await servers[connector]()), 600_000)
   afterAll(() => server?.[Symbol.asyncDispose]())
@@ -82,15 +96,32 @@ function withServer(connector: keyof typeof servers, kind: ConnectorSubject['kin
     serverTest('receives run, task and audit events', async () => {
       const { read, write } = project()
       const kinds = ['run', 'task', 'audit']
-      const exports = kinds.map((events) => ({ events, connection: 'bus', ...dataset('events'), ...(kind === 'table' && { mode: 'append' }) }))
-      await write({ ...endpoint('events'), ...(kind === 'table' && { mode: 'append' }) }, [{ status: 'none' }])
+      const exports = kinds.map((events) => ({
+        events,
+        connection: 'bus',
+        ...dataset('events'),
+        ...(kind === 'table' && { mode: 'append' }),
+      }))
+      await write({ ...endpoint('events'), ...(kind === 'table' && { mode: 'append' }) }, [
+        { status: 'none' },
+      ])
       await read(endpoint('events'))
       await using service = await serveInProcess({ apps: ['pipelines'], config: { pipelines: { exports } } })
-      await service.call('connector save', { project: 'system', name: 'bus', connector, options: server!.connection })
+      await service.call('connector save', {
+        project: 'system',
+        name: 'bus',
+        connector,
+        options: server!.connection,
+      })
       await service.call('pipeline save', { definition: 'name: idle\ntasks: { rest: { waitMs: 0 } }' })
       await service.call('pipeline run', { name: 'idle' })
-      const expected = [{ trigger: 'manual', status: 'succeeded' }, { task: 'rest', attempts: 1 }, { action: 'pipeline save', caller: 'admin' }]
-      await expect.poll(async () => (await read(endpoint('events'))).rows, { ...eventually, interval: 1000 })
+      const expected = [
+        { trigger: 'manual', status: 'succeeded' },
+        { task: 'rest', attempts: 1 },
+        { action: 'pipeline save', caller: 'admin' },
+      ]
+      await expect
+        .poll(async () => (await read(endpoint('events'))).rows, { ...eventually, interval: 1000 })
         .toEqual(expect.arrayContaining(expected.map((event) => expect.objectContaining(event))))
     })
   }
@@ -105,7 +136,12 @@ describe('postgres', () => {
       CREATE TABLE typed (id int REFERENCES parent, ok bool, bytes bytea, doc jsonb, list int[], key uuid, at timestamp, ratio float8, sum numeric, note text);
       INSERT INTO typed VALUES (1, true, '\\x00ff', '{"a": [1.10]}', '{1,2}', gen_random_uuid(), 'infinity', 'NaN', 1.50, E'a\\r\\n\\\\.\\n');
       CREATE TABLE copied (LIKE typed)`)
-    const run = await project().run({ tasks: { a: { read: { ...connection, query: 'TABLE typed;' } }, b: { inputs: ['a'], write: { ...connection, table: 'copied', mode: 'append' } } } })
+    const run = await project().run({
+      tasks: {
+        a: { read: { ...connection, query: 'TABLE typed;' } },
+        b: { inputs: ['a'], write: { ...connection, table: 'copied', mode: 'append' } },
+      },
+    })
     expect(run.fault).toBeUndefined()
     expect(await query('TABLE copied')).toEqual(await query('TABLE typed'))
     const typed = (await describeSource(connection)).find(({ name }) => name === 'typed')
@@ -114,7 +150,9 @@ describe('postgres', () => {
 
   serverTest('does not let a source query write', async (connection, { query }) => {
     await query('CREATE SEQUENCE counter')
-    await expect(project().read({ ...connection, query: `SELECT nextval('counter')` })).rejects.toThrow('read-only')
+    await expect(project().read({ ...connection, query: `SELECT nextval('counter')` })).rejects.toThrow(
+      'read-only',
+    )
   })
 })
 
@@ -123,7 +161,9 @@ describe('clickhouse', () => {
 
   serverTest('reads times in UTC and unsigned integers exactly', async (connection) => {
     const query = `SELECT toDateTime(86400, 'Asia/Tokyo') AS at, 18446744073709551615 AS big`
-    expect((await project().read({ ...connection, query })).rows).toEqual([{ at: '1970-01-02T00:00:00Z', big: '18446744073709551615' }])
+    expect((await project().read({ ...connection, query })).rows).toEqual([
+      { at: '1970-01-02T00:00:00Z', big: '18446744073709551615' },
+    ])
   })
 })
 
@@ -144,9 +184,14 @@ describe('s3', () => {
   })
 
   serverTest('holds the results of a run', async ({ connector, ...options }) => {
-    await using service = await serveInProcess({ apps: ['pipelines'], config: { pipelines: { artifacts: 's3:store' } } })
+    await using service = await serveInProcess({
+      apps: ['pipelines'],
+      config: { pipelines: { artifacts: 's3:store' } },
+    })
     await service.call('connector save', { project: 'system', name: 'store', connector, options })
-    await service.call('pipeline save', { definition: 'name: p\ntasks: { a: { sql: SELECT 1 AS n }, b: { inputs: [a], sql: FROM a } }' })
+    await service.call('pipeline save', {
+      definition: 'name: p\ntasks: { a: { sql: SELECT 1 AS n }, b: { inputs: [a], sql: FROM a } }',
+    })
     await service.call('pipeline run', { name: 'p', wait: true })
     expect(await service.call('pipeline rows', { name: 'p', task: 'b' })).toMatchObject({ rows: [{ n: 1 }] })
     expect(await s3Store(options).list('runs')).toHaveLength(2)

@@ -24,33 +24,62 @@ test.each([
   ['{ read: { path: missing.csv } }', 'no file'],
 ])('reports %s with its line', async (task, message) => {
   const { environment } = project({ 'a.csv': 'id,amount\n1,2' })
-  const { isValid, issues } = await validatePipeline(`name: p\ntasks:\n  b: ${task}\n  a: { read: { path: a.csv, cursor: id } }`, { environment })
-  expect({ isValid, issues }).toMatchObject({ isValid: false, issues: [{ line: 3, message: expect.stringContaining(message) }] })
+  const { isValid, issues } = await validatePipeline(
+    `name: p\ntasks:\n  b: ${task}\n  a: { read: { path: a.csv, cursor: id } }`,
+    { environment },
+  )
+  expect({ isValid, issues }).toMatchObject({
+    isValid: false,
+    issues: [{ line: 3, message: expect.stringContaining(message) }],
+  })
 })
 
-test.each(['', '[', 'a: &a [*a]', 'name: ../p\ntasks: { a: { waitMs: 0 } }', 'name: p\nschedule: { cron: often }\ntasks: { a: { waitMs: 0 } }'])('refuses %j', async (text) => {
+test.each([
+  '',
+  '[',
+  'a: &a [*a]',
+  'name: ../p\ntasks: { a: { waitMs: 0 } }',
+  'name: p\nschedule: { cron: often }\ntasks: { a: { waitMs: 0 } }',
+])('refuses %j', async (text) => {
   expect(await validatePipeline(text)).toMatchObject({ isValid: false, pipeline: undefined })
 })
 
 test('publishes the current schema', async () => {
-  const published = await import('../../../actors/pipelines/assets/pipeline.schema.json', { with: { type: 'json' } })
+  const published = await import('../../../actors/pipelines/assets/pipeline.schema.json', {
+    with: { type: 'json' },
+  })
   expect(published.default, 'regenerate it with "troupe pipeline schema"').toEqual(jsonSchema())
 })
 
 test('substitutes variables in SQL only as literals', () => {
   const variables = { 'params.a': "x' OR 1 --", 'params.n': -1 }
-  expect(substituteSql("a = ${params.a}, '${params.n}', 1-${params.n} -- it's ${params.a}", variables)).toBe("a = 'x'' OR 1 --', '-1', 1-(-1) -- it's ${params.a}")
-  for (const sql of ["'%${params.a}%'", '"${params.a}"', '$$ ${params.a} $$']) expect(() => substituteSql(sql, variables)).toThrow('inside quoted text')
+  expect(substituteSql("a = ${params.a}, '${params.n}', 1-${params.n} -- it's ${params.a}", variables)).toBe(
+    "a = 'x'' OR 1 --', '-1', 1-(-1) -- it's ${params.a}",
+  )
+  for (const sql of ["'%${params.a}%'", '"${params.a}"', '$$ ${params.a} $$'])
+    expect(() => substituteSql(sql, variables)).toThrow('inside quoted text')
 })
 
 test('finds the critical path', () => {
   const tasks = { a: {}, b: { after: ['a'] }, c: {}, d: { inputs: ['b', 'c'] }, e: {} }
-  expect(criticalPath({ name: 'p', tasks }, (name) => ({ a: 3, b: 3, c: 5, d: 1, e: 6 })[name]!)).toEqual(['a', 'b', 'd'])
+  expect(criticalPath({ name: 'p', tasks }, (name) => ({ a: 3, b: 3, c: 5, d: 1, e: 6 })[name]!)).toEqual([
+    'a',
+    'b',
+    'd',
+  ])
 })
 
 test('reports unusual volume and duration, but not a recurring pattern', () => {
-  const run = (rowsRead: number, endedMs = 5000): any => ({ status: 'succeeded', rowsRead, startedMs: 0, endedMs })
+  const run = (rowsRead: number, endedMs = 5000): any => ({
+    status: 'succeeded',
+    rowsRead,
+    startedMs: 0,
+    endedMs,
+  })
   const history = [1000, 1040, 980, 100, 1010, 990, 105].map((rows) => run(rows))
-  expect(findAnomalies(run(0, 90_000), history)).toEqual(['Rows read: 0, usually about 990', 'Seconds taken: 90, usually about 5'])
+  expect(findAnomalies(run(0, 90_000), history)).toEqual([
+    'Rows read: 0, usually about 990',
+    'Seconds taken: 90, usually about 5',
+  ])
   expect([1200, 102].flatMap((rows) => findAnomalies(run(rows), history))).toEqual([])
 })

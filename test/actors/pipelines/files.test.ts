@@ -4,7 +4,8 @@ import writeWorkbook from 'write-excel-file/node'
 import { expect, test } from 'vitest'
 import { project } from './fixtures.ts'
 
-const read = (content: string | Uint8Array, options = {}, path = 'a.csv') => project({ [path]: content }).read({ path, ...options })
+const read = (content: string | Uint8Array, options = {}, path = 'a.csv') =>
+  project({ [path]: content }).read({ path, ...options })
 const clean = 'zip,city,amount,day\n01067,Köln,1234.5,2024-01-31\n10115,Berlin,-2,2024-02-01\n'
 const expected = [
   { zip: '01067', city: 'Köln', amount: 1234.5, day: '2024-01-31' },
@@ -20,7 +21,8 @@ test.each(
     'title and empty rows': `Sales, by city\nExported:,2024-03-01,,\n\n${clean.replaceAll('\n', '\n,,,\n  \n')}`,
     'a sep line and trailing separators': `sep=|\n${clean.replaceAll(',', '|').replaceAll('\n', '|\n')}`,
     'German conventions': 'zip;city;amount;day\n01067;Köln;1.234,50;31.01.2024\n10115;Berlin;-2;01.02.2024',
-    'US conventions': 'zip, city, amount, day\n01067, Köln, "1,234.50", 1/31/2024\n10115, Berlin, (2), 2/1/2024',
+    'US conventions':
+      'zip, city, amount, day\n01067, Köln, "1,234.50", 1/31/2024\n10115, Berlin, (2), 2/1/2024',
   }),
 )('reads CSV with %s', async (_, content) => {
   expect(await read(content)).toMatchObject({ rows: expected, rejected: [] })
@@ -36,21 +38,32 @@ test.each([
   ['id;x\n1;1.234', { decimal: ',' }, 1234],
   ['id,x\n1,5\nTotal,5', { footerRows: 1 }, 5],
 ])('asks about %j instead of guessing', async (content, option, x) => {
-  await expect(read(content)).rejects.toMatchObject({ code: 'value-ambiguous', hint: expect.stringContaining(Object.keys(option)[0]!) })
+  await expect(read(content)).rejects.toMatchObject({
+    code: 'value-ambiguous',
+    hint: expect.stringContaining(Object.keys(option)[0]!),
+  })
   expect((await read(content, option)).rows).toEqual([{ id: 1, x }])
 })
 
-test.each(['utf8', 'latin1'] as const)('takes the last row of a large %s file into account', async (encoding) => {
-  const content = `Title\n\nzip,n,day,late,pad\n${`1,2,01/02/2024,,${'x'.repeat(300)}\n`.repeat(2100)}007,2.125,13/02/2024,5,Köln\n`
-  const { rows } = await read(Buffer.from(content, encoding))
-  expect(rows).toHaveLength(2101)
-  expect(rows[0]).toMatchObject({ zip: '1', n: 2, day: '2024-02-01', late: null })
-  expect(rows.at(-1)).toEqual({ zip: '007', n: 2.125, day: '2024-02-13', late: 5, pad: 'Köln' })
-})
+test.each(['utf8', 'latin1'] as const)(
+  'takes the last row of a large %s file into account',
+  async (encoding) => {
+    const content = `Title\n\nzip,n,day,late,pad\n${`1,2,01/02/2024,,${'x'.repeat(300)}\n`.repeat(2100)}007,2.125,13/02/2024,5,Köln\n`
+    const { rows } = await read(Buffer.from(content, encoding))
+    expect(rows).toHaveLength(2101)
+    expect(rows[0]).toMatchObject({ zip: '1', n: 2, day: '2024-02-01', late: null })
+    expect(rows.at(-1)).toEqual({ zip: '007', n: 2.125, day: '2024-02-13', late: 5, pad: 'Köln' })
+  },
+)
 
 test('rejects rows of the wrong width or type, with reasons', async () => {
-  const { rows, rejected } = await read('id,n\n1,N/A\n2,2,2\n3,1.5\n4,many\n5,007\n', { types: { n: 'INTEGER' } })
-  expect(rows).toEqual([{ id: 1, n: null }, { id: 5, n: 7 }])
+  const { rows, rejected } = await read('id,n\n1,N/A\n2,2,2\n3,1.5\n4,many\n5,007\n', {
+    types: { n: 'INTEGER' },
+  })
+  expect(rows).toEqual([
+    { id: 1, n: null },
+    { id: 5, n: 7 },
+  ])
   expect(rejected).toEqual([
     { reason: 'Row 3 has 3 fields instead of 2', row: '["2","2","2"]' },
     { reason: '"n" is not a valid INTEGER', row: '{"id":"3","n":"1.5"}' },
@@ -71,14 +84,20 @@ test.each([
 
 test('reads JSON Lines with varying keys, and keeps a broken line', async () => {
   const { rows, rejected } = await read('{"a":"1"}\n\n{"a\n{"b":{"c":[12345678901234567890]}}', {}, 'a.jsonl')
-  expect(rows).toEqual([{ a: '1', b: null }, { a: null, b: { c: ['12345678901234567890'] } }])
+  expect(rows).toEqual([
+    { a: '1', b: null },
+    { a: null, b: { c: ['12345678901234567890'] } },
+  ])
   expect(rejected).toEqual([{ reason: 'Line 3 is not valid JSON', row: '{"a' }])
 })
 
 test('finds the table in a workbook', async () => {
   const rows = expected.map(({ zip, city, amount, day }) => [null, zip, city, amount, new Date(day)])
   const data = [['Sales'], [], [null, 'zip', 'city', 'amount', 'day'], ...rows]
-  const bytes = await writeWorkbook([{ data: [['Cover']], sheet: 'Cover' }, { data, sheet: 'Data', dateFormat: 'dd.mm.yyyy' }]).toBuffer()
+  const bytes = await writeWorkbook([
+    { data: [['Cover']], sheet: 'Cover' },
+    { data, sheet: 'Data', dateFormat: 'dd.mm.yyyy' },
+  ]).toBuffer()
   expect((await read(bytes, {}, 'a.xlsx')).rows).toEqual(expected)
 })
 

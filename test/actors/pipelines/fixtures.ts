@@ -38,16 +38,35 @@ export function project(files: Record<string, string | Uint8Array> = {}) {
       const logs: string[] = []
       await using workspace = new Workspace({ log: (line) => logs.push(line) })
       const resolved = await resolveEndpoint(source, 'read', { environment })
-      const { table, checkpoint } = await readSource(resolved, { workspace, taskId, store: await environment.store(), ...options })
+      const { table, checkpoint } = await readSource(resolved, {
+        workspace,
+        taskId,
+        store: await environment.store(),
+        ...options,
+      })
       const rejected = await workspace.rejectedRows()
       const rows: any[] = await workspace.rows(table)
-      return { rows, types: table.columns.map(({ type }) => type), rejected: rejected ? await workspace.rows(rejected) : [], checkpoint, logs }
+      return {
+        rows,
+        types: table.columns.map(({ type }) => type),
+        rejected: rejected ? await workspace.rows(rejected) : [],
+        checkpoint,
+        logs,
+      }
     },
-    async write(sink: Endpoint, rows: unknown[], { columns, loadId = randomUUID() }: { columns?: Column[]; loadId?: string } = {}) {
+    async write(
+      sink: Endpoint,
+      rows: unknown[],
+      { columns, loadId = randomUUID() }: { columns?: Column[]; loadId?: string } = {},
+    ) {
       await using workspace = new Workspace()
       const table = await tableOf(workspace, rows, columns)
       const context = { workspace, taskId, loadId, store: await environment.store() }
-      await withDriver(await resolveEndpoint(sink, 'write', { environment }), workspace.signal, (driver, options) => driver.write!(options, table, context))
+      await withDriver(
+        await resolveEndpoint(sink, 'write', { environment }),
+        workspace.signal,
+        (driver, options) => driver.write!(options, table, context),
+      )
     },
     run(pipeline: Omit<Pipeline, 'name'>, options?: LocalRunOptions) {
       put('test.json', JSON.stringify({ name: 'test', retry: { attemptsMax: 1 }, ...pipeline }))
@@ -61,9 +80,14 @@ export function project(files: Record<string, string | Uint8Array> = {}) {
 }
 
 /** An HTTP server for the current test. A string is sent as it is, and anything else as JSON. */
-export async function api(handle: (request: { url: URL; body: string; raw: IncomingMessage }, response: ServerResponse) => unknown) {
+export async function api(
+  handle: (request: { url: URL; body: string; raw: IncomingMessage }, response: ServerResponse) => unknown,
+) {
   const server = createServer(async (raw, response) => {
-    const result = await handle({ url: new URL(raw.url!, 'http://127.0.0.1'), body: await text(raw), raw }, response)
+    const result = await handle(
+      { url: new URL(raw.url!, 'http://127.0.0.1'), body: await text(raw), raw },
+      response,
+    )
     response.end(typeof result === 'string' ? result : JSON.stringify(result))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -74,6 +98,9 @@ export async function api(handle: (request: { url: URL; body: string; raw: Incom
 /** Applies one task to rows, which it sees as `input`. */
 export async function transform(task: TaskSpec, rows: Row[], options = {}) {
   const tasks = { input: { read: {} }, output: { inputs: ['input'], ...task } }
-  const result = await dryRunPipeline({ name: 'test', tasks }, { given: { input: { rows } }, timeoutMs: 240_000, ...options })
+  const result = await dryRunPipeline(
+    { name: 'test', tasks },
+    { given: { input: { rows } }, timeoutMs: 240_000, ...options },
+  )
   return result.tasks[1]!
 }

@@ -8,9 +8,15 @@ test.each([
   ['4111 1111 1111 1111 123 or 3782-822463-10005', '[CARD] 123 or [CARD]'],
   ['in 2024 4111 1111 1111 1111', 'in 2024 [CARD]'],
   ['４１１１１１１１１１１１１１１１', '[CARD]'],
-  ['DE89 3704 0044 0532 0130 00, BE68 5390 0754 7034 from GB82WEST12345698765432', '[IBAN], [IBAN] from [IBAN]'],
+  [
+    'DE89 3704 0044 0532 0130 00, BE68 5390 0754 7034 from GB82WEST12345698765432',
+    '[IBAN], [IBAN] from [IBAN]',
+  ],
   ['ИНН 7707083893, 500100732259; 112-233-445 95', 'ИНН [INN], [INN]; [SNILS]'],
-  ['+44 20 7946 0958, (202) 555-0143, 8 (912) 345-67-89, tel. 5550143', '[PHONE], [PHONE], [PHONE], tel. [PHONE]'],
+  [
+    '+44 20 7946 0958, (202) 555-0143, 8 (912) 345-67-89, tel. 5550143',
+    '[PHONE], [PHONE], [PHONE], tel. [PHONE]',
+  ],
   ['(202-555-0143) or 202-555-0144 202-555-0145', '([PHONE]) or [PHONE] [PHONE]'],
   ['{"text":"a\\njo@example.com\\nJane Doe"}', '{"text":"a\\n[EMAIL]\\n[NAME]"}'],
   ["Ask John Q. O'Neil or Dr. Okafor.", 'Ask [NAME] or Dr. [NAME].'],
@@ -37,5 +43,12 @@ test('hashes equal values equally, and only with a key', () => {
 
 test('finds an address in any surrounding text', () => {
   const text = fc.string({ unit: fc.constantFrom(...'aZЯ09+-.@(\\n １𝒜🙂') })
-  fc.assert(fc.property(text, text, (before, after) => !redactPii(`${before} jo@example.com ${after}`).includes('jo@example')), { seed: 1 })
+  fc.assert(
+    fc.property(
+      text,
+      text,
+      (before, after) => !redactPii(`${before} jo@example.com ${after}`).includes('jo@example'),
+    ),
+    { seed: 1 },
+  )
 })

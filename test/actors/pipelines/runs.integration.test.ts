@@ -18,10 +18,21 @@ test('runs the sales pipeline from the CLI', async () => {
   const { folder, sql } = project()
   await writeSalesSample(folder)
   const run = await runCli(['pipeline', 'run', 'sales.yaml'], { cwd: folder })
-  expect(run).toMatchObject({ code: 0, stdout: expect.stringContaining('120 rows read, 98 written, 2 rejected') })
+  expect(run).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('120 rows read, 98 written, 2 rejected'),
+  })
   expect(run.stderr).toMatch(/joined +succeeded, 100 rows/)
-  expect(sql('warehouse.sqlite', 'SELECT * FROM sales')[0]).toMatchObject({ day: '2025-03-02', amount: 47.5, note: 'call [PHONE]', zip: '01002', email: expect.stringMatching(/^\w{32}$/) })
-  expect((await runCli(['pipeline', 'rows', 'sales.yaml', 'checked', '--rejected'], { cwd: folder })).stdout).toContain('amount is below 0')
+  expect(sql('warehouse.sqlite', 'SELECT * FROM sales')[0]).toMatchObject({
+    day: '2025-03-02',
+    amount: 47.5,
+    note: 'call [PHONE]',
+    zip: '01002',
+    email: expect.stringMatching(/^\w{32}$/),
+  })
+  expect(
+    (await runCli(['pipeline', 'rows', 'sales.yaml', 'checked', '--rejected'], { cwd: folder })).stdout,
+  ).toContain('amount is below 0')
 })
 
 test('runs a TypeScript definition with its own connector', async () => {
@@ -38,13 +49,17 @@ test('runs a TypeScript definition with its own connector', async () => {
 test('resumes after kill -9 during a load, with every row once', async () => {
   const tasks = { a: { sql: 'SELECT range AS id FROM range(300000)' }, b: { inputs: ['a'], write: append } }
   const { path, sql } = project({ 'p.json': JSON.stringify({ name: 'p', tasks }) })
-  const child = spawn(process.execPath, [...troupeArgs, 'pipeline', 'run', path('p.json')], { stdio: 'ignore' })
+  const child = spawn(process.execPath, [...troupeArgs, 'pipeline', 'run', path('p.json')], {
+    stdio: 'ignore',
+  })
   const exited = once(child, 'exit')
   await expect.poll(() => existsSync(path('out.db')), { ...eventually, interval: 5 }).toBe(true)
   child.kill('SIGKILL')
   await exited
   expect((await runCli(['pipeline', 'run', path('p.json')])).stdout).toContain('Run 1 of p succeeded')
-  expect(sql('out.db', 'SELECT count(*) AS rows, count(DISTINCT id) AS ids FROM t')).toEqual([{ rows: 300000, ids: 300000 }])
+  expect(sql('out.db', 'SELECT count(*) AS rows, count(DISTINCT id) AS ids FROM t')).toEqual([
+    { rows: 300000, ids: 300000 },
+  ])
 })
 
 test('retries with backoff, and finishes a partly loaded run before it reads new rows', async () => {
@@ -54,7 +69,11 @@ test('retries with backoff, and finishes a partly loaded run before it reads new
   const tasks = {
     a: { read: { path: 'in.csv', cursor: 'id' } },
     b: { inputs: ['a'], write: append },
-    c: { inputs: ['a'], write: { connector: 'http', url }, retry: { attemptsMax: 3, delayMs: 100, factor: 4 } },
+    c: {
+      inputs: ['a'],
+      write: { connector: 'http', url },
+      retry: { attemptsMax: 3, delayMs: 100, factor: 4 },
+    },
     d: { after: ['c'], waitMs: 0 },
   }
   expect(statuses(await run({ tasks }))).toEqual(['succeeded 1', 'succeeded 1', 'failed 3', 'skipped 0'])
@@ -67,27 +86,44 @@ test('retries with backoff, and finishes a partly loaded run before it reads new
 
 test('times out, cancels, and reruns with a corrected definition', async () => {
   const { run } = project()
-  const withTask = (b: object) => ({ tasks: { a: { waitMs: 0 }, b: { after: ['a'], ...b }, c: { after: ['b'], waitMs: 0 } } })
+  const withTask = (b: object) => ({
+    tasks: { a: { waitMs: 0 }, b: { after: ['a'], ...b }, c: { after: ['b'], waitMs: 0 } },
+  })
   expect((await run(withTask({ waitMs: 600_000, timeoutMs: 50 }))).fault?.code).toBe('task-expired')
   const stop = new AbortController()
   const onProgress = (line: string) => void (/^b +running/.test(line) && stop.abort())
   const cancelled = await run(withTask({ waitMs: 600_000 }), { rerun: true, signal: stop.signal, onProgress })
   expect(statuses(cancelled)).toEqual(['succeeded 1', 'cancelled 2', 'cancelled 0'])
-  expect(statuses(await run(withTask({ waitMs: 1 }), { rerun: true }))).toEqual(['succeeded 1', 'succeeded 3', 'succeeded 1'])
+  expect(statuses(await run(withTask({ waitMs: 1 }), { rerun: true }))).toEqual([
+    'succeeded 1',
+    'succeeded 3',
+    'succeeded 1',
+  ])
 })
 
 test('backfills the days of a schedule in its time zone', async () => {
   const { run, sql } = project()
-  const tasks = { a: { sql: 'SELECT ${run.date} AS day, ${run.time} AS time' }, b: { inputs: ['a'], write: append } }
-  await run({ schedule: { cron: '0 0 * * *', timeZone: 'Europe/Berlin' }, tasks }, { backfill: { from: '2025-03-30', to: '2025-03-31' } })
-  expect(sql('out.db', 'SELECT * FROM t')).toEqual([{ day: '2025-03-30', time: '2025-03-29T23:00:00.000Z' }, { day: '2025-03-31', time: '2025-03-30T22:00:00.000Z' }])
+  const tasks = {
+    a: { sql: 'SELECT ${run.date} AS day, ${run.time} AS time' },
+    b: { inputs: ['a'], write: append },
+  }
+  await run(
+    { schedule: { cron: '0 0 * * *', timeZone: 'Europe/Berlin' }, tasks },
+    { backfill: { from: '2025-03-30', to: '2025-03-31' } },
+  )
+  expect(sql('out.db', 'SELECT * FROM t')).toEqual([
+    { day: '2025-03-30', time: '2025-03-29T23:00:00.000Z' },
+    { day: '2025-03-31', time: '2025-03-30T22:00:00.000Z' },
+  ])
 })
 
-test.skipIf(!process.allowedNodeEnvironmentFlags.has('--allow-net'))('runs Python with exact numbers, and without files or network', async () => {
-  let requests = 0
-  const { port } = new URL(await api(() => requests++))
-  const { folder } = project({ 'private.txt': 'private' })
-  const python = `
+test.skipIf(!process.allowedNodeEnvironmentFlags.has('--allow-net'))(
+  'runs Python with exact numbers, and without files or network',
+  async () => {
+    let requests = 0
+    const { port } = new URL(await api(() => requests++))
+    const { folder } = project({ 'private.txt': 'private' })
+    const python = `
 import socket, pyodide_js
 def transform(row):
     if row['n'] == 1:
@@ -97,26 +133,52 @@ def transform(row):
         socket.create_connection(('127.0.0.1', ${port}), 1).recv(1)
     print('seen')
     return {'n': row['n'] + 2}`
-  const result = await transform({ python, rejectedMax: 2 }, [{ n: 1 }, { n: 2 }, { n: 9007199254740993n }])
-  expect(result.fault).toBeUndefined()
-  expect(result).toMatchObject({ rows: [{ n: '9007199254740995' }], rejected: [{ row: '{"n":1}' }, { row: '{"n":2}' }] })
-  expect(result.logs).toContain('seen')
-  expect(requests).toBe(0)
-})
+    const result = await transform({ python, rejectedMax: 2 }, [{ n: 1 }, { n: 2 }, { n: 9007199254740993n }])
+    expect(result.fault).toBeUndefined()
+    expect(result).toMatchObject({
+      rows: [{ n: '9007199254740995' }],
+      rejected: [{ row: '{"n":1}' }, { row: '{"n":2}' }],
+    })
+    expect(result.logs).toContain('seen')
+    expect(requests).toBe(0)
+  },
+)
 
 test('exports a DAG that Airflow loads and runs', { timeout: 900_000 }, async ({ skip }) => {
   const bin = condaBin('airflow', ['apache-airflow=3.1', 'python=3.12', 'sqlalchemy<2.1'])
   skip(bin === undefined, 'Airflow cannot be installed')
-  const tasks = { a: { read: { path: 'in.csv', cursor: 'id' } }, b: { inputs: ['a'], write: { ...append, table: '${params.table}' } } }
-  const definition = { name: 'copy', description: 'It\'s "quoted"\n{{ x }}', schedule: { cron: '0 3 * * *' }, params: { table: 't', on: true }, tasks }
+  const tasks = {
+    a: { read: { path: 'in.csv', cursor: 'id' } },
+    b: { inputs: ['a'], write: { ...append, table: '${params.table}' } },
+  }
+  const definition = {
+    name: 'copy',
+    description: 'It\'s "quoted"\n{{ x }}',
+    schedule: { cron: '0 3 * * *' },
+    params: { table: 't', on: true },
+    tasks,
+  }
   const { folder, path, sql } = project({ 'in.csv': 'id\n1\n2', 'p.json': JSON.stringify(definition) })
   mkdirSync(path('dags'))
   await runCli(['pipeline', 'export', path('p.json'), '--airflow', '--out', path('dags/copy_dag.py')])
-  const env = { ...offlineEnv, AIRFLOW_HOME: folder, AIRFLOW__CORE__LOAD_EXAMPLES: 'False', TROUPE_COMMAND: [process.execPath, ...troupeArgs].join(' ') }
-  for (const args of [['db', 'migrate'], ['dags', 'test', 'copy']]) await promisify(execFile)(join(bin!, 'airflow'), args, { env })
+  const env = {
+    ...offlineEnv,
+    AIRFLOW_HOME: folder,
+    AIRFLOW__CORE__LOAD_EXAMPLES: 'False',
+    TROUPE_COMMAND: [process.execPath, ...troupeArgs].join(' '),
+  }
+  for (const args of [
+    ['db', 'migrate'],
+    ['dags', 'test', 'copy'],
+  ])
+    await promisify(execFile)(join(bin!, 'airflow'), args, { env })
   expect(sql('out.db', 'SELECT * FROM t')).toEqual([{ id: 1 }, { id: 2 }])
-  expect(sql('airflow.db', 'SELECT state, count(*) AS tasks FROM task_instance GROUP BY 1')).toEqual([{ state: 'success', tasks: 3 }])
-  expect((await runCli(['pipeline', 'task', path('p.json'), 'a', 'next', '2030-01-01'])).stdout).toBe('a: 0 rows\n')
+  expect(sql('airflow.db', 'SELECT state, count(*) AS tasks FROM task_instance GROUP BY 1')).toEqual([
+    { state: 'success', tasks: 3 },
+  ])
+  expect((await runCli(['pipeline', 'task', path('p.json'), 'a', 'next', '2030-01-01'])).stdout).toBe(
+    'a: 0 rows\n',
+  )
 })
 
 test.skipIf(!existsSync(shared))('reads csv-spectrum', async () => {
@@ -124,16 +186,26 @@ test.skipIf(!existsSync(shared))('reads csv-spectrum', async () => {
   const names = readdirSync(`${shared}/csv-spectrum/csvs`).filter((name) => !name.startsWith('location'))
   expect(names).toHaveLength(11)
   for (const name of names) {
-    const { rows } = await project().read({ path: `${shared}/csv-spectrum/csvs/${name}`, types: { '*': 'VARCHAR' } })
-    expect(rows, name).toEqual(JSON.parse(readFileSync(`${shared}/csv-spectrum/json/${name.replace('.csv', '.json')}`, 'utf8')))
+    const { rows } = await project().read({
+      path: `${shared}/csv-spectrum/csvs/${name}`,
+      types: { '*': 'VARCHAR' },
+    })
+    expect(rows, name).toEqual(
+      JSON.parse(readFileSync(`${shared}/csv-spectrum/json/${name.replace('.csv', '.json')}`, 'utf8')),
+    )
   }
 })
 
 test.skipIf(!existsSync(shared))('describes and queries Chinook', async () => {
   const source = { path: `${shared}/chinook/chinook.sqlite` }
   const invoice = (await describeSource(source)).find(({ name }) => name === 'Invoice')
-  expect(invoice?.foreignKeys).toEqual([{ columns: ['CustomerId'], table: 'Customer', references: ['CustomerId'] }])
-  const { rows } = await querySource(source, 'SELECT sum(Total) AS total, count(DISTINCT year(InvoiceDate)) AS years FROM invoice JOIN Customer USING (CustomerId)')
+  expect(invoice?.foreignKeys).toEqual([
+    { columns: ['CustomerId'], table: 'Customer', references: ['CustomerId'] },
+  ])
+  const { rows } = await querySource(
+    source,
+    'SELECT sum(Total) AS total, count(DISTINCT year(InvoiceDate)) AS years FROM invoice JOIN Customer USING (CustomerId)',
+  )
   expect(rows).toEqual([{ total: 2328.6, years: 5 }])
   expect((await querySource(source, 'SUMMARIZE Genre')).rows).toHaveLength(2)
   expect((await querySource(source, 'FROM Genre', { explain: true })).rows[0]?.['plan']).toMatch(/parquet/i)

@@ -9,7 +9,14 @@ import { setTimeout } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { AwsClient } from 'aws4fetch'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
-import { condaBin, debianProgram, findProgram, freePort, offlineEnv, toolsFolder } from '../../support/programs.ts'
+import {
+  condaBin,
+  debianProgram,
+  findProgram,
+  freePort,
+  offlineEnv,
+  toolsFolder,
+} from '../../support/programs.ts'
 
 export interface Server extends AsyncDisposable {
   /** The options of a connection to it. */
@@ -36,13 +43,18 @@ export async function launch(
   const child = spawn(program, args, { cwd: folder, env: { ...offlineEnv, ...env } })
   const exited = once(child, 'exit')
   let output = ''
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output = `${output}${chunk}`.slice(-4000)))
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (chunk) => (output = `${output}${chunk}`.slice(-4000)))
   async function stop(): Promise<void> {
     child.kill('SIGKILL')
     await exited
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
   }
-  for (const deadlineMs = Date.now() + 240_000; !(await isReady(output).catch(() => false)); await setTimeout(200)) {
+  for (
+    const deadlineMs = Date.now() + 240_000;
+    !(await isReady(output).catch(() => false));
+    await setTimeout(200)
+  ) {
     if (child.exitCode === null && Date.now() < deadlineMs) continue
     await stop()
     throw new Error(`${program} did not start: ${output}`)
@@ -61,16 +73,35 @@ async function redis(): Promise<Server | undefined> {
   if (bin === undefined) return undefined
   const port = await freePort()
   const password = 'valkey-secret'
-  const command = [join(bin, 'valkey-server'), '--bind', '127.0.0.1', '--port', `${port}`, '--save', '', '--requirepass', password]
-  return { ...(await launch(command, () => acceptsConnections(port))), connection: { url: `redis://127.0.0.1:${port}`, password } }
+  const command = [
+    join(bin, 'valkey-server'),
+    '--bind',
+    '127.0.0.1',
+    '--port',
+    `${port}`,
+    '--save',
+    '',
+    '--requirepass',
+    password,
+  ]
+  return {
+    ...(await launch(command, () => acceptsConnections(port))),
+    connection: { url: `redis://127.0.0.1:${port}`, password },
+  }
 }
 
 async function mqtt(): Promise<Server | undefined> {
   const program = debianProgram('mosquitto')
   if (program === undefined) return undefined
   const [port, folder] = [await freePort(), newFolder()]
-  writeFileSync(join(folder, 'conf'), `listener ${port} 127.0.0.1\nallow_anonymous true\nset_tcp_nodelay true\n`)
-  return { ...(await launch([program, '-c', 'conf'], () => acceptsConnections(port), folder)), connection: { url: `mqtt://127.0.0.1:${port}` } }
+  writeFileSync(
+    join(folder, 'conf'),
+    `listener ${port} 127.0.0.1\nallow_anonymous true\nset_tcp_nodelay true\n`,
+  )
+  return {
+    ...(await launch([program, '-c', 'conf'], () => acceptsConnections(port), folder)),
+    connection: { url: `mqtt://127.0.0.1:${port}` },
+  }
 }
 
 /** TROUPE_TEST_CLICKHOUSE names an empty server to use instead of Debian's, which is old. */
@@ -87,7 +118,11 @@ async function clickhouse(): Promise<Server | undefined> {
     <http_port>${port}</http_port><path>${folder}/</path><users_config>users.xml</users_config>
     <timezone>Asia/Tokyo</timezone><mark_cache_size>5368709120</mark_cache_size></yandex>`,
   )
-  const server = await launch([program, `--config-file=${folder}/config.xml`], () => acceptsConnections(port), folder)
+  const server = await launch(
+    [program, `--config-file=${folder}/config.xml`],
+    () => acceptsConnections(port),
+    folder,
+  )
   return { ...server, connection: { url: `http://127.0.0.1:${port}` } }
 }
 
@@ -99,14 +134,23 @@ async function s3(): Promise<Server | undefined> {
   const keys = { accessKeyId: 'test', secretAccessKey: 'seaweed-secret' }
   const endpoint = `http://127.0.0.1:${ports[0]}`
   const client = new AwsClient({ ...keys, service: 's3', region: 'us-east-1', retries: 0 })
-  const options = '-dir=. -ip=127.0.0.1 -s3 -s3.port.iceberg=0 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=100'
+  const options =
+    '-dir=. -ip=127.0.0.1 -s3 -s3.port.iceberg=0 -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=100'
   async function canWrite(): Promise<boolean> {
     await client.fetch(`${endpoint}/data`, { method: 'PUT' })
     return (await client.fetch(`${endpoint}/data/ready`, { method: 'PUT', body: 'x' })).ok
   }
-  const command = [join(bin, 'weed'), 'server', ...options.split(' '), ...flags.map((flag, index) => `${flag}=${ports[index]}`)]
+  const command = [
+    join(bin, 'weed'),
+    'server',
+    ...options.split(' '),
+    ...flags.map((flag, index) => `${flag}=${ports[index]}`),
+  ]
   const env = { AWS_ACCESS_KEY_ID: keys.accessKeyId, AWS_SECRET_ACCESS_KEY: keys.secretAccessKey }
-  return { ...(await launch(command, canWrite, newFolder(), env)), connection: { endpoint, bucket: 'data', ...keys } }
+  return {
+    ...(await launch(command, canWrite, newFolder(), env)),
+    connection: { endpoint, bucket: 'data', ...keys },
+  }
 }
 
 async function kafkaClassPath(): Promise<string> {
@@ -144,8 +188,16 @@ async function kafka(): Promise<Server | undefined> {
     offsets.topic.replication.factor=1
     group.initial.rebalance.delay.ms=0`,
   )
-  await run('java', [...java, 'kafka.tools.StorageTool', 'format', '-t', 'dHJvdXBlLXRlc3Qta2Fmaw', '-c', 'server.properties'], { cwd: folder })
-  const server = await launch(['java', ...java, 'kafka.Kafka', 'server.properties'], () => acceptsConnections(port), folder)
+  await run(
+    'java',
+    [...java, 'kafka.tools.StorageTool', 'format', '-t', 'dHJvdXBlLXRlc3Qta2Fmaw', '-c', 'server.properties'],
+    { cwd: folder },
+  )
+  const server = await launch(
+    ['java', ...java, 'kafka.Kafka', 'server.properties'],
+    () => acceptsConnections(port),
+    folder,
+  )
   return { ...server, connection: { brokers: [`127.0.0.1:${port}`] } }
 }
 

@@ -3,11 +3,15 @@ import { join } from 'node:path'
 import { writeSalesSample } from 'troupe/pipelines'
 import { expect, test } from 'vitest'
 import { hasChromium, openInspector } from '../../support/browser.ts'
-import { serveInProcess, serveProcesses } from '../../support/serve.ts'
+import { runCli, serveInProcess, serveProcesses } from '../../support/serve.ts'
 import { api, eventually, project } from './fixtures.ts'
 
 const idle = 'name: idle\nparams: { n: 1 }\ntasks: { a: { waitMs: 0 } }'
-const post = (body: unknown, headers = {}) => ({ method: 'POST', headers: { 'content-type': 'application/json', ...headers }, body: JSON.stringify(body) })
+const post = (body: unknown, headers = {}) => ({
+  method: 'POST',
+  headers: { 'content-type': 'application/json', ...headers },
+  body: JSON.stringify(body),
+})
 
 test('keeps versions, deletes softly and starts runs from a webhook', async () => {
   await using service = await serveInProcess({ apps: ['pipelines'] })
@@ -21,29 +25,59 @@ test('keeps versions, deletes softly and starts runs from a webhook', async () =
 
   await service.fetch('/api/v1/pipelines/idle', { method: 'DELETE' })
   expect(await get('/pipelines')).toEqual([])
-  await expect(service.call('pipeline run', { name: 'idle' })).rejects.toMatchObject({ code: 'pipeline-deleted' })
+  await expect(service.call('pipeline run', { name: 'idle' })).rejects.toMatchObject({
+    code: 'pipeline-deleted',
+  })
   await service.call('pipeline restore', { name: 'idle' })
 
   const { path, secret } = await service.call('pipeline webhook', { name: 'idle' })
-  const hook = (key: string) => fetch(service.url + path, post({ n: 2, other: [] }, { 'x-webhook-secret': key, 'idempotency-key': 'once' }))
+  const hook = (key: string) =>
+    fetch(
+      service.url + path,
+      post({ n: 2, other: [] }, { 'x-webhook-secret': key, 'idempotency-key': 'once' }),
+    )
   expect((await hook('wrong')).status).toBe(401)
   for (const _ of [1, 2]) expect(await (await hook(secret)).json()).toEqual({ run: 1 })
-  expect(await get('/pipelines/idle/runs/1?wait=true')).toMatchObject({ status: 'succeeded', version: 2, params: { n: 2 } })
-  await expect.poll(async () => (await service.fetch('/metrics')).text(), eventually).toMatch(/pipeline_runs_total\{.*succeeded.*\} 1/)
-  await expect.poll(async () => JSON.stringify(await service.call('ledger list', {})), eventually).toContain('default/idle')
+  expect(await get('/pipelines/idle/runs/1?wait=true')).toMatchObject({
+    status: 'succeeded',
+    version: 2,
+    params: { n: 2 },
+  })
+  await expect
+    .poll(async () => (await service.fetch('/metrics')).text(), eventually)
+    .toMatch(/pipeline_runs_total\{.*succeeded.*\} 1/)
+  await expect
+    .poll(async () => JSON.stringify(await service.call('ledger list', {})), eventually)
+    .toContain('default/idle')
 })
 
 test('confines an editor to the files and connections of one project', async () => {
-  await using service = await serveInProcess({ apps: ['pipelines'] })
+  await using service = await serveInProcess({ apps: ['pipelines'], threads: 1 })
   const url = await api(({ raw }) => [{ ok: raw.headers.authorization === 'Bearer hidden' }])
   await service.call('pipeline project create', { name: 'team' })
-  await service.call('connector save', { project: 'team', name: 'api', connector: 'http', options: { url, token: 'hidden' } })
+  await service.call('connector save', {
+    project: 'team',
+    name: 'api',
+    connector: 'http',
+    options: { url, token: 'hidden' },
+  })
   const { token } = await service.call('token create', { name: 'editor', role: ['pipeline-editor@team'] })
   const call = (name: string, input = {}) => service.call(name, { project: 'team', ...input }, token)
   const refusal = (name: string, input: object) => call(name, input).catch(({ code }) => code)
 
-  expect(await call('connector list')).toEqual([{ name: 'api', connector: 'http', options: { url, token: '***' } }])
-  expect(await call('connector preview', { source: { connection: 'api' } })).toMatchObject({ rows: [{ ok: true }] })
+  expect(await call('connector list')).toEqual([
+    { name: 'api', connector: 'http', options: { url, token: '***' } },
+  ])
+  expect(await call('connector preview', { source: { connection: 'api' } })).toMatchObject({
+    rows: [{ ok: true }],
+  })
+  const definition =
+    'name: p\ntasks: { a: { read: { connection: api } }, b: { inputs: [a], redact: { columns: { ok: hash } } } }'
+  await call('pipeline save', { definition })
+  expect(await call('pipeline run', { name: 'p', wait: true })).toMatchObject({
+    status: 'succeeded',
+    rowsRead: 1,
+  })
   expect(await refusal('pipeline list', { project: 'default' })).toBe('access-denied')
   expect(await refusal('connector delete', { name: 'api' })).toBe('access-denied')
   expect(await refusal('pipeline upload', { file: 'a', path: '../default/a.csv' })).toBe('path-denied')
@@ -51,89 +85,129 @@ test('confines an editor to the files and connections of one project', async () 
   expect(await refusal('connector preview', { source: { connection: 'api', url } })).toBe('option-invalid')
   expect(await refusal('connector preview', { source: { connector: 'http', url } })).toBe('option-invalid')
   expect(await refusal('connector preview', { source: { path: '${env.PATH}.csv' } })).toBe('variable-invalid')
-  expect(await refusal('pipeline save', { definition: `${idle}\nconnections: { db: { password: x } }` })).toBe('pipeline-invalid')
+  expect(
+    await refusal('pipeline save', { definition: `${idle}\nconnections: { db: { password: x } }` }),
+  ).toBe('pipeline-invalid')
 })
 
 test('alerts once for a series of failures, for the recovery and for unusual volume', async () => {
   const alerts: string[] = []
   const url = await api(({ body }) => alerts.push(JSON.parse(body).title))
-  await using service = await serveInProcess({ apps: ['pipelines'], config: { pipelines: { alerts: [{ type: 'webhook', url }], artifactRuns: 1 } } })
-  await service.call('pipeline save', { definition: 'name: p\nretry: { attemptsMax: 1 }\ntasks: { a: { read: { path: a.csv } } }' })
+  await using service = await serveInProcess({
+    apps: ['pipelines'],
+    config: { pipelines: { alerts: [{ type: 'webhook', url }], artifactRuns: 1 } },
+  })
+  await service.call('pipeline save', {
+    definition: 'name: p\nretry: { attemptsMax: 1 }\ntasks: { a: { read: { path: a.csv } } }',
+  })
   for (const rows of [0, 0, 100, 104, 98, 101, 99, 102, 3]) {
     if (rows > 0) await service.call('pipeline upload', { file: `n${'\n1'.repeat(rows)}`, path: 'a.csv' })
     await service.call('pipeline run', { name: 'p', wait: true })
   }
-  await expect.poll(() => alerts, eventually).toEqual(['Pipeline default/p failed', 'Pipeline default/p succeeded again', 'Pipeline default/p had an unusual run'])
+  await expect
+    .poll(() => alerts, eventually)
+    .toEqual([
+      'Pipeline default/p failed',
+      'Pipeline default/p succeeded again',
+      'Pipeline default/p had an unusual run',
+    ])
   await expect(service.call('pipeline rows', { name: 'p', task: 'a', run: 3 })).rejects.toThrow('expired')
 })
 
-test('follows a schedule on a cluster after the node of the pipeline is killed', { timeout: 600_000 }, async () => {
-  const { folder, sql, put } = project()
-  const config = { pipelines: { files: folder, artifacts: join(folder, 'artifacts') } }
-  await using cluster = await serveProcesses({ count: 3, apps: ['pipelines'], config })
-  const first = cluster.nodes[0]!
-  await first.call('pipeline upload', { file: 'id\n1\n2', path: 'in.csv' })
-  const tasks = { a: { read: { path: 'in.csv', cursor: 'id' } }, b: { inputs: ['a'], write: { path: 'out.db', table: 't', mode: 'append' } } }
-  await first.call('pipeline save', { definition: JSON.stringify({ name: 'p', schedule: { cron: '*/2 * * * * *' }, tasks }) })
-  const loaded = () => sql('default/out.db', 'SELECT id FROM t').map(({ id }) => id)
-  await expect.poll(loaded, eventually).toEqual([1, 2])
-  const { node: owner } = await first.call('info', { path: 'pipeline/default.p' })
-  await cluster.nodes.find(({ name }) => name === owner)!.kill()
-  // No request is made, so only the durable timer can start the next run.
-  put('default/in.csv', 'id\n1\n2\n3')
-  await expect.poll(loaded, eventually).toEqual([1, 2, 3])
+test(
+  'follows a schedule on a cluster after the node of the pipeline is killed',
+  { timeout: 600_000 },
+  async () => {
+    const { folder, sql, put } = project()
+    const config = { pipelines: { files: folder, artifacts: join(folder, 'artifacts') } }
+    await using cluster = await serveProcesses({ count: 3, apps: ['pipelines'], config })
+    const first = cluster.nodes[0]!
+    await first.call('pipeline upload', { file: 'id\n1\n2', path: 'in.csv' })
+    const tasks = {
+      a: { read: { path: 'in.csv', cursor: 'id' } },
+      b: { inputs: ['a'], write: { path: 'out.db', table: 't', mode: 'append' } },
+    }
+    await first.call('pipeline save', {
+      definition: JSON.stringify({ name: 'p', schedule: { cron: '*/2 * * * * *' }, tasks }),
+    })
+    const loaded = () => sql('default/out.db', 'SELECT id FROM t').map(({ id }) => id)
+    await expect.poll(loaded, eventually).toEqual([1, 2])
+    const { node: owner } = await first.call('info', { actor: 'pipeline/default.p' })
+    await cluster.nodes.find(({ name }) => name === owner)!.kill()
+    // No request is made, so only the durable timer can start the next run.
+    put('default/in.csv', 'id\n1\n2\n3')
+    await expect.poll(loaded, eventually).toEqual([1, 2, 3])
+  },
+)
+
+test('plays the pipeline scenario', { timeout: 600_000 }, async () => {
+  const { code, stdout, stderr } = await runCli(['scenario', 'run', 'pipeline', '--mode', 'local'])
+  expect(code, stdout + stderr).toBe(0)
+  expect(stdout).toMatch(/succeeded: attempt [2-9] on \S+ wrote 980 rows/)
 })
 
-test.skipIf(!hasChromium)('uploads, edits, runs and inspects in a browser', { timeout: 900_000 }, async () => {
-  const { folder, path } = project()
-  const definition = await writeSalesSample(folder)
-  await using service = await serveInProcess({ apps: ['pipelines'] })
-  await using ui = await openInspector(service, 'connectors')
-  const { page } = ui
-  const click = (name: string) => page.getByRole('button', { name, exact: true }).click()
-  const see = (text: string) => page.getByText(text).first().waitFor()
-  async function review(name: string) {
-    if (process.env['TROUPE_SCREENSHOTS']) await ui.screenshot(join(process.env['TROUPE_SCREENSHOTS'], `${name}.png`))
-  }
+test.skipIf(!hasChromium)(
+  'uploads, edits, runs and inspects in a browser',
+  { timeout: 900_000 },
+  async () => {
+    const { folder, path } = project()
+    const definition = await writeSalesSample(folder)
+    await using service = await serveInProcess({ apps: ['pipelines'] })
+    await using ui = await openInspector(service, 'connectors')
+    const { page } = ui
+    const click = (name: string) => page.getByRole('button', { name, exact: true }).click()
+    const see = (text: string) => page.getByText(text).first().waitFor()
+    async function review(name: string) {
+      if (process.env['TROUPE_SCREENSHOTS'])
+        await ui.screenshot(join(process.env['TROUPE_SCREENSHOTS'], `${name}.png`))
+    }
 
-  for (const [file, value] of [['orders.csv', '2025-03-02'], ['shop.sqlite', 'Germany']] as const) {
-    await page.getByLabel('File', { exact: true }).setInputFiles(path(file))
-    await click('Upload')
-    await see(value)
-  }
-  await click('Add connection')
-  await page.getByLabel('Name', { exact: true }).fill('shop')
-  await page.getByLabel('Connector', { exact: true }).selectOption('sqlite')
-  await page.getByLabel('path', { exact: true }).fill('shop.sqlite')
-  await review('connection')
-  await click('Save connection')
-  await see('path: shop.sqlite')
-  await review('connectors')
-  expect.soft(await ui.axe()).toEqual([])
+    for (const [file, value] of [
+      ['orders.csv', '2025-03-02'],
+      ['shop.sqlite', 'Germany'],
+    ] as const) {
+      await page.getByLabel('File', { exact: true }).setInputFiles(path(file))
+      await click('Upload')
+      await see(value)
+    }
+    await click('Add connection')
+    await page.getByLabel('Name', { exact: true }).fill('shop')
+    await page.getByLabel('Connector', { exact: true }).selectOption('sqlite')
+    await page.getByLabel('path', { exact: true }).fill('shop.sqlite')
+    await review('connection')
+    await click('Save connection')
+    await see('path: shop.sqlite')
+    await review('connectors')
+    expect.soft(await ui.axe()).toEqual([])
 
-  await ui.goto('pipelines')
-  await click('New pipeline')
-  await page.getByRole('textbox', { name: 'Definition' }).fill(definition.replace('zip,', 'postcode,'))
-  await see('tasks.joined.sql')
-  await review('editor')
-  await page.getByRole('textbox', { name: 'Definition' }).fill(definition)
-  await click('Dry run')
-  await see('2025-03-02')
-  await click('Save version')
-  await click('Run now')
-  await see('call [PHONE]')
-  await page.getByRole('button', { name: /^checked/ }).click()
-  await page.getByRole('cell', { name: 'amount is below 0' }).first().waitFor()
-  await review('run')
-  expect.soft(await ui.axe()).toEqual([])
+    await ui.goto('pipelines')
+    await click('New pipeline')
+    await page.getByRole('textbox', { name: 'Definition' }).fill(definition.replace('zip,', 'postcode,'))
+    await see('tasks.joined.sql')
+    await review('editor')
+    await page.getByRole('textbox', { name: 'Definition' }).fill(definition)
+    await click('Dry run')
+    await see('2025-03-02')
+    await click('Save version')
+    await click('Run now')
+    await see('call [PHONE]')
+    await page.getByRole('button', { name: /^checked/ }).click()
+    await page.getByRole('cell', { name: 'amount is below 0' }).first().waitFor()
+    await review('run')
+    expect.soft(await ui.axe()).toEqual([])
 
-  for (const [tab, text] of [['History', 'manual'], ['Versions', 'name: sales'], ['Triggers', 'Create secret']] as const) {
-    await page.getByRole('tab', { name: tab }).click()
-    await see(text)
-    await review(tab)
-  }
-  await page.getByRole('link', { name: 'All pipelines' }).click()
-  await see('warehouse.sqlite')
-  await review('dashboard')
-  expect(ui.errors).toEqual([])
-})
+    for (const [tab, text] of [
+      ['History', 'manual'],
+      ['Versions', 'name: sales'],
+      ['Triggers', 'Create secret'],
+    ] as const) {
+      await page.getByRole('tab', { name: tab }).click()
+      await see(text)
+      await review(tab)
+    }
+    await page.getByRole('link', { name: 'All pipelines' }).click()
+    await see('warehouse.sqlite')
+    await review('dashboard')
+    expect(ui.errors).toEqual([])
+  },
+)

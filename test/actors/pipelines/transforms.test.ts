@@ -1,23 +1,49 @@
 // SQL, JavaScript, checks and redaction on given rows.
 import { existsSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { setTimeout } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { Workspace } from '../../../actors/pipelines/data/workspace.ts'
 import { project, transform } from './fixtures.ts'
 
 test('keeps sums exact, and accepts a trailing semicolon and comment', async () => {
-  const { rows } = await transform({ sql: 'SELECT sum(n) AS total, NULL AS nothing FROM input; -- all' }, [{ n: 9007199254740993n }, { n: 2 }])
+  const { rows } = await transform({ sql: 'SELECT sum(n) AS total, NULL AS nothing FROM input; -- all' }, [
+    { n: 9007199254740993n },
+    { n: 2 },
+  ])
   expect(rows).toEqual([{ total: '9007199254740995', nothing: null }])
 })
 
 test('limits SQL to one query over its inputs', async () => {
   const { path } = project({ 'other.csv': 'a\n1' })
-  expect((await transform({ sql: `FROM '${path('other.csv')}'` }, [{ n: 1 }])).fault?.message).toContain('Permission')
-  expect((await transform({ sql: `COPY input TO '${path('copy.csv')}'` }, [{ n: 1 }])).fault?.code).toBe('sql-invalid')
+  expect((await transform({ sql: `FROM '${path('other.csv')}'` }, [{ n: 1 }])).fault?.message).toContain(
+    'Permission',
+  )
+  expect((await transform({ sql: `COPY input TO '${path('copy.csv')}'` }, [{ n: 1 }])).fault?.code).toBe(
+    'sql-invalid',
+  )
   expect(existsSync(path('copy.csv'))).toBe(false)
 })
 
 test('interrupts a query that takes too long', async () => {
-  const endless = transform({ sql: 'SELECT sum(hash(range)) FROM range(1000000000000)' }, [{ n: 1 }], { timeoutMs: 500 })
+  const endless = transform({ sql: 'SELECT sum(hash(range)) FROM range(1000000000000)' }, [{ n: 1 }], {
+    timeoutMs: 500,
+  })
   await expect(endless).rejects.toMatchObject({ code: 'inspection-expired' })
+})
+
+test('leaves threads for file operations while several queries run', async () => {
+  const stop = new AbortController()
+  await using cleanup = new AsyncDisposableStack()
+  const workspaces = [1, 2, 3, 4].map(() =>
+    cleanup.use(new Workspace({ signal: stop.signal, memoryMiB: 128 })),
+  )
+  for (const workspace of workspaces) await workspace.query('SELECT 1')
+  const queries = workspaces.map((each) => each.query('SELECT sleep_ms(20000)').catch(() => 'interrupted'))
+  await setTimeout(200)
+  await stat('.')
+  stop.abort()
+  expect(new Set(await Promise.all(queries))).toEqual(new Set(['interrupted']))
 })
 
 test('maps, drops, splits and rejects rows in JavaScript', async () => {
@@ -25,26 +51,55 @@ test('maps, drops, splits and rejects rows in JavaScript', async () => {
     if (row.n === 1) throw new Error('bad row')
     return row.n === 2 ? null : [row, { n: 0, host: typeof process }]
   }`
-  expect(await transform({ javascript, rejectedMax: 1 }, [{ n: 1 }, { n: 2 }, { n: 9007199254740993n }])).toMatchObject({
+  expect(
+    await transform({ javascript, rejectedMax: 1 }, [{ n: 1 }, { n: 2 }, { n: 9007199254740993n }]),
+  ).toMatchObject({
     columns: [{ type: 'BIGINT' }, { type: 'VARCHAR' }],
     rows: [{ n: '9007199254740993' }, { n: 0, host: 'undefined' }],
     rejected: [{ reason: 'Error: bad row', row: '{"n":1}' }],
   })
-  expect((await transform({ javascript: 'function transform() { for (;;); }' }, [{ n: 1 }])).fault?.code).toBe('sandbox-time-exceeded')
+  expect(
+    (await transform({ javascript: 'function transform() { for (;;); }' }, [{ n: 1 }])).fault?.code,
+  ).toBe('sandbox-time-exceeded')
 })
 
 test('gives every reason for which a row fails a check', async () => {
-  const rules = [{ column: 'id', unique: true, notNull: true, max: 5 }, { column: 'code', pattern: '[A-Z]+', oneOf: ['A'] }, { sql: 'id <> 7', name: 'seven' }]
+  const rules = [
+    { column: 'id', unique: true, notNull: true, max: 5 },
+    { column: 'code', pattern: '[A-Z]+', oneOf: ['A'] },
+    { sql: 'id <> 7', name: 'seven' },
+  ]
   const rows = [{ id: 1, code: 'A' }, { id: 1, code: 'b' }, { id: null }, { id: 7 }]
   const result = await transform({ check: { rules, onFailure: 'reject' } }, rows)
   expect(result).toMatchObject({ status: 'succeeded', rows: [rows[0]] })
-  expect(result.rejected.map(({ reason }) => reason)).toEqual(['id is repeated; code does not match [A-Z]+; code is not one of A', 'id is null', 'id is above 5; seven'])
+  expect(result.rejected.map(({ reason }) => reason)).toEqual([
+    'id is repeated; code does not match [A-Z]+; code is not one of A',
+    'id is null',
+    'id is above 5; seven',
+  ])
   expect((await transform({ check: { rules } }, rows)).fault?.code).toBe('rows-rejected')
   expect((await transform({ check: { rowsMin: 5 } }, rows)).fault?.code).toBe('check-failed')
 })
 
 test('redacts columns, text, nested values and numbers', async () => {
-  const row = { id: 1, a: 'x', b: 'x', c: 'x', note: 'ask a@example.com', doc: { last_name: 'Qwerty' }, card: 4111111111111111 }
+  const row = {
+    id: 1,
+    a: 'x',
+    b: 'x',
+    c: 'x',
+    note: 'ask a@example.com',
+    doc: { last_name: 'Qwerty' },
+    card: 4111111111111111,
+  }
   const { rows } = await transform({ redact: { columns: { a: 'hash', b: 'mask', c: 'drop' } } }, [row])
-  expect(rows).toEqual([{ id: 1, a: expect.stringMatching(/^\w{32}$/), b: '[REDACTED]', note: 'ask [EMAIL]', doc: { last_name: '[NAME]' }, card: '[CARD]' }])
+  expect(rows).toEqual([
+    {
+      id: 1,
+      a: expect.stringMatching(/^\w{32}$/),
+      b: '[REDACTED]',
+      note: 'ask [EMAIL]',
+      doc: { last_name: '[NAME]' },
+      card: '[CARD]',
+    },
+  ])
 })

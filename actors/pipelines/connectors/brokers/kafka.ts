@@ -69,7 +69,11 @@ export const kafka: Driver<KafkaOptions> = {
   async write(options, table, { workspace, loadId }) {
     const keyIndexes = options.key?.map((name) => table.columns.indexOf(requireColumn(table.columns, name)))
     const decode = rowDecoder(table.columns, exactNumber)
-    const producer = (await createClient(options)).producer()
+    const producer = (await createClient(options)).producer({
+      idempotent: true,
+      maxInFlightRequests: 1,
+      retry: { retries: 8 },
+    })
     const messages: { key: string | null; value: string; headers: Record<string, string> }[] = []
     let bytes = 0
     let count = 0
