@@ -101,6 +101,8 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   readonly perNode?: Readonly<Record<string, AnyDefinition | RootDeclaration>>
   readonly config?: D
   readonly roles?: Readonly<Record<string, RoleSpec>>
+  /** Denies messages from untrusted nodes until the app sets or deletes the message filter of its own name. */
+  readonly filtersMessages?: boolean
   /** Runs on the main thread once the app's actors have started. */
   start?(app: AppContext<C>): S | Promise<S>
   /** Runs before the node drains. */

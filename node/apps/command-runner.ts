@@ -48,6 +48,13 @@ export class CommandRunner {
     return this.#added.get(name) ?? commandNamed(await this.all(), name)
   }
 
+  /** Checks a command's input without running it. @throws {Fault} `command-unknown`, and those of `inputOf` */
+  async validate(name: string, given: object): Promise<BoundCommand> {
+    const command = await this.find(name)
+    await validateInput(command, given)
+    return command
+  }
+
   /** @throws {Fault} `command-streams` `auth-required` `access-denied`, those of `inputOf`, and the command's */
   async call(command: BoundCommand, given: object, options: CallOptions): Promise<unknown> {
     const { run, audit } = await this.#prepare(command, given, options)

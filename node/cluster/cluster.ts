@@ -4,6 +4,7 @@ import type { Leases, Settings } from './consensus/coordination.ts'
 import { CouncilClient } from './consensus/council-client.ts'
 import { MemberLinks } from './peers/member-links.ts'
 import { ClusterResolver } from './roots/cluster-resolver.ts'
+import { MessageFilters } from './security/message-filters.ts'
 import { TrustedPeers } from './security/trusted-peers.ts'
 import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
 import { NodeMoves } from '../migration/node/moves.ts'
@@ -56,12 +57,14 @@ export class Cluster {
   /** Serves RPCs from other nodes. */
   readonly errands: PeerRpc
   readonly trustedPeers: TrustedPeers = new TrustedPeers(this)
+  readonly messageFilters: MessageFilters = new MessageFilters(this)
   readonly leases: Leases = leasesOf(this)
   readonly settings: Settings = settingsOf(this)
 
   private constructor(deps: ClusterDeps) {
     this.#deps = deps
     this.#threads = new ThreadBridge(deps)
+    this.messageFilters.install(deps)
     const { agreement } = this
     const { clock, fleet } = deps
     const facts = (): ClusterFacts => this.facts

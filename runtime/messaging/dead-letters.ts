@@ -29,6 +29,7 @@ export type DeadReason =
   | 'entity-unhosted'
   | 'senders-full'
   | 'sender-elsewhere'
+  | 'message-denied'
 
 export interface DeadLetter {
   readonly id: number

@@ -190,6 +190,10 @@ const causes: Record<DeadReason, readonly [how: string, hint: string]> = {
     'the source node does not host its sender',
     'Retry if the message is idempotent; if this recurs, check actor locations with "homes".',
   ],
+  'message-denied': [
+    "the receiving node's message policy denies it",
+    'Find the rule with "message-policy check".',
+  ],
   'handler-abandoned': ['the actor terminated while handling it', 'Treat the outcome as unknown.'],
 }
 

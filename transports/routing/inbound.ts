@@ -14,6 +14,7 @@ import type { ReplyRouterDeps, ReplyRouter } from '../rpc/reply-router.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { InboundRecord } from '../link/lane-reader.ts'
+import type { Message } from '../../runtime/messaging/call-message.ts'
 import type { Link } from '../link/link.ts'
 import type { IdTranslator } from '../link/id-translation.ts'
 import type { HeaderExtension } from '../link/record.ts'
@@ -24,6 +25,11 @@ import type { RemoteRouter } from './remote-router.ts'
 
 /** Never assigned to a request, so a reply with this id counts as late. */
 const noRequestId = 0
+/** How signals appear to a filter. */
+const signalMessages = new Map<number, Message>([
+  [record.stop, { name: '$stop', payload: undefined }],
+  [record.kill, { name: '$kill', payload: undefined }],
+])
 
 export interface InboundHandlerDeps extends ReplyRouterDeps {
   readonly replyRouter: ReplyRouter
@@ -33,7 +39,13 @@ export interface InboundHandlerDeps extends ReplyRouterDeps {
   isSenderAuthorized?(node: number, sender: string, sentOnBy: number, to: string): boolean
 }
 
+/** Decides on messages from other nodes, which are negative numbers. This node is 0. */
+export interface InboundFilter {
+  allows(origin: number, forwarder: number, path: string, message: Message): boolean
+}
+
 export class InboundHandler {
+  filter: InboundFilter | undefined = undefined
   readonly clearing: Clearing
   readonly lostWays: LostWays
   readonly #host: Host
@@ -64,11 +76,29 @@ export class InboundHandler {
       return
     }
     const { kind, id, payload } = received
-    if (kind === record.tell) this.#takeTell(link, received)
+    if (isNode(link.thread) && this.#isDenied(link.thread, received)) this.#deny(link, received)
+    else if (kind === record.tell) this.#takeTell(link, received)
     else if (kind < record.reply || kind === record.flush) this.#takeRouted(link, received)
     else if (kind === record.reply) this.#replyRouter.take(id, link.thread)?.settle(payload)
     else if (kind === record.refusal) this.#replyRouter.take(id, link.thread)?.refuse(faultOf(payload))
     else this.#control.take(link, received)
+  }
+
+  #isDenied(node: number, received: InboundRecord<RemoteAddress>): boolean {
+    const { kind, to, beside } = received
+    if (this.filter === undefined || to === undefined || kind >= record.reply) return false
+    return !this.filter.allows(beside?.via?.[0] ?? node, node, to.path, signalMessages.get(kind) ?? received)
+  }
+
+  #deny(link: Link, received: InboundRecord<RemoteAddress>): void {
+    const { kind, to, name, payload, from } = received
+    if (to === undefined || signalMessages.has(kind)) return
+    const { dispatch } = this.#router
+    const request = kind === record.tell ? undefined : this.#toRoutedMessage(link, received)
+    link.messagesRead++
+    if (request === undefined)
+      dispatch.deadLetter(new Envelope(to, name, payload, from, undefined), 'message-denied')
+    else dispatch.refuse(request, 'message-denied')
   }
 
   /**

@@ -1,0 +1,101 @@
+// Lets apps allow or deny each message that this node receives from another node.
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { ackName, onceName, reliableName } from '../../../runtime/durable/system-messages.ts'
+import { callName, isControl } from '../../../runtime/messaging/call-message.ts'
+import { spiffeId } from '../../../transports/libp2p/identity/node-name.ts'
+import type { ClusterDeps } from '../cluster-deps.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { NodeKind } from '../../../runtime/contracts/transport.ts'
+import type { Message } from '../../../runtime/messaging/call-message.ts'
+import type { InboundFilter } from '../../../transports/routing/inbound.ts'
+
+export interface SendingNode {
+  readonly node: string
+  /** The SPIFFE ID in its certificate. */
+  readonly identity: string
+  readonly kind: NodeKind
+}
+
+export interface RemoteMessage extends SendingNode {
+  /** The recipient. */
+  readonly path: string
+  /** The name that the sender used, or `$stop` or `$kill`. */
+  readonly message: string
+}
+
+/** Runs on the main thread. Anything but `true`, and an exception, denies the message. */
+export type MessageFilter = (message: RemoteMessage) => boolean
+
+interface FilteredCluster {
+  readonly id: string
+  readonly facts: { member(number: number): Member | undefined; members(): Iterable<Member> }
+}
+
+const wrapperNames: readonly string[] = [reliableName, callName, onceName]
+
+export class MessageFilters implements InboundFilter {
+  readonly #cluster: FilteredCluster
+  readonly #filters = new Map<string, MessageFilter>()
+
+  constructor(cluster: FilteredCluster) {
+    this.#cluster = cluster
+  }
+
+  /** A node can host actors before its apps have started, so it denies untrusted nodes until their filters are set. */
+  install({ fleet, definitions }: Pick<ClusterDeps, 'fleet' | 'definitions'>): void {
+    fleet.resident.station.arrivals.filter = this
+    for (const { name, spec } of definitions.apps.values())
+      if (spec.filtersMessages === true) this.set(name, ({ kind }) => kind === 'initial' || kind === 'trusted')
+  }
+
+  /** Adds or replaces a filter. A message needs every filter's approval, or becomes the dead letter `message-denied`. */
+  set(name: string, filter: MessageFilter): void {
+    this.#filters.set(name, filter)
+  }
+
+  delete(name: string): void {
+    this.#filters.delete(name)
+  }
+
+  /** The members as filters see them. */
+  senders(): SendingNode[] {
+    return Array.from(this.#cluster.facts.members(), (member) => this.#describe(member))
+  }
+
+  /** An untrusted forwarder could invent the origin, so it must be allowed to send the message itself. */
+  allows(origin: number, forwarder: number, path: string, message: Message): boolean {
+    if (this.#filters.size === 0) return true
+    // These continue an exchange that was allowed, and name it by its ID.
+    if (isControl(message.name) || message.name === ackName) return true
+    const { facts } = this.#cluster
+    const name = innermostName(message)
+    const lastHop = facts.member(-forwarder)
+    if (name === undefined || lastHop === undefined) return false
+    if (origin !== forwarder && !isTrusted(lastHop) && !this.#accepts(lastHop, path, name)) return false
+    return origin === 0 || this.#accepts(facts.member(-origin), path, name)
+  }
+
+  #accepts(sender: Member | undefined, path: string, message: string): boolean {
+    if (sender === undefined) return false
+    const remote = { path, message, ...this.#describe(sender) }
+    try {
+      return this.#filters.values().every((filter) => Object.is(filter(remote), true))
+    } catch {
+      return false
+    }
+  }
+
+  #describe({ name, kind, peer }: Member): SendingNode {
+    return { node: name, kind, identity: spiffeId({ cluster: this.#cluster.id, kind, peer }) }
+  }
+}
+
+/** Undefined if the wrappers are malformed. */
+function innermostName(message: Message): string | undefined {
+  let current: Partial<Message> = message
+  for (let depth = 0; depth <= wrapperNames.length && typeof current.name === 'string'; depth++) {
+    if (!wrapperNames.includes(current.name)) return current.name
+    current = Object(current.payload) as Partial<Message>
+  }
+  return undefined
+}
