@@ -1,0 +1,48 @@
+// Declares the governance app.
+import { defineApp } from 'troupe'
+import { initialSettings } from './changes.ts'
+import { proposalCommands } from './commands/proposals.ts'
+import { settingsCommands } from './commands/settings.ts'
+import { config } from './config.ts'
+import { registryPath } from './message-policy.ts'
+import { Poller } from './poller.ts'
+import { proposal } from './proposal.ts'
+import { registry } from './registry.ts'
+import { voter } from './voter.ts'
+import { verifyProposal } from './voting/verify.ts'
+import type { App } from 'troupe'
+
+export const app: App = defineApp({
+  name: 'governance',
+  summary: 'Decide changes by signed votes, and control messages between nodes.',
+  requires: ['identity', 'ledger'],
+  singletons: { [registryPath]: registry },
+  entities: [{ definition: proposal, residentMax: 1_000 }, voter],
+  config,
+  roles: { voter: { summary: 'creates proposals and votes on them', includes: ['view'] } },
+  async start(context): Promise<Poller> {
+    // The registry can fail over to this node, so its configuration must be valid too.
+    await initialSettings(context.config)
+    context.node.cluster?.trustedPeers.provide('governance.verify', verifyProposal)
+    const poller = new Poller(context)
+    await poller.start()
+    return poller
+  },
+  stop: ({ state }) => state.stop(),
+  commands: [...proposalCommands, ...settingsCommands],
+  metrics: ({ state }) => [
+    {
+      name: 'governance_open_proposals',
+      help: 'Open proposals in the cluster.',
+      type: 'gauge',
+      values: [{ value: state.openProposals }],
+    },
+    {
+      name: 'governance_denied_messages_total',
+      help: 'Messages to this node that the message policy denied.',
+      type: 'counter',
+      values: [{ value: state.deniedMessages }],
+    },
+  ],
+  pages: [{ id: 'proposals', title: 'Proposals', role: 'view' }],
+})

@@ -1,0 +1,176 @@
+// Commands that create, show, decide and verify proposals.
+import { Fault, defineCommand, param } from 'troupe'
+import { percentBounds, periodBounds } from '../config.ts'
+import { governance } from '../governance.ts'
+import { parseCommandData } from '../terms.ts'
+import { parseBallot } from '../voting/ballot.ts'
+import { rules, statuses } from '../voting/types.ts'
+import { verifyProposal } from '../voting/verify.ts'
+import { asciiJson, oneLine, parseJsonFile, renderProposal, voteParameters, voterName } from './shared.ts'
+import type { AppCommand, Node } from 'troupe'
+import type { ProposalSummary } from '../voting/types.ts'
+import type { Verification } from '../voting/verify.ts'
+
+const proposalId = param.text('the ID of the proposal')
+
+export interface NodeVerification {
+  readonly node: string
+  readonly isVerified: boolean
+  readonly result: string
+}
+
+export const proposalCommands: readonly AppCommand[] = [
+  defineCommand({
+    name: 'proposal create',
+    summary: 'Open a proposal for a vote.',
+    role: 'voter',
+    examples: ['proposal create "Adopt the release plan" --rule two-thirds --duration 2h'],
+    parameters: {
+      title: param.text('what is proposed'),
+      kind: param.optionOr(param.text('decision, command, or a kind of your own'), 'decision'),
+      payload: param.option(param.json('the data; for a command, { name, input }')),
+      text: param.option(param.text('a description')),
+      rule: param.option(param.choice('how votes are counted', rules)),
+      quorum: param.option(param.count('the percentage of voters who must take part', percentBounds)),
+      duration: param.option(param.duration('the time until the deadline', periodBounds)),
+      voter: param.repeated(param.text('a member of the electorate; default: all voters')),
+    },
+    http: { method: 'POST', path: '/proposals', status: 201 },
+    async run({ title, kind, payload, text, rule, quorum, duration, voter }, { node, caller }) {
+      if (kind === 'command') await checkCommand(node, payload)
+      return governance(node).propose({
+        title,
+        kind,
+        text,
+        rule,
+        data: payload,
+        proposer: voterName(caller),
+        quorumPercent: quorum,
+        durationMs: duration,
+        electorate: voter.length === 0 ? undefined : voter,
+      })
+    },
+    render: renderProposal,
+  }),
+  defineCommand({
+    name: 'proposal ls',
+    summary: 'List proposals, newest first.',
+    role: 'view',
+    parameters: {
+      status: param.option(param.choice('only this status', statuses)),
+      kind: param.option(param.text('only this kind')),
+      limit: param.optionOr(param.count('the most proposals to list', { min: 1, max: 1_000 }), 50),
+    },
+    http: { method: 'GET', path: '/proposals' },
+    run: (filter, { node }) => governance(node).list(filter),
+    render: renderList,
+  }),
+  defineCommand({
+    name: 'proposal show',
+    summary: 'Show a proposal with its ballots and outcome.',
+    role: 'view',
+    parameters: { id: proposalId, wait: param.flag('wait until it is decided and executed') },
+    http: { method: 'GET', path: '/proposals/:id' },
+    run: ({ id, wait }, { node, signal }) =>
+      wait ? governance(node).wait(id, { signal }) : governance(node).get(id),
+    render: renderProposal,
+  }),
+  defineCommand({
+    name: 'proposal vote',
+    summary: 'Vote as yourself, with the key that the cluster holds for you.',
+    role: 'voter',
+    parameters: { id: proposalId, ...voteParameters },
+    http: { method: 'POST', path: '/proposals/:id/votes' },
+    run: ({ id, choice, votes, reason }, { node, caller }) =>
+      governance(node).vote(id, { voter: voterName(caller), choice, votes, reason }),
+    render: renderProposal,
+  }),
+  defineCommand({
+    name: 'ballot submit',
+    summary: "Submit a ballot that was signed with a voter's own key.",
+    role: 'voter',
+    parameters: { ballot: param.content('the output of "ballot sign"') },
+    http: { method: 'POST', path: '/ballots' },
+    run: ({ ballot }, { node }) => governance(node).submit(parseBallot(parseJsonFile('ballot', ballot))),
+    render: renderProposal,
+  }),
+  defineCommand({
+    name: 'proposal withdraw',
+    summary: 'Withdraw your open proposal. An administrator can withdraw any.',
+    role: 'voter',
+    parameters: { id: proposalId, reason: param.option(param.text('why it is withdrawn')) },
+    http: { method: 'POST', path: '/proposals/:id/withdrawal' },
+    async run({ id, reason }, { app, node, caller }) {
+      const name = voterName(caller)
+      const { proposer } = await governance(node).get(id)
+      if (proposer !== name)
+        await app.authorize(caller, { action: 'proposal withdraw', role: 'admin', resource: id })
+      const result = await governance(node).withdraw(id, reason ?? `Withdrawn by ${name}`)
+      if (result.status === 'withdrawn') return result
+      throw new Fault(
+        'proposal-conflict',
+        `Cannot withdraw "${id}": the vote has closed as "${result.status}"`,
+        {
+          hint: 'Create a new proposal to reverse the decision.',
+        },
+      )
+    },
+    render: renderProposal,
+  }),
+  defineCommand({
+    name: 'proposal export',
+    summary: "Print a proposal's terms, keys and signed ballots as JSON.",
+    role: 'view',
+    parameters: { id: proposalId },
+    http: { method: 'GET', path: '/proposals/:id/export' },
+    run: ({ id }, { node }) => governance(node).export(id),
+    render: asciiJson,
+  }),
+  defineCommand({
+    name: 'proposal recount',
+    summary: 'Verify the signatures, tally and contracts of a proposal on every trusted node.',
+    role: 'view',
+    parameters: { id: proposalId },
+    http: { method: 'GET', path: '/proposals/:id/recount' },
+    run: ({ id }, { node }) => recount(node, id),
+    exitCode: (nodes) => nodes.filter(({ isVerified }) => !isVerified).length,
+  }),
+]
+
+/** Refuses before the vote what could not run after it, and secrets, which every viewer could read. */
+async function checkCommand(node: Node, payload: unknown): Promise<void> {
+  const { name, input } = parseCommandData(payload)
+  const { answers, parameters } = await node.apps.runner.find(name)
+  const secret = Object.keys(input).find((key) => parameters[key]?.isSecret === true)
+  if (answers === 'once' && secret === undefined) return
+  const problem = secret === undefined ? 'it returns a stream' : `every viewer could read its "${secret}"`
+  throw new Fault('proposal-invalid', `Cannot propose the command "${name}": ${problem}`, {
+    hint: 'Propose a decision, and run the command yourself after it passes.',
+  })
+}
+
+async function recount(node: Node, id: string): Promise<NodeVerification[]> {
+  const record = await governance(node).export(id)
+  const peers = node.cluster?.trustedPeers
+  const verifyOn = async (name: string): Promise<NodeVerification> => {
+    try {
+      const { status, reason } = await (peers === undefined || name === node.name
+        ? verifyProposal(record)
+        : peers.call<Verification>(name, 'governance.verify', record))
+      return { node: name, isVerified: true, result: `${status}: ${reason}` }
+    } catch (error) {
+      return { node: name, isVerified: false, result: (error as Error).message }
+    }
+  }
+  return Promise.all([node.name, ...(peers?.names ?? [])].map(verifyOn))
+}
+
+function renderList(proposals: readonly ProposalSummary[]): string {
+  if (proposals.length === 0) return 'No proposals.'
+  const idWidth = Math.max(...proposals.map(({ id }) => id.length))
+  const lines = proposals.map(({ id, status, tally, title }) => {
+    const votes = `${tally.yes} yes, ${tally.no} no, ${tally.cast}/${tally.eligible} voted`
+    return `${id.padEnd(idWidth)}  ${status.padEnd(9)}  ${votes.padEnd(24)}  ${oneLine(title)}`
+  })
+  return lines.join('\n')
+}

@@ -1,0 +1,142 @@
+// The API for proposals and ballots, from the main thread or an actor.
+import { randomBytes, randomUUID } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Fault } from 'troupe'
+import { clusterKey } from 'troupe/identity'
+import { registryPath } from './message-policy.ts'
+import { proposal } from './proposal.ts'
+import { registry } from './registry.ts'
+import { retry, sign } from './requests.ts'
+import { parseBallot, signBallot } from './voting/ballot.ts'
+import { Input, shorten } from './voting/input.ts'
+import { fingerprint, hostedKey } from './voting/keys.ts'
+import type { RefOf, Self } from 'troupe'
+import type { GovernanceSettings } from './changes.ts'
+import type { ProposalFilter } from './registry.ts'
+import type { Host } from './requests.ts'
+import type {
+  Ballot,
+  NewProposal,
+  NewVote,
+  Proposal,
+  ProposalRecord,
+  ProposalSummary,
+} from './voting/types.ts'
+
+const waitIntervalMs = 200
+
+export interface VoterInfo {
+  readonly name: string
+  readonly type: 'person' | 'policy'
+  readonly hasOwnKey: boolean
+  /** The SHA-256 fingerprint of the public key. */
+  readonly key: string
+  readonly credits: number
+  readonly policy?: string | undefined
+}
+
+/** The cluster's governance. Requests are retried through a failover for 30 s. */
+export function governance(host: Host): Governance {
+  return new Governance(host)
+}
+
+export class Governance {
+  readonly #host: Host
+  readonly #registry: RefOf<typeof registry>
+
+  constructor(host: Host) {
+    this.#host = host
+    this.#registry = (host as Pick<Self, 'lookup'>).lookup(registry, registryPath)
+  }
+
+  /** @throws {Fault} `proposal-invalid` `proposal-limited` `voter-unknown` */
+  async propose(given: NewProposal): Promise<Proposal> {
+    const id = given.id ?? `p-${randomBytes(6).toString('hex')}`
+    const ref = this.#proposal(id)
+    return retry(() => ref.ask('open', sign(this.#host, ref, 'open', { ...given, id })))
+  }
+
+  /** @throws {Fault} `proposal-unknown` */
+  get(id: string): Promise<Proposal> {
+    return retry(() => this.#proposal(id).ask('get'))
+  }
+
+  /** The terms, keys and signed ballots, for `verifyProposal`. */
+  export(id: string): Promise<ProposalRecord> {
+    return retry(() => this.#proposal(id).ask('export'))
+  }
+
+  /** Newest first. */
+  list(filter: ProposalFilter = {}): Promise<ProposalSummary[]> {
+    return retry(() => this.#registry.ask('list', filter))
+  }
+
+  /** Waits until the vote has closed and any execution has ended. @throws {Fault} `proposal-timeout` */
+  async wait(
+    id: string,
+    { timeoutMs = Infinity, signal }: { timeoutMs?: number; signal?: AbortSignal } = {},
+  ): Promise<Proposal> {
+    const deadlineMs = performance.now() + timeoutMs
+    for (;;) {
+      const current = await this.get(id)
+      const stage = current.execution?.status ?? current.status
+      if (!['open', 'pending', 'running'].includes(stage)) return current
+      if (performance.now() >= deadlineMs) {
+        throw new Fault('proposal-timeout', `The proposal "${id}" is still ${stage} after ${timeoutMs} ms`, {
+          hint: 'Wait longer. "proposal show" lists who has not voted.',
+        })
+      }
+      await sleep(waitIntervalMs, undefined, { signal })
+    }
+  }
+
+  /** Refunds the voters' credits. Has no effect on a closed proposal. */
+  async withdraw(id: string, reason = 'Withdrawn by the proposer'): Promise<Proposal> {
+    const ref = this.#proposal(id)
+    return retry(() => ref.ask('withdraw', sign(this.#host, ref, 'withdraw', shorten(reason))))
+  }
+
+  /** Votes for a person whose key the cluster holds. The caller must have authenticated that person. */
+  async vote(id: string, vote: NewVote): Promise<Proposal> {
+    const { name, policy, hasOwnKey, digest } = await retry(() => this.#proposal(id).ask('voter', vote.voter))
+    if (hasOwnKey || policy !== undefined) {
+      throw new Fault('ballot-forbidden', `Cannot sign for "${name}": this voter signs its own ballots`, {
+        hint: hasOwnKey ? 'Use "ballot sign" and "ballot submit".' : 'A policy voter votes automatically.',
+      })
+    }
+    return this.submit(signBallot({ id, digest }, vote, hostedKey(clusterKey(this.#host), name)))
+  }
+
+  /** @throws {Fault} `ballot-invalid` `ballot-ineligible` `ballot-forged` `ballot-duplicate` `ballot-late` `ballot-over-budget` */
+  async submit(ballot: Ballot): Promise<Proposal> {
+    const submission = { ballot: parseBallot(ballot), requestId: randomUUID() }
+    return retry(() => this.#proposal(ballot.proposal).ask('submit', submission))
+  }
+
+  /** The current voters, contracts and message policy. */
+  settings(): Promise<GovernanceSettings> {
+    return retry(() => this.#registry.ask('settings'))
+  }
+
+  async voters(): Promise<VoterInfo[]> {
+    const cluster = clusterKey(this.#host)
+    const { voters } = await this.settings()
+    return Promise.all(
+      voters.map(async ({ name, policy, publicKey }) => ({
+        name,
+        type: policy === undefined ? 'person' : 'policy',
+        hasOwnKey: publicKey !== undefined,
+        credits: await retry(() => this.#registry.ask('credits', name)),
+        key: fingerprint(publicKey ?? hostedKey(cluster, name).publicKey),
+        policy,
+      })),
+    )
+  }
+
+  #proposal(id: string): RefOf<typeof proposal> {
+    return (this.#host as Pick<Self, 'entity'>).entity(
+      proposal,
+      new Input('proposal', { id }, ['id']).name('id'),
+    )
+  }
+}

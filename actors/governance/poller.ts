@@ -1,0 +1,78 @@
+// Polls the registry on each node, to enforce the current message policy and run passed commands.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { execute } from './executor.ts'
+import { compileMessagePolicy, registryPath } from './message-policy.ts'
+import { registry } from './registry.ts'
+import { retry } from './requests.ts'
+import type { AppContext } from 'troupe'
+import type { MessagePolicy } from './message-policy.ts'
+
+const pollIntervalMs = 1_000
+
+export class Poller {
+  openProposals = 0
+  deniedMessages = 0
+  readonly #app: AppContext
+  readonly #executions = new Map<string, Promise<unknown>>()
+  #policyHash = ''
+  #areAppsStarted = false
+
+  constructor(app: AppContext) {
+    this.#app = app
+  }
+
+  /** A node that cannot get the policy denies messages until it can. Later, it keeps the last policy. */
+  async start(): Promise<void> {
+    await this.#poll()
+    if (this.#policyHash === '') this.#enforce({ default: 'deny', rules: [] })
+    void this.#run()
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#executions.values())
+  }
+
+  async #run(): Promise<void> {
+    const { node, signal } = this.#app
+    // A passed command may belong to an app that starts after this one.
+    void Promise.allSettled([node.apps.start()]).then(() => (this.#areAppsStarted = true))
+    while (await sleep(pollIntervalMs, true, { signal, ref: false }).catch(() => false)) await this.#poll()
+  }
+
+  async #poll(): Promise<void> {
+    const { node, signal, log } = this.#app
+    try {
+      const update = await retry(
+        () => node.lookup(registry, registryPath).ask('poll', this.#policyHash),
+        signal,
+      )
+      if (update.messagePolicy !== undefined) this.#enforce(update.messagePolicy)
+      this.#policyHash = update.policyHash
+      this.openProposals = update.open
+      for (const id of update.pending.toReversed()) this.#execute(id)
+    } catch (error) {
+      if (!signal.aborted) log.warn(`Cannot refresh the message policy: ${String(error)}`)
+    }
+  }
+
+  #execute(id: string): void {
+    const { node, signal, log } = this.#app
+    const isTrusted = node.cluster?.trustedPeers.isTrusted !== false
+    if (!isTrusted || !this.#areAppsStarted || signal.aborted || this.#executions.has(id)) return
+    const execution = execute(this.#app, id)
+      .catch((error: unknown) => log.warn(`Cannot execute the proposal "${id}": ${String(error)}`))
+      .finally(() => this.#executions.delete(id))
+    this.#executions.set(id, execution)
+  }
+
+  #enforce(policy: MessagePolicy): void {
+    const filters = this.#app.node.cluster?.messageFilters
+    if (policy.default === 'allow' && policy.rules.length === 0) return filters?.delete('governance')
+    const decide = compileMessagePolicy(policy)
+    filters?.set('governance', (message) => {
+      const isAllowed = decide(message).effect === 'allow'
+      if (!isAllowed) this.deniedMessages += 1
+      return isAllowed
+    })
+  }
+}
