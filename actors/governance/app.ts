@@ -19,6 +19,7 @@ export const app: App = defineApp({
   singletons: { [registryPath]: registry },
   entities: [{ definition: proposal, residentMax: 1_000 }, voter],
   config,
+  filtersMessages: true,
   roles: { voter: { summary: 'creates proposals and votes on them', includes: ['view'] } },
   async start(context): Promise<Poller> {
     // The registry can fail over to this node, so its configuration must be valid too.

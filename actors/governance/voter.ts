@@ -34,7 +34,7 @@ export const voter = defineActor('governance-voter', {
         await voteOrAbstain(self, verified)
       } catch (error) {
         if (!Fault.is(error)) throw error
-        if (!isRefusal(error)) self.log.warn(`Cannot vote on "${verified.subject.id}" yet: ${error.message}`)
+        if (!isRefusal(error)) self.log.warn(`Cannot vote on "${verified.subject.id}" yet: ${String(error)}`)
       }
     },
   },

@@ -135,6 +135,7 @@ const specKeys: readonly string[] = [
   'perNode',
   'config',
   'roles',
+  'filtersMessages',
   'start',
   'stop',
   'commands',

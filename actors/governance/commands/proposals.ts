@@ -140,7 +140,7 @@ export const proposalCommands: readonly AppCommand[] = [
 /** Refuses before the vote what could not run after it, and secrets, which every viewer could read. */
 async function checkCommand(node: Node, payload: unknown): Promise<void> {
   const { name, input } = parseCommandData(payload)
-  const { answers, parameters } = await node.apps.runner.find(name)
+  const { answers, parameters } = await node.apps.runner.validate(name, input)
   const secret = Object.keys(input).find((key) => parameters[key]?.isSecret === true)
   if (answers === 'once' && secret === undefined) return
   const problem = secret === undefined ? 'it returns a stream' : `every viewer could read its "${secret}"`

@@ -34,9 +34,15 @@ const pageSize = 25
 export function Entries(): ReactNode {
   const [kind] = useUrlState('kind')
   const [actor] = useUrlState('actor')
+  const [subject] = useUrlState('subject')
   const [before, setBefore] = useUrlState('before')
   const [selected, select] = useUrlState('entry')
-  const filter = { ...(kind && { kind }), ...(actor && { actor }), ...(before && { before: Number(before) }) }
+  const filter = {
+    ...(kind && { kind }),
+    ...(actor && { actor }),
+    ...(subject && { subject }),
+    ...(before && { before: Number(before) }),
+  }
   // A filter may scan the whole ledger, so only the newest page is polled.
   const polling = Object.keys(filter).length === 0 ? { refreshMs: 2_000 } : {}
   const entries = useCommand<Entry[]>('ledger list', { ...filter, limit: pageSize }, polling)
@@ -45,7 +51,7 @@ export function Entries(): ReactNode {
     {
       title: 'Entry',
       cell: ({ index }) => (
-        <Link page="ledger" params={{ kind, actor, before, entry: String(index) }}>
+        <Link page="ledger" params={{ kind, actor, subject, before, entry: String(index) }}>
           #{index}
         </Link>
       ),
@@ -62,9 +68,15 @@ export function Entries(): ReactNode {
   ]
   return (
     <Stack>
-      <Form key={`${kind} ${actor}`} inline submit="Filter" onSubmit={(values) => navigate('ledger', values)}>
+      <Form
+        key={`${kind} ${actor} ${subject}`}
+        inline
+        submit="Filter"
+        onSubmit={(values) => navigate('ledger', values)}
+      >
         <Field label="Kind starts with" name="kind" defaultValue={kind} />
         <Field label="By" name="actor" defaultValue={actor} />
+        <Field label="Subject" name="subject" defaultValue={subject} />
       </Form>
       <Card flush>
         <Loaded query={entries}>

@@ -45,7 +45,8 @@ export class MessageFilters implements InboundFilter {
   install({ fleet, definitions }: Pick<ClusterDeps, 'fleet' | 'definitions'>): void {
     fleet.resident.station.arrivals.filter = this
     for (const { name, spec } of definitions.apps.values())
-      if (spec.filtersMessages === true) this.set(name, ({ kind }) => kind === 'initial' || kind === 'trusted')
+      if (spec.filtersMessages === true)
+        this.set(name, ({ kind }) => kind === 'initial' || kind === 'trusted')
   }
 
   /** Adds or replaces a filter. A message needs every filter's approval, or becomes the dead letter `message-denied`. */
