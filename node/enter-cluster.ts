@@ -10,6 +10,7 @@ import { TrustFolder } from './trust/trust-folder.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
+import type { ClusterNodeDeps } from './cluster/cluster-system.ts'
 import type { Node } from './node.ts'
 
 /** The return type is inferred from the module. */
@@ -20,10 +21,19 @@ const loadCluster = () => import('./cluster/cluster-system.ts')
  * @throws {Fault} `trust-missing` `passphrase-wrong` `key-exposed` `passphrase-invalid`, and those of `openSystemCluster`
  */
 export async function enterCluster(node: Node, options: ClusterOptions, clock: Clock): Promise<void> {
-  const { fleet, runtime, definitions, name, entityKeeper: keeper } = node
-  invariant(fleet !== undefined, 'A cluster node has no thread coordinator')
   const keys = await openKeys(options)
   const { openSystemCluster } = await loadCluster()
+  await attachCluster(node, clock, (deps) => openSystemCluster(options, keys, deps))
+}
+
+/** Opens a cluster service with the node's parts, and attaches it to the node. */
+export async function attachCluster(
+  node: Node,
+  clock: Clock,
+  open: (deps: ClusterNodeDeps) => Promise<Cluster>,
+): Promise<void> {
+  const { fleet, runtime, definitions, name, entityKeeper: keeper } = node
+  invariant(fleet !== undefined, 'A cluster node has no thread coordinator')
   const random = new SystemRandom()
   const nodeDeps = {
     name,
@@ -35,7 +45,7 @@ export async function enterCluster(node: Node, options: ClusterOptions, clock: C
     random,
     journalFolder: node.journalUpkeep?.folder,
   }
-  const cluster = await openSystemCluster(options, keys, nodeDeps)
+  const cluster = await open(nodeDeps)
   node.enter(cluster)
   serveCommandsOnDemand(node, cluster)
 }

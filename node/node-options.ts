@@ -11,10 +11,11 @@ import type { LossPolicy } from '../runtime/cluster/state/home.ts'
 import type { QuarantinePolicy } from './threads/placement/quarantine-policy.ts'
 import type { MoveStep } from './migration/thread/mover.ts'
 import type { Place } from './threads/placement/place.ts'
+import type { StoreOptions } from './postgres/store-options.ts'
 
 /** How to start a node. */
 export interface NodeOptions {
-  /** One path segment; default `local`. Prefixes the paths of anonymous roots. */
+  /** One path segment; default `local`, or a random name with `store`. Prefixes the paths of anonymous roots. */
   readonly name?: string
   /** Modules whose exported definitions can be spawned by name. */
   readonly load?: readonly string[]
@@ -50,6 +51,8 @@ export interface NodeOptions {
   readonly log?: LogOptions | false
   /** The cluster to found, join or rejoin. If omitted, the node is standalone. */
   readonly cluster?: ClusterOptions
+  /** A PostgreSQL database, or its URL, that holds the journal and coordinates the cluster. Replaces `journal` and `cluster`. */
+  readonly store?: string | StoreOptions
 }
 
 /** Spawn options with placement and failover settings. */
@@ -76,6 +79,10 @@ export interface NodeContracts {
   readonly journal?: Journal
   /** Maintenance operations on the journal. */
   readonly journalUpkeep?: JournalMaintenance
+  /** See `AppSettings.clusterKey`. */
+  readonly clusterKey?: string
+  /** Called when the node begins to stop. */
+  readonly onStopping?: () => void
   /** Creates worker threads. */
   readonly threads?: Threads
   /** For tests: called at each step of each move in the main thread. */

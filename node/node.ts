@@ -101,7 +101,7 @@ export class Node implements AsyncDisposable {
     this.#services = new MainServices(this)
     this.runtime.host.services = this.#services
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)
-    this.apps = new Apps(this, options)
+    this.apps = new Apps(this, options, contracts.clusterKey)
     this.#log = new NodeLog(this.runtime, this.name, options.log ?? false)
     this.entityKeeper = new EntityManager(this.runtime, options.residentMax)
     this.#reminderPoller = this.#createReminderPoller(contracts.journal)
@@ -300,7 +300,7 @@ export class Node implements AsyncDisposable {
 
   /** Starts the worker threads, once the definitions are loaded. @throws {Fault} why one is not ready */
   async openThreads(): Promise<void> {
-    const isAlone = this.#options.cluster === undefined
+    const isAlone = this.#options.cluster === undefined && this.#options.store === undefined
     const threads = this.#contracts.threads ?? (isAlone ? undefined : noThreads)
     if (threads === undefined) return
     const count = threadCount(this.#options.threads, threads.cores)
@@ -386,6 +386,7 @@ export class Node implements AsyncDisposable {
   }
 
   async #stop(): Promise<void> {
+    this.#contracts.onStopping?.()
     if (this.definitions.apps.size > 0) await this.apps.stop()
     const hasPendingReplies = (): boolean => this.#fleet?.resident.station.replies.hasPendingProxies === true
     if (this.#cluster !== undefined)

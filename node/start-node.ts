@@ -14,6 +14,7 @@ import type { Threads } from '../runtime/contracts/threads.ts'
  * @throws {Fault} `folder-locked` `journal-foreign` `journal-newer` `journal-damaged` `disk-failed` from `journal`
  * @throws {Fault} `file-unloadable` `file-empty` `definition-taken` from `load`
  * @throws {Fault} `trust-missing` `passphrase-wrong` `address-unusable` `cluster-unreachable` `name-taken` from `cluster`
+ * @throws {Fault} `store-invalid` `store-unavailable` `store-denied` `store-newer` `cluster-secret-wrong` from `store`
  * @example
  * await using node = await startNode({ name: 'amsterdam' })
  */
@@ -22,10 +23,18 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
   const clock = new SystemClock()
   const threads =
     options.threads === undefined || options.threads === 0 ? {} : { threads: await systemThreads(clock) }
-  const name = options.name ?? 'local'
+  const store =
+    options.store === undefined
+      ? undefined
+      : await (await import('./postgres/store.ts')).openStore(options.store, options)
+  const name = options.name ?? store?.defaultName ?? 'local'
   const folder = options.journal ?? (options.data === undefined ? undefined : join(options.data, 'journal'))
-  const journal = folder === undefined ? {} : await systemJournal(folder, { name, clock })
-  const node = await createNode(options, { clock, random: new SystemRandom(), ...threads, ...journal })
+  const journal =
+    store?.contracts ?? (folder === undefined ? {} : await systemJournal(folder, { name, clock }))
+  const node = await createNode(
+    { ...options, name },
+    { clock, random: new SystemRandom(), ...threads, ...journal },
+  )
   try {
     for (const file of options.load ?? []) await node.definitions.load(file)
     await node.apps.prepare()
@@ -33,6 +42,9 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
     if (options.cluster !== undefined) {
       const { enterCluster } = await import('./enter-cluster.ts')
       await enterCluster(node, options.cluster, clock)
+    } else if (store !== undefined) {
+      const { attachCluster } = await import('./enter-cluster.ts')
+      await attachCluster(node, clock, store.openCluster)
     }
     await node.apps.start()
   } catch (fault) {
@@ -90,6 +102,7 @@ const optionNames: readonly string[] = [
   'quarantine',
   'residentMax',
   'cluster',
+  'store',
 ] satisfies (keyof NodeOptions)[]
 
 function checkOptions(options: object): void {

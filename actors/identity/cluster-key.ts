@@ -95,9 +95,13 @@ export class ClusterKey {
   }
 }
 
-export function readKeyText({ config, dataDir }: AppSettings<KeyConfig>): string | undefined {
+export function readKeyText({ config, dataDir, clusterKey }: AppSettings<KeyConfig>): string | undefined {
   const file = keyFile(dataDir)
-  const text = (config.key ?? (existsSync(file) ? readFileSync(file, 'utf8') : undefined))?.trim()
+  const text = (
+    config.key ??
+    clusterKey ??
+    (existsSync(file) ? readFileSync(file, 'utf8') : undefined)
+  )?.trim()
   if (text === undefined || text.length >= clusterKeyLengthMin) return text
   const source = config.key === undefined ? file : 'identity.key'
   throw new Fault(

@@ -9,6 +9,8 @@ export interface AppSettings<C = unknown> {
   /** The app's folder on this node. It exists, and it is not replicated. */
   readonly dataDir: string
   readonly nodeName: string
+  /** With a PostgreSQL store, a secret that all nodes share and that outlives their disks. Derive keys from it. */
+  readonly clusterKey?: string
 }
 
 /** By app name. */

@@ -38,16 +38,18 @@ export class Apps {
   readonly #node: Node
   readonly #options: NodeOptions
   readonly #config: Map<string, unknown>
+  readonly #sharedSettings: { readonly clusterKey?: string }
   readonly #settings: SettingsTable
   readonly #running = new Map<string, RunningApp & { readonly controller: AbortController }>()
   #starting: Promise<void> = Promise.resolve()
   #isStopped = false
   #temporaryDir: string | undefined
 
-  constructor(node: Node, options: NodeOptions) {
+  constructor(node: Node, options: NodeOptions, clusterKey?: string) {
     const { host } = node.runtime
     this.#node = node
     this.#options = options
+    this.#sharedSettings = clusterKey === undefined ? {} : { clusterKey }
     this.#config = new Map(Object.entries(options.config ?? {}))
     this.#settings = settingsTable(host)
     this.access = new Access(node.name, () => host.clock.wall())
@@ -155,7 +157,7 @@ export class Apps {
       )
       const dataDir = join(this.#dataRoot(), app.name)
       mkdirSync(dataDir, { recursive: true, mode: 0o700 })
-      this.#settings[app.name] = { config, dataDir, nodeName }
+      this.#settings[app.name] = { config, dataDir, nodeName, ...this.#sharedSettings }
     }
     if (fleet === undefined || added.length === 0) return
     // A call fails only if its thread is lost, and the replacement gets the settings when it starts.

@@ -25,7 +25,7 @@ export interface ChangeHandlersDeps {
   readonly shards: ShardHandoff
   readonly routes: RouteInvalidation
   readonly peers: Peers
-  readonly book: AddressBook
+  readonly book: Pick<AddressBook, 'entries' | 'save'>
   /** This node. */
   readonly peer: PeerId
   /** This node's member number, or 0 if it is not a member. */

@@ -1,7 +1,7 @@
 // The dependencies that a node supplies to `Cluster`.
 import type { AddressBook } from './discovery/address-book.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
-import type { CouncilStorage } from '../../runtime/cluster/council/council.ts'
+import type { Council, CouncilStorage } from '../../runtime/cluster/council/council.ts'
 import type { Definitions } from '../definitions.ts'
 import type { DialTarget, NodeKind, PeerStream, Transport } from '../../runtime/contracts/transport.ts'
 import type { EntityManager } from '../entities/entity-manager.ts'
@@ -10,6 +10,7 @@ import type { NodeUsage } from '../../runtime/contracts/usage.ts'
 import type { MoveStep } from '../migration/node/move-step.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
+import type { StateReplica } from './consensus/state-replica.ts'
 
 export interface ClusterDeps {
   readonly name: string
@@ -23,8 +24,11 @@ export interface ClusterDeps {
   readonly clock: Clock
   readonly random: Random
   readonly transport: Transport
-  readonly storage: CouncilStorage
-  readonly book: AddressBook
+  /** For the embedded council. */
+  readonly storage?: CouncilStorage
+  /** Starts a council on an external store instead. */
+  openCouncil?(machine: StateReplica): Promise<Council>
+  readonly book: Pick<AddressBook, 'entries' | 'open' | 'save'>
   readonly seeds: readonly DialTarget[]
   /** Number of other nodes that replicate durable writes, 0 to 3; default 1. */
   readonly mirrors?: number | undefined

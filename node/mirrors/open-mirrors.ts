@@ -32,7 +32,7 @@ export function openMirrors(
   context: MirrorContext,
   deps: ClusterDeps & Pick<MirrorsDeps, 'isEntity'>,
 ): Mirrors | undefined {
-  const { clock, runtime, mirrors: count = mirrorsDefault } = deps
+  const { clock, runtime, storage, mirrors: count = mirrorsDefault } = deps
   const { agreement } = context
   if (!Number.isInteger(count) || count < 0 || count > mirrorsMax) throw invalid(count)
   const view = { facts: () => agreement.facts, member: () => context.member, isEntity: deps.isEntity }
@@ -40,9 +40,9 @@ export function openMirrors(
   runtime.host.asks.explainTimeout = (path) =>
     recordsUnavailable(agreement.facts, ownership.keyOf(path) ?? '', path)
   const { journal, codec } = runtime.host.durability ?? {}
-  if (!(journal instanceof MirroredJournal) || codec === undefined) return undefined
+  if (!(journal instanceof MirroredJournal) || codec === undefined || storage === undefined) return undefined
   const local = { ...view, clock, journal: journal.own }
-  const folder = deps.storage.folder.replace(/[^/\\]*$/, 'diverged')
+  const folder = storage.folder.replace(/[^/\\]*$/, 'diverged')
   const mirrors = new Mirrors({
     ...local,
     count,
@@ -54,7 +54,7 @@ export function openMirrors(
     warn: (message) => context.warn(message),
     async setAside(id) {
       const file = await saveDivergedCopy(
-        { ...local, codec, folder, disk: deps.storage.disk, node: deps.name },
+        { ...local, codec, folder, disk: storage.disk, node: deps.name },
         id,
       )
       context.warn(`The local copy of "${id}" differs from the current one and was saved to ${file}`)

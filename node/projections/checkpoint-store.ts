@@ -75,6 +75,28 @@ export class CheckpointStore {
    * @throws {Fault} those of `Journal.append`
    */
   write(body: Uint8Array): Promise<void> {
+    return this.#context.journal.isShared === true ? this.#writeShared(body) : this.#append(body)
+  }
+
+  /** Instances on several nodes read the same feed, so the checkpoint of any of them is valid for all. */
+  async #writeShared(body: Uint8Array): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#append(body)
+      } catch (error) {
+        if (!Fault.is(error) || error.code !== 'journal-fenced') throw error
+      }
+      try {
+        await this.claim()
+      } catch (error) {
+        // Without the claim, a retry cannot overwrite the checkpoint of a newer version.
+        this.release()
+        if (!Fault.is(error) || error.code !== 'journal-fenced') throw error
+      }
+    }
+  }
+
+  #append(body: Uint8Array): Promise<void> {
     const { journal, clock } = this.#context
     const seq = this.#seq + 1
     return new Promise((resolve, reject) => {

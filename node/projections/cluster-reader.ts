@@ -79,6 +79,11 @@ export class ClusterReader implements RecordReader {
     this.#waiters.clear()
   }
 
+  /** Undefined if this node's journal has all records. */
+  get #cluster(): EventCluster | undefined {
+    return this.#context.journal.isShared === true ? undefined : this.#context.cluster?.()
+  }
+
   async *#run(): Pages {
     const { clock } = this.#context
     let outageSinceMs: number | undefined
@@ -109,7 +114,8 @@ export class ClusterReader implements RecordReader {
 
   async *#scanAll(): Pages {
     const waiters = [...this.#waiters]
-    const cluster = this.#context.cluster?.()
+    if (this.#context.journal.refreshTip !== undefined) await this.#context.journal.refreshTip()
+    const cluster = this.#cluster
     const view = cluster?.facts.view
     const members =
       cluster === undefined ? [0] : [...cluster.facts.members()].filter(isTrusted).map(({ number }) => number)
@@ -139,7 +145,7 @@ export class ClusterReader implements RecordReader {
   }
 
   async *#fetch(reporter: number, actors: readonly ActorSeq[]): Pages {
-    const cluster = this.#context.cluster?.()
+    const cluster = this.#cluster
     const sourceOf = (id: string): number => (cluster && ownerOf(cluster, id)) ?? reporter
     const lastRead = (id: string): number => this.#read.get(id) ?? 0
     // The owner has no such record: the reported one was never acknowledged.
@@ -176,7 +182,7 @@ export class ClusterReader implements RecordReader {
     // Yield to the event loop, since a journal may respond without I/O.
     await new Promise<void>((resolve) => clock.later(resolve))
     if (this.isClosed) throw eventsUnavailable('the reader is closed')
-    const cluster = this.#context.cluster?.()
+    const cluster = this.#cluster
     const isLocal = cluster === undefined || cluster.member === member
     const response = isLocal
       ? serveEvents(journal, cluster, request)

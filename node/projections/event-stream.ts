@@ -1,7 +1,7 @@
 // A pull-based async stream of events in journal order.
 import { eventsOf, upcasted, upcastOf } from './recorded-event.ts'
 import { ClusterReader } from './cluster-reader.ts'
-import { checkClusterStart, isTruncated, positionOf } from './position.ts'
+import { beyondTip, checkClusterStart, isTruncated, positionOf } from './position.ts'
 import { JournalReader } from './journal-reader.ts'
 import { compileFilter } from './event-filter.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
@@ -50,7 +50,13 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
     this.#filter = compileFilter(options, 'read events')
     this.#upcast = options.upcast ?? upcastOf(options.definition)
     if (options.scope === 'cluster') checkClusterStart(options.from, 'read events')
-    this.#from = positionOf(options.from ?? 'start', context.journal.tip, 'read events')
+    // A position from another node can be ahead of this node's tip, so it is checked when iteration starts.
+    const isCheckedLater = context.journal.isShared === true && typeof options.from === 'number'
+    this.#from = positionOf(
+      options.from ?? 'start',
+      isCheckedLater ? Infinity : context.journal.tip,
+      'read events',
+    )
   }
 
   /** Whether the journal has been truncated past the start position. Undefined until iteration starts. */
@@ -61,6 +67,10 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
   async *[Symbol.asyncIterator](): AsyncGenerator<RecordedEvent, void, void> {
     const { journal } = this.#context
     const { signal, live = false, scope } = this.#options
+    if (journal.refreshTip !== undefined) {
+      await journal.refreshTip()
+      if (this.#from > journal.tip) throw beyondTip(this.#from, journal.tip, 'read events')
+    }
     const until = live ? undefined : journal.tip
     const reader =
       scope === 'cluster'

@@ -113,7 +113,9 @@ export class Projection<S = unknown> implements AsyncDisposable {
    */
   async reached(position?: number): Promise<void> {
     if (position !== undefined || !(this.#reader instanceof ClusterReader)) {
-      await this.#reachedPosition(position ?? this.#context.journal.tip - 1)
+      const { journal } = this.#context
+      if (journal.refreshTip !== undefined && this.#status === 'running') await journal.refreshTip()
+      await this.#reachedPosition(position ?? journal.tip - 1)
     } else if (!(await this.#reader.caughtUp())) throw this.#fault ?? stopped(this.name)
   }
 

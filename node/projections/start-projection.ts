@@ -21,6 +21,7 @@ export async function startProjection<S>(
   const upcast = spec.upcast ?? upcastOf(spec.definition)
   const isCluster = spec.scope === 'cluster'
   if (isCluster) checkClusterStart(spec.from, attempt)
+  if (context.journal.refreshTip !== undefined) await context.journal.refreshTip()
   const first = positionOf(spec.from ?? 'start', context.journal.tip, attempt)
   const record = new CheckpointStore(context, spec.name, spec.version ?? 1)
   const options = { context, record, handlers: spec.on, filter, upcast }
@@ -28,6 +29,8 @@ export async function startProjection<S>(
     const stored = await record.claim()
     // A change of scope rebuilds the projection.
     const known = (stored?.actors !== undefined) === isCluster ? stored : undefined
+    // Another node may have written the checkpoint just now.
+    if (context.journal.refreshTip !== undefined) await context.journal.refreshTip()
     const { tip } = context.journal
     if (!isCluster && known !== undefined && known.next > tip) throw beyondTip(known.next, tip, attempt)
     const fold = new Fold(options, known ?? newProgress(first, spec))

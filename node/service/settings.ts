@@ -2,6 +2,7 @@
 import * as param from '../apps/param.ts'
 import { clusterFrom, nodeNameFrom } from '../console/cli/cluster-input.ts'
 import { program } from '../console/cli/program.ts'
+import { storeFrom } from '../postgres/store-flags.ts'
 import type { InputOf } from '../admin/parameter.ts'
 import type { ServiceOptions } from './service-options.ts'
 
@@ -46,6 +47,9 @@ export const settingTable = {
   noStrict: param.flag('override --strict'),
   load: { ...load, summary: 'load a module of definitions; repeatable' },
   name,
+  store: param.option(
+    param.text('postgres:// URL for the journal and coordination; needs TROUPE_CLUSTER_SECRET'),
+  ),
   journal,
   cluster,
   listen,
@@ -77,7 +81,8 @@ export function serviceOptionsOf(
     requestsPerSecondMax,
   } = settings
   const nodeName = nodeNameFrom(settings)
-  const clusterOptions = clusterFrom(settings, env)
+  const store = storeFrom(settings)
+  const clusterOptions = store === undefined ? clusterFrom(settings, env) : undefined
   const adminToken = env['TROUPE_ADMIN_TOKEN']?.trim()
   return {
     apps: settings.app,
@@ -101,6 +106,7 @@ export function serviceOptionsOf(
     ...(settings.journal !== undefined && { journal: settings.journal }),
     ...(threadStall !== undefined && { threadStallMs: threadStall }),
     ...(threadHeap !== undefined && { threadHeapMiBMax: threadHeap }),
+    ...(store && { store }),
     ...(clusterOptions && { cluster: { ...clusterOptions, ...(mirrors !== undefined && { mirrors }) } }),
   }
 }

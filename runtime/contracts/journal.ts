@@ -149,6 +149,10 @@ export interface Journal {
 
   /** The position after the last durable record. */
   readonly tip: number
+  /** Whether all nodes of the cluster read and write the same records. */
+  readonly isShared?: boolean
+  /** On a shared journal, where `tip` lags, advances it past every record that any node has acknowledged. */
+  refreshTip?(): Promise<void>
   /**
    * Whether durable records may be missing, through corruption or through tail damage that looks like a torn write.
    * Omitted if unknown.

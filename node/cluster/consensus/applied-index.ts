@@ -24,7 +24,10 @@ export class AppliedIndex {
   when(index: number, run: () => void): () => void {
     const waiting = { index, run }
     if (this.#council().applied >= index) run()
-    else this.#waiting.push(waiting)
+    else {
+      this.#waiting.push(waiting)
+      this.#council().prefetch?.()
+    }
     return () => {
       const at = this.#waiting.indexOf(waiting)
       if (at >= 0) this.#waiting.splice(at, 1)

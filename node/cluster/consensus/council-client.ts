@@ -13,7 +13,7 @@ import type { Peers } from '../peers/peers.ts'
 
 export interface CouncilClientDeps extends Pick<
   ClusterDeps,
-  'clock' | 'random' | 'storage' | 'founds' | 'transport' | 'definitions'
+  'clock' | 'random' | 'storage' | 'founds' | 'transport' | 'definitions' | 'openCouncil'
 > {
   readonly peers: Peers
   /** Voter ids of nodes that may know the leader. */
@@ -49,9 +49,21 @@ export class CouncilClient {
 
   /** @throws {Fault} `council-damaged` `disk-failed` */
   async open(deps: CouncilClientDeps, events: CouncilClientEvents): Promise<void> {
+    const council = await (deps.openCouncil?.(this.directory) ?? this.#startRaft(deps))
+    this.#council = council
+    council.watch({
+      changed: () => events.changed(),
+      applied: (index) => this.applied.reached(index),
+      stopped: (fault) => {
+        if (fault !== undefined) events.stopped(fault)
+      },
+    })
+  }
+
+  #startRaft(deps: CouncilClientDeps): Promise<Council> {
     const { clock, random, storage, founds, transport, definitions, peers, contacts } = deps
     const goesAnywhere = (name: string): boolean => definitions.allowsUntrustedNodes(name)
-    const council = await startCouncil({
+    return startCouncil({
       self: voterIdOf(transport.peer),
       machine: this.directory,
       clock,
@@ -64,14 +76,6 @@ export class CouncilClient {
         of === 'command' &&
         mayPropose({ facts: this.facts, goesAnywhere }, { seat, kind: peers.kindOf(seat) }, data),
       couldVote: (seat) => isTrustedKind(peers.kindOf(seat)),
-    })
-    this.#council = council
-    council.watch({
-      changed: () => events.changed(),
-      applied: (index) => this.applied.reached(index),
-      stopped: (fault) => {
-        if (fault !== undefined) events.stopped(fault)
-      },
     })
   }
 

@@ -32,7 +32,7 @@ export class VoterManager {
   /** Adds or removes a voter if needed. Does nothing on followers. */
   reconcile(): void {
     const council = this.#deps.council()
-    if (council.role !== 'leader') {
+    if (council.role !== 'leader' || council.storeLease !== undefined) {
       this.#absentSinceMs.clear()
       return
     }

@@ -2,6 +2,7 @@
 import { FailureCodec } from './failure-codec.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { FailureMonitor } from '../../../runtime/cluster/failure/failure-monitor.ts'
+import { leaseTimingDefault } from '../../../runtime/cluster/failure/timing.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Council } from '../../../runtime/cluster/council/council.ts'
@@ -39,10 +40,12 @@ export class MonitorDriver {
   constructor(deps: MonitorDriverDeps) {
     this.#deps = deps
     const { clock, random, member } = deps
+    const leaseMs = deps.council().storeLease?.durationMs ?? leaseTimingDefault.leaseMs
     this.sentinel = new FailureMonitor({
       self: member,
       clock,
       random,
+      timing: { ...leaseTimingDefault, leaseMs },
       send: (to, message) => deps.send(to, this.#codec.encode(message)),
       onFrozen: () => {
         deps.leaseChanged()
@@ -87,6 +90,7 @@ export class MonitorDriver {
   councilChanged(): void {
     const council = this.#deps.council()
     this.updateView()
+    if (council.storeLease !== undefined) return
     if (council.role === 'leader') {
       if (this.#term !== council.term) void this.#lead(council.term)
       return
@@ -113,7 +117,11 @@ export class MonitorDriver {
 
   #poll(): void {
     const { clock, council } = this.#deps
-    if (council().role === 'leader') {
+    const renewedMs = council().storeLease?.renewedMs(this.#deps.member)
+    if (renewedMs !== undefined) {
+      if (renewedMs > -Infinity) this.sentinel.lease.confirmed(renewedMs)
+      this.#deps.leaseChanged()
+    } else if (council().role === 'leader') {
       if (this.#term === undefined) this.councilChanged()
       this.sentinel.confirmed(Math.min(council().contactMs, clock.now()))
       this.#deps.leaseChanged()

@@ -69,7 +69,8 @@ async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): P
   if (name !== undefined) checkPath(name)
   const placement = readClusterPlace(place)
   const target = placement === undefined ? deps.member() : memberFor(deps, placement, request)
-  const onLoss = readOnLoss(request, deps.facts().member(target))
+  const isJournalShared = fleet.resident.station.runtime.host.durability?.journal.isShared === true
+  const onLoss = readOnLoss(request, deps.facts().member(target), isJournalShared)
   if (target !== deps.member()) {
     const { name: of, version } = definition
     const remoteRequest = { definition: of, version, name, args, options: rest, onLoss, isSingleton, owner }
@@ -109,7 +110,11 @@ function memberFor(
  * Returns the requested node-loss policy or a safe default. A root on an untrusted node stops with that node,
  * unless its definition has `moves: 'anywhere'`.
  */
-function readOnLoss(request: ClusterSpawnRequest, target: Member | undefined): OnLoss {
+function readOnLoss(
+  request: ClusterSpawnRequest,
+  target: Member | undefined,
+  isJournalShared: boolean,
+): OnLoss {
   const { definition, onNodeLoss, options } = request
   if (target !== undefined && !isTrusted(target) && definition.spec.moves !== 'anywhere') {
     if (onNodeLoss === undefined || onNodeLoss === 'stop') return 'stop'
@@ -124,7 +129,7 @@ function readOnLoss(request: ClusterSpawnRequest, target: Member | undefined): O
   if (onNodeLoss === undefined && (options.restart ?? definition.spec.child?.restart) === 'temporary')
     return 'stop'
   if (onNodeLoss === undefined || onNodeLoss === 'rehome') {
-    if (!definition.isDurable) return 'rehome'
+    if (!definition.isDurable || isJournalShared) return 'rehome'
     // Fail over to a node that has the records; any other would start with empty or stale state.
     return definition.spec.durability === 'local' ? 'wait' : 'follow'
   }

@@ -47,6 +47,13 @@ export interface ProposeOptions {
   readonly timeoutMs?: number
 }
 
+/** A lease that an external store grants. The store's council also removes members whose leases expire. */
+export interface StoreLease {
+  readonly durationMs: number
+  /** Local send time of this node's last successful renewal as that member; -Infinity if there is none. */
+  renewedMs(member: number): number
+}
+
 /** One node's council instance. */
 export interface Council {
   /** This node's member number. */
@@ -68,6 +75,11 @@ export interface Council {
   /** On the leader, the local time after which no other leader had a quorum. Infinity elsewhere. */
   readonly soleSinceMs: number
   readonly counts: CouncilCounts
+  /** Present if an external store replaces Raft. There are no voters then, and the leader grants no leases. */
+  readonly storeLease?: StoreLease
+
+  /** Tells a council that polls for entries that a peer has seen newer ones. */
+  prefetch?(): void
 
   /**
    * Appends a command to the log. It is applied at most once, even if resent to another leader. Resolves once it is

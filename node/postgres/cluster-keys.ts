@@ -1,0 +1,91 @@
+// The cluster's certificate authority and app key, which the database holds encrypted with the cluster secret.
+import { randomBytes } from 'node:crypto'
+import { Fault } from '../../runtime/fault.ts'
+import { Authority } from '../trust/authority.ts'
+import { makeClusterId } from '../trust/cluster-id.ts'
+import { FileCipher, saltBytes, scryptPowerDefault } from '../trust/file-cipher.ts'
+import type { KeyDerivationParams } from '../trust/file-cipher.ts'
+import type { Query } from './database.ts'
+
+export interface ClusterKeys {
+  readonly authority: Authority
+  /** See `AppSettings.clusterKey`. */
+  readonly appKey: string
+}
+
+/** A database or one of its transactions. */
+export interface KeyTable {
+  readonly schema: string
+  readonly query: Query
+}
+
+interface KeyRow extends KeyDerivationParams {
+  readonly secret_check: Uint8Array
+  readonly authority: Uint8Array
+  readonly app_key: Uint8Array
+}
+
+/**
+ * Reads the keys, or creates them. Of several nodes that start together, the first insert wins.
+ * @param appKey for a new cluster; random by default
+ * @throws {Fault} `cluster-secret-wrong`
+ */
+export async function openClusterKeys(
+  table: KeyTable,
+  secret: string,
+  appKey?: string,
+): Promise<ClusterKeys> {
+  for (;;) {
+    const [row] = await table.query<KeyRow>(`select * from ${table.schema}.keys`)
+    if (row !== undefined) return await decryptKeys(row, secret)
+    const authority = Authority.make(makeClusterId(), Date.now())
+    const keys = { authority, appKey: appKey ?? randomBytes(32).toString('hex') }
+    if (await insertKeys(table, keys, secret)) return keys
+  }
+}
+
+/** Replaces the secret and the authority, and keeps the app key. Run it in a transaction. */
+export async function rotateClusterSecret(table: KeyTable, secret: string, newSecret: string): Promise<void> {
+  const [row] = await table.query<KeyRow>(`delete from ${table.schema}.keys returning *`)
+  if (row === undefined)
+    throw new Fault('store-invalid', 'Cannot change the secret: the store has no cluster', {
+      hint: 'Check the database and the schema in the URL.',
+    })
+  const { appKey } = await decryptKeys(row, secret)
+  await insertKeys(table, { authority: Authority.make(row.cluster, Date.now()), appKey }, newSecret)
+}
+
+async function insertKeys(
+  table: KeyTable,
+  { authority, appKey }: ClusterKeys,
+  secret: string,
+): Promise<boolean> {
+  const params = { cluster: authority.cluster, salt: randomBytes(saltBytes), power: scryptPowerDefault }
+  const cipher = await FileCipher.derive(secret, params)
+  const encrypted = [
+    cipher.encrypt('authority', authority.record()),
+    cipher.encrypt('app_key', Buffer.from(appKey)),
+  ]
+  const inserted = await table.query(
+    `insert into ${table.schema}.keys (cluster, salt, power, secret_check, authority, app_key)
+    values ($1, $2, $3, $4, $5, $6) on conflict do nothing returning cluster`,
+    [params.cluster, params.salt, params.power, cipher.check, ...encrypted],
+  )
+  return inserted.length > 0
+}
+
+async function decryptKeys(row: KeyRow, secret: string): Promise<ClusterKeys> {
+  const cipher = await FileCipher.derive(secret, row)
+  if (!cipher.hasCheck(row.secret_check))
+    throw new Fault(
+      'cluster-secret-wrong',
+      `Cannot use the cluster ${row.cluster}: it has a different secret`,
+      {
+        hint: 'Use the TROUPE_CLUSTER_SECRET of the other nodes. For a separate cluster, add ?schema=NAME to the URL.',
+      },
+    )
+  return {
+    authority: Authority.read(row.cluster, cipher.decrypt('authority', row.authority)),
+    appKey: Buffer.from(cipher.decrypt('app_key', row.app_key)).toString(),
+  }
+}

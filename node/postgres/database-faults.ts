@@ -1,0 +1,32 @@
+// Translates driver errors into faults. The original is dropped, because it can reference the password.
+import { DatabaseError } from 'pg'
+import { Fault } from '../../runtime/fault.ts'
+import type { StoreAddress } from './store-options.ts'
+
+/** SQLSTATEs for connections, deadlocks, resources, shutdown, I/O, lock timeouts and a demoted primary. */
+const transientStates = /^(08|40|53|57|58|55P03|25006)/
+
+export function databaseFault(error: unknown, { label, schema }: StoreAddress): Fault {
+  if (Fault.is(error)) return error
+  const { message: reason, code = '' } = error as NodeJS.ErrnoException
+  const message = `Cannot use PostgreSQL at ${label}: ${reason === '' ? code : reason}`
+  if (code.startsWith('28') || /SASL|authentication failed/.test(reason))
+    return new Fault('store-denied', message, { hint: 'Check the user, the password and pg_hba.conf.' })
+  if (code === '42501')
+    return new Fault('store-denied', message, {
+      hint: `Make the user the owner of the schema "${schema}", or grant it CREATE on the database.`,
+    })
+  if (code === '3D000')
+    return new Fault('store-invalid', message, {
+      hint: 'Create the database, or correct its name in the URL.',
+    })
+  if (error instanceof DatabaseError && !transientStates.test(code))
+    return new Fault('store-failed', message, {
+      hint: `Check the server's log, and that only Troupe changes the schema "${schema}".`,
+      details: { state: code },
+    })
+  return new Fault('store-unavailable', message, {
+    hint: 'Check the host, port and sslmode, and that the server is a running primary.',
+    outcome: 'unknown',
+  })
+}

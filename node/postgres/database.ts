@@ -1,0 +1,151 @@
+// Connection pools with timeouts and retries.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Pool, TypeOverrides, types } from 'pg'
+import { databaseFault } from './database-faults.ts'
+import type { PoolClient } from 'pg'
+import type { Fault } from '../../runtime/fault.ts'
+import type { StoreAddress } from './store-options.ts'
+
+/** Each kind of work has its own connections, so that a large read cannot delay a lease renewal. */
+const lanes = {
+  lease: { max: 1, query_timeout: 5_000 },
+  council: { max: 1, query_timeout: 15_000 },
+  write: { max: 1, query_timeout: 30_000 },
+  read: { max: 3, query_timeout: 30_000 },
+}
+const connectTimeoutMs = 5_000
+const retryDelayMs = 200
+const warnEveryMs = 10_000
+
+export type Lane = keyof typeof lanes
+export type Query = <Row>(sql: string, values?: unknown[]) => Promise<Row[]>
+
+export interface QueryOptions {
+  /** Default `read`. */
+  readonly lane?: Lane
+  /** How long to retry during an outage; by default, until it ends. */
+  readonly retryMs?: number
+  /** Called when an attempt has failed and may or may not have committed. */
+  readonly onRetry?: () => void
+}
+
+/**
+ * A node sends only single, idempotent statements and keeps no session state. It therefore holds no lock while it
+ * is paused, and works through a transaction-mode pooler.
+ */
+export class Database {
+  readonly address: StoreAddress
+  /** The quoted schema name. */
+  readonly schema: string
+  /** Statements sent, including retries. */
+  statements = 0
+  /** False while a node starts or stops, when it must not wait for the end of an outage. */
+  isRetrying = false
+  warn: (message: string) => void = () => {}
+  readonly #pools = new Map<Lane, Pool>()
+  #warnedAtMs = -Infinity
+  #closing: Promise<unknown> | undefined
+
+  constructor(address: StoreAddress) {
+    this.address = address
+    this.schema = `"${address.schema}"`
+  }
+
+  /** @throws {Fault} `store-unavailable` `store-denied` `store-invalid` `store-failed` */
+  async query<Row>(sql: string, values: unknown[] = [], options: QueryOptions = {}): Promise<Row[]> {
+    const { lane = 'read', retryMs = Infinity, onRetry } = options
+    const deadlineMs = performance.now() + retryMs
+    for (;;) {
+      try {
+        return await this.#withClient(lane, (query) => query<Row>(sql, values))
+      } catch (error) {
+        const fault = databaseFault(error, this.address)
+        if (!this.isRetrying) throw fault
+        this.#report(fault)
+        if (fault.code === 'store-failed' || performance.now() >= deadlineMs) throw fault
+        onRetry?.()
+        await sleep(retryDelayMs * (0.5 + Math.random()))
+      }
+    }
+  }
+
+  /** Like `query`, for a statement that returns exactly one row. */
+  async one<Row>(sql: string, values: unknown[] = [], options: QueryOptions = {}): Promise<Row> {
+    const [row] = await this.query<Row>(sql, values, options)
+    return row as Row
+  }
+
+  /** For offline tools only. A failure closes the connection, which rolls the transaction back. */
+  async transaction<T>(run: (query: Query) => Promise<T>): Promise<T> {
+    return await this.#withClient('write', async (query) => {
+      await query('begin')
+      const result = await run(query)
+      await query('commit')
+      return result
+    })
+  }
+
+  async close(): Promise<void> {
+    this.isRetrying = false
+    this.#closing ??= Promise.all([...this.#pools.values()].map((pool) => pool.end()))
+    await this.#closing
+  }
+
+  async #withClient<T>(lane: Lane, run: (query: Query) => Promise<T>): Promise<T> {
+    const client = await this.#pool(lane).connect()
+    let isHealthy = false
+    try {
+      const result = await run((sql, values) => this.#send(client, sql, values))
+      isHealthy = true
+      return result
+    } finally {
+      // A new connection resolves the host again, and so finds a promoted standby.
+      client.release(!isHealthy)
+    }
+  }
+
+  async #send<Row>(client: PoolClient, sql: string, values?: unknown[]): Promise<Row[]> {
+    this.statements++
+    // If its wait for a standby is cancelled, PostgreSQL reports success with only a warning.
+    let isReplicated = true
+    const onNotice = ({ routine }: { routine: string | undefined }): void => {
+      if (routine === 'SyncRepWaitForLSN') isReplicated = false
+    }
+    client.on('notice', onNotice)
+    try {
+      const { rows } = await client.query(sql, values)
+      if (!isReplicated) throw new Error('the synchronous standby did not confirm a commit')
+      return rows as Row[]
+    } catch (error) {
+      throw databaseFault(error, this.address)
+    } finally {
+      client.off('notice', onNotice)
+    }
+  }
+
+  #pool(lane: Lane): Pool {
+    if (this.#closing !== undefined) throw new Error('the store is closed')
+    const existing = this.#pools.get(lane)
+    if (existing !== undefined) return existing
+    const parsers = new TypeOverrides()
+    parsers.setTypeParser(types.builtins.INT8, Number)
+    const pool = new Pool({
+      ...lanes[lane],
+      connectionString: this.address.connectionString,
+      connectionTimeoutMillis: connectTimeoutMs,
+      fallback_application_name: `troupe ${lane}`,
+      keepAlive: true,
+      types: parsers,
+    })
+    // The pool discards a broken idle connection, and a broken busy one fails its statement.
+    pool.on('error', () => {}).on('connect', (client) => client.on('error', () => {}))
+    this.#pools.set(lane, pool)
+    return pool
+  }
+
+  #report({ message }: Fault): void {
+    if (performance.now() - this.#warnedAtMs < warnEveryMs) return
+    this.#warnedAtMs = performance.now()
+    this.warn(message)
+  }
+}

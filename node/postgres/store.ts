@@ -1,0 +1,51 @@
+// Opens the PostgreSQL store of a node.
+import { randomBytes } from 'node:crypto'
+import { openClusterKeys } from './cluster-keys.ts'
+import { PostgresJournal } from './journal/postgres-journal.ts'
+import { openDatabase } from './schema.ts'
+import { openStoreCluster } from './store-cluster.ts'
+import { conflictsWithStore, parseStoreUrl, readClusterSecret } from './store-options.ts'
+import type { ClusterNodeDeps } from '../cluster/cluster-system.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { NodeContracts, NodeOptions } from '../node-options.ts'
+import type { StoreOptions } from './store-options.ts'
+
+/** How long a stopping node keeps retrying statements. */
+export const storeStopMsMax = 10_000
+
+export interface OpenStore {
+  /** Unique, for a node without a name. */
+  readonly defaultName: string
+  /** Closing the journal closes the store. */
+  readonly contracts: Pick<NodeContracts, 'journal' | 'clusterKey' | 'onStopping'>
+  openCluster(deps: ClusterNodeDeps): Promise<Cluster>
+}
+
+/** @throws {Fault} those of `openDatabase` · `cluster-secret-invalid` `cluster-secret-wrong` */
+export async function openStore(store: string | StoreOptions, nodeOptions: NodeOptions): Promise<OpenStore> {
+  for (const key of ['journal', 'cluster'] as const)
+    if (nodeOptions[key] !== undefined) throw conflictsWithStore(`the option "${key}"`)
+  const options: StoreOptions = typeof store === 'string' ? { url: store } : { ...store }
+  const { connectionString } = parseStoreUrl(options.url)
+  const secret = await readClusterSecret(options.secret)
+  const database = await openDatabase(connectionString)
+  const journal = new PostgresJournal(database)
+  const onStopping = (): void => void setTimeout(() => (database.isRetrying = false), storeStopMsMax).unref()
+  try {
+    const { authority, appKey } = await openClusterKeys(database, secret)
+    // Reports missing privileges now, instead of at the first write.
+    await database.query(
+      `select from ${database.schema}.claim('[]', '[]'), ${database.schema}.heartbeat(0, 0, '{}')`,
+    )
+    await journal.refreshTip()
+    database.isRetrying = true
+    return {
+      defaultName: `node-${randomBytes(4).toString('hex')}`,
+      contracts: { journal, clusterKey: appKey, onStopping },
+      openCluster: (deps) => openStoreCluster({ options, database, journal, authority }, deps),
+    }
+  } catch (error) {
+    await journal.close()
+    throw error
+  }
+}
