@@ -17,6 +17,11 @@ const programs: readonly ExtensionProgram[] = [
     load: async () => [(await import('./node/console/cli/backup-tasks.ts')).restoreTask],
   },
   {
+    name: 'store',
+    tells: 'covers migrating to PostgreSQL',
+    load: async () => (await import('./node/console/cli/store-tasks.ts')).storeTasks,
+  },
+  {
     name: 'scenario',
     tells: 'covers running scenarios on a cluster',
     load: async () => (await import('./scenarios/stage/scenario-tasks.ts')).scenarioTasks,

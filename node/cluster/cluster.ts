@@ -132,7 +132,9 @@ export class Cluster {
       membersChanged: () => {
         this.vigil?.updateView()
         this.#membersChanged()
-        clock.later(() => this.#voters.reconcile())
+        clock.later(() => {
+ if (this.agreement.isOpen) this.#voters.reconcile()
+})
       },
       note: (kind, about) => this.note(kind, about),
     })

@@ -37,8 +37,6 @@ export class Database {
   readonly address: StoreAddress
   /** The quoted schema name. */
   readonly schema: string
-  /** Statements sent, including retries. */
-  statements = 0
   /** False while a node starts or stops, when it must not wait for the end of an outage. */
   isRetrying = false
   warn: (message: string) => void = () => {}
@@ -105,7 +103,6 @@ export class Database {
   }
 
   async #send<Row>(client: PoolClient, sql: string, values?: unknown[]): Promise<Row[]> {
-    this.statements++
     // If its wait for a standby is cancelled, PostgreSQL reports success with only a warning.
     let isReplicated = true
     const onNotice = ({ routine }: { routine: string | undefined }): void => {

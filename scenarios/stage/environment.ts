@@ -31,6 +31,8 @@ export interface EnvironmentOptions {
   /** The key folder and passphrase file for attach mode. */
   readonly cluster?: string | undefined
   readonly passphraseFile?: string | undefined
+  /** For local mode: a PostgreSQL URL to use instead of embedded journals. */
+  readonly store?: string | undefined
   /** Additional seed addresses. */
   readonly address?: readonly string[]
   readonly signal: CancelSignal

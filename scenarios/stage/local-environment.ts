@@ -2,6 +2,7 @@
 import { ScratchFolder } from './scratch-folder.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
 import { startNode } from '../../node/start-node.ts'
+import { StoreNodes } from './store-nodes.ts'
 import { SystemClock } from '../../node/platform/system-clock.ts'
 import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
@@ -14,14 +15,14 @@ import type { Environment, EnvironmentOptions } from './environment.ts'
 export class LocalEnvironment implements Environment {
   readonly node: Node
   readonly clock: Clock
-  readonly #nodes: LocalNodes | undefined
+  readonly #nodes: LocalNodes | StoreNodes | undefined
   readonly #folder: ScratchFolder
   readonly #signal: CancelSignal
 
   private constructor(parts: {
     node: Node
     clock: Clock
-    nodes: LocalNodes | undefined
+    nodes: LocalNodes | StoreNodes | undefined
     folder: ScratchFolder
     signal: CancelSignal
   }) {
@@ -35,9 +36,18 @@ export class LocalEnvironment implements Environment {
   static async open(options: EnvironmentOptions): Promise<LocalEnvironment> {
     const clock = new SystemClock()
     const folder = await ScratchFolder.open()
-    let nodes: LocalNodes | undefined
+    let nodes: LocalNodes | StoreNodes | undefined
     try {
-      if (options.count > 0) nodes = await openNodes(options, folder.path, clock)
+      if (options.store !== undefined) {
+        const started = new StoreNodes({
+          url: options.store,
+          folder: folder.path,
+          clock,
+          words: nodeWords(options),
+        })
+        nodes = started
+        await Promise.all(Array.from({ length: options.count }, (_, index) => started.start(`n${index + 1}`)))
+      } else if (options.count > 0) nodes = await openNodes(options, folder.path, clock)
       const node = await startNode({
         log: false,
         ...ownOptions(options, folder.path),
@@ -101,7 +111,7 @@ export class LocalEnvironment implements Environment {
 }
 
 function ownOptions(
-  { threads, load, config = {}, isDurable }: EnvironmentOptions,
+  { threads, load, config = {}, isDurable, store }: EnvironmentOptions,
   folder: string,
 ): NodeOptions {
   return {
@@ -110,15 +120,21 @@ function ownOptions(
     load,
     config,
     strict: true,
-    ...(isDurable ? { journal: `${folder}/stage` } : {}),
+    ...(isDurable && store === undefined ? { journal: `${folder}/stage` } : {}),
   }
 }
 
-async function openNodes(options: EnvironmentOptions, folder: string, clock: Clock): Promise<LocalNodes> {
-  const { count, kinds, threads, load, isDurable, signal } = options
+function nodeWords(options: EnvironmentOptions): string[] {
+  const { threads, load } = options
   const words = [...load.flatMap((file) => ['--load', file]), '--threads', String(threads)]
   for (const [app, config] of Object.entries(options.config ?? {}))
     words.push('--set', `${app}=${JSON.stringify(config)}`)
+  return words
+}
+
+async function openNodes(options: EnvironmentOptions, folder: string, clock: Clock): Promise<LocalNodes> {
+  const { count, kinds, isDurable, signal } = options
+  const words = nodeWords(options)
   return await startLocalNodes(count, {
     clock,
     signal,
@@ -128,13 +144,16 @@ async function openNodes(options: EnvironmentOptions, folder: string, clock: Clo
 }
 
 /** The options that the script's node needs to join the cluster. */
-async function entry(nodes: LocalNodes | undefined): Promise<Pick<NodeOptions, 'cluster'>> {
+async function entry(
+  nodes: LocalNodes | StoreNodes | undefined,
+): Promise<Pick<NodeOptions, 'cluster' | 'store'>> {
+  if (nodes instanceof StoreNodes) return { store: nodes.store }
   if (nodes === undefined) return {}
   const { folder, passphraseFile, seeds } = await nodes.admit('stage')
   return { cluster: { folder, passphraseFile, seeds } }
 }
 
-async function close(nodes: LocalNodes | undefined, folder: ScratchFolder): Promise<void> {
+async function close(nodes: LocalNodes | StoreNodes | undefined, folder: ScratchFolder): Promise<void> {
   await nodes?.stop()
   await folder[Symbol.asyncDispose]()
 }

@@ -9,7 +9,7 @@ import type { SaidLine } from './stage.ts'
 
 export interface PlayOrder extends Pick<
   EnvironmentOptions,
-  'seed' | 'cluster' | 'passphraseFile' | 'address' | 'signal'
+  'seed' | 'cluster' | 'store' | 'passphraseFile' | 'address' | 'signal'
 > {
   readonly mode: Mode
   /** Overrides the node count; must be at least the scenario's own. */
@@ -56,6 +56,13 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
   checkActs(mode, loaded.acts ?? [])
   const count = countOf(loaded, options.nodes)
   const { threads = 0, isDurable = false, kinds = {}, load, config = {} } = loaded
+  if (
+    options.store !== undefined &&
+    (mode !== 'local' || Object.values(kinds).some((kind) => kind !== 'trusted'))
+  )
+    throw new Fault('argument-invalid', `Cannot run "${loaded.name}" with --store in the mode ${mode}`, {
+      hint: 'Use --mode local and a scenario whose nodes are all trusted.',
+    })
   await using environment = await openEnvironment(mode, {
     ...options,
     count,

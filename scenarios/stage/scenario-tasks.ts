@@ -70,6 +70,7 @@ interface RunInput {
   readonly cluster: string | undefined
   readonly passphraseFile: string | undefined
   readonly address: readonly string[]
+  readonly store: string | undefined
   readonly quiet: boolean
 }
 
@@ -92,6 +93,7 @@ const run: ExtensionTask = extensionTask<RunInput, Played>(
       cluster: option(file('for attach mode: a folder created by "troupe cluster join"')),
       passphraseFile: option(file('file containing the key passphrase')),
       address: repeated(option(text('an additional seed node address'))),
+      store: option(text('for local mode: a postgres:// URL, where a temporary schema is used')),
       quiet: flag('print only the last line'),
     },
     examples: ['scenario run hello', 'scenario run bank --mode local', 'scenario run ./mine.ts --seed 7'],

@@ -44,6 +44,15 @@ export class CommandLog {
     this.#events = events
   }
 
+  /** Replays the log on a scratch replica, so that the node does not react to past changes. */
+  async load(scratch: CouncilMachine): Promise<void> {
+    const history = new CommandLog(this.#database, scratch, { applied: () => {}, failed: () => {} })
+    await history.catchUp()
+    this.applied = history.applied
+    this.#lastId = history.#lastId
+    this.#machine.restore(scratch.snapshot(), this.applied)
+  }
+
   /** @param retry repeats a step after a failure, which is safe because the id deduplicates it */
   async append(
     command: Uint8Array,

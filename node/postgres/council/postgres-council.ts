@@ -9,6 +9,7 @@ import { proposeTimeoutMsDefault } from '../../../runtime/cluster/council/runnin
 import { commandBytesMax } from '../../../runtime/cluster/raft/entry.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
+import { StateReplica } from '../../cluster/consensus/state-replica.ts'
 import { voterIdOf } from '../../cluster/consensus/voter-id.ts'
 import { CommandLog } from './command-log.ts'
 import { Heartbeat } from './heartbeat.ts'
@@ -21,7 +22,6 @@ import type {
   ProposeOptions,
 } from '../../../runtime/cluster/council/council.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { StateReplica } from '../../cluster/consensus/state-replica.ts'
 import type { Database } from '../database.ts'
 
 /** Council requests that may wait for PostgreSQL on one node. */
@@ -68,7 +68,7 @@ export class PostgresCouncil implements Council {
   /** Loads the cluster state for the node of this name. @throws {Fault} `store-unavailable` `council-outdated` */
   static async start(name: string, deps: PostgresCouncilDeps): Promise<PostgresCouncil> {
     const council = new PostgresCouncil(deps)
-    await council.#log.catchUp()
+    await council.#log.load(new StateReplica())
     await council.storeLease.start(name)
     return council
   }

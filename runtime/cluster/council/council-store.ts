@@ -143,7 +143,10 @@ export class CouncilStore {
  * Reads the stored state without changing the folder; undefined if there is none.
  * @throws {Fault} `council-damaged` `disk-failed`
  */
-export async function readCouncil(storage: CouncilStorage, self: number): Promise<Stored | undefined> {
+export async function readCouncil(
+  storage: CouncilStorage,
+  self: number | undefined,
+): Promise<Stored | undefined> {
   const names = await storage.disk.names(storage.folder).catch((error: unknown) => {
     if (diskErrorKindOf(error) === 'missing') return []
     throw error
@@ -168,7 +171,11 @@ async function writeAll(file: DiskFile, bytes: Uint8Array, offset: number): Prom
   while (written < bytes.length) written += await file.write(bytes.subarray(written), offset + written)
 }
 
-async function readGeneration(storage: CouncilStorage, generation: number, self: number): Promise<Stored> {
+async function readGeneration(
+  storage: CouncilStorage,
+  generation: number,
+  self: number | undefined,
+): Promise<Stored> {
   const name = fileName(generation)
   const file = await storage.disk.open(`${storage.folder}/${name}`, 'read')
   try {
@@ -180,11 +187,12 @@ async function readGeneration(storage: CouncilStorage, generation: number, self:
   }
 }
 
-function readStored(bytes: Uint8Array, name: string, generation: number, self: number): Stored {
+function readStored(bytes: Uint8Array, name: string, generation: number, self: number | undefined): Stored {
   const first = framePayload(bytes, { generation, offset: 0 })
   const stored = first === undefined ? undefined : decodeStored(first)
   if (first === undefined || stored === undefined) throw damaged(name, 'has a corrupt first frame')
-  if (stored.self !== self) throw damaged(name, `belongs to member ${stored.self}, not to ${self}`)
+  if (self !== undefined && stored.self !== self)
+    throw damaged(name, `belongs to member ${stored.self}, not to ${self}`)
   const replay = { ...stored, entries: [...stored.entries] }
   for (let offset = frameHeadBytes + first.length; offset < bytes.length;) {
     const payload = framePayload(bytes, { generation, offset })

@@ -43,7 +43,10 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
   test.for(['directly', 'through PgBouncer'])('shares actors and events %s', async (route, { skip }) => {
     let target: { url: string } = server
     if (route !== 'directly') {
-      const bouncer = await startPgBouncer(debianProgram('pgbouncer') ?? skip('PgBouncer is not installed'), server)
+      const bouncer = await startPgBouncer(
+        debianProgram('pgbouncer') ?? skip('PgBouncer is not installed'),
+        server,
+      )
       onTestFinished(() => bouncer[Symbol.dispose]())
       target = bouncer
     }
@@ -51,7 +54,8 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     const [a, b, c] = await Promise.all([start(url, 'a'), start(url, 'b'), start(url)])
     const projections = [await countEvents(a), await countEvents(b), await countEvents(c, 'cluster')]
     const keys = Array.from({ length: 20 }, (_, index) => `k${index}`)
-    for (const node of [a, b]) await Promise.all(keys.map((key) => node.entity(list, key).ask('add', node.name, patient)))
+    for (const node of [a, b])
+      await Promise.all(keys.map((key) => node.entity(list, key).ask('add', node.name, patient)))
     const root = await a.spawn(rootList, 'moving')
     await root.ask('add', 'before', patient)
     await a.move(root, { node: 'b' })
@@ -67,7 +71,8 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     await b.stop()
     expect((await countEvents(c)).state.count).toBe(42)
     expect(await c.lookup(rootList, 'moving').ask('items', undefined, patient)).toEqual(['before', 'after'])
-    for (const key of keys) expect(await c.entity(list, key).ask('items', undefined, patient)).toEqual(['a', 'b'])
+    for (const key of keys)
+      expect(await c.entity(list, key).ask('items', undefined, patient)).toEqual(['a', 'b'])
   })
 
   test('applies a proposal once after a lost response, and starts from a snapshot', async () => {
@@ -79,7 +84,9 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     const database = await connect(url)
     const log = `${database.schema}.council_log`
     expect(proxy.lostResponses).toBe(1)
-    expect(await database.query(`select from ${log} where position('only-once' in command) > 0`)).toHaveLength(1)
+    expect(
+      await database.query(`select from ${log} where position('only-once' in command) > 0`),
+    ).toHaveLength(1)
 
     await database.query(`update ${log} set created = now() - interval '2 hours'`)
     await compactCouncil(database, a.cluster!.agreement.directory, 1)
@@ -92,7 +99,9 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     const url = freshUrl(server)
     const node = await start(url)
     const database = await connect(url)
-    await database.query(`update ${database.schema}.council set last_index = 1; delete from ${database.schema}.council_log where index > 1`)
+    await database.query(
+      `update ${database.schema}.council set last_index = 1; delete from ${database.schema}.council_log where index > 1`,
+    )
     await eventually(() => node.cluster!.agreement.council.role === 'stopped')
     expect(node.cluster!.mayAct).toBe(false)
   })
@@ -100,7 +109,9 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
   test('applies a new schema version once, and then rejects older builds', async () => {
     const url = freshUrl(server)
     const databases = await Promise.all(Array.from({ length: 6 }, () => connect(url)))
-    await Promise.all(databases.map((database) => migrateSchema(database, [schemaV1, 'alter table heads add note text;'])))
+    await Promise.all(
+      databases.map((database) => migrateSchema(database, [schemaV1, 'alter table heads add note text;'])),
+    )
     await expect(start(url)).rejects.toMatchObject({ code: 'store-newer' })
   })
 
@@ -111,7 +122,9 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     const [row] = await server.query('select authority || app_key as stored from owned.keys')
     expect(clusterKey).toHaveLength(64)
     for (const text of [clusterKey, 'troupe authority']) expect(String(row!['stored'])).not.toContain(text)
-    await expect(startNode({ store: { url, secret: `${secret}!` } })).rejects.toMatchObject({ code: 'cluster-secret-wrong' })
+    await expect(startNode({ store: { url, secret: `${secret}!` } })).rejects.toMatchObject({
+      code: 'cluster-secret-wrong',
+    })
   })
 
   test('explains a wrong URL or a missing privilege without the password', async () => {
@@ -124,7 +137,10 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
       [`postgres://nobody:s3cret@${host}/postgres`, 'store-denied'],
       [`postgres://guest:s3cret@${host}/postgres`, 'store-denied'],
       [`postgres://guest@${host}/postgres?schema=private&password=s3cret`, 'store-denied'],
-      [`postgres://postgres:s3cret@${host}/postgres?options=-c%20default_transaction_read_only%3Don`, 'store-unsupported'],
+      [
+        `postgres://postgres:s3cret@${host}/postgres?options=-c%20default_transaction_read_only%3Don`,
+        'store-unsupported',
+      ],
     ]) {
       const fault = await start(url!).catch((error: unknown) => error)
       expect(fault, url).toMatchObject({ code })

@@ -27,7 +27,9 @@ describe.skipIf(postgresBin() === undefined)('a journal in PostgreSQL', () => {
 
   async function make() {
     const database = await openDatabase(server.url)
-    await database.query(`delete from troupe.heads; delete from troupe.records; select setval('troupe.positions', 1, false)`)
+    await database.query(
+      `delete from troupe.heads; delete from troupe.records; select setval('troupe.positions', 1, false), setval('troupe.epochs', 1, false)`,
+    )
     let journal = new PostgresJournal(database)
     return {
       journal,
@@ -36,8 +38,8 @@ describe.skipIf(postgresBin() === undefined)('a journal in PostgreSQL', () => {
     }
   }
   testJournal('contract', make, { runs: 25 })
-  describe('the tip', () => tips(givenJournal(make)))
-  describe('heads', () => looks(givenJournal(make)))
+  describe('the tip', () => {tips(givenJournal(make))})
+  describe('heads', () => {looks(givenJournal(make))})
 
   test('fences the owner on another node without failing the rest of its batch', async () => {
     const url = freshUrl(server)
@@ -45,7 +47,10 @@ describe.skipIf(postgresBin() === undefined)('a journal in PostgreSQL', () => {
     const [old, other] = [await Writer.open(a.journal, 'x'), await Writer.open(a.journal, 'y')]
     await old.commits(2)
     const next = await Writer.open(b.journal, 'x')
-    expect(await Promise.all([old.commit({ kind: 'end' }), other.commit()])).toEqual([code('journal-fenced'), undefined])
+    expect(await Promise.all([old.commit({ kind: 'end' }), other.commit()])).toEqual([
+      code('journal-fenced'),
+      undefined,
+    ])
     expect(await next.commit()).toBeUndefined()
     expect(told(await a.journal.read('x', 1, 10))).toEqual(['commit 1', 'commit 2', 'commit 3'])
   })
@@ -99,7 +104,10 @@ describe.skipIf(postgresBin() === undefined)('a journal in PostgreSQL', () => {
     const requireStandby = async (name: string) => {
       await server.query(`alter system set synchronous_standby_names = '${name}'`)
       await server.query('select pg_reload_conf()')
-      await eventually(async () => (await server.query('show synchronous_standby_names'))[0]!['synchronous_standby_names'] === name)
+      await eventually(
+        async () =>
+          (await server.query('show synchronous_standby_names'))[0]!['synchronous_standby_names'] === name,
+      )
       // The checkpointer publishes the setting.
       await server.query('checkpoint')
     }
@@ -107,7 +115,9 @@ describe.skipIf(postgresBin() === undefined)('a journal in PostgreSQL', () => {
     const commit = writer.commit()
     const cancelled = new Set()
     await eventually(async () => {
-      const rows = await server.query(`select pid, pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'`)
+      const rows = await server.query(
+        `select pid, pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'SyncRep'`,
+      )
       for (const { pid } of rows) cancelled.add(pid)
       return cancelled.size >= 2
     }).finally(() => requireStandby(''))
@@ -136,7 +146,8 @@ describe.skipIf(postgresBin() === undefined)('a journal in PostgreSQL', () => {
     const { journal, database } = await open(freshUrl(server))
     const tags = ['\0', '\ud800', `"'\\,{}`, 'NULL', '']
     await (await Writer.open(journal, 'NULL')).commits(3, { tags })
-    for (const tag of tags) expect((await journal.feed(1, { countMax: 1, tags: [tag] })).records[0]?.tags).toEqual(tags)
+    for (const tag of tags)
+      expect((await journal.feed(1, { countMax: 1, tags: [tag] })).records[0]?.tags).toEqual(tags)
     await database.query(`delete from ${database.schema}.records where seq = 2`)
     await expect(Writer.open(journal, 'NULL')).rejects.toEqual(code('journal-damaged'))
   })

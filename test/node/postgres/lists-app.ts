@@ -33,7 +33,9 @@ export const app = defineApp({
         message: param.text('handler'),
         payload: param.option(param.json<{ value: unknown }>('argument')),
       },
-      run: async ({ path, message, payload }, { node }) => ({ reply: await node.lookup(path).ask(message, payload?.value) }),
+      run: async ({ path, message, payload }, { node }) => ({
+        reply: await node.lookup(path).ask(message, payload?.value),
+      }),
     }),
   ],
 })

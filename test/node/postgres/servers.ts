@@ -93,7 +93,9 @@ export async function startSynchronousStandby(primary: PostgresServer) {
   await run('pg_ctl', '-l', 'log', '-w', 'start', '-o', `-h 127.0.0.1 -p ${port} -k ${options.cwd}`)
   await primary.query(`alter system set synchronous_standby_names = '*'`)
   await primary.query('select pg_reload_conf()')
-  await eventually(async () => (await primary.query(`select from pg_stat_replication where sync_state = 'sync'`)).length > 0)
+  await eventually(
+    async () => (await primary.query(`select from pg_stat_replication where sync_state = 'sync'`)).length > 0,
+  )
   return {
     port,
     url: urlAt(port),

@@ -62,7 +62,14 @@ export class Services {
     const data = join(this.#folder, name)
     const child = new LocalProcess({
       name,
-      words: ['serve', `--name=${name}`, `--data=${data}`, '--http=127.0.0.1:0', '--log-level=info', ...this.#args],
+      words: [
+        'serve',
+        `--name=${name}`,
+        `--data=${data}`,
+        '--http=127.0.0.1:0',
+        '--log-level=info',
+        ...this.#args,
+      ],
       clock: new SystemClock(),
       env: { ...process.env, TROUPE_CLUSTER_SECRET: secret, TROUPE_ADMIN_TOKEN: adminToken },
       heard: (_, line) => void this.output.push(`${name}: ${line.slice(0, 400)}`),

@@ -64,6 +64,10 @@ test('watches eight successors, and everyone once these are silent', () => {
   const observer = new LeaseObserver()
   const watched = observer.select(members, 97)
   expect(watched).toEqual([98, 99, 100, 1, 2, 3, 4, 5])
-  for (const nowMs of [0, 400, 800]) observer.observe(watched.map((member) => ({ member, renewals: 1, durationMs: 2_000 })), nowMs)
+  for (const nowMs of [0, 400, 800])
+    observer.observe(
+      watched.map((member) => ({ member, renewals: 1, durationMs: 2_000 })),
+      nowMs,
+    )
   expect(observer.select(members, 97)).toHaveLength(99)
 })

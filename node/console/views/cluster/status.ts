@@ -20,7 +20,7 @@ export const cluster: AnyCommand = withView(verb, {
         ['node', `${style.safe(data.node, 120)}, member ${data.member}`],
         ['members', `${countsText(data.members)}, view ${view}`],
         ['leader', leaderText(data, style)],
-        ['voters', style.safe(voters.join(', '), 500)],
+        ['voters', voters.length === 0 ? 'none' : style.safe(voters.join(', '), 500)],
         ['council', `term ${term}, ${committed} committed, ${applied} applied here`],
         ['lease', leaseText(data, style)],
         ['homes', [String(homes), ...lacking].join(', ')],

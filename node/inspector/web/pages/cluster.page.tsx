@@ -67,12 +67,16 @@ function Quorum({ council, nodes }: ClusterView): ReactNode {
   const differing = nodes.filter(({ statistics }) => statistics !== null && statistics.view !== view).length
   return (
     <Stats>
-      <Stat
-        label="Voters reachable"
-        value={`${reachable} of ${voters.length}`}
-        hint={`quorum needs ${needed}`}
-        tone={reachable < needed ? 'bad' : undefined}
-      />
+      {voters.length === 0 && council.leader !== null ? (
+        <Stat label="Coordination" value="PostgreSQL" hint="one node is enough" />
+      ) : (
+        <Stat
+          label="Voters reachable"
+          value={`${reachable} of ${voters.length}`}
+          hint={`quorum needs ${needed}`}
+          tone={reachable < needed ? 'bad' : undefined}
+        />
+      )}
       <Stat label="Leader" value={leader ?? 'none'} hint={`term ${term}`} />
       <Stat
         label="Membership view"

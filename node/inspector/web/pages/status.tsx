@@ -32,8 +32,8 @@ export function HealthNotice({ view: { nodes, council, lost } }: { view: Cluster
   if (council?.hasLease === false)
     return (
       <Notice tone="bad">
-        <strong>No quorum.</strong> This node has no lease from a majority of the voters, so its actors are
-        paused.
+        <strong>No quorum.</strong> This node has no lease from a majority of the voters or from PostgreSQL,
+        so its actors are paused.
       </Notice>
     )
   const problems = [
