@@ -133,8 +133,8 @@ export class Cluster {
         this.vigil?.updateView()
         this.#membersChanged()
         clock.later(() => {
- if (this.agreement.isOpen) this.#voters.reconcile()
-})
+          if (this.agreement.isOpen) this.#voters.reconcile()
+        })
       },
       note: (kind, about) => this.note(kind, about),
     })

@@ -1,9 +1,11 @@
 // The cluster's certificate authority and app key, which the database holds encrypted with the cluster secret.
 import { randomBytes } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../runtime/fault.ts'
 import { Authority } from '../trust/authority.ts'
 import { makeClusterId } from '../trust/cluster-id.ts'
 import { FileCipher, saltBytes, scryptPowerDefault } from '../trust/file-cipher.ts'
+import { storeLeaseMsDefault } from './store-options.ts'
 import type { KeyDerivationParams } from '../trust/file-cipher.ts'
 import type { Query } from './database.ts'
 
@@ -36,16 +38,23 @@ export async function openClusterKeys(
   appKey?: string,
 ): Promise<ClusterKeys> {
   for (;;) {
-    const [row] = await table.query<KeyRow>(`select * from ${table.schema}.keys`)
-    if (row !== undefined) return await decryptKeys(row, secret)
+    const stored = await readClusterKeys(table, secret)
+    if (stored !== undefined) return stored
     const authority = Authority.make(makeClusterId(), Date.now())
     const keys = { authority, appKey: appKey ?? randomBytes(32).toString('hex') }
     if (await insertKeys(table, keys, secret)) return keys
   }
 }
 
+/** @throws {Fault} `cluster-secret-wrong` */
+export async function readClusterKeys(table: KeyTable, secret: string): Promise<ClusterKeys | undefined> {
+  const [row] = await table.query<KeyRow>(`select * from ${table.schema}.keys`)
+  return row === undefined ? undefined : await decryptKeys(row, secret)
+}
+
 /** Replaces the secret and the authority, and keeps the app key. Run it in a transaction. */
 export async function rotateClusterSecret(table: KeyTable, secret: string, newSecret: string): Promise<void> {
+  await checkStopped(table)
   const [row] = await table.query<KeyRow>(`delete from ${table.schema}.keys returning *`)
   if (row === undefined)
     throw new Fault('store-invalid', 'Cannot change the secret: the store has no cluster', {
@@ -53,6 +62,18 @@ export async function rotateClusterSecret(table: KeyTable, secret: string, newSe
     })
   const { appKey } = await decryptKeys(row, secret)
   await insertKeys(table, { authority: Authority.make(row.cluster, Date.now()), appKey }, newSecret)
+}
+
+/** Nodes with different authorities would share a cluster without being able to connect. */
+async function checkStopped(table: KeyTable): Promise<void> {
+  const sql = `select coalesce(sum(renewals), 0)::text as renewals from ${table.schema}.leases`
+  const [before] = await table.query<{ renewals: string }>(sql)
+  await sleep(storeLeaseMsDefault)
+  const [after] = await table.query<{ renewals: string }>(sql)
+  if (before?.renewals === after?.renewals) return
+  throw new Fault('store-busy', 'Cannot change the secret: a node is running', {
+    hint: 'Stop all nodes first.',
+  })
 }
 
 async function insertKeys(

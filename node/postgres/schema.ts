@@ -26,8 +26,16 @@ export async function migrateSchema(
   steps: readonly string[] = migrations,
 ): Promise<void> {
   if ((await schemaVersion(database)) < steps.length) await database.query(migrationSql(database, steps))
+  await supportedVersion(database, steps)
+}
+
+/** The schema's version; 0 if there is none. @throws {Fault} `store-newer` */
+export async function supportedVersion(
+  database: Database,
+  steps: readonly string[] = migrations,
+): Promise<number> {
   const version = await schemaVersion(database)
-  if (version <= steps.length) return
+  if (version <= steps.length) return version
   throw new Fault(
     'store-newer',
     `Cannot use PostgreSQL at ${database.address.label}: its schema has version ${version}, and this build supports ${steps.length}`,
@@ -35,7 +43,8 @@ export async function migrateSchema(
   )
 }
 
-async function checkServer(database: Database): Promise<void> {
+/** @throws {Fault} `store-unsupported` */
+export async function checkServer(database: Database): Promise<void> {
   const { problem } = await database.one<{ problem: string | null }>(`select case
     when current_setting('server_version_num')::integer < 130000 then 'it is older than version 13'
     when current_setting('transaction_read_only')::boolean then 'it is a standby or read-only'

@@ -70,7 +70,7 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
     credentials.install(issue())
     cluster.company.certificateRenewed()
   }, maintenanceEveryMs)
-  running.use(timer)
+  running.defer(() => clearInterval(timer))
   return cluster
 }
 

@@ -62,6 +62,10 @@ export class StoreNodes {
   async stop(): Promise<void> {
     await Promise.all([...this.#processes.values()].map((child) => child.kill()))
     const database = new Database(parseStoreUrl(this.store.url))
-try { await database.query(`drop schema if exists ${database.schema} cascade`) } finally { await database.close() }
+    try {
+      await database.query(`drop schema if exists ${database.schema} cascade`)
+    } finally {
+      await database.close()
+    }
   }
 }

@@ -45,8 +45,7 @@ const rotateSecret = extensionTask<StoreInput & { readonly file: string }, { rea
   {
     name: 'store rotate-secret',
     summary: 'Replace the cluster secret and the certificate authority of a stopped cluster.',
-    details:
-      'TROUPE_CLUSTER_SECRET is the current secret. Nodes started before and after the change cannot connect.',
+    details: 'TROUPE_CLUSTER_SECRET is the current secret. Users, tokens and stored secrets stay valid.',
     risk: 'high',
     role: 'admin',
     parameters: { file: file('file with the new secret'), store },

@@ -42,10 +42,14 @@ export async function startupChecks(
   options: ServiceOptions & { data: string },
   isRunning: boolean,
 ): Promise<Finding[]> {
-  const { data, cluster, http = {} } = options
+  const { data, cluster, store, http = {} } = options
   const { tlsCert } = http
   const checks = [runCheck('runtime', checkRuntime), runCheck('data', () => checkFolder(data))]
   if (tlsCert !== undefined) checks.push(runCheck('certificate', () => checkCertificate(tlsCert)))
+  if (store !== undefined)
+    checks.push(
+      runCheck('store', async () => (await import('../../postgres/check-store.ts')).checkStore(store)),
+    )
   if (!isRunning) {
     checks.push(
       runCheck('apps', () => checkApps(options)),

@@ -1,10 +1,15 @@
 // Nodes on a PostgreSQL store, in one process: startup errors, coordination, moves and projections.
+import { readFileSync, writeFileSync } from 'node:fs'
 import { inspect } from 'node:util'
 import { startNode } from 'troupe'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { checkStore } from '../../../node/postgres/check-store.ts'
+import { rotateClusterSecret } from '../../../node/postgres/cluster-keys.ts'
 import { compactCouncil } from '../../../node/postgres/housekeeping.ts'
 import { schemaV1 } from '../../../node/postgres/schema-v1.ts'
 import { migrateSchema, openDatabase } from '../../../node/postgres/schema.ts'
+import { Authority } from '../../../node/trust/authority.ts'
+import { NodeCredentials } from '../../../node/trust/node-credentials.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { debianProgram, freePort } from '../../support/programs.ts'
 import { app, list, rootList } from './lists-app.ts'
@@ -106,6 +111,40 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     expect(node.cluster!.mayAct).toBe(false)
   })
 
+  test('stays connected across certificate renewals, and keeps its secret while it runs', async () => {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    onTestFinished(() => void vi.useRealTimers())
+    const url = freshUrl(server)
+    const [a, b] = await Promise.all([start(url, 'a'), start(url, 'b')])
+    await a.spawn(rootList, 'remote')
+    await b.lookup(rootList, 'remote').ask('add', 'before', patient)
+    using install = vi.spyOn(NodeCredentials.prototype, 'install')
+    using _longLife = vi.spyOn(Authority.prototype, 'lifeMs', 'get').mockReturnValue(Infinity)
+    vi.advanceTimersByTime(15_000)
+    expect(install).toHaveBeenCalledTimes(2)
+    await expect(rotateClusterSecret(await connect(url), secret, secret)).rejects.toMatchObject({
+      code: 'store-busy',
+    })
+    expect(await b.lookup(rootList, 'remote').ask('add', 'after', patient)).toBe(1)
+  })
+
+  test('stops during an outage without acknowledging a pending write', async () => {
+    const proxy = await startProxy(server.port)
+    const node = await start(freshUrl(proxy, 2_000))
+    await node.entity(list, 'x').ask('add', 'stored', patient)
+    proxy[Symbol.dispose]()
+    const write = node
+      .entity(list, 'x')
+      .ask('add', 'pending')
+      .then(
+        () => 'acknowledged',
+        () => 'failed',
+      )
+    await eventually(() => !node.cluster!.mayAct)
+    await node.stop()
+    expect(await write).toBe('failed')
+  })
+
   test('applies a new schema version once, and then rejects older builds', async () => {
     const url = freshUrl(server)
     const databases = await Promise.all(Array.from({ length: 6 }, () => connect(url)))
@@ -128,10 +167,17 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
   })
 
   test('explains a wrong URL or a missing privilege without the password', async () => {
-    await server.query('create role guest login')
+    await server.query(`create role guest login; create role guarded login superuser password 'p@ss/word'`)
+    const rules = String((await server.query('show hba_file'))[0]!['hba_file'])
+    writeFileSync(rules, `host all guarded 127.0.0.1/32 md5\n${readFileSync(rules, 'utf8')}`)
+    await server.query('select pg_reload_conf()')
     await connect(`${server.url}?schema=private`)
     const host = `127.0.0.1:${server.port}`
+    expect(await checkStore({ url: `postgres://guarded:p%40ss%2Fword@${host}/postgres`, secret })).toBe(
+      `${host}/postgres has no cluster yet`,
+    )
     for (const [url, code] of [
+      [`postgres://guarded:s3cret@${host}/postgres`, 'store-denied'],
       [`postgres://postgres:s3cret@127.0.0.1:${await freePort()}/postgres`, 'store-unavailable'],
       [`postgres://postgres:s3cret@${host}/missing`, 'store-invalid'],
       [`postgres://nobody:s3cret@${host}/postgres`, 'store-denied'],

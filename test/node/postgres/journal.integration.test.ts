@@ -38,8 +38,12 @@ describe.skipIf(postgresBin() === undefined)('a journal in PostgreSQL', () => {
     }
   }
   testJournal('contract', make, { runs: 25 })
-  describe('the tip', () => {tips(givenJournal(make))})
-  describe('heads', () => {looks(givenJournal(make))})
+  describe('the tip', () => {
+    tips(givenJournal(make))
+  })
+  describe('heads', () => {
+    looks(givenJournal(make))
+  })
 
   test('fences the owner on another node without failing the rest of its batch', async () => {
     const url = freshUrl(server)
