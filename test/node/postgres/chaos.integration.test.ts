@@ -108,17 +108,16 @@ test.skipIf(postgresBin() === undefined)(
     const endMs = Date.now() + durationMs
     let count = 0
     await writers.progress()
-    do {
-      for (const [name, inject] of Object.entries(faults)) {
-        const victim = names[count++ % 3]!
-        services.output.push(`--- ${name} (${victim})`)
-        await inject(
-          victim,
-          names.filter((other) => other !== victim),
-        )
-        await writers.progress()
-      }
-    } while (Date.now() < endMs)
+    for (const kinds = Object.entries(faults); count < kinds.length || Date.now() < endMs; count++) {
+      const [name, inject] = kinds[count % kinds.length]!
+      const victim = names[count % names.length]!
+      services.output.push(`--- ${name} (${victim})`)
+      await inject(
+        victim,
+        names.filter((other) => other !== victim),
+      )
+      await writers.progress()
+    }
 
     services.output.push('--- promotion')
     await primary.crash()

@@ -119,7 +119,7 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     await a.spawn(rootList, 'remote')
     await b.lookup(rootList, 'remote').ask('add', 'before', patient)
     using install = vi.spyOn(NodeCredentials.prototype, 'install')
-    using _longLife = vi.spyOn(Authority.prototype, 'lifeMs', 'get').mockReturnValue(Infinity)
+    using _ = vi.spyOn(Authority.prototype, 'lifeMs', 'get').mockReturnValue(Infinity)
     vi.advanceTimersByTime(15_000)
     expect(install).toHaveBeenCalledTimes(2)
     await expect(rotateClusterSecret(await connect(url), secret, secret)).rejects.toMatchObject({
