@@ -12,6 +12,7 @@ import { endFounding } from '../trust/founding.ts'
 import { exists } from '../platform/file-exists.ts'
 import { restoredMarkerName } from '../backup/manifest.ts'
 import { isTrusted } from '../../runtime/cluster/state/member.ts'
+import { JoinTokens } from './security/join-tokens.ts'
 import { planStartup } from './recovery/startup-check.ts'
 import { reportWhileJoining } from './recovery/quorum-wait.ts'
 import { TrustMaintenance } from './security/trust-maintenance.ts'
@@ -165,6 +166,11 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     listening,
   }
   const cluster = await reportWhileJoining(Cluster.open(clusterDeps), { ...common, voters })
+  cluster.joinTokens = new JoinTokens(
+    trust.folder,
+    clock,
+    () => cluster.facts.member(cluster.member)?.addresses ?? [],
+  )
   maintenance.joined(cluster)
   server.joined(cluster)
   own.follow(cluster, transport.peer)

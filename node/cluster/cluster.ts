@@ -6,6 +6,7 @@ import { MemberLinks } from './peers/member-links.ts'
 import { ClusterResolver } from './roots/cluster-resolver.ts'
 import { MessageFilters } from './security/message-filters.ts'
 import { TrustedPeers } from './security/trusted-peers.ts'
+import type { JoinTokens } from './security/join-tokens.ts'
 import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
 import { NodeMoves } from '../migration/node/moves.ts'
 import { RouteInvalidation } from './roots/route-invalidation.ts'
@@ -60,6 +61,8 @@ export class Cluster {
   readonly messageFilters: MessageFilters = new MessageFilters(this)
   readonly leases: Leases = leasesOf(this)
   readonly settings: Settings = settingsOf(this)
+  /** Undefined on a node without a trust folder, such as a simulated one. */
+  joinTokens: JoinTokens | undefined
 
   private constructor(deps: ClusterDeps) {
     this.#deps = deps

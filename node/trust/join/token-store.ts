@@ -86,6 +86,14 @@ export class TokenStore {
     return spent
   }
 
+  /** The peer that spent a token, if any. */
+  async spentBy(id: string): Promise<PeerId | undefined> {
+    const spent = await this.#folder.read(`${tokensFolder}/${id}${spentEnding}`)
+    return spent === undefined
+      ? undefined
+      : textField(readFields(spentKind, spent, tokenRecordBytesMax), 1, 128)
+  }
+
   async #spend(token: PresentedToken, peer: PeerId, nowMs: number): Promise<JoinKind> {
     const name = `${tokensFolder}/${token.id}`
     const record = await this.#folder.read(name)
@@ -94,9 +102,9 @@ export class TokenStore {
     // A wrong secret must be indistinguishable from an unknown token.
     if (!token.isProvenBy(hash)) throw unknown()
     if (nowMs >= endsMs) throw expired(endsMs)
-    const spent = await this.#folder.read(`${name}${spentEnding}`)
+    const spent = await this.spentBy(token.id)
     if (spent !== undefined) {
-      if (textField(readFields(spentKind, spent, tokenRecordBytesMax), 1, 128) !== peer) throw taken()
+      if (spent !== peer) throw taken()
       return kind
     }
     const by = new Map([
