@@ -1,0 +1,82 @@
+// Declares the academy app.
+import { defineApp } from 'troupe'
+import { avatar } from './avatar/actor.ts'
+import { grader, graderPath } from './avatar/grader.ts'
+import { accountOperations, registerCommand } from './commands/account-commands.ts'
+import { avatarOperations, watchCommand } from './commands/avatar-commands.ts'
+import { codeOperations } from './commands/code-commands.ts'
+import { entityOperations } from './commands/entity-commands.ts'
+import { moderationOperations } from './commands/moderation-commands.ts'
+import { nodeOperations } from './commands/node-commands.ts'
+import { config } from './config.ts'
+import { store, storePath } from './store/store.ts'
+import { isTrusted } from './world/nodes.ts'
+import type { App, AppMetric } from 'troupe'
+import type { Coordinator } from './service/coordinator.ts'
+
+const operations = [
+  ...avatarOperations,
+  ...codeOperations,
+  ...entityOperations,
+  ...nodeOperations,
+  ...accountOperations,
+  ...moderationOperations,
+]
+
+/** Learners' nodes must not message or stop these actors. */
+const protectedPaths = /^(academy|identity|ledger|ledger-tile)(\/|$)/
+
+export const app: App = defineApp({
+  name: 'academy',
+  summary: 'Teach programming with scripted avatars that travel between nodes.',
+  requires: ['identity', 'ledger'],
+  actors: [avatar],
+  // The store stays in the main thread, where a learner's script cannot delay it.
+  singletons: { [storePath]: { definition: store, place: 'main' }, [graderPath]: grader },
+  config,
+  roles: {
+    player: { summary: 'plays and programs avatars' },
+    developer: { summary: 'also builds the world and adds local nodes', includes: ['player'] },
+  },
+  filtersMessages: true,
+  async start(context) {
+    context.node.cluster?.messageFilters.set(
+      'academy',
+      (message) => isTrusted(message) || !protectedPaths.test(message.path),
+    )
+    const { Service } = await import('./service/service.ts')
+    const service = new Service(
+      context,
+      operations.map(({ command, handler }) => [command.name, handler] as const),
+    )
+    await service.start()
+    return service
+  },
+  stop: ({ state }) => state.stop(),
+  commands: [registerCommand, watchCommand, ...operations.map(({ command }) => command)],
+  metrics: ({ state }) => (state.coordinator === undefined ? [] : metrics(state.coordinator)),
+  pages: [
+    { id: 'academy', title: 'Academy', role: 'player' },
+    { id: 'academy-join', title: 'Join the academy', role: 'public' },
+    { id: 'academy-admin', title: 'Academy admin', role: 'admin' },
+  ],
+})
+
+function metrics({ world, counters }: Coordinator): AppMetric[] {
+  return [
+    metric('avatars', 'Avatars in the world.', world.avatars.all().length),
+    metric('world_bytes', 'Stored size of the world.', world.database.bytes),
+    metric('events_total', 'Events that avatars handled.', counters.events),
+    metric('script_errors_total', 'Script calls that failed or exceeded a limit.', counters.errors),
+    metric('dropped_events_total', "Events dropped because an avatar's queue was full.", counters.dropped),
+  ]
+}
+
+function metric(name: string, help: string, value: number): AppMetric {
+  return {
+    name: `academy_${name}`,
+    help,
+    type: name.endsWith('_total') ? 'counter' : 'gauge',
+    values: [{ value }],
+  }
+}

@@ -1,0 +1,192 @@
+// Commands that check, deploy, read and roll back an avatar's code.
+import { Fault, param } from 'troupe'
+import { clusterKey } from 'troupe/identity'
+import { checkCode } from '../avatar/actor.ts'
+import { grader, graderPath } from '../avatar/grader.ts'
+import { lessons, showGrades } from '../avatar/lessons.ts'
+import { codeHash, readCode } from '../avatar/program.ts'
+import { avatarPath } from '../avatar/protocol.ts'
+import { clean, fail } from '../text.ts'
+import { findVersion, ownAvatar, retainedVersions, rewardLessons } from '../world/avatars.ts'
+import { checkStorage, quotaOf, storageBytes } from '../world/users.ts'
+import { summarizeAvatar } from '../world/views.ts'
+import { operation } from './operation.ts'
+import { avatarName, versionOption } from './parameters.ts'
+import type { Contents } from '../avatar/actor.ts'
+import type { CodeReport } from '../avatar/lessons.ts'
+import type { Code } from '../avatar/protocol.ts'
+import type { Avatar, CodeVersion } from '../world/records.ts'
+import type { Operation, OperationContext } from './operation.ts'
+
+const gradeTimeoutMs = 30_000
+const codeFile = param.content('JavaScript or WebAssembly file')
+
+async function grade(
+  code: Code,
+  owner: string,
+  { coordinator, world, user }: OperationContext,
+): Promise<CodeReport> {
+  const { node, deployLimiter } = coordinator
+  if (!user.isAdmin) deployLimiter.take(user.id)
+  const request = clusterKey(node).sign(
+    'academy grade',
+    JSON.stringify({ code, heapBytes: quotaOf(world, owner).memoryBytes }),
+  )
+  try {
+    return await node.lookup(grader, graderPath).ask('grade', request, { timeoutMs: gradeTimeoutMs })
+  } catch (error) {
+    if (!Fault.is(error)) throw error
+    return fail(error.code, clean(error.message), error.hint)
+  }
+}
+
+/** The actor stores the code before the world refers to it, so a crash in between leaves the old version running. */
+async function install(
+  avatar: Avatar,
+  code: Code,
+  report: CodeReport,
+  { coordinator, world, transact }: OperationContext,
+): Promise<number> {
+  const { id, owner } = avatar
+  const bytes = Buffer.byteLength(code.source)
+  const kept = retainedVersions(
+    avatar,
+    storageBytes(world, owner) + bytes - quotaOf(world, owner).storageBytes,
+  )
+  checkStorage(world, owner, bytes + totalBytes(kept) - totalBytes(avatar.versions))
+  await coordinator.driver(id).ask('install', { code, keep: avatar.versions.map(({ hash }) => hash) })
+  return transact(() => {
+    const version = (avatar.versions.at(-1)?.version ?? 0) + 1
+    const added = { version, hash: codeHash(code), bytes, handlers: report.handlers, atMs: Date.now() }
+    world.updateAvatar(id, { versions: [...kept, added], version, activation: avatar.activation + 1 })
+    rewardLessons(world, avatar, report.grades)
+    return version
+  })
+}
+
+function totalBytes(versions: readonly CodeVersion[]): number {
+  return versions.reduce((sum, { bytes }) => sum + bytes, 0)
+}
+
+async function read(
+  { id }: Avatar,
+  hash: string | undefined,
+  { coordinator }: OperationContext,
+): Promise<Contents> {
+  const driver = coordinator.driver(id)
+  return Object(await driver.exclusive(() => driver.ask('read', { hash }))) as Contents
+}
+
+function parseMemory(json: string): unknown {
+  try {
+    return JSON.parse(json)
+  } catch {
+    return fail(
+      'memory-damaged',
+      "The avatar's memory is not JSON: a host has changed it",
+      'Save its code, and create the avatar again.',
+    )
+  }
+}
+
+export const codeOperations: readonly Operation[] = [
+  operation({
+    name: 'avatar check',
+    summary: 'Check code against the lessons without deploying it.',
+    role: 'player',
+    route: 'POST /checks',
+    risk: 'low',
+    parameters: { code: codeFile },
+    run: ({ code }, context) => grade(readCode(code.bytes), context.user.id, context),
+    render: ({ grades }) => showGrades(grades),
+  }),
+  operation({
+    name: 'avatar deploy',
+    summary: "Deploy a new version of an avatar's code, and check the lessons.",
+    role: 'player',
+    route: 'PUT /avatars/:name/code',
+    parameters: { name: avatarName, code: codeFile },
+    async run({ name, code: file }, context) {
+      const { coordinator, world, user } = context
+      const { id, owner } = ownAvatar(world, user, name)
+      const code = readCode(file.bytes)
+      const report = await grade(code, owner, context)
+      const driver = coordinator.driver(id)
+      const version = await driver.exclusive(() =>
+        install(ownAvatar(world, user, name), code, report, context),
+      )
+      await driver.settle()
+      return { version, ...report }
+    },
+    render: ({ version, grades }) => `Deployed version ${version}.\n${showGrades(grades)}`,
+  }),
+  operation({
+    name: 'avatar rollback',
+    summary: 'Run the previous or a given version again. Memory is kept.',
+    role: 'player',
+    route: 'POST /avatars/:name/rollback',
+    parameters: { name: avatarName, to: versionOption },
+    async run({ name, to }, { coordinator, world, user, transact }) {
+      const driver = coordinator.driver(ownAvatar(world, user, name).id)
+      const activate = () => {
+        const avatar = ownAvatar(world, user, name)
+        const { version } = findVersion(avatar, to ?? avatar.version - 1)
+        world.updateAvatar(avatar.id, { version, activation: avatar.activation + 1 })
+        return { version }
+      }
+      const result = await driver.exclusive(() => transact(activate))
+      await driver.settle()
+      return result
+    },
+  }),
+  operation({
+    name: 'avatar code',
+    summary: "Print an avatar's code; WebAssembly in base64.",
+    role: 'player',
+    route: 'GET /avatars/:name/code',
+    parameters: { name: avatarName, at: versionOption },
+    async run({ name, at }, context) {
+      const avatar = ownAvatar(context.world, context.user, name)
+      const { version, hash } = findVersion(avatar, at ?? avatar.version)
+      const { language, source } = checkCode((await read(avatar, hash, context)).code, hash)
+      return { version, language, source }
+    },
+    render: ({ source }) => source,
+  }),
+  operation({
+    name: 'avatar show',
+    summary: "Show an avatar's state, memory and versions.",
+    role: 'player',
+    route: 'GET /avatars/:name',
+    parameters: { name: avatarName },
+    async run({ name }, context) {
+      const { world, user } = context
+      const avatar = ownAvatar(world, user, name)
+      const { memory } = await read(avatar, undefined, context)
+      const { id, capabilities, versions } = avatar
+      return {
+        ...summarizeAvatar(world, avatar),
+        path: avatarPath(id),
+        capabilities,
+        versions,
+        memory: parseMemory(memory),
+      }
+    },
+  }),
+  operation({
+    name: 'academy lessons',
+    summary: 'List the lessons and your progress.',
+    role: 'player',
+    route: 'GET /lessons',
+    run(_, { world, user }) {
+      const passed = world.users.get(user.id)?.lessons ?? []
+      return lessons.map(({ id, title, task, hint }) => ({
+        id,
+        title,
+        isPassed: passed.includes(id),
+        task,
+        hint,
+      }))
+    },
+  }),
+]

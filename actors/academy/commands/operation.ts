@@ -1,0 +1,91 @@
+// Declares a command that any trusted node accepts and the coordinator runs.
+import { defineCommand } from 'troupe'
+import { identity } from 'troupe/identity'
+import { enrol } from '../world/users.ts'
+import type { AppCommand, AppCommandContext, FileContent, HttpBinding, InputOf } from 'troupe'
+import type { Config } from '../config.ts'
+import type { Coordinator } from '../service/coordinator.ts'
+import type { RequestHandler, Service } from '../service/service.ts'
+import type { Principal, World } from '../world/world.ts'
+
+export type AcademyContext = AppCommandContext<Config, Service>
+
+export interface OperationContext {
+  readonly coordinator: Coordinator
+  readonly world: World
+  readonly user: Principal
+  /** The same for all retries. */
+  readonly requestId: string
+  /** Runs the request's only transaction. Its result must be JSON. */
+  readonly transact: <T>(work: () => T) => Promise<T>
+  /** Returns the exact name of an existing user, who then has an account. */
+  readonly findUser: (name: string) => Promise<string>
+}
+
+type ParameterTable = NonNullable<Parameters<typeof defineCommand>[0]['parameters']>
+/** A file crosses nodes without its methods. */
+type Forwarded<I> = { readonly [K in keyof I]: I[K] extends FileContent ? Omit<FileContent, 'text'> : I[K] }
+
+interface OperationSpec<P, R> {
+  readonly name: string
+  readonly summary: string
+  readonly role: 'player' | 'developer' | 'admin'
+  /** Below `/api/v1/academy`. */
+  readonly route: `${HttpBinding['method']} /${string}`
+  readonly risk?: 'low'
+  readonly parameters?: P
+  run(input: Forwarded<InputOf<P>>, context: OperationContext): R
+  render?(result: Awaited<R>): string
+  exitCode?(result: Awaited<R>): number
+}
+
+export interface Operation {
+  readonly command: AppCommand
+  readonly handler: RequestHandler
+}
+
+export function operation<P extends ParameterTable, R>({ route, ...spec }: OperationSpec<P, R>): Operation {
+  const [method, path] = route.split(' ') as [HttpBinding['method'], string]
+  const command = defineCommand<P, unknown, Config, Service>({
+    ...spec,
+    http: { method, path: `/academy${path}` },
+    run: (input, context) => forward(spec.name, input, context),
+  })
+  const handler: RequestHandler = async (coordinator, { id, user, input }) => {
+    const { world, config, node } = coordinator
+    const enrolled = async (name: string) => {
+      if (world.users.get(name) === undefined)
+        await world.database.transact(() => enrol(world, name, config.credits))
+      return name
+    }
+    if (method !== 'GET' && !user.isAdmin) coordinator.changeLimiter.take(user.id)
+    await enrolled(user.id)
+    return spec.run(input as Forwarded<InputOf<P>>, {
+      coordinator,
+      world,
+      user,
+      requestId: id,
+      transact: (work) => coordinator.transactOnce(id, work),
+      findUser: async (name) => world.users.get(name)?.id ?? enrolled((await identity(node).user(name)).name),
+    })
+  }
+  return { command, handler }
+}
+
+export function forward(
+  name: string,
+  input: object,
+  { app, node, caller }: AcademyContext,
+): Promise<unknown> {
+  const entries = Object.entries(input).map(([key, value]: [string, unknown]) => {
+    const file = Object(value) as Partial<FileContent>
+    return [key, file.bytes instanceof Uint8Array ? { name: file.name, bytes: file.bytes } : value] as const
+  })
+  const user = { id: caller.id, isAdmin: node.apps.access.hasRole(caller, 'admin') }
+  return app.state.request(name, user, Object.fromEntries(entries))
+}
+
+/** Drops the options that the caller left out. */
+export function given<T extends object>(options: T): { [K in keyof T]?: Exclude<T[K], undefined> } {
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as never
+}

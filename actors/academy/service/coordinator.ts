@@ -1,0 +1,182 @@
+// The one authority over the world. It runs on the trusted node that hosts the store, and is rebuilt after a failover.
+import { clusterKey, identity } from 'troupe/identity'
+import { Database } from '../store/database.ts'
+import { store, storePath } from '../store/store.ts'
+import { fail, messageOf } from '../text.ts'
+import { chargeRent } from '../world/accounts.ts'
+import { putEntity } from '../world/entities.ts'
+import { hostOf } from '../world/nodes.ts'
+import { starterEntities } from '../world/starter.ts'
+import { World, startLocation } from '../world/world.ts'
+import { AvatarDriver } from './avatar-driver.ts'
+import { Metering } from './metering.ts'
+import { RateLimiter } from './rate-limiter.ts'
+import { Registry } from './registry.ts'
+import { repeat } from './repeat.ts'
+import type { AppContext, Node } from 'troupe'
+import type { Signer } from '../avatar/signing.ts'
+import type { Config } from '../config.ts'
+import type { Change } from '../store/store.ts'
+import type { DriverContext } from './avatar-driver.ts'
+
+/** Terminal lines and other changes per academy user and second, with bursts of ten times as many. */
+const userChangesPerSecondMax = 10
+/** Code checks and deployments per academy user and second, with bursts of ten times as many. */
+const userDeploysPerSecondMax = 1
+/** Longer than a request is retried. */
+const receiptLifetimeMs = 60_000
+const reconcileIntervalMs = 500
+const storeTimeoutMs = 30_000
+
+export class Coordinator implements DriverContext {
+  readonly node: Node
+  readonly config: Config
+  readonly world: World
+  readonly registry: Registry
+  readonly metering: Metering
+  readonly signer: Signer
+  readonly signal: AbortSignal
+  readonly counters = { events: 0, errors: 0, dropped: 0 }
+  readonly changeLimiter: RateLimiter = new RateLimiter('commands', userChangesPerSecondMax)
+  readonly deployLimiter: RateLimiter = new RateLimiter('deployments', userDeploysPerSecondMax)
+  bannedUsers: ReadonlySet<string> = new Set()
+  readonly #drivers = new Map<string, AvatarDriver>()
+  readonly #closing = new AbortController()
+  #revision: number
+  #billedAtMs = performance.now()
+
+  static async open(app: AppContext<Config>, signer: Signer): Promise<Coordinator> {
+    const request = clusterKey(app.node).sign('academy load', '')
+    const { revision, rows } = await app.node
+      .lookup(store, storePath)
+      .ask('load', request, { timeoutMs: storeTimeoutMs })
+    const coordinator = new Coordinator(app, signer, revision, rows)
+    await coordinator.#start(app)
+    return coordinator
+  }
+
+  private constructor(
+    { node, config, signal }: AppContext<Config>,
+    signer: Signer,
+    revision: number,
+    rows: readonly Change[],
+  ) {
+    this.node = node
+    this.config = config
+    this.signal = AbortSignal.any([signal, this.#closing.signal])
+    this.signer = signer
+    this.#revision = revision
+    this.world = new World(new Database(rows, (changes) => this.#commit(changes)), {
+      isOnline: (id) => this.registry.isOnline(id),
+      hostOf: (id) => this.registry.hostOf(id),
+      memoryBytes: (id) => this.driver(id).memoryBytes,
+      status: (avatar) => this.driver(avatar.id).status(avatar),
+      print: (id, text) => this.driver(id).feed.add('world', text),
+      deliver: (id, event) => this.driver(id).deliver(event),
+    })
+    this.registry = new Registry(node, this.world)
+    this.metering = new Metering(this.world)
+  }
+
+  driver(id: string): AvatarDriver {
+    let driver = this.#drivers.get(id)
+    if (driver === undefined) {
+      driver = new AvatarDriver(id, this)
+      this.#drivers.set(id, driver)
+    }
+    return driver
+  }
+
+  /** Runs a request's transaction once. A retry gets the stored result. */
+  transactOnce<T>(id: string, work: () => T): Promise<T> {
+    const { database, receipts } = this.world
+    return database.transact(() => {
+      const receipt = receipts.get(id)
+      if (receipt !== undefined) return receipt.result as T
+      const result = work()
+      if (database.hasChanges) receipts.put({ id, atMs: Date.now(), result })
+      return result
+    })
+  }
+
+  async refreshBans(): Promise<void> {
+    const users = await identity(this.node).users()
+    const banned = users.filter(({ ban }) => ban !== undefined && (ban.until ?? Infinity) > Date.now())
+    this.bannedUsers = new Set(banned.map(({ name }) => name))
+  }
+
+  /** Stores usage and charges rent. Time is measured here, so a host cannot inflate a bill. */
+  async bill(): Promise<void> {
+    const { world } = this
+    // A stalled coordinator ran no avatars.
+    const elapsedMs = Math.min(performance.now() - this.#billedAtMs, 2 * this.config.billingMs)
+    this.#billedAtMs = performance.now()
+    const writes = [world.database.transact(() => this.metering.flush((id) => this.driver(id).heapBytes))]
+    for (const avatar of world.avatars.all()) {
+      const host = hostOf(world, avatar)
+      const driver = this.driver(avatar.id)
+      if (host === undefined || (host.price === 0 && !avatar.isOutOfCredit)) continue
+      const isServed = driver.isResponding && ['running', 'throttled'].includes(driver.status(avatar))
+      writes.push(world.database.transact(() => chargeRent(world, avatar, host, isServed ? elapsedMs : 0)))
+    }
+    await Promise.all(writes)
+  }
+
+  close(): void {
+    this.#closing.abort()
+    for (const driver of this.#drivers.values()) driver.close()
+  }
+
+  async #start({ log }: AppContext): Promise<void> {
+    const { world } = this
+    await this.refreshBans()
+    await world.database.transact(() => {
+      if (world.entities.get(startLocation) === undefined)
+        for (const entity of starterEntities) putEntity(world, entity)
+    })
+    await this.#reconcile()
+    const context = { log, signal: this.signal }
+    void repeat(context, 'place avatars', reconcileIntervalMs, () => this.#reconcile())
+    void repeat(context, 'check join tokens', 1_000, () => this.registry.checkInvitations())
+    void repeat(context, 'read bans', 5_000, () => this.refreshBans())
+    void repeat(context, 'charge rent', this.config.billingMs, () => this.bill())
+  }
+
+  async #reconcile(): Promise<void> {
+    const { database, receipts, avatars, deletions } = this.world
+    await database.transact(() => {
+      this.registry.refresh()
+      for (const { id, atMs } of receipts.all())
+        if (atMs + receiptLifetimeMs < Date.now()) receipts.delete(id)
+    })
+    for (const { id } of [...avatars.all(), ...deletions.all()]) this.driver(id).schedule()
+    for (const [id, driver] of this.#drivers) {
+      if ((avatars.get(id) ?? deletions.get(id)) !== undefined) continue
+      driver.close()
+      this.#drivers.delete(id)
+    }
+  }
+
+  async #commit(changes: Change[]): Promise<void> {
+    try {
+      this.#closing.signal.throwIfAborted()
+      const request = clusterKey(this.node).sign(
+        'academy commit',
+        JSON.stringify({ revision: this.#revision, changes }),
+      )
+      await this.node.lookup(store, storePath).ask('commit', request, { timeoutMs: storeTimeoutMs })
+      this.#revision += 1
+    } catch (error) {
+      this.close()
+      unavailable(messageOf(error))
+    }
+  }
+}
+
+export function unavailable(reason: string): never {
+  return fail(
+    'academy-unavailable',
+    `The academy is unavailable: ${reason}`,
+    'Wait a few seconds, and check whether the command took effect before repeating it.',
+  )
+}

@@ -1,0 +1,110 @@
+// Reads a node's entity folder, and applies its changes to the world.
+import { hash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { readdir, stat } from 'node:fs/promises'
+import { join, sep } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { clean, fail, messageOf } from '../text.ts'
+import { entityId, putEntity, removeEntity } from '../world/entities.ts'
+import { entityFileBytesMax, invalidEntity, parseEntity } from '../world/entity-schema.ts'
+import { entityTypes } from '../world/records.ts'
+import type { EntityFile } from '../world/records.ts'
+import type { World } from '../world/world.ts'
+
+/** Files in the academy's entity folder. */
+const entityFilesMax = 2_000
+
+export interface FolderFile {
+  /** Relative, with forward slashes. */
+  readonly path: string
+  readonly bytes: Uint8Array
+  /** Why it could not be read. */
+  readonly error?: string
+}
+
+/** Lists the JSON files, with a fingerprint that changes when one does. Polling also works on network folders. */
+export async function scanFolder(folder: string): Promise<{ paths: string[]; fingerprint: string }> {
+  const names = (await readdir(folder, { recursive: true })).map((name) => name.replaceAll(sep, '/'))
+  const paths = names.filter((path) => /\.json$/i.test(path) && !/(^|\/)[.~#]/.test(path)).toSorted()
+  if (paths.length > entityFilesMax)
+    fail('folder-too-large', `${folder} has more than ${entityFilesMax} entity files`, 'Remove some.')
+  const stamps = paths.map((path) =>
+    stat(join(folder, path)).then(({ ctimeMs, size }) => `${path} ${ctimeMs} ${size}`, messageOf),
+  )
+  return { paths, fingerprint: (await Promise.all(stamps)).join('\n') }
+}
+
+export async function readFiles(folder: string, paths: readonly string[]): Promise<FolderFile[]> {
+  const files: FolderFile[] = []
+  for (const path of paths) {
+    try {
+      if (!(await stat(join(folder, path))).isFile()) throw new Error('it is not a regular file')
+      files.push({
+        path,
+        bytes: await buffer(createReadStream(join(folder, path), { end: entityFileBytesMax })),
+      })
+    } catch (error) {
+      files.push({ path, bytes: new Uint8Array(), error: messageOf(error) })
+    }
+  }
+  return files
+}
+
+/** Applies all of a node's files, each in its own transaction. Returns the problems. */
+export async function applyFiles(
+  world: World,
+  origin: string,
+  files: readonly FolderFile[],
+): Promise<string[]> {
+  const paths = new Set(files.map(({ path }) => path))
+  await world.database.transact(() => {
+    for (const { id } of world.files.group(origin).filter(({ path }) => !paths.has(path))) {
+      for (const entity of world.entities.group(`source ${id}`)) removeEntity(world, entity)
+      world.files.delete(id)
+    }
+  })
+  // NPCs and items refer to locations.
+  const isLocation = ({ path }: FolderFile) => Number(parsePath(path).type === 'location')
+  const ordered = files.toSorted((a, b) => isLocation(b) - isLocation(a))
+  await Promise.all(ordered.map((file) => applyFile(world, origin, file)))
+  return world.files.group(origin).flatMap(({ problem }) => problem ?? [])
+}
+
+async function applyFile(world: World, origin: string, { path, bytes, error }: FolderFile): Promise<void> {
+  const { owner, type, name } = parsePath(path)
+  const row: EntityFile = {
+    id: `${origin}:${path}`,
+    origin,
+    path,
+    owner,
+    hash: hash('sha256', bytes, 'base64url'),
+  }
+  const known = world.files.get(row.id)
+  if (known?.hash === row.hash && known.problem === undefined) return
+  try {
+    await world.database.transact(() => {
+      if (error !== undefined) invalidEntity(path, error)
+      if (type === undefined)
+        invalidEntity(
+          path,
+          `it must be in shared/TYPE or developers/NAME/TYPE, where TYPE is one of ${entityTypes.join(', ')}`,
+        )
+      putEntity(
+        world,
+        { id: entityId(owner, name), owner, type, spec: parseEntity(type, bytes, path), source: row.id },
+        path,
+      )
+      world.files.put(row)
+    })
+  } catch (fault) {
+    const message = messageOf(fault)
+    const problem = clean(message.startsWith(path) ? message : `${path}: ${message}`)
+    await world.database.transact(() => world.files.put({ ...row, problem }))
+  }
+}
+
+function parsePath(path: string) {
+  const pattern = /^(?:shared|developers\/([\p{L}\p{M}\p{N}._@+-]{1,64}))\/(\w+)\/([^/]+)\.json$/iu
+  const [, owner = '', folder = '', name = ''] = pattern.exec(path.normalize('NFC')) ?? []
+  return { owner, name, type: entityTypes.find((type) => type === folder.toLowerCase()) }
+}

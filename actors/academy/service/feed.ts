@@ -1,0 +1,45 @@
+// The recent terminal output of each avatar. It is private, so it does not go through topics.
+
+/** Lines of terminal output that are kept for an avatar. */
+const feedLinesMax = 100
+const pollMs = 4_000
+
+export interface FeedLine {
+  /** Increases, also across a failover. */
+  readonly cursor: number
+  readonly kind: 'world' | 'script' | 'log' | 'error'
+  readonly text: string
+}
+
+export class Feed {
+  readonly #lines: FeedLine[] = []
+  readonly #readers = new Set<() => void>()
+
+  add(kind: FeedLine['kind'], text: string): void {
+    const cursor = Math.max(Date.now() * 1_000, (this.#lines.at(-1)?.cursor ?? 0) + 1)
+    this.#lines.push({ cursor, kind, text })
+    if (this.#lines.length > feedLinesMax) this.#lines.shift()
+    this.releaseReaders()
+  }
+
+  after(cursor: number): FeedLine[] {
+    return this.#lines.filter((line) => line.cursor > cursor)
+  }
+
+  /** Waits a few seconds if there is nothing new. */
+  async poll(cursor: number): Promise<FeedLine[]> {
+    if (this.after(cursor).length === 0) {
+      const { promise, resolve } = Promise.withResolvers<void>()
+      const timer = setTimeout(resolve, pollMs)
+      this.#readers.add(resolve)
+      await promise
+      this.#readers.delete(resolve)
+      clearTimeout(timer)
+    }
+    return this.after(cursor)
+  }
+
+  releaseReaders(): void {
+    for (const resolve of this.#readers) resolve()
+  }
+}

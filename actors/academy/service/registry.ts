@@ -1,0 +1,180 @@
+// Keeps the node table in step with cluster membership, and gives each invited node its owner.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { peerIdFromString } from '@libp2p/peer-id'
+import { avatarPath } from '../avatar/protocol.ts'
+import { clean, fail, messageOf } from '../text.ts'
+import { registerNode } from '../world/nodes.ts'
+import type { Node } from 'troupe'
+import type { NodeIdentity } from '../world/records.ts'
+import type { World } from '../world/world.ts'
+
+/** Nodes and open join tokens of one academy user. */
+const nodesPerUserMax = 5
+const lastSeenIntervalMs = 10_000
+/** An expired invitation stays this long, in case its issuer is slow to report its use. */
+const invitationGraceMs = 60_000
+const catchUpMs = 2_000
+const standaloneId = 'standalone'
+
+export interface JoinInstructions {
+  readonly token: string
+  readonly expiresAt: string
+  readonly relays: readonly string[]
+  /** What to run on the new node. */
+  readonly commands: readonly string[]
+}
+
+/** Runs on a trusted node: creates a token, or with an ID tells which peer used it. */
+export async function serveJoinTokens(node: Node, id?: string | null): Promise<unknown> {
+  const tokens = node.cluster?.joinTokens
+  if (tokens === undefined)
+    fail(
+      'cluster-missing',
+      'This academy cannot add nodes: it does not run in a cluster with a trust folder',
+      'Run "troupe cluster init", and start it with --cluster.',
+    )
+  return typeof id === 'string' ? tokens.usedBy(id) : tokens.create({ kind: 'local' })
+}
+
+export class Registry {
+  readonly #node: Node
+  readonly #world: World
+  #lastInvitation: Promise<unknown> = Promise.resolve()
+
+  constructor(node: Node, world: World) {
+    this.#node = node
+    this.#world = world
+  }
+
+  isOnline(id: string): boolean {
+    const { cluster } = this.#node
+    if (cluster === undefined) return id === standaloneId
+    const member = cluster.facts.memberByPeer(id)
+    return member?.status === 'up' && member.hosts.some((name) => name.startsWith('academy-avatar@'))
+  }
+
+  hostOf(avatar: string): string | undefined {
+    const facts = this.#node.cluster?.facts
+    if (facts === undefined) return this.hasActor(avatar) ? standaloneId : undefined
+    return facts.member(facts.home(avatarPath(avatar))?.member ?? 0)?.peer
+  }
+
+  /** Also true while the actor waits for a node that has its records. */
+  hasActor(avatar: string): boolean {
+    const { cluster } = this.#node
+    const path = avatarPath(avatar)
+    return (cluster === undefined ? this.#node.find(path) : cluster.facts.home(path)) !== undefined
+  }
+
+  /** Waits briefly until this node's replica of the cluster state shows a spawn or move that another node committed. */
+  async catchUp(isVisible: () => boolean): Promise<void> {
+    const deadlineMs = performance.now() + catchUpMs
+    while (!isVisible() && performance.now() < deadlineMs) await sleep(2)
+  }
+
+  /** Must run in a transaction. */
+  refresh(): void {
+    const world = this.#world
+    for (const identity of this.#members()) {
+      const known = world.nodes.get(identity.id)
+      if (known?.name !== identity.name || known.lastSeenMs + lastSeenIntervalMs < Date.now())
+        registerNode(world, identity)
+    }
+    for (const { id, owner, peer, expiresAtMs } of world.invitations.all()) {
+      const hasJoined = peer !== undefined && world.nodes.get(peer) !== undefined
+      if (hasJoined) world.nodes.update(peer, { owner })
+      if (hasJoined || (peer === undefined && expiresAtMs + invitationGraceMs < Date.now()))
+        world.invitations.delete(id)
+    }
+  }
+
+  async checkInvitations(): Promise<void> {
+    const { invitations, database } = this.#world
+    for (const { id, issuer, peer: known } of invitations.all()) {
+      if (known !== undefined || !this.#issuers().includes(issuer)) continue
+      const peer = await this.#callIssuer(issuer, id)
+      if (typeof peer === 'string') await database.transact(() => invitations.update(id, { peer }))
+    }
+  }
+
+  /** Runs one at a time, so that concurrent requests cannot exceed the limit. */
+  invite(owner: string, name: string): Promise<JoinInstructions> {
+    const result = this.#lastInvitation.then(() => this.#invite(owner, name))
+    this.#lastInvitation = result.catch(messageOf)
+    return result
+  }
+
+  async #invite(owner: string, name: string): Promise<JoinInstructions> {
+    const { invitations, nodes, database } = this.#world
+    if (!/^[a-z\d][\w-]{0,39}$/i.test(name))
+      fail(
+        'name-invalid',
+        'A node name must have 1 to 40 ASCII letters, digits, _ or -',
+        'Choose another name.',
+      )
+    if (nodes.group(`name ${name}`).some((node) => node.owner !== owner))
+      fail('name-taken', `There is already a node ${name}`, 'Choose another name.')
+    if (invitations.count(owner) + nodes.count(`owner ${owner}`) >= nodesPerUserMax)
+      fail(
+        'quota-full',
+        `You have ${nodesPerUserMax} nodes and open join tokens`,
+        'Use one of them, or wait an hour for a token to expire.',
+      )
+    const { id, token, expiresAtMs, issuer } = await this.#createToken()
+    await database.transact(() => invitations.put({ id, owner, issuer, expiresAtMs }))
+    // A proxy chooses its own address, which ends up in a shell command.
+    const relays = this.#members()
+      .filter(({ kind, address }) => kind === 'proxy' && /^[\w/.:-]+$/.test(address))
+      .map(({ address }) => address)
+    const serve = `troupe serve --app academy --name ${name} --cluster ./${name} --passphrase-file ./${name}.passphrase`
+    const commands = [
+      `troupe cluster join ./${name} ${token} --make-passphrase ./${name}.passphrase`,
+      [serve, ...relays.map((address) => `--relay ${address}`)].join(' '),
+    ]
+    return { token, expiresAt: new Date(expiresAtMs).toISOString(), relays, commands }
+  }
+
+  /** Not every trusted node has the certificate authority's key. */
+  async #createToken() {
+    let lastError: unknown
+    for (const issuer of this.#issuers()) {
+      try {
+        return {
+          issuer,
+          ...((await this.#callIssuer(issuer)) as { id: string; token: string; expiresAtMs: number }),
+        }
+      } catch (error) {
+        lastError = error
+      }
+    }
+    throw lastError
+  }
+
+  #issuers(): string[] {
+    return [this.#node.name, ...(this.#node.cluster?.trustedPeers.names ?? [])]
+  }
+
+  #callIssuer(issuer: string, id?: string): Promise<unknown> {
+    const { name, cluster } = this.#node
+    return cluster === undefined || issuer === name
+      ? serveJoinTokens(this.#node, id)
+      : cluster.trustedPeers.call(issuer, 'academy.joinTokens', id)
+  }
+
+  #members(): NodeIdentity[] {
+    const { cluster } = this.#node
+    if (cluster === undefined)
+      return [{ id: standaloneId, name: this.#node.name, kind: 'initial', address: '', publicKey: '' }]
+    return [...cluster.facts.members()].map(({ peer, name, kind, addresses }) => ({
+      id: peer,
+      name: clean(name),
+      kind,
+      address: clean(
+        addresses.find((address) => !/^\/ip[46]\/(127\.|::1\/)/.test(address)) ?? addresses[0] ?? '',
+      ),
+      publicKey:
+        this.#world.nodes.get(peer)?.publicKey ??
+        Buffer.from(peerIdFromString(peer).publicKey?.raw ?? []).toString('hex'),
+    }))
+  }
+}

@@ -1,0 +1,33 @@
+// Self-registration.
+import { Card, Field, Form, Link, Page, call, navigate, signIn, useSession } from 'troupe/inspector'
+import type { ReactNode } from 'react'
+
+async function register(values: Record<string, string>): Promise<void> {
+  const { token } = await call<{ token: string }>('academy register', values)
+  await signIn(token)
+  navigate('academy')
+}
+
+export default function Join(): ReactNode {
+  const { caller, can } = useSession()
+  return (
+    <Page
+      title="Join the academy"
+      description="Learn to program by writing an avatar that explores, talks and trades."
+    >
+      <Card title="Your account">
+        {can('player') ? (
+          <p>
+            You are signed in as {caller.id}. <Link page="academy">Open the academy</Link>, or share this page
+            with a new learner.
+          </p>
+        ) : (
+          <Form inline submit="Register" onSubmit={register}>
+            <Field label="User name" name="name" autoComplete="username" required />
+            <Field label="Password" name="password" type="password" autoComplete="new-password" required />
+          </Form>
+        )}
+      </Card>
+    </Page>
+  )
+}

@@ -1,0 +1,104 @@
+// The live map of locations, nodes and avatars, and the form for reports.
+import {
+  Badge,
+  Card,
+  Field,
+  Form,
+  Graph,
+  Grid,
+  Loaded,
+  Table,
+  call,
+  useCommand,
+  useSession,
+} from 'troupe/inspector'
+import type { ReactNode } from 'react'
+import type { WorldMap } from '../world/views.ts'
+
+const namesShown = 2
+
+export function WorldMapView(): ReactNode {
+  const map = useCommand<WorldMap>('academy map', {}, { refreshMs: 1_000 })
+  return (
+    <>
+      <Loaded query={map}>{(data) => <Maps {...data} />}</Loaded>
+      <Card title="Report a problem to the administrators">
+        <Form
+          inline
+          reset
+          submit="Report"
+          success="Reported"
+          onSubmit={(values) => call('academy report', values)}
+        >
+          <Field label="Avatar, user or entity" name="subject" required />
+          <Field label="Reason" name="reason" size={50} required />
+        </Form>
+      </Card>
+    </>
+  )
+}
+
+function names(avatars: WorldMap['avatars']): string {
+  const shown = avatars
+    .slice(0, namesShown)
+    .map(({ name }) => name)
+    .join(', ')
+  return avatars.length > namesShown ? `${shown} +${avatars.length - namesShown}` : shown || 'no avatars'
+}
+
+function Maps({ nodes, locations, avatars }: WorldMap): ReactNode {
+  const { caller } = useSession()
+  const box = (id: string, label: string, present: WorldMap['avatars']) => ({
+    id,
+    label,
+    detail: names(present),
+    tone: present.some(({ owner }) => owner === caller.id) ? ('good' as const) : ('neutral' as const),
+  })
+  const places = locations.map(({ id, name, node }) =>
+    box(
+      id,
+      node === null ? name : `${name} (${node})`,
+      avatars.filter(({ location }) => location === id),
+    ),
+  )
+  const paths = locations.flatMap(({ id, exits }) => [...new Set(exits)].map((to) => ({ from: id, to })))
+  const hosts = nodes.map(({ id, name, kind, isOnline }) =>
+    isOnline
+      ? box(
+          id,
+          `${name} (${kind})`,
+          avatars.filter(({ node }) => node === name),
+        )
+      : { id, label: `${name} (${kind})`, detail: 'offline', tone: 'bad' as const },
+  )
+  return (
+    <>
+      <Grid min={460}>
+        <Card title="Locations" flush>
+          <Graph label="Locations and their exits" layout="circle" nodes={places} edges={paths} />
+        </Card>
+        <Card title="Nodes" flush>
+          <Graph label="Nodes and their avatars" layout="circle" nodes={hosts} edges={[]} />
+        </Card>
+      </Grid>
+      <Card title="Avatars" flush>
+        <Table
+          label="Avatars"
+          rows={avatars}
+          rowKey={(row) => row.name}
+          empty="No avatars yet"
+          columns={[
+            { title: 'Name', cell: (row) => row.name },
+            { title: 'Owner', cell: (row) => row.owner },
+            { title: 'Location', cell: (row) => row.location },
+            { title: 'Node', cell: (row) => row.node },
+            {
+              title: 'Status',
+              cell: ({ status }) => <Badge tone={status === 'running' ? 'good' : 'warn'}>{status}</Badge>,
+            },
+          ]}
+        />
+      </Card>
+    </>
+  )
+}

@@ -1,0 +1,40 @@
+// An avatar's terminal: typed commands, and its feed of chat, console output and errors.
+import { useEffect, useRef, useState } from 'react'
+import { Terminal, call, plainText, useStream } from 'troupe/inspector'
+import type { ReactNode } from 'react'
+import type { FeedLine } from '../service/feed.ts'
+
+const colours: Record<FeedLine['kind'], number> = { world: 36, script: 32, log: 33, error: 31 }
+
+export function WorldTerminal({ name }: { name: string }): ReactNode {
+  const [screen, setScreen] = useState<{ write(text: string): void }>()
+  const { records } = useStream<FeedLine>('avatar watch', { name })
+  // The stream starts from the beginning after a reconnection.
+  const shownCursor = useRef(0)
+  useEffect(() => {
+    if (screen === undefined) return
+    for (const { cursor, kind, text } of records.filter((line) => line.cursor > shownCursor.current)) {
+      screen.write(`\u001B[${colours[kind]}m${plainText(text)}\u001B[0m`)
+      shownCursor.current = cursor
+    }
+  }, [records, screen])
+  return (
+    <Terminal
+      label="World terminal"
+      prompt="> "
+      greeting={'Type "look" to look around, or "help". Tab completes.'}
+      height={400}
+      onReady={setScreen}
+      complete={(line) => call('avatar complete', { name, line })}
+      onLine={async (line, { write }) => {
+        const { text } = await call<{ text: string }>('avatar do', { name, line })
+        write(
+          text
+            .split('\n')
+            .map((row) => plainText(row))
+            .join('\n'),
+        )
+      }}
+    />
+  )
+}

@@ -1,0 +1,78 @@
+// Node policies: whom a node admits, and what an avatar's code may do there.
+import { capabilities } from '../avatar/protocol.ts'
+import { fail, quote } from '../text.ts'
+import { balanceOf, toCredits } from './accounts.ts'
+import type { Capability } from '../avatar/protocol.ts'
+import type { Avatar, NodeIdentity, NodeRecord } from './records.ts'
+import type { World } from './world.ts'
+
+/** Avatars that a node admits until its owner sets a capacity. */
+const nodeCapacityDefault = 2_000
+
+export function isTrusted({ kind }: Pick<NodeIdentity, 'kind'>): boolean {
+  return kind === 'initial' || kind === 'trusted'
+}
+
+export function registerNode(world: World, identity: NodeIdentity): void {
+  world.nodes.put({
+    owner: '',
+    admits: identity.kind === 'local' ? 'listed' : 'everyone',
+    users: [],
+    capacity: nodeCapacityDefault,
+    price: 0,
+    capabilities,
+    ...world.nodes.get(identity.id),
+    ...identity,
+    lastSeenMs: Date.now(),
+  })
+}
+
+/** A name can be reused with new keys, so the node that was seen last wins. */
+export function findNode(world: World, name: string): NodeRecord {
+  const [latest] = world.nodes.group(`name ${name}`).toSorted((a, b) => b.lastSeenMs - a.lastSeenMs)
+  return (
+    world.nodes.get(name) ??
+    latest ??
+    fail('node-unknown', `There is no node ${quote(name)}`, 'List them with "nodes".')
+  )
+}
+
+export function hostOf(world: World, avatar: Pick<Avatar, 'id'>): NodeRecord | undefined {
+  return world.nodes.get(world.runtime.hostOf(avatar.id) ?? '')
+}
+
+export function admits(node: NodeRecord, user: string): boolean {
+  return node.admits === 'everyone' || node.owner === user || node.users.includes(user)
+}
+
+/** Why a node cannot take a further avatar, if it cannot. */
+export function refusal(
+  world: World,
+  node: NodeRecord,
+  { owner, budget }: Pick<Avatar, 'owner' | 'budget'>,
+): string | undefined {
+  if (!world.runtime.isOnline(node.id)) return 'is offline'
+  if (!admits(node, owner)) return `does not admit the avatars of ${owner}`
+  if (world.avatars.count(`node ${node.id}`) >= node.capacity) return 'is full'
+  if (node.owner === owner || node.price === 0) return undefined
+  if (node.price > budget)
+    return `costs ${toCredits(node.price)} credits an hour, and your budget is ${toCredits(budget)}`
+  return balanceOf(world, owner) > 0 ? undefined : 'charges rent, and you have no credits'
+}
+
+/** Records where the avatar should run. Its actor follows after the commit. */
+export function assignNode(world: World, avatar: Avatar, node: NodeRecord): void {
+  if (avatar.node === node.id) return
+  const reason = refusal(world, node, avatar)
+  if (reason !== undefined)
+    fail('admission-denied', `The node ${node.name} ${reason}`, 'See "nodes" and "budget".')
+  world.updateAvatar(avatar.id, { node: node.id, price: node.price, isOutOfCredit: false })
+}
+
+/** An untrusted host can fake a script's actions, so there only its owner's scripts may handle items. */
+export function capabilitiesOn(avatar: Avatar, node: NodeRecord): Capability[] {
+  const mayHandleItems = isTrusted(node) || node.owner === avatar.owner
+  return avatar.capabilities.filter(
+    (name) => node.capabilities.includes(name) && (name !== 'items' || mayHandleItems),
+  )
+}

@@ -1,0 +1,111 @@
+// The world's tables, and the outputs of its rules.
+import { fail, nameKey } from '../text.ts'
+import type { AvatarEvent } from '../avatar/protocol.ts'
+import type { Database, Table } from '../store/database.ts'
+import type * as Rows from './records.ts'
+
+/** The size of the academy's world above which nothing new can be created, in bytes. */
+const worldBytesMax = 10 * 1024 * 1024
+
+export const startLocation = 'plaza'
+
+/** The user on whose behalf a rule runs. */
+export interface Principal {
+  readonly id: string
+  readonly isAdmin: boolean
+}
+
+/** The live part of the academy. Avatars and nodes are given by ID. */
+export interface WorldRuntime {
+  isOnline(node: string): boolean
+  /** The node where the avatar's actor is now. */
+  hostOf(avatar: string): string | undefined
+  memoryBytes(avatar: string): number
+  status(avatar: Rows.Avatar): string
+  print(avatar: string, text: string): void
+  /** Without an event, brings the actor up to date with its row. */
+  deliver(avatar: string, event?: AvatarEvent): void
+}
+
+export class World {
+  readonly database: Database
+  readonly runtime: WorldRuntime
+  readonly users: Table<Rows.User>
+  readonly avatars: Table<Rows.Avatar>
+  readonly items: Table<Rows.Item>
+  readonly offers: Table<Rows.Offer>
+  readonly accounts: Table<Rows.Account>
+  readonly nodes: Table<Rows.NodeRecord>
+  readonly invitations: Table<Rows.Invitation>
+  readonly usage: Table<Rows.UsageRecord>
+  readonly entities: Table<Rows.Entity>
+  readonly files: Table<Rows.EntityFile>
+  readonly library: Table<Rows.Publication>
+  readonly reports: Table<Rows.Report>
+  readonly receipts: Table<Rows.Receipt>
+  /** Deleted avatars whose actors have yet to be erased. */
+  readonly deletions: Table<{ readonly id: string }>
+
+  constructor(database: Database, runtime: WorldRuntime) {
+    this.database = database
+    this.runtime = runtime
+    this.users = database.table('user')
+    this.avatars = database.table('avatar', (row) => [
+      `name ${nameKey(row.name)}`,
+      `owner ${row.owner}`,
+      `location ${row.location}`,
+      `node ${row.node}`,
+    ])
+    this.items = database.table('item', (row) => [row.holder, `entity ${row.entity}`])
+    this.offers = database.table('offer', (row) => [row.to])
+    this.accounts = database.table('account')
+    this.nodes = database.table('node', (row) => [`name ${row.name}`, `owner ${row.owner}`])
+    this.invitations = database.table('invitation', (row) => [row.owner])
+    this.usage = database.table('usage', (row) => [row.user])
+    this.entities = database.table('entity', (row) => [
+      row.type,
+      `owner ${row.owner}`,
+      `source ${row.source}`,
+      `${row.type} in ${row.location}`,
+    ])
+    this.files = database.table('file', (row) => [row.origin])
+    this.library = database.table('library', (row) => [`entity ${row.entity}`, `owner ${row.owner}`])
+    this.reports = database.table('report', (row) => [row.reporter])
+    this.receipts = database.table('receipt')
+    this.deletions = database.table('deletion')
+  }
+
+  /** After the commit, shows a line in the avatar's terminal and passes the event to its code. */
+  notify(avatar: string, text: string, event?: AvatarEvent): void {
+    this.database.afterCommit(() => {
+      this.runtime.print(avatar, text)
+      if (event !== undefined) this.runtime.deliver(avatar, event)
+    })
+  }
+
+  /** Notifies the other avatars in an avatar's location. */
+  announce({ id, location }: Pick<Rows.Avatar, 'id' | 'location'>, text: string, event?: AvatarEvent): void {
+    for (const other of this.avatars.group(`location ${location}`))
+      if (other.id !== id) this.notify(other.id, text, event)
+  }
+
+  /** Changes an avatar's row, and updates its actor after the commit. */
+  updateAvatar(id: string, changes: Partial<Rows.Avatar> = {}): void {
+    this.avatars.update(id, changes)
+    this.database.afterCommit(() => this.runtime.deliver(id))
+  }
+
+  checkSpace(): void {
+    if (this.database.bytes > worldBytesMax)
+      fail(
+        'world-full',
+        `The world has more than ${worldBytesMax} bytes`,
+        'Remove unused avatars, entities or publications.',
+      )
+  }
+}
+
+export function checkOwner(user: Principal, owner: string, what: string): void {
+  if (!user.isAdmin && user.id !== owner)
+    fail('owner-denied', `${what} belongs to ${owner || 'the academy'}`, 'Ask its owner or an administrator.')
+}
