@@ -4,7 +4,7 @@ import { AverageNovelty, SeasonalResidual, ValueNovelty } from './novelty.ts'
 /** The score from which a sample counts as anomalous. */
 export const anomalyThreshold = 0.5
 
-const noveltyAtThreshold = 0.08
+const noveltyAtThreshold = 0.07
 /** For this many samples after an anomaly, only a much larger one is reported. */
 const quietSamples = 60
 const hourMs = 3_600_000
@@ -46,8 +46,9 @@ export class AnomalyDetector {
   }
 
   #novelty(value: number, atMs: number): number {
-    const noise = 1e-4 * Math.abs(value)
     let sum = this.#values.next(value)
+    // The averages of a regular series hardly vary, so even a missing sample would stand out in them.
+    const noise = 0.5 * this.#values.range
     for (const level of this.#levels) sum += level.next(value, noise)
     sum += this.#volatility.next(Math.abs(value - (this.#previous ?? value)), noise) / 2
     this.#previous = value

@@ -16,6 +16,8 @@ function rangeOf(low: number, high: number): number {
 
 /** The distance to the nearest earlier value. It also finds values between two usual levels. */
 export class ValueNovelty {
+  /** The range of the values before the latest. */
+  range = 0
   readonly #lastSeen = new Map<number, number>()
   #count = 0
 
@@ -27,9 +29,10 @@ export class ValueNovelty {
       if (Math.abs(level - value) < Math.abs(nearest - value)) nearest = level
       if (this.#count - seen > memorySamples) this.#lastSeen.delete(level)
     }
-    const distance = this.#count === 0 ? 1 : Math.abs(nearest - value) / rangeOf(low, high)
+    this.range = this.#count === 0 ? 0 : rangeOf(low, high)
+    const distance = this.#count === 0 ? 1 : Math.abs(nearest - value) / this.range
     this.#lastSeen.set(distance > resolution / 3 ? value : nearest, ++this.#count)
-    if (this.#lastSeen.size > 256) this.#merge((rangeOf(low, high) * resolution) / 3)
+    if (this.#lastSeen.size > 256) this.#merge((this.range * resolution) / 3)
     return distance > resolution ? Math.max(0, distance - allowance(this.#count)) : 0
   }
 

@@ -24,6 +24,7 @@ interface Reading {
   /** `handled + failures` when the state was last measured. */
   sizedAt: number
   sizeDueMs: number
+  sizingMs: number
 }
 
 const readings = new WeakMap<Cell, Reading>()
@@ -86,8 +87,9 @@ function measureStates(cells: readonly Cell[], clock: Clock): void {
     reading.stateBytes = estimateBytes(cell.state)
     reading.sizedAt = cell.handled + failuresOf(cell)
     const tookMs = clock.now() - startMs
-    // Listing the keys of a huge object is slow, so it is done less often.
-    reading.sizeDueMs = nowMs + 50 * tookMs
+    // Listing the keys of a huge object is slow, so it is done less often. One slow reading may be preemption.
+    reading.sizeDueMs = nowMs + 50 * Math.min(tookMs, reading.sizingMs)
+    reading.sizingMs = tookMs
     spentMs += tookMs
   }
 }
@@ -135,7 +137,7 @@ function sendersOf(cell: Cell): Hotspot['senders'] {
 function readingOf(cell: Cell): Reading {
   let reading = readings.get(cell)
   if (reading === undefined) {
-    reading = { handled: 0, cpuMs: 0, failures: 0, stateBytes: 0, sizedAt: -1, sizeDueMs: 0 }
+    reading = { handled: 0, cpuMs: 0, failures: 0, stateBytes: 0, sizedAt: -1, sizeDueMs: 0, sizingMs: 0 }
     readings.set(cell, reading)
   }
   return reading

@@ -1,0 +1,162 @@
+// The loop stage that collects the monitors' reports, finds root causes and averages the forecast models.
+import { errorText } from '../error-text.ts'
+import { monitor } from '../monitor/monitor.ts'
+import { stagePath } from '../service.ts'
+import { defineStage } from '../stage.ts'
+import { clusterFindings, demandOf } from './cluster-rules.ts'
+import { Confirmation } from './confirmation.ts'
+import { averageWeights } from './forecaster.ts'
+import { diagnose } from './root-cause.ts'
+import type { Finding } from '../finding.ts'
+import type { MonitorReport } from '../monitor/monitor.ts'
+import type { Service } from '../service.ts'
+import type { Stage } from '../stage.ts'
+import type { ClusterReading } from './cluster-rules.ts'
+import type { Weights } from './forecaster.ts'
+
+/** Lost nodes that the healing loop reports at once. */
+const lostNodesMax = 20
+const roundsPerAverage = 60
+
+class Analyzer implements Stage {
+  readonly #service: Service
+  readonly #confirmation: Confirmation
+  #busy = { atMs: Infinity, nodes: 0 }
+  #managed: string[] | undefined
+  #isListing = false
+  #round = 0
+
+  constructor(service: Service) {
+    this.#service = service
+    this.#confirmation = new Confirmation(service.config.confirmSamples)
+  }
+
+  async run(atMs: number): Promise<void> {
+    const service = this.#service
+    if (!service.isLeader) {
+      service.latest = undefined
+      this.#busy.nodes = 0
+      return
+    }
+    const { members, trustedNodes, config } = service
+    const reports = await fulfilled(members.map((name) => this.#report(name)))
+    const nodes = reports.filter((report) => report !== undefined)
+    const open = nodes
+      .filter(({ node }) => trustedNodes.includes(node) && service.statusOf(node) === 'up')
+      .toSorted((a, b) => a.load - b.load)
+    if (open.length !== this.#busy.nodes || demandOf(open) * 100 > config.loadPercent / 3)
+      this.#busy = { atMs, nodes: open.length }
+    if (!nodes.some(({ hasProvider }) => hasProvider)) this.#managed = undefined
+    else if (this.#round % 5 === 0) void this.#listManaged()
+
+    const reading: ClusterReading = {
+      leader: service.node.name,
+      nodes: open,
+      memberCount: trustedNodes.length,
+      lost: this.#lostNodes(),
+      managed: this.#managed,
+      poolSizes: (await service.store.view()).poolSizes,
+      idleForMs: atMs - this.#busy.atMs,
+    }
+    const findings = [
+      ...nodes.flatMap((node) => node.findings),
+      ...this.#confirmation.next(clusterFindings(reading, config)),
+    ]
+    const previous = new Map(service.latest?.nodes.map((node) => [node.node, node.atMs]))
+    service.latest = {
+      atMs,
+      nodes,
+      stale: members.filter(
+        (name) => !nodes.some((node) => node.node === name && node.atMs !== previous.get(name)),
+      ),
+      targets: open.map(({ node }) => node),
+      managed: this.#managed,
+      findings,
+      diagnoses: diagnose(findings),
+    }
+    if (++this.#round % roundsPerAverage === 0 && trustedNodes.length > 1) await this.#averageModels()
+  }
+
+  async #report(name: string): Promise<MonitorReport | undefined> {
+    const { node, trustedNodes } = this.#service
+    const path = stagePath(name, 'monitor')
+    const home = node.cluster === undefined ? name : node.cluster.facts.under(path)?.node
+    if (home !== name) return undefined
+    const report = await node.lookup(monitor, path).ask('report', undefined, { timeoutMs: 2_000 })
+    return report === undefined || trustedNodes.includes(name) ? report : untrustedReport(name, report)
+  }
+
+  /** Runs in the background, because a provider may be busy with a node for minutes. */
+  async #listManaged(): Promise<void> {
+    if (this.#isListing) return
+    this.#isListing = true
+    try {
+      this.#managed = (await (await this.#service.findProvider()).list()).map(({ name }) => name)
+    } catch (error) {
+      this.#service.warn("Cannot list the provider's nodes", errorText(error))
+    } finally {
+      this.#isListing = false
+    }
+  }
+
+  /** Nodes that the failure detector removed and that have not returned. */
+  #lostNodes(): ClusterReading['lost'] {
+    const { node, members } = this.#service
+    const ends = new Map(node.cluster?.facts.ended().map((ended) => [ended.name, ended]))
+    return [...ends.values()]
+      .filter(({ name, end }) => end === 'removed' && !members.includes(name))
+      .slice(-lostNodesMax)
+      .map(({ name, decision }) => ({ name, why: decision.why }))
+  }
+
+  /** A node that does not respond takes part in the next round. */
+  async #averageModels(): Promise<void> {
+    const { peers, trustedNodes } = this.#service
+    const mean = averageWeights(
+      await fulfilled(trustedNodes.map((name) => peers.call<Weights>(name, 'weights'))),
+    )
+    await fulfilled(trustedNodes.map((name) => peers.call(name, 'set-weights', mean)))
+  }
+}
+
+export const analyzer = defineStage('analyzer', (service) => new Analyzer(service))
+
+async function fulfilled<T>(requests: readonly Promise<T>[]): Promise<T[]> {
+  const results = await Promise.allSettled(requests)
+  return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
+}
+
+/** An untrusted node can raise one alert about itself. Nothing that it reports selects an action. */
+function untrustedReport(node: string, report: MonitorReport): MonitorReport {
+  const summaries = report.findings
+    .filter(({ isConfirmed }) => isConfirmed === true)
+    .map(({ summary }) => summary)
+  const summary = `The untrusted node ${node} reports: ${summaries.join('; ').slice(0, 500)}`
+  const finding: Finding = {
+    kind: 'untrusted-report',
+    subject: node,
+    node,
+    severity: 'warning',
+    summary,
+    value: 1,
+    isConfirmed: true,
+  }
+  return {
+    node,
+    atMs: finite(report.atMs),
+    isComplete: true,
+    gauges: Object.fromEntries(
+      ['cpu', 'memory', 'disk', 'lagMs'].map((name) => [name, finite(report.gauges[name])]),
+    ),
+    load: finite(report.load),
+    loadForecast: finite(report.loadForecast),
+    busyRoots: [],
+    pools: [],
+    findings: summaries.length > 0 ? [finding] : [],
+    hasProvider: false,
+  }
+}
+
+function finite(value: unknown): number {
+  return Number.isFinite(value) ? (value as number) : 0
+}

@@ -1,0 +1,102 @@
+// Recognizes symptoms that need a view of the whole cluster: lost nodes, uneven load and spare capacity.
+import { percent } from '../finding.ts'
+import type { Config } from '../config.ts'
+import type { Finding, NodeHealth, PoolReading } from '../finding.ts'
+import type { PoolSize } from '../knowledge/store.ts'
+
+export interface ClusterReading {
+  readonly leader: string
+  /** The nodes that accept actors, least loaded first. */
+  readonly nodes: readonly NodeHealth[]
+  readonly memberCount: number
+  readonly lost: readonly { readonly name: string; readonly why: string }[]
+  readonly managed: readonly string[] | undefined
+  readonly poolSizes: ReadonlyMap<string, PoolSize>
+  /** For how long the load would have fitted on fewer nodes. */
+  readonly idleForMs: number
+}
+
+/** The mean over the nodes of the current or the forecast load, whichever is higher. */
+export function demandOf(nodes: readonly NodeHealth[]): number {
+  return nodes.reduce((sum, { load, loadForecast }) => sum + Math.max(load, loadForecast), 0) / nodes.length
+}
+
+export function clusterFindings(reading: ClusterReading, config: Config): Finding[] {
+  const { nodes, poolSizes } = reading
+  const lost = reading.lost.map(({ name, why }): Finding => ({
+    kind: 'node-down',
+    subject: name,
+    node: name,
+    severity: 'critical',
+    summary: `The node ${name} is down: ${why}`,
+    value: 1,
+  }))
+  return [
+    ...lost,
+    ...nodes.flatMap(({ node, pools }) =>
+      pools.flatMap((pool) => poolFinding(node, pool, poolSizes.get(pool.path)) ?? []),
+    ),
+    ...nodes.flatMap((node) => imbalance(node, nodes[0] ?? node, config) ?? []),
+    ...capacityFindings(reading, config),
+  ]
+}
+
+function poolFinding(
+  node: string,
+  { path, size, isIdle }: PoolReading,
+  wanted: PoolSize | undefined,
+): Finding | undefined {
+  if (wanted === undefined) return undefined
+  const base = { subject: path, node, severity: 'info', value: 1, series: `actor ${path} queued` } as const
+  if (size === wanted.declared) {
+    const remedies = [{ action: 'resize', args: { actor: path, size: wanted.size } }]
+    return {
+      ...base,
+      kind: 'pool-reset',
+      summary: `${path} is back at size ${size} instead of ${wanted.size}`,
+      remedies,
+    }
+  }
+  if (!isIdle || size < wanted.declared) return undefined
+  const remedies = [
+    { action: 'resize', args: { actor: path, size: Math.max(wanted.declared, Math.ceil(size / 2)) } },
+  ]
+  return { ...base, kind: 'pool-idle', summary: `${path} needs fewer than its ${size} workers`, remedies }
+}
+
+/** Moving a node's only busy root would only move the problem. */
+function imbalance(
+  { node, load, busyRoots }: NodeHealth,
+  least: NodeHealth,
+  config: Config,
+): Finding | undefined {
+  if (load * 100 <= config.loadPercent || least.load > load / 2 || busyRoots.length < 2) return undefined
+  return {
+    kind: 'node-overload',
+    subject: node,
+    node,
+    severity: 'warning',
+    summary: `${node} is ${percent(load)} busy while ${least.node} is ${percent(least.load)} busy`,
+    value: load,
+    series: 'load',
+    remedies: [{ action: 'move', args: { actor: busyRoots[0], to: least.node } }],
+  }
+}
+
+function capacityFindings(
+  { nodes, leader, managed, memberCount, idleForMs }: ClusterReading,
+  config: Config,
+): Finding[] {
+  const demand = demandOf(nodes)
+  const base = { subject: 'cluster', node: leader, series: 'load' }
+  if (demand * 100 > config.loadPercent) {
+    const remedies = managed !== undefined && memberCount < config.nodesMax ? [{ action: 'add-node' }] : []
+    const summary = `The cluster's current or forecast load is ${percent(demand)}`
+    return [{ ...base, kind: 'cluster-overload', severity: 'warning', summary, value: demand, remedies }]
+  }
+  const node = managed?.at(-1)
+  if (node === undefined || nodes.length <= config.nodesMin || idleForMs <= config.idleMs) return []
+  const summary = `The cluster's load of ${percent(demand)} fits on fewer nodes`
+  const remedies = [{ action: 'remove-node', args: { node } }]
+  return [{ ...base, kind: 'cluster-idle', severity: 'info', summary, value: 1, remedies }]
+}

@@ -1,0 +1,97 @@
+// Declares the healing app: a supervised monitor and loop on every node, and one store.
+import { defineActor, defineApp } from 'troupe'
+import { notifier } from './alerts/notifier.ts'
+import { analyzer } from './analyze/analyzer.ts'
+import { controlCommands } from './commands/control.ts'
+import { healthCommands } from './commands/health.ts'
+import { incidentCommands } from './commands/incidents.ts'
+import { knowledgeCommands } from './commands/knowledge.ts'
+import { configTable } from './config.ts'
+import { addActorActions } from './execute/actor-actions.ts'
+import { executor, runStep } from './execute/executor.ts'
+import { addNodeActions } from './execute/node-actions.ts'
+import { addServiceActions } from './execute/service-actions.ts'
+import { addUpgradeAction } from './execute/upgrade.ts'
+import { store, storePath } from './knowledge/store.ts'
+import { monitor } from './monitor/monitor.ts'
+import { planner } from './plan/planner.ts'
+import { budgetUsed } from './plan/policy.ts'
+import { createProvider } from './providers/registry.ts'
+import { Service } from './service.ts'
+import type { App, AppMetric } from 'troupe'
+import type { StepRequest } from './execute/executor.ts'
+
+const supervised = { restart: 'permanent', backoff: { minMs: 500, maxMs: 30_000 } } as const
+const stages = { analyzer, planner, executor, notifier }
+
+const nodeSupervisor = defineActor('healing-node', {
+  moves: false,
+  started(self) {
+    self.spawn(monitor, { name: 'monitor', ...supervised })
+    for (const [name, stage] of Object.entries(stages)) self.spawn(stage, { name, ...supervised })
+  },
+  on: {},
+})
+
+export const app: App = defineApp({
+  name: 'healing',
+  summary: 'Detect, diagnose and repair problems within voted limits.',
+  requires: ['ledger', 'governance'],
+  actors: [monitor, ...Object.values(stages)],
+  // On the main thread, a faulty actor in a worker cannot block its own repair.
+  singletons: { [storePath]: { definition: store, place: 'main', ...supervised } },
+  perNode: { 'healing/node': { definition: nodeSupervisor, place: 'main' } },
+  config: configTable,
+  async start(context): Promise<Service> {
+    const service = new Service(context)
+    for (const add of [addActorActions, addNodeActions, addServiceActions, addUpgradeAction]) add(service)
+    service.peers.provide('step', (request: StepRequest, signal) => runStep(service, request, signal))
+    if (context.config.provider !== undefined)
+      service.provider = await createProvider(context.config.provider, context)
+    return service
+  },
+  stop: ({ state }) => state.provider?.close?.(),
+  commands: [...healthCommands, ...incidentCommands, ...controlCommands, ...knowledgeCommands],
+  metrics: ({ state }) => metricsOf(state),
+  pages: [
+    { id: 'incidents', title: 'Incidents', role: 'view' },
+    { id: 'health', title: 'Health', role: 'view' },
+  ],
+})
+
+/** Only the leader reports the cluster's figures, so that they can be summed. */
+async function metricsOf(service: Service): Promise<AppMetric[]> {
+  const help = 'Failed steps of the healing loop, such as undelivered alerts.'
+  const errors: AppMetric = {
+    name: 'healing_errors_total',
+    help,
+    type: 'counter',
+    values: [{ value: service.errorCount }],
+  }
+  if (!service.isLeader) return [errors]
+  const { open, budget } = await service.store.view()
+  const used = budgetUsed(await service.store.ref.ask('attempts'), Date.now())
+  const count = (wanted: string): number => open.filter(({ status }) => status === wanted).length
+  return [
+    errors,
+    gauge(
+      'healing_open_incidents',
+      'Incidents that are neither closed nor dismissed.',
+      open.length - count('dismissed'),
+    ),
+    gauge(
+      'healing_waiting_incidents',
+      'Incidents that need an operator or a vote.',
+      count('escalated') + count('voting'),
+    ),
+    gauge(
+      'healing_budget_remaining',
+      'Low-risk actions that may still run without a vote.',
+      Math.max(0, budget - used),
+    ),
+  ]
+}
+
+function gauge(name: string, help: string, value: number): AppMetric {
+  return { name, help, type: 'gauge', values: [{ value }] }
+}

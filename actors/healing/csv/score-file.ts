@@ -1,0 +1,69 @@
+// Scores the points of a CSV file in time order and formats them in file order.
+import { createReadStream } from 'node:fs'
+import { AnomalyDetector } from '../analyze/detector.ts'
+import { errorText } from '../error-text.ts'
+import { readSeries, seriesInvalid } from './series-file.ts'
+import type { CliContext } from 'troupe'
+import type { Point, SeriesOptions } from './series-file.ts'
+
+/** The size of a file for `anomaly score`: 64 MiB. */
+const seriesFileBytesMax = 67_108_864
+
+export interface ScoredRow {
+  readonly timestamp: string
+  readonly value: number | null
+  readonly anomaly_score: number
+}
+
+export function scorePoints(points: readonly Point[]): ScoredRow[] {
+  const detector = new AnomalyDetector()
+  const ordered = points.filter(isComplete).toSorted((a, b) => a.atMs - b.atMs)
+  const scores = new Map(ordered.map((point) => [point, detector.score(point.value, point.atMs)]))
+  return points.map((point) => ({
+    timestamp: point.timestamp,
+    value: Number.isFinite(point.value) ? point.value : null,
+    anomaly_score: Number((scores.get(point) ?? 0).toFixed(6)),
+  }))
+}
+
+/** Prints CSV, or returns the rows for `--json`. */
+export async function scoreFile(
+  file: string,
+  options: SeriesOptions,
+  { stdin, stdout, stderr, isJson }: CliContext,
+): Promise<ScoredRow[] | undefined> {
+  const points = readSeries(await readBytes(file === '-' ? stdin : createReadStream(file)), options)
+  const gaps = points.filter((point) => !isComplete(point))
+  if (gaps.length > 0)
+    stderr.write(
+      `Rows without a timestamp or a number score 0: ${gaps.length}, first in line ${gaps[0]?.line}\n`,
+    )
+  const rows = scorePoints(points)
+  if (isJson) return rows
+  const lines = rows.map((row) => `${quoted(row.timestamp)},${row.value ?? ''},${row.anomaly_score}\n`)
+  await new Promise((resolve) => stdout.write(`timestamp,value,anomaly_score\n${lines.join('')}`, resolve))
+  return undefined
+}
+
+async function readBytes(source: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = []
+  let size = 0
+  try {
+    for await (const chunk of source) {
+      size += chunk.length
+      if (size > seriesFileBytesMax) throw new Error('it is larger than 64 MiB')
+      chunks.push(chunk)
+    }
+  } catch (error) {
+    throw seriesInvalid(errorText(error))
+  }
+  return Buffer.concat(chunks)
+}
+
+function isComplete({ atMs, value }: Point): boolean {
+  return Number.isFinite(atMs) && Number.isFinite(value)
+}
+
+function quoted(text: string): string {
+  return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text
+}

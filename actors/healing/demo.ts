@@ -1,0 +1,36 @@
+// Seeds the demo with a runbook and a cache that starts to leak every few minutes.
+import { randomBytes } from 'node:crypto'
+import { fileURLToPath } from 'node:url'
+import { defineActor } from 'troupe'
+import type { DemoContext } from 'troupe'
+
+const runbook = `# Memory leak in the thumbnail cache
+
+The cache stops evicting thumbnails. A restart is safe, because they are rendered again on demand.
+If the leak returns within minutes, roll back the last release.
+`
+
+export const thumbnailCache = defineActor('thumbnail-cache', {
+  state: () => ({ thumbnails: [] as Uint8Array[], evicts: true }),
+  started(self) {
+    self.every(500, 'render')
+    self.after(600_000, 'stopEvicting')
+  },
+  on: {
+    render({ state }) {
+      // The second bound protects the demo while healing is switched off.
+      if (state.thumbnails.push(randomBytes(200_000)) > (state.evicts ? 10 : 1_000)) state.thumbnails.shift()
+    },
+    stopEvicting({ state }) {
+      state.evicts = false
+    },
+  },
+})
+
+export async function seed({ call }: DemoContext): Promise<void> {
+  await call('healing runbook add', { name: 'thumbnail-leak', file: runbook })
+  await call('load', { file: fileURLToPath(import.meta.url) })
+  await call('spawn', { definition: 'thumbnail-cache', path: 'thumbnails' })
+  await call('tell', { actor: 'thumbnails', message: 'stopEvicting' })
+  await call('healing budget', { budget: 20 })
+}

@@ -1,0 +1,182 @@
+// Actions on actors: restart, respawn, move, isolate, suspend and resize.
+import { Fields } from '../fields.ts'
+import { actionFailed } from './action.ts'
+import type { ActorStatistics, Definition, Node, PoolStatus, RootOptions } from 'troupe'
+import type { Args } from '../finding.ts'
+import type { Action, Loop } from './action.ts'
+
+interface Target {
+  readonly actor: string
+}
+
+const restart: Action<Target, { node: string; restarts: number }> = {
+  name: 'restart',
+  risk: 'low',
+  cost: 0.2,
+  isIdempotent: true,
+  parse: parseTarget,
+  describe: ({ actor }) => `Restart ${actor}`,
+  suggest({ kind, actor }) {
+    if (actor === undefined) return undefined
+    const args = { actor: actor.path }
+    // A durable actor would recover the same state.
+    if (kind === 'leak') return actor.isDurable ? undefined : { args }
+    if (kind === 'stuck') return { args }
+    if (kind === 'crash-loop')
+      return actor.parent === null ? undefined : { args: { actor: actor.parent }, risk: 'high' }
+    // Clients can cause these symptoms, so they do not justify discarding state without a vote.
+    if (kind === 'errors' || kind === 'backlog' || kind === 'heap-growth')
+      return { args, risk: actor.isDurable ? 'low' : 'high' }
+    return undefined
+  },
+  async prepare(context) {
+    const { node, restarts } = await locate(context.node, context.args.actor)
+    return { node, restarts }
+  },
+  async run({ node, args, finding, before, isResumed }) {
+    const now = await locate(node, args.actor)
+    if (isResumed && (now.node !== before.node || now.restarts !== before.restarts)) return
+    if (finding.kind !== 'stuck') await node.admin.restart(args.actor, { timeoutMs: 50_000 })
+    // A restart would wait for the handler. After a kill, the supervisor restarts the actor with its mailbox.
+    else if (now.status === 'busy') await node.admin.kill(args.actor)
+  },
+}
+
+const move: Action<Target & { to: string }, string> = {
+  name: 'move',
+  risk: 'low',
+  cost: 0.3,
+  isIdempotent: true,
+  parse(args) {
+    const fields = new Fields('args', args, ['actor', 'to'])
+    return { actor: fields.text('actor'), to: fields.text('to') }
+  },
+  describe: ({ actor, to }) => `Move ${actor} to ${to}`,
+  suggest({ kind, actor, node }, { targets }) {
+    const to = targets.find((name) => name !== node)
+    if (actor === undefined || to === undefined || !['cpu-hog', 'errors', 'crash-loop'].includes(kind))
+      return undefined
+    return { args: { actor: actor.root, to } }
+  },
+  prepare: async ({ node, args }) => (await locate(node, args.actor)).node,
+  run: ({ node, args }) => moveTo(node, args.actor, { node: args.to }),
+  undo: ({ node, args, before }) => moveTo(node, args.actor, { node: before }),
+}
+
+const isolate: Action<Target & { thread: number }, number> = {
+  name: 'isolate',
+  risk: 'low',
+  cost: 0.1,
+  isIdempotent: true,
+  parse(args) {
+    const fields = new Fields('args', args, ['actor', 'thread'])
+    return { actor: fields.text('actor'), thread: fields.integer('thread', 1, 63) }
+  },
+  describe: ({ actor, thread }) => `Isolate ${actor} on thread ${thread}`,
+  suggest({ kind, actor }) {
+    if (kind !== 'cpu-hog' || actor?.freeThread === undefined) return undefined
+    return { args: { actor: actor.root, thread: actor.freeThread } }
+  },
+  prepare: async ({ node, args }) => (await locate(node, args.actor)).thread,
+  run: ({ node, args }) => moveTo(node, args.actor, { thread: args.thread }),
+  undo: ({ node, args, before }) => moveTo(node, args.actor, { thread: before }),
+}
+
+const suspend: Action<Target> = {
+  name: 'suspend',
+  risk: 'high',
+  cost: 0.9,
+  isIdempotent: true,
+  parse: parseTarget,
+  describe: ({ actor }) => `Suspend ${actor} until an operator resumes it`,
+  suggest({ kind, actor }) {
+    if (kind === 'backlog' && actor?.mainSender !== undefined) return { args: { actor: actor.mainSender } }
+    if (actor === undefined || !['leak', 'cpu-hog', 'crash-loop'].includes(kind)) return undefined
+    return { args: { actor: actor.path } }
+  },
+  run: ({ node, args }) => node.admin.suspend(args.actor),
+  undo: ({ node, args }) => node.admin.resume(args.actor),
+}
+
+function respawn({ app: { node } }: Loop): Action<Target> {
+  const declarationOf = (path: string): object | undefined =>
+    node.apps.running
+      .flatMap(({ spec }) => Object.entries(spec.singletons ?? {}))
+      .find(([name]) => name === path)?.[1]
+  return {
+    name: 'respawn',
+    risk: 'low',
+    cost: 0.1,
+    isIdempotent: true,
+    parse: parseTarget,
+    describe: ({ actor }) => `Start ${actor} again`,
+    suggest: ({ kind, subject }) =>
+      kind === 'actor-down' && declarationOf(subject) !== undefined
+        ? { args: { actor: subject } }
+        : undefined,
+    async run({ args: { actor } }) {
+      const declared = declarationOf(actor)
+      if (declared === undefined) throw actionFailed(`No app declares the singleton ${actor}`)
+      const root = 'definition' in declared ? declared : { definition: declared }
+      const {
+        definition,
+        args = [],
+        ...options
+      } = root as RootOptions & { definition: Definition<unknown[]>; args?: unknown[] }
+      await node.spawn(definition, { ...options, name: actor, isSingleton: true }, ...args)
+    },
+  }
+}
+
+function resize({ app, store }: Loop): Action<Target & { size: number }, { size: number; declared: number }> {
+  async function setSize(path: string, size: number, declared: number): Promise<void> {
+    await app.ref(path).ask('resizePool', size, { timeoutMs: 30_000 })
+    await store.commit({
+      type: 'poolSizes',
+      key: path,
+      value: size === declared ? undefined : { size, declared },
+    })
+  }
+  return {
+    name: 'resize',
+    risk: 'low',
+    cost: 0.1,
+    isIdempotent: true,
+    isCumulative: true,
+    parse(args) {
+      const fields = new Fields('args', args, ['actor', 'size'])
+      return { actor: fields.text('actor'), size: fields.integer('size', 1, app.config.poolSizeMax) }
+    },
+    describe: ({ actor, size }) => `Resize the pool ${actor} to ${size}`,
+    async prepare({ args }) {
+      const { size } = (await app.ref(args.actor).ask('poolStatus')) as PoolStatus
+      return { size, declared: (await store.view()).poolSizes.get(args.actor)?.declared ?? size }
+    },
+    run: ({ args, before }) => setSize(args.actor, args.size, before.declared),
+    undo: ({ args, before }) => setSize(args.actor, before.size, before.declared),
+  }
+}
+
+export function addActorActions(loop: Loop): void {
+  loop.addAction(restart)
+  loop.addAction(respawn(loop))
+  loop.addAction(move)
+  loop.addAction(isolate)
+  loop.addAction(suspend)
+  loop.addAction(resize(loop))
+}
+
+function parseTarget(args: Args): Target {
+  return { actor: new Fields('args', args, ['actor']).text('actor') }
+}
+
+async function locate(node: Node, path: string): Promise<ActorStatistics> {
+  const actor = await node.admin.actor(path)
+  if (actor === undefined) throw actionFailed(`No responding thread runs ${path}`)
+  return actor
+}
+
+async function moveTo(node: Node, path: string, to: { node: string } | { thread: number }): Promise<void> {
+  const now = await locate(node, path)
+  if ('node' in to ? now.node !== to.node : now.thread !== to.thread) await node.admin.move(path, to)
+}

@@ -1,0 +1,202 @@
+// The loop stage that runs and undoes approved actions. The start of each is durable before it changes anything.
+import { errorText } from '../error-text.ts'
+import { keyOf } from '../finding.ts'
+import { activeAttempt, endAttempt, updateAttempt } from '../incident.ts'
+import { defineStage } from '../stage.ts'
+import { withTimeout } from '../timeout.ts'
+import type { Attempt, Incident } from '../incident.ts'
+import type { Service } from '../service.ts'
+import type { Stage } from '../stage.ts'
+import type { ActionContext } from './action.ts'
+
+/** How long a healing action may take unless it sets `timeoutMs`. */
+const actionTimeoutMsDefault = 60_000
+
+type Step = 'prepare' | 'run' | 'undo'
+
+export interface StepRequest extends Omit<ActionContext, 'node' | 'signal'> {
+  readonly action: string
+  readonly step: Step
+}
+
+/** Only the result of `prepare` is kept. */
+export async function runStep(
+  service: Service,
+  { action, step, ...context }: StepRequest,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const result = await service.action(action)[step]?.({ ...context, node: service.node, signal })
+  return step === 'prepare' && result !== undefined
+    ? (JSON.parse(JSON.stringify(result)) as unknown)
+    : undefined
+}
+
+class Executor implements Stage {
+  readonly #service: Service
+
+  constructor(service: Service) {
+    this.#service = service
+  }
+
+  async run(): Promise<void> {
+    const { store, running, isLeader, actions } = this.#service
+    if (!isLeader && running.size === 0) return
+    const { mode, open } = await store.view()
+    if (mode === 'off')
+      for (const controller of running.values()) controller.abort(new Error('healing was switched off'))
+    if (mode === 'off' || !isLeader || this.#service.latest === undefined) return
+
+    const isExclusive = ({ option }: Attempt): boolean => actions.get(option.action)?.isExclusive === true
+    const hasStarted = ({ id, phase }: Attempt): boolean =>
+      running.has(id) || !['voting', 'approved'].includes(phase)
+    const attempts = open.flatMap((incident) => activeAttempt(incident) ?? [])
+    for (const incident of open) {
+      const attempt = activeAttempt(incident)
+      if (attempt === undefined || running.has(attempt.id)) continue
+      if (attempt.phase === 'approved') {
+        const isBlocked =
+          isExclusive(attempt) && attempts.some((other) => isExclusive(other) && hasStarted(other))
+        if (!isBlocked && (mode === 'auto' || incident.cause.kind === 'request'))
+          this.#launch(incident, attempt)
+      } else if (['running', 'undoing'].includes(attempt.phase) && !(await this.#runsElsewhere(attempt))) {
+        this.#launch(incident, attempt)
+      }
+    }
+  }
+
+  /** An action stays on its node when the loop moves. An unreachable member throws, so that nothing is assumed. */
+  async #runsElsewhere({ id, executor }: Attempt): Promise<boolean> {
+    const { members, peers } = this.#service
+    return (
+      executor !== undefined &&
+      members.includes(executor) &&
+      (await peers.call<boolean>(executor, 'is-running', id))
+    )
+  }
+
+  #launch(incident: Incident, attempt: Attempt): void {
+    const service = this.#service
+    const controller = new AbortController()
+    const execution = new Execution(
+      service,
+      incident,
+      AbortSignal.any([controller.signal, service.app.signal]),
+    )
+    service.running.set(attempt.id, controller)
+    void (attempt.phase === 'undoing' ? execution.undo() : execution.run())
+      .catch((error: unknown) => service.warn('Cannot record the progress of an action', errorText(error)))
+      .finally(() => service.running.delete(attempt.id))
+  }
+}
+
+export const executor = defineStage('executor', (service) => new Executor(service))
+
+/** One phase of one attempt. The store rejects its writes if another node has taken the attempt over. */
+class Execution {
+  readonly #service: Service
+  readonly #signal: AbortSignal
+  readonly #isResumed: boolean
+  #incident: Incident
+
+  constructor(service: Service, incident: Incident, signal: AbortSignal) {
+    this.#service = service
+    this.#incident = incident
+    this.#signal = signal
+    this.#isResumed = this.#attempt.executor !== undefined
+  }
+
+  get #attempt(): Attempt {
+    return this.#incident.attempts.at(-1) as Attempt
+  }
+
+  get #mayRun(): boolean {
+    return !this.#isResumed || this.#service.actions.get(this.#attempt.option.action)?.isIdempotent === true
+  }
+
+  async run(): Promise<void> {
+    const { option, executor: previous } = this.#attempt
+    const { name } = this.#service.node
+    if (!this.#mayRun)
+      return this.#record(
+        { phase: 'verifying' },
+        'interrupted',
+        `The action was interrupted on ${previous} and is not repeated`,
+      )
+    if (this.#isResumed) await this.#record({ executor: name }, 'resumed', `Resumed on ${name}`)
+    else {
+      const { value: before, error } = await this.#step('prepare')
+      if (error !== undefined) return this.#fail(error, false)
+      const change = {
+        phase: 'running',
+        executor: name,
+        before,
+        baseline: this.#baseline(),
+        atMs: Date.now(),
+      } as const
+      await this.#record(change, 'started', option.title)
+    }
+    const { error } = await this.#step('run')
+    if (error !== undefined)
+      return this.#fail(error, this.#service.actions.get(option.action)?.undo !== undefined)
+    await this.#record({ phase: 'verifying' }, 'applied', 'The action has completed')
+  }
+
+  async undo(): Promise<void> {
+    if (!this.#mayRun)
+      return this.#record({ phase: 'done' }, 'undo-failed', 'Undoing was interrupted and is not repeated')
+    await this.#record({ executor: this.#service.node.name }, 'undoing', this.#attempt.option.title)
+    const { error } = await this.#step('undo')
+    await this.#record(
+      { phase: 'done' },
+      error === undefined ? 'undone' : 'undo-failed',
+      error ?? 'The action is undone',
+    )
+  }
+
+  #baseline(): NonNullable<Attempt['baseline']> {
+    const { cause } = this.#incident
+    const findings = this.#service.latest?.findings ?? []
+    const { value, throughput = 0 } = findings.find((one) => keyOf(one) === keyOf(cause)) ?? cause
+    return { value, throughput, keys: findings.map(keyOf) }
+  }
+
+  async #step(step: Step): Promise<{ value?: unknown; error?: string }> {
+    const service = this.#service
+    const { id, option, before } = this.#attempt
+    const finding = this.#incident.cause
+    const request = {
+      action: option.action,
+      step,
+      id,
+      args: option.args,
+      before,
+      finding,
+      isResumed: this.#isResumed,
+    }
+    try {
+      const { isLocal = false, timeoutMs = actionTimeoutMsDefault } = service.action(option.action)
+      const value = await withTimeout(timeoutMs, this.#signal, (signal) =>
+        isLocal
+          ? service.peers.run(finding.node, 'step', request, signal)
+          : runStep(service, request, signal),
+      )
+      return { value }
+    } catch (error) {
+      // A shutdown is an interruption, which the next leader resumes, and not a failure.
+      service.app.signal.throwIfAborted()
+      return { error: errorText(error) }
+    }
+  }
+
+  async #record(change: Partial<Attempt>, event: string, text: string): Promise<void> {
+    this.#incident = await this.#service.store.save(
+      updateAttempt(this.#incident, change, { atMs: Date.now(), event, text }),
+    )
+  }
+
+  async #fail(text: string, shouldUndo: boolean): Promise<void> {
+    await this.#service.store.save(
+      endAttempt(this.#incident, 'failed', { atMs: Date.now(), text }, shouldUndo),
+    )
+  }
+}

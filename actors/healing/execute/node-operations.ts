@@ -1,0 +1,70 @@
+// The steps that node actions share. Each can be repeated after a failover.
+import { isUnder } from '../finding.ts'
+import { waitFor } from '../timeout.ts'
+import { actionFailed } from './action.ts'
+import type { ManagedNode } from '../providers/provider.ts'
+import type { Loop } from './action.ts'
+
+/** How long a node that was added or restarted by an action may take to join and report. */
+const nodeJoinMsMax = 180_000
+
+export async function managedNode(loop: Loop, name: string): Promise<ManagedNode> {
+  const node = (await (await loop.findProvider()).list()).find((one) => one.name === name)
+  if (node === undefined) throw actionFailed(`The provider does not manage the node ${name}`)
+  return node
+}
+
+/** Changes whenever the node's process is replaced. */
+export function memberNumber({ app }: Loop, name: string): number | undefined {
+  return app.node.cluster?.facts.memberByName(name)?.number
+}
+
+/** The roots of a node, without those that every node has. */
+export function movableRoots({ app: { node } }: Loop, name: string): string[] {
+  const member = node.cluster?.facts.memberByName(name)
+  if (member === undefined) return []
+  const perNode = node.apps.running.flatMap(({ spec }) => Object.keys(spec.perNode ?? {}))
+  const roots = Array.from(node.cluster?.facts.homesOf(member.number) ?? [], ({ top }) => top)
+  return roots.filter((root) => !perNode.some((key) => isUnder(root, key)))
+}
+
+/** Roots that cannot move stay, and follow their loss policy if the node stops. */
+export async function drainNode(loop: Loop, name: string): Promise<void> {
+  if (loop.statusOf(name) === undefined) return
+  if (!loop.trustedNodes.some((other) => other !== name && loop.statusOf(other) === 'up'))
+    throw actionFailed(`No other node can take the actors of ${name}`)
+  await loop.app.node.admin.drain(name)
+}
+
+export async function undrainNode(loop: Loop, name: string): Promise<void> {
+  if (loop.statusOf(name) === 'draining') await loop.app.node.admin.drain(name, { undo: true })
+}
+
+/** Waits until a member other than `replaced` has the name and its monitor reports. */
+export async function awaitNode(
+  loop: Loop,
+  name: string,
+  signal: AbortSignal,
+  replaced?: number,
+): Promise<void> {
+  const isReady = async (): Promise<boolean> => {
+    if (loop.statusOf(name) !== 'up' || memberNumber(loop, name) === replaced) return false
+    // The loop may be failing over.
+    const analysis = await loop.analysis().catch(() => undefined)
+    return analysis?.targets.includes(name) === true
+  }
+  if (!(await waitFor(isReady, nodeJoinMsMax, signal)))
+    throw actionFailed(`${name} did not join within ${nodeJoinMsMax / 1_000} s`)
+}
+
+export async function replaceNode(
+  loop: Loop,
+  name: string,
+  signal: AbortSignal,
+  release?: string,
+): Promise<void> {
+  const replaced = memberNumber(loop, name)
+  await drainNode(loop, name)
+  await (await loop.findProvider()).restart(name, { release }, signal)
+  await awaitNode(loop, name, signal, replaced)
+}

@@ -1,0 +1,92 @@
+// Upgrades the provider's nodes one at a time, and rolls them back if new failures appear.
+import { errorText } from '../error-text.ts'
+import { Fields } from '../fields.ts'
+import { keyOf, regressions } from '../finding.ts'
+import { storePath } from '../knowledge/store.ts'
+import { waitFor } from '../timeout.ts'
+import { actionFailed } from './action.ts'
+import { awaitNode, managedNode, movableRoots, replaceNode, undrainNode } from './node-operations.ts'
+import type { Action, Loop } from './action.ts'
+
+/** Roots that return to an upgraded node, so that the new release is judged under load. */
+const canaryRootsMax = 20
+
+export interface UpgradeBaseline {
+  readonly nodes: readonly {
+    readonly name: string
+    readonly release: string
+    readonly roots: readonly string[]
+  }[]
+  readonly findings: readonly string[]
+}
+
+export function addUpgradeAction(loop: Loop): void {
+  const upgrade: Action<{ release: string }, UpgradeBaseline> = {
+    name: 'upgrade',
+    risk: 'high',
+    cost: 0.8,
+    timeoutMs: 6 * 3_600_000,
+    isIdempotent: true,
+    isExclusive: true,
+    parse: (args) => ({ release: new Fields('args', args, ['release']).text('release') }),
+    describe: ({ release }) => `Deploy the release ${release}`,
+    async prepare() {
+      const managed = await (await loop.findProvider()).list()
+      if (managed.length === 0) throw actionFailed('The provider manages no nodes')
+      const nodes = managed.map(({ name, release }) => ({
+        name,
+        release,
+        roots: movableRoots(loop, name)
+          .filter((root) => root !== storePath)
+          .slice(0, canaryRootsMax),
+      }))
+      return { nodes, findings: (await loop.analysis())?.findings.map(keyOf) ?? [] }
+    },
+    async run({ args, before, signal }) {
+      for (const { name, roots } of before.nodes) {
+        await deploy(loop, name, args.release, signal)
+        await returnRoots(loop, name, roots)
+        await watch(loop, name, before.findings, signal)
+      }
+    },
+    async undo({ before, signal }) {
+      for (const { name, release, roots } of before.nodes.toReversed()) {
+        await deploy(loop, name, release, signal)
+        await returnRoots(loop, name, roots)
+      }
+    },
+  }
+  loop.addAction(upgrade)
+}
+
+async function deploy(loop: Loop, name: string, release: string, signal: AbortSignal): Promise<void> {
+  const current = await managedNode(loop, name)
+  if (current.release !== release || !current.isRunning) return replaceNode(loop, name, signal, release)
+  await undrainNode(loop, name)
+  await awaitNode(loop, name, signal)
+}
+
+async function returnRoots(loop: Loop, name: string, roots: readonly string[]): Promise<void> {
+  const { node, log } = loop.app
+  for (const root of new Set(roots).difference(new Set(movableRoots(loop, name)))) {
+    await node.admin.move(root, { node: name }).catch((error: unknown) => log.warn(errorText(error)))
+  }
+}
+
+/** Waits for enough samples of the node for a failure to be confirmed. */
+async function watch(loop: Loop, name: string, known: readonly string[], signal: AbortSignal): Promise<void> {
+  const { confirmSamples, verifySamples, intervalMs } = loop.app.config
+  const needed = 5 + confirmSamples + verifySamples
+  const samples = new Set<number>()
+  const isProven = async (): Promise<boolean> => {
+    const analysis = await loop.analysis().catch(() => undefined)
+    if (analysis === undefined) return false
+    const [regression] = regressions(analysis, known)
+    if (regression !== undefined) throw actionFailed(`After the upgrade of ${name}: ${regression.summary}`)
+    const health = analysis.nodes.find(({ node }) => node === name)
+    if (health?.isComplete === true) samples.add(health.atMs)
+    return samples.size > needed
+  }
+  if (!(await waitFor(isProven, 120_000 + 10 * needed * intervalMs, signal)))
+    throw actionFailed(`${name} stopped reporting after its upgrade`)
+}

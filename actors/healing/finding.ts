@@ -1,0 +1,147 @@
+// What the monitors report and the analyzer concludes.
+import type { Severity } from './alerts/send.ts'
+
+export type FindingKind =
+  | 'leak'
+  | 'stuck'
+  | 'crash-loop'
+  | 'errors'
+  | 'backlog'
+  | 'cpu-hog'
+  | 'actor-down'
+  | 'pool-overload'
+  | 'pool-idle'
+  | 'pool-reset'
+  | 'heap-growth'
+  | 'memory-pressure'
+  | 'disk-full'
+  | 'event-loop-lag'
+  | 'link-slow'
+  | 'node-down'
+  | 'node-overload'
+  | 'cluster-overload'
+  | 'cluster-idle'
+  | 'check-failed'
+  | 'metric'
+  | 'untrusted-report'
+  | 'request'
+
+export type Args = Readonly<Record<string, unknown>>
+
+export interface Remedy {
+  readonly action: string
+  readonly args?: Args
+}
+
+export interface ActorFacts {
+  readonly path: string
+  readonly root: string
+  readonly parent: string | null
+  readonly definition: string
+  readonly isDurable: boolean
+  /** Whether its own handlers failed, as opposed to a restart with its group. */
+  readonly hasFailed: boolean
+  /** Actors that recently asked it. */
+  readonly callers: readonly string[]
+  /** The sender of most of its queued messages. */
+  readonly mainSender?: string | undefined
+  /** A worker thread of its node without active actors. */
+  readonly freeThread?: number | undefined
+}
+
+/** A symptom. */
+export interface Finding {
+  readonly kind: FindingKind
+  /** An actor path, or the name of a node, check or metric. */
+  readonly subject: string
+  readonly node: string
+  readonly severity: Severity
+  readonly summary: string
+  /** Higher is worse. */
+  readonly value: number
+  /** The name of the series that shows it. */
+  readonly series?: string
+  readonly actor?: ActorFacts | undefined
+  /** Messages per second. A queue grows until it is repaired, so a repair is judged by this instead of `value`. */
+  readonly throughput?: number
+  /** Actions that the rule or check names. */
+  readonly remedies?: readonly Remedy[]
+  /** An actor whose problems would explain this one. */
+  readonly dependsOn?: string | undefined
+  /** False until the symptom has lasted long enough to open an incident. */
+  readonly isConfirmed?: boolean
+}
+
+export interface Diagnosis {
+  readonly cause: Finding
+  /** The symptoms that it explains, each with the reason. */
+  readonly effects: readonly string[]
+}
+
+export interface PoolReading {
+  readonly path: string
+  readonly size: number
+  readonly pending: number
+  /** Whether its recent and forecast load fit into half of its workers. */
+  readonly isIdle: boolean
+}
+
+export interface NodeHealth {
+  readonly node: string
+  readonly atMs: number
+  /** False if a thread did not respond. */
+  readonly isComplete: boolean
+  readonly gauges: Readonly<Record<string, number>>
+  /** The busier of the main thread and the workers' mean, from 0 to 1. */
+  readonly load: number
+  readonly loadForecast: number
+  /** Roots that use a noticeable share of a thread, busiest first. */
+  readonly busyRoots: readonly string[]
+  readonly pools: readonly PoolReading[]
+  readonly findings: readonly Finding[]
+}
+
+export interface Analysis {
+  readonly atMs: number
+  readonly nodes: readonly NodeHealth[]
+  /** Members without a new sample. The absence of a finding there proves nothing. */
+  readonly stale: readonly string[]
+  /** Nodes that accept actors, least loaded first. */
+  readonly targets: readonly string[]
+  /** The nodes of the provider; undefined without one. */
+  readonly managed: readonly string[] | undefined
+  readonly findings: readonly Finding[]
+  readonly diagnoses: readonly Diagnosis[]
+}
+
+export function keyOf({ kind, subject }: Pick<Finding, 'kind' | 'subject'>): string {
+  return `${kind} ${subject}`
+}
+
+export function isUnder(path: string, ancestor: string): boolean {
+  return `${path}/`.startsWith(`${ancestor}/`)
+}
+
+/** Failures that were not there before, which make a change count as harmful. */
+export function regressions({ diagnoses }: Analysis, before: readonly string[]): Finding[] {
+  const kinds = new Set<FindingKind>([
+    'errors',
+    'crash-loop',
+    'stuck',
+    'actor-down',
+    'check-failed',
+    'leak',
+    'metric',
+  ])
+  return diagnoses
+    .map(({ cause }) => cause)
+    .filter((one) => kinds.has(one.kind) && !before.includes(keyOf(one)))
+}
+
+export function percent(share: number): string {
+  return `${Math.round(share * 100)}%`
+}
+
+export function mebibytes(bytes: number): string {
+  return `${(bytes / 2 ** 20).toFixed(1)} MiB`
+}

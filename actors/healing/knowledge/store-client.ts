@@ -1,0 +1,61 @@
+// Reads the store and signs changes to it, so that a plain message cannot approve an action.
+import { randomUUID } from 'node:crypto'
+import { Fault } from 'troupe'
+import { clusterKey, retryUnavailable } from 'troupe/identity'
+import { store, storePath } from './store.ts'
+import type { AppContext, Node, RefOf, Self } from 'troupe'
+import type { Config } from '../config.ts'
+import type { Incident } from '../incident.ts'
+import type { Change, Commit, StoreView, StoredIncident } from './store.ts'
+
+export class StoreClient {
+  readonly ref: RefOf<typeof store>
+  readonly #app: AppContext<Config>
+
+  constructor(app: AppContext<Config>) {
+    this.#app = app
+    this.ref = app.node.lookup(store, storePath)
+  }
+
+  async view(): Promise<Required<StoreView>> {
+    const { mode, budget } = this.#app.config
+    return { mode, budget, ...(await this.ref.ask('view')) }
+  }
+
+  /** @throws {Fault} `incident-unknown` */
+  async incident(id: number): Promise<StoredIncident> {
+    const stored = await this.ref.ask('incident', id)
+    if (stored !== undefined) return stored
+    throw new Fault('incident-unknown', `Cannot find incident ${id}`, {
+      hint: 'List them with "healing incidents".',
+    })
+  }
+
+  /** Returns the stored record. @throws {Fault} `incident-conflict` if it has changed since it was read */
+  async save(incident: Incident): Promise<Incident> {
+    const lastId = await this.commit({ type: 'incident', value: incident })
+    return { ...incident, id: incident.id === 0 ? lastId : incident.id, revision: incident.revision + 1 }
+  }
+
+  /** Retries through a failover of the store, but not after a refusal. */
+  async commit(change: Change): Promise<number> {
+    const commit: Commit = { id: randomUUID(), atMs: Date.now(), change }
+    const signed = clusterKey(this.#app.node).sign('healing commit', JSON.stringify(commit))
+    const result = await retryUnavailable(
+      () => this.ref.ask('commit', signed).catch(returnRefusal),
+      this.#app.signal,
+    )
+    if (Fault.is(result)) throw result
+    return result
+  }
+}
+
+/** The value that the `configure` action has set, or undefined. Works in any thread. */
+export async function healingSetting(host: Node | Pick<Self, 'lookup'>, key: string): Promise<unknown> {
+  return (await (host as Pick<Self, 'lookup'>).lookup(store, storePath).ask('settings')).get(key)
+}
+
+function returnRefusal(error: unknown): Fault {
+  if (Fault.is(error) && /^(incident|runbook)/.test(error.code)) return error
+  throw error
+}

@@ -1,0 +1,140 @@
+// Recognizes the symptoms of single actors and pools.
+import { mebibytes, percent } from '../finding.ts'
+import type { PoolStatus } from 'troupe'
+import type { Config } from '../config.ts'
+import type { ActorFacts, Finding } from '../finding.ts'
+import type { ActorWindow } from './actor-window.ts'
+import type { History } from './history.ts'
+import type { Sample } from './sample.ts'
+
+export interface ActorContext {
+  readonly config: Config
+  readonly sample: Sample
+  readonly history: History
+  /** The actors of this sample that handle or wait for messages. */
+  readonly active: readonly ActorWindow[]
+  /** The expected queue length of each pool. */
+  readonly forecasts: ReadonlyMap<string, number>
+}
+
+type Symptom = Omit<Finding, 'subject' | 'node' | 'actor' | 'series'> & { readonly metric: string }
+type Rule = (actor: ActorWindow, context: ActorContext) => Symptom | undefined
+
+/** In order of precedence: an earlier symptom of an actor explains its later ones. */
+const rules: readonly Rule[] = [stuck, crashLoop, leak, errors, cpuHog, backlog]
+
+export function actorFindings(actor: ActorWindow, context: ActorContext): Finding[] {
+  const { path, status } = actor.latest
+  if (status === 'suspended') return []
+  const findings: Finding[] = []
+  for (const { metric, ...symptom } of rules.flatMap((rule) => rule(actor, context) ?? [])) {
+    const series = `actor ${path} ${metric}`
+    findings.push({
+      ...symptom,
+      subject: path,
+      node: context.sample.node,
+      series,
+      actor: factsOf(actor, context),
+    })
+  }
+  return findings
+}
+
+export function factsOf(actor: ActorWindow, { sample, active }: ActorContext): ActorFacts {
+  const { path, root, parent, definition, isDurable, senders } = actor.latest
+  return {
+    path,
+    root,
+    parent,
+    definition,
+    isDurable,
+    hasFailed: actor.change('failed', 10) > 0,
+    callers: actor.callers,
+    mainSender: senders.find(({ share }) => share > 0.8)?.path,
+    freeThread: sample.workers.find((slot) => !active.some(({ latest }) => latest.thread === slot)),
+  }
+}
+
+/** A long handler is a problem only if something waits for it. */
+function stuck({ latest }: ActorWindow, { config }: ActorContext): Symptom | undefined {
+  const { path, busyMs, message, waiting, senders } = latest
+  if (busyMs === null || message === null || busyMs < config.stuckMs) return undefined
+  if (waiting === 0 && !senders.some(({ isAsking }) => isAsking)) return undefined
+  const summary = `${path} has been handling "${message}" for ${Math.round(busyMs / 1_000)} s, with ${waiting} queued`
+  return { kind: 'stuck', severity: 'critical', summary, value: 1, metric: 'queued' }
+}
+
+function crashLoop(actor: ActorWindow): Symptom | undefined {
+  const { path, status, restarts, lastFault } = actor.latest
+  const recent = actor.change('restarts', 10)
+  if (recent < 3 && !(status === 'failed' && restarts >= 3)) return undefined
+  const summary = `${path} keeps restarting${lastFault === null ? '' : `: ${lastFault}`}`
+  const isOver = status !== 'failed' && actor.change('restarts', 3) === 0
+  return {
+    kind: 'crash-loop',
+    severity: 'critical',
+    summary,
+    value: 1,
+    metric: 'errorRate',
+    isConfirmed: !isOver,
+  }
+}
+
+function leak(
+  { latest: { path, stateBytes } }: ActorWindow,
+  { config, history }: ActorContext,
+): Symptom | undefined {
+  if (stateBytes < config.leakBytes) return undefined
+  const growth = history.get(`actor ${path} stateBytes`)?.growth(0)
+  if (growth === undefined) return undefined
+  const summary = `The state of ${path} grew steadily from ${mebibytes(growth.from)} to ${mebibytes(growth.to)}`
+  return { kind: 'leak', severity: 'warning', summary, value: stateBytes, metric: 'stateBytes' }
+}
+
+function errors(actor: ActorWindow): Symptom | undefined {
+  const failed = actor.change('failed', 5)
+  const share = failed / (failed + actor.change('succeeded', 5))
+  if (failed < 5 || share < 0.5) return undefined
+  const summary = `${actor.latest.path} fails ${percent(share)} of its messages`
+  const isConfirmed = actor.change('failed', 2) > 0
+  return { kind: 'errors', severity: 'critical', summary, value: share, metric: 'errorRate', isConfirmed }
+}
+
+function cpuHog({ latest, cpuShare }: ActorWindow, { active }: ActorContext): Symptom | undefined {
+  if (cpuShare < 0.7) return undefined
+  const { path, root, thread } = latest
+  const neighbour = active.find((other) => other.latest.thread === thread && other.latest.root !== root)
+  if (neighbour === undefined) return undefined
+  const summary = `${path} uses ${percent(Math.min(1, cpuShare))} of thread ${thread} and delays ${neighbour.latest.path}`
+  return { kind: 'cpu-hog', severity: 'warning', summary, value: cpuShare, metric: 'cpu' }
+}
+
+function backlog(actor: ActorWindow, { config, sample, forecasts }: ActorContext): Symptom | undefined {
+  const { path, queued } = actor.latest
+  const forecast = forecasts.get(path) ?? 0
+  const isExpected = forecast >= config.backlog && queued >= config.backlog / 2
+  if (queued < config.backlog && !isExpected) return undefined
+  const outlook = forecast > queued + 1 ? `, and ${Math.round(forecast)} are forecast` : ''
+  const symptom: Symptom = {
+    kind: 'backlog',
+    severity: 'warning',
+    summary: `${path} has ${queued} queued messages${outlook}`,
+    value: queued,
+    throughput: actor.rate('succeeded'),
+    metric: 'queued',
+    // A burst that is draining needs no repair.
+    isConfirmed: actor.change('queued', 2) >= 0,
+  }
+  const pool = sample.pools.get(path)
+  return pool === undefined ? symptom : { ...symptom, ...poolOverload(actor, pool, config) }
+}
+
+/** Sizes a pool for its arrival rate, with half as much again to work off the queue. */
+function poolOverload(actor: ActorWindow, pool: PoolStatus, { poolSizeMax }: Config): Partial<Symptom> {
+  const arrivals = actor.rate('succeeded')
+  const throughput = Math.max(0.001, arrivals - actor.rate('queued'))
+  const factor = Math.min(4, Math.max(2, (1.5 * arrivals) / throughput))
+  const size = Math.min(poolSizeMax, Math.ceil(pool.size * factor))
+  const remedies = size > pool.size ? [{ action: 'resize', args: { actor: actor.latest.path, size } }] : []
+  return { kind: 'pool-overload', throughput, remedies }
+}

@@ -1,0 +1,108 @@
+// HTTP and process checks.
+import { readFile } from 'node:fs/promises'
+import { errorText } from '../error-text.ts'
+import { Fields, listOf, settingInvalid } from '../fields.ts'
+import { withTimeout } from '../timeout.ts'
+import { parseRemedies } from './metric-rules.ts'
+import type { Remedy } from '../finding.ts'
+
+export interface Check {
+  readonly name: string
+  readonly url: string | undefined
+  readonly headers: Readonly<Record<string, string>>
+  /** Default: any status below 400. */
+  readonly status: number | undefined
+  readonly pidFile: string | undefined
+  readonly timeoutMs: number
+  /** Default: every node. */
+  readonly node: string | undefined
+  /** The actor that serves it. */
+  readonly actor: string | undefined
+  /** A program and its arguments. */
+  readonly restart: readonly string[]
+  readonly actions: readonly Remedy[]
+}
+
+export interface CheckResult {
+  readonly check: Check
+  readonly tookMs: number
+  readonly error: string | undefined
+  /** Consecutive failures. */
+  readonly failures: number
+}
+
+const keys = [
+  'name',
+  'url',
+  'headers',
+  'status',
+  'pidFile',
+  'timeoutMs',
+  'node',
+  'actor',
+  'restart',
+  'actions',
+]
+
+export function parseChecks(value: unknown): Check[] {
+  const names = new Set<string>()
+  return listOf('checks', value, (item, label) => {
+    const fields = new Fields(label, item, keys)
+    const name = fields.text('name')
+    if (names.has(name)) throw fields.invalid('name', 'a unique name')
+    names.add(name)
+    if (fields.has('url') === fields.has('pidFile'))
+      throw settingInvalid(label, 'expected either url or pidFile')
+    if (typeof fields.raw('restart') === 'string')
+      throw fields.invalid('restart', 'a list of a program and its arguments')
+    return {
+      name,
+      url: fields.has('url') ? fields.url('url') : undefined,
+      headers: fields.headers(),
+      status: fields.has('status') ? fields.integer('status', 100, 599) : undefined,
+      pidFile: fields.optionalText('pidFile'),
+      timeoutMs: fields.has('timeoutMs') ? fields.integer('timeoutMs', 1, 60_000) : 2_000,
+      node: fields.optionalText('node'),
+      actor: fields.optionalText('actor'),
+      restart: fields.texts('restart'),
+      actions: parseRemedies(label, fields),
+    }
+  })
+}
+
+export async function runCheck(
+  check: Check,
+  last: CheckResult | undefined,
+  stop: AbortSignal,
+): Promise<CheckResult> {
+  const startMs = performance.now()
+  const error = await withTimeout(check.timeoutMs, stop, (signal) =>
+    check.pidFile === undefined ? httpProblem(check, signal) : pidFileProblem(check.pidFile),
+  ).catch(errorText)
+  const failures = error === undefined ? 0 : (last?.failures ?? 0) + 1
+  return { check, tookMs: performance.now() - startMs, error, failures }
+}
+
+async function httpProblem(
+  { url = '', headers, status }: Check,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const response = await fetch(url, { headers, signal, redirect: 'manual' })
+  await response.body?.cancel()
+  const isHealthy = status === undefined ? response.status < 400 : response.status === status
+  return isHealthy ? undefined : `HTTP ${response.status}`
+}
+
+async function pidFileProblem(file: string): Promise<string | undefined> {
+  const pid = Number.parseInt(await readFile(file, 'utf8'), 10)
+  if (!(pid > 0)) return `${file} does not contain a process ID`
+  try {
+    process.kill(pid, 0)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EPERM') return `process ${pid} is not running`
+  }
+  // Only Linux tells a zombie or a stopped process from a running one.
+  const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '')
+  const state = /^State:\s+([ZT])/m.exec(status)?.[1]
+  return state === undefined ? undefined : `process ${pid} is ${state === 'T' ? 'stopped' : 'not running'}`
+}

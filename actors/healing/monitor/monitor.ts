@@ -1,0 +1,97 @@
+// The actor that samples its node and answers queries about its history.
+import { Fault, defineActor } from 'troupe'
+import { errorText } from '../error-text.ts'
+import { isUnder } from '../finding.ts'
+import { serviceOf } from '../service.ts'
+import { Observer } from './observer.ts'
+import { Sampler } from './sampler.ts'
+import type { Exit, LifecycleNotice } from 'troupe'
+import type { Finding, NodeHealth } from '../finding.ts'
+import type { Anomaly, SeriesData } from './history.ts'
+
+/** Terminated actors that a node's monitor reports at once. */
+const terminatedActorsMax = 20
+
+export interface MonitorReport extends NodeHealth {
+  readonly hasProvider: boolean
+}
+
+export interface SeriesReport extends SeriesData {
+  /** The next values, for load series. */
+  readonly forecast: readonly number[]
+}
+
+interface MonitorState {
+  parts?: { readonly sampler: Sampler; readonly observer: Observer }
+  report?: MonitorReport
+  /** Actors that their supervisor gave up on, until they exist again. */
+  readonly terminated: Map<string, Finding>
+}
+
+export const monitor = defineActor('healing-monitor', {
+  state: (): MonitorState => ({ terminated: new Map() }),
+  readOnly: ['report', 'series', 'seriesNames', 'anomalies'],
+  async started(self) {
+    self.after(0, 'sample')
+    await self.subscribe({ to: 'lifecycle', kinds: ['stopped', 'killed'] }, 'actorEnded')
+  },
+  stopping: (self) => self.state.parts?.sampler[Symbol.dispose](),
+  on: {
+    async sample(self): Promise<void> {
+      const service = serviceOf(self)
+      if (service === undefined) return self.after(100, 'sample')
+      const { state } = self
+      state.parts ??= {
+        sampler: new Sampler(service),
+        observer: new Observer(service.config, service.forecaster),
+      }
+      const { sampler, observer } = state.parts
+      try {
+        const health = observer.observe(await sampler.read(observer.suspects), service.rules)
+        for (const path of state.terminated.keys()) {
+          const mayExist = service.node.find(path) !== undefined
+          if (mayExist && (await service.node.admin.actor(path)) !== undefined) state.terminated.delete(path)
+        }
+        const findings = [...health.findings, ...state.terminated.values()]
+        state.report = { ...health, findings, hasProvider: service.provider !== undefined }
+      } catch (error) {
+        service.warn('Cannot sample the node', errorText(error))
+      }
+      self.after(sampler.intervalMs, 'sample')
+    },
+
+    actorEnded(self, { path, node, detail }: LifecycleNotice): void {
+      const { fault } = Object(detail) as Exit
+      if (node !== self.node.name || fault?.code !== 'restarts-exhausted') return
+      if (serviceOf(self)?.excluded.some((subtree) => isUnder(path, subtree)) !== false) return
+      const { terminated } = self.state
+      for (const other of terminated.keys()) if (isUnder(other, path)) terminated.delete(other)
+      if (terminated.size >= terminatedActorsMax)
+        return self.log.warn(`Not tracking "${path}": too many actors have terminated`)
+      terminated.set(path, {
+        kind: 'actor-down',
+        subject: path,
+        node,
+        severity: 'critical',
+        summary: `${path} has terminated: ${fault.message.slice(0, 300)}`,
+        value: 1,
+        series: 'errorRate',
+        isConfirmed: true,
+      })
+    },
+
+    forget: (self, path: string): boolean => self.state.terminated.delete(path),
+    report: (self): MonitorReport | undefined => self.state.report,
+    seriesNames: (self): string[] => self.state.parts?.observer.history.names.toSorted() ?? [],
+    anomalies: (self): Anomaly[] => self.state.parts?.observer.history.anomalies.slice() ?? [],
+
+    series(self, { name, count }: { name: string; count: number }): SeriesReport {
+      const series = self.state.parts?.observer.history.get(name)
+      if (series !== undefined)
+        return { ...series.last(count), forecast: serviceOf(self)?.forecaster.latest(name) ?? [] }
+      throw new Fault('series-unknown', `Cannot find the series "${name}" on ${self.node.name}`, {
+        hint: 'List the series with "healing series".',
+      })
+    },
+  },
+})

@@ -1,0 +1,63 @@
+// Recognizes the symptoms of a node and of its checks.
+import { mebibytes, percent } from '../finding.ts'
+import { factsOf } from './actor-rules.ts'
+import type { Finding, FindingKind } from '../finding.ts'
+import type { ActorContext } from './actor-rules.ts'
+import type { CheckResult } from './checks.ts'
+
+export function nodeFindings(context: ActorContext): Finding[] {
+  const { config, sample } = context
+  const { node, gauges, silentThreads } = sample
+  const { disk = 0, memory = 0, lagMs = 0 } = gauges
+  const findings = sample.checks.flatMap((result) => checkFinding(result, context) ?? [])
+  const add = (kind: FindingKind, gauge: string, summary: string, more?: Partial<Finding>): void => {
+    const value = gauges[gauge] ?? 0
+    findings.push({ kind, subject: node, node, severity: 'warning', summary, value, series: gauge, ...more })
+  }
+  if (disk * 100 > config.diskPercent)
+    add('disk-full', 'disk', `The disk of ${node} is ${percent(disk)} full`, { severity: 'critical' })
+  if (memory * 100 > config.memoryPercent)
+    add('memory-pressure', 'memory', `${percent(memory)} of the memory of ${node} is in use`)
+  if (silentThreads.length > 0)
+    add('event-loop-lag', 'load', `Thread ${silentThreads.join(', ')} of ${node} does not respond`)
+  else if (lagMs > config.lagMs)
+    add('event-loop-lag', 'lagMs', `The main thread of ${node} lags by ${Math.round(lagMs)} ms`)
+
+  for (const [gauge, value] of Object.entries(gauges)) {
+    const [name, of] = gauge.split(' ')
+    if (name === 'linkMs' && value > config.lagMs)
+      add('link-slow', gauge, `A round trip from ${node} to ${of} takes ${Math.round(value)} ms`, {
+        subject: `${node} to ${of}`,
+      })
+    if (name !== 'heapBytes' || value < config.heapGrowthBytes) continue
+    const growth = context.history.get(gauge)?.growth(config.heapGrowthBytes)
+    if (growth === undefined) continue
+    const [suspect] = context.active
+      .filter(({ latest }) => latest.thread === Number(of))
+      .toSorted((a, b) => b.cpuShare - a.cpuShare)
+    const grew = `The heap of thread ${of} on ${node} grew steadily from ${mebibytes(growth.from)} to ${mebibytes(growth.to)}`
+    const summary = suspect === undefined ? grew : `${grew}; its busiest actor is ${suspect.latest.path}`
+    add('heap-growth', gauge, summary, { actor: suspect && factsOf(suspect, context) })
+  }
+  return findings
+}
+
+function checkFinding({ check, error, failures }: CheckResult, context: ActorContext): Finding | undefined {
+  if (error === undefined) return undefined
+  const { node } = context.sample
+  // Every node sees the same remote server, but has its own processes.
+  const isLocal = check.url === undefined || /^(localhost|127\.|\[::1\])/.test(new URL(check.url).hostname)
+  const restart = check.restart.length > 0 ? [{ action: 'restart-service', args: { check: check.name } }] : []
+  return {
+    kind: 'check-failed',
+    subject: isLocal ? `${check.name}@${node}` : check.name,
+    node,
+    severity: 'critical',
+    summary: `The check ${check.name} fails on ${node}: ${error}`,
+    value: 1,
+    series: `check ${check.name} up`,
+    remedies: [...restart, ...check.actions],
+    dependsOn: check.actor,
+    isConfirmed: failures > 1,
+  }
+}

@@ -1,0 +1,191 @@
+// Reads a node's counters, actors, links, checks and application metrics.
+import { statfs } from 'node:fs/promises'
+import { monitorEventLoopDelay } from 'node:perf_hooks'
+import { errorText } from '../error-text.ts'
+import { withTimeout } from '../timeout.ts'
+import { runCheck } from './checks.ts'
+import { matchesRule } from './metric-rules.ts'
+import type { NodeStatistics, PoolStatus } from 'troupe'
+import type { Service } from '../service.ts'
+import type { CheckResult } from './checks.ts'
+import type { Sample } from './sample.ts'
+
+/** Series of application metrics that a node's monitor samples. Those with a rule come first. */
+const monitoredMetricsMax = 200
+/** Peers whose link latency a node's monitor measures. */
+const monitoredLinksMax = 3
+/** How long a healing sensor may take. */
+const sensorMsMax = 5_000
+const lagResolutionMs = 200
+/** Metrics can be expensive to collect, so without rules they are read at every tenth sample. */
+const samplesPerUnusedMetrics = 10
+
+export class Sampler implements Disposable {
+  readonly #service: Service
+  readonly #lag = monitorEventLoopDelay({ resolution: lagResolutionMs })
+  readonly #inFlight = new Set<string>()
+  readonly #checks = new Map<string, CheckResult>()
+  readonly #links = new Map<string, number>()
+  #metrics = new Map<string, number>()
+  #counters = new Map<string, { value: number; atMs: number }>()
+  #previous: NodeStatistics | undefined
+  #disk = Number.NaN
+  #count = 0
+
+  constructor(service: Service) {
+    this.#service = service
+    this.#lag.enable()
+  }
+
+  /** A sample takes time in proportion to the number of actors, so large nodes are sampled less often. */
+  get intervalMs(): number {
+    return Math.max(this.#service.config.intervalMs, (this.#previous?.actors ?? 0) / 5)
+  }
+
+  async read(include: readonly string[]): Promise<Sample> {
+    const { node, excluded } = this.#service
+    this.#startSlowReads()
+    const [statistics, { actors, silentThreads }] = await Promise.all([
+      node.admin.statistics(),
+      node.admin.hotspots({ include, exclude: excluded }),
+    ])
+    const pools = await this.#pools(actors.filter(({ isPool, status }) => isPool && status === 'running'))
+    const metrics = this.#metrics
+    this.#metrics = new Map()
+    return {
+      node: node.name,
+      atMs: statistics.atMs,
+      gauges: this.#gauges(statistics),
+      metrics,
+      actors,
+      pools,
+      checks: [...this.#checks.values()],
+      workers: statistics.threads.map(({ slot }) => slot).filter((slot) => slot > 0),
+      silentThreads,
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#lag.disable()
+  }
+
+  #gauges(now: NodeStatistics): Record<string, number> {
+    const before = this.#previous ?? now
+    this.#previous = now
+    const rate = (key: 'cpuMs' | 'handled' | 'restarts' | 'deadLetters'): number =>
+      (1_000 * Math.max(0, now[key] - before[key])) / (now.atMs - before.atMs)
+    const isComparable = now.silentThreads.length + before.silentThreads.length === 0
+    const gauges: Record<string, number> = {
+      cpu: rate('cpuMs') / 1_000,
+      load: loadOf(before, now),
+      memory: now.memoryShare,
+      rssBytes: now.rssBytes,
+      disk: this.#disk,
+      lagMs: Math.max(0, this.#lag.max / 1e6 - lagResolutionMs),
+      queued: now.waiting,
+      messageRate: isComparable ? rate('handled') : Number.NaN,
+      errorRate: isComparable ? rate('restarts') + rate('deadLetters') : Number.NaN,
+    }
+    this.#lag.reset()
+    for (const { slot, heapBytes } of now.threads) gauges[`heapBytes ${slot}`] = heapBytes
+    for (const [peer, ms] of this.#links) gauges[`linkMs ${peer}`] = ms
+    return gauges
+  }
+
+  async #pools(actors: readonly { path: string }[]): Promise<Map<string, PoolStatus>> {
+    const pools = new Map<string, PoolStatus>()
+    const requests = actors.map(async ({ path }) => {
+      const status = await this.#service.app.ref(path).ask('poolStatus', undefined, { timeoutMs: 1_000 })
+      if (Array.isArray((status as PoolStatus).workers)) pools.set(path, status as PoolStatus)
+    })
+    // A pool that does not respond is judged like any other actor.
+    await Promise.allSettled(requests)
+    return pools
+  }
+
+  /** These results go into a later sample, so that one slow source does not delay the others. */
+  #startSlowReads(): void {
+    const { app, node, config, sensors } = this.#service
+    this.#start('disk usage', async () => {
+      const { blocks, bfree, bavail } = await statfs(app.dataDir)
+      this.#disk = (blocks - bfree) / (blocks - bfree + bavail)
+    })
+    if (config.rules.length > 0 || this.#count++ % samplesPerUnusedMetrics === 0)
+      this.#start('metrics', () => this.#readMetrics())
+    for (const sensor of sensors.values()) {
+      this.#start(`sensor ${sensor.name}`, async () => {
+        const value = await withTimeout(sensorMsMax, app.signal, (signal) => sensor.read(signal))
+        this.#metrics.set(sensor.name, value)
+      })
+    }
+    for (const check of config.checks.filter((one) => (one.node ?? node.name) === node.name)) {
+      this.#start(`check ${check.name}`, async () => {
+        this.#checks.set(check.name, await runCheck(check, this.#checks.get(check.name), app.signal))
+      })
+    }
+    this.#pingPeers()
+  }
+
+  #pingPeers(): void {
+    const { node, trustedNodes } = this.#service
+    const own = trustedNodes.indexOf(node.name)
+    const ring = own === -1 ? [] : [...trustedNodes.slice(own + 1), ...trustedNodes.slice(0, own)]
+    const peers = ring.slice(0, monitoredLinksMax)
+    for (const peer of this.#links.keys()) if (!peers.includes(peer)) this.#links.delete(peer)
+    for (const peer of peers) {
+      this.#start(`link ${peer}`, async () => {
+        const startMs = performance.now()
+        // A refusal is a round trip too, and a timeout shows as a long one.
+        await Promise.allSettled([this.#service.peers.call(peer, 'ping')])
+        this.#links.set(peer, performance.now() - startMs)
+      })
+    }
+  }
+
+  async #readMetrics(): Promise<void> {
+    const { node, config } = this.#service
+    const all = (await node.apps.metrics())
+      .filter(({ name }) => !name.startsWith('healing_'))
+      .flatMap(({ name, type, values }) =>
+        values.map(({ labels = {}, value }) => ({ name: seriesName(name, labels), type, value })),
+      )
+    const ruled = all.filter(({ name }) => config.rules.some((rule) => matchesRule(rule, name)))
+    const previous = this.#counters
+    const atMs = performance.now()
+    this.#counters = new Map()
+    for (const { name, type, value } of new Set([...ruled, ...all]).values().take(monitoredMetricsMax)) {
+      const last = previous.get(name)
+      if (type === 'gauge') this.#metrics.set(name, value)
+      else this.#counters.set(name, { value, atMs })
+      if (last !== undefined && value >= last.value)
+        this.#metrics.set(name, (1_000 * (value - last.value)) / (atMs - last.atMs))
+    }
+  }
+
+  #start(source: string, read: () => Promise<void>): void {
+    if (this.#inFlight.has(source)) return
+    this.#inFlight.add(source)
+    void read()
+      .catch((error: unknown) => this.#service.warn(`Cannot read the ${source}`, errorText(error)))
+      .finally(() => this.#inFlight.delete(source))
+  }
+}
+
+function seriesName(name: string, labels: Readonly<Record<string, string>>): string {
+  const pairs = Object.entries(labels).map(([key, value]) => `${key}=${value}`)
+  return pairs.length === 0 ? name : `${name}{${pairs.join(',')}}`
+}
+
+/** A thread that does not respond counts as fully used. */
+function loadOf(before: NodeStatistics, now: NodeStatistics): number {
+  const workers: number[] = now.silentThreads.map(() => 1)
+  let main = 0
+  for (const thread of now.threads) {
+    const earlier = before.threads.find(({ id }) => id === thread.id) ?? thread
+    const activeMs = thread.activeMs - earlier.activeMs
+    const share = activeMs / Math.max(1, activeMs + thread.idleMs - earlier.idleMs)
+    if (thread.slot === 0) main = share
+    else workers.push(share)
+  }
+  return Math.max(main, workers.reduce((sum, share) => sum + share, 0) / Math.max(1, workers.length))
+}

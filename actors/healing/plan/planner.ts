@@ -1,0 +1,156 @@
+// The loop stage that opens incidents, chooses actions, follows their votes and verifies their effect.
+import { Fault } from 'troupe'
+import { keyOf } from '../finding.ts'
+import { activeAttempt, endAttempt, newIncident, setStatus, updateAttempt } from '../incident.ts'
+import { storePath } from '../knowledge/store.ts'
+import { monitor } from '../monitor/monitor.ts'
+import { stagePath } from '../service.ts'
+import { defineStage } from '../stage.ts'
+import { rankOptions } from './options.ts'
+import { planRepair, planRequest } from './policy.ts'
+import { hasRecovered, noProgress, trackProgress, verify } from './verification.ts'
+import { voteOn, withdrawVote } from './votes.ts'
+import type { Analysis, Finding } from '../finding.ts'
+import type { Attempt, Incident } from '../incident.ts'
+import type { StoreView } from '../knowledge/store.ts'
+import type { SeriesData } from '../monitor/history.ts'
+import type { Service } from '../service.ts'
+import type { Stage } from '../stage.ts'
+import type { Progress } from './verification.ts'
+
+const evidenceSamples = 60
+
+class Planner implements Stage {
+  readonly #service: Service
+  /** By incident and revision. It is not stored: a new leader verifies from the start. */
+  #progress = new Map<string, Progress>()
+  #analysis: Analysis | undefined
+  #hasPlacedStore = false
+
+  constructor(service: Service) {
+    this.#service = service
+  }
+
+  async run(nowMs: number): Promise<void> {
+    const { store, latest, isLeader } = this.#service
+    if (!isLeader) this.#hasPlacedStore = false
+    if (!isLeader || latest === undefined || latest === this.#analysis) return
+    this.#analysis = latest
+    await this.#tolerate(() => this.#placeStore())
+    const view = await store.view()
+    if (view.mode === 'off') return
+    const analysis = { ...latest, atMs: nowMs }
+    const open = [...view.open]
+    for (const diagnosis of analysis.diagnoses) {
+      if (open.some(({ cause }) => keyOf(cause) === keyOf(diagnosis.cause))) continue
+      const evidence = await this.#evidence(diagnosis.cause)
+      await this.#tolerate(async () =>
+        open.push(await store.save({ ...newIncident(diagnosis, nowMs), evidence })),
+      )
+    }
+
+    const previous = this.#progress
+    this.#progress = new Map()
+    for (const incident of open) {
+      const key = `${incident.id} ${incident.revision}`
+      const progress = trackProgress(previous.get(key) ?? noProgress, incident, analysis)
+      this.#progress.set(key, progress)
+      await this.#tolerate(async () => {
+        const next = await this.#advance(incident, progress, analysis, view)
+        if (next === incident) return
+        const isClosed = next.closedMs !== undefined
+        await store.save(
+          isClosed ? { ...next, evidence: await this.#evidence(next.cause, next.evidence) } : next,
+        )
+      })
+    }
+  }
+
+  async #advance(
+    incident: Incident,
+    progress: Progress,
+    analysis: Analysis,
+    view: Required<StoreView>,
+  ): Promise<Incident> {
+    const { config, actions, store, app } = this.#service
+    const { verifySamples, cooldownMs } = config
+    const { atMs } = analysis
+    const attempt = activeAttempt(incident)
+    const isRequest = incident.cause.kind === 'request'
+    if (attempt?.phase === 'running' || attempt?.phase === 'undoing') return incident
+    if (attempt?.phase === 'verifying')
+      return verify(incident, attempt, {
+        progress,
+        analysis,
+        verifySamples,
+        action: actions.get(attempt.option.action),
+      })
+    if (!isRequest && hasRecovered(progress, verifySamples)) {
+      if (attempt?.phase === 'voting') await withdrawVote(app, attempt)
+      const idle =
+        attempt === undefined
+          ? incident
+          : endAttempt(incident, 'cancelled', { atMs, text: 'The action is no longer needed' })
+      return setStatus(idle, 'resolved', { atMs, text: 'The symptom has ended' })
+    }
+    if (attempt?.phase === 'voting')
+      return isRequest || progress.healthy === 0 ? this.#followVote(incident, attempt, atMs) : incident
+    if (attempt !== undefined || incident.status === 'dismissed') return incident
+    if (isRequest) return planRequest(incident, atMs)
+
+    const diagnosis = analysis.diagnoses.find(({ cause }) => keyOf(cause) === keyOf(incident.cause))
+    if (diagnosis === undefined) return incident
+    const history = await store.ref.ask('attempts')
+    const options = rankOptions(this.#service, diagnosis.cause, analysis, history)
+    const next = planRepair(incident, options, {
+      atMs,
+      mode: view.mode,
+      budget: view.budget,
+      cooldownMs,
+      history,
+      actions,
+    })
+    return next === incident ? incident : { ...next, ...diagnosis }
+  }
+
+  async #followVote(incident: Incident, attempt: Attempt, atMs: number): Promise<Incident> {
+    const { status, text } = await voteOn(this.#service.app, incident, attempt)
+    if (status === 'open') return incident.waitingFor === text ? incident : { ...incident, waitingFor: text }
+    const decided = { ...incident, waitingFor: undefined }
+    if (status === 'rejected') return endAttempt(decided, 'rejected', { atMs, text })
+    return updateAttempt(decided, { phase: 'approved' }, { atMs, event: 'approved', text })
+  }
+
+  /** After a failover the store starts in a worker thread, where a faulty actor could block it. */
+  async #placeStore(): Promise<void> {
+    if (this.#hasPlacedStore) return
+    const { admin } = this.#service.node
+    if ((await admin.actor(storePath))?.thread !== 0) await admin.move(storePath, { thread: 0 })
+    this.#hasPlacedStore = true
+  }
+
+  /** Appends the newest samples of the finding's series, if its node still has them. */
+  async #evidence({ node, series: name }: Finding, earlier?: SeriesData): Promise<SeriesData | undefined> {
+    if (name === undefined) return earlier
+    const recent = await this.#service.node
+      .lookup(monitor, stagePath(node, 'monitor'))
+      .ask('series', { name, count: evidenceSamples }, { timeoutMs: 2_000 })
+      .catch(() => undefined)
+    const start = recent?.times.findIndex((atMs) => atMs > (earlier?.times.at(-1) ?? 0)) ?? -1
+    if (recent === undefined || start === -1) return earlier
+    const join = (key: keyof SeriesData): number[] => [...(earlier?.[key] ?? []), ...recent[key].slice(start)]
+    return { times: join('times'), values: join('values'), scores: join('scores') }
+  }
+
+  /** A fault with one incident must not hold up the others. */
+  async #tolerate(step: () => Promise<unknown>): Promise<void> {
+    try {
+      await step()
+    } catch (error) {
+      if (!Fault.is(error)) throw error
+      this.#service.warn(`The planner will retry after ${error.code}`, error.message)
+    }
+  }
+}
+
+export const planner = defineStage('planner', (service) => new Planner(service))

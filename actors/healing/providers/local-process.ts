@@ -1,0 +1,87 @@
+// Starts, finds and stops the `troupe` processes of the local provider.
+import { execFile, spawn } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { waitFor } from '../timeout.ts'
+
+/** How long a node of the local provider may take to stop before it is killed. */
+const providerStopMsMax = 30_000
+
+const run = promisify(execFile)
+const isSource = import.meta.url.endsWith('.ts')
+const program = [
+  ...(isSource ? ['--conditions=troupe-source'] : []),
+  fileURLToPath(new URL(`../../../troupe.${isSource ? 'ts' : 'js'}`, import.meta.url)),
+]
+
+/** Leaves out the variables that identify this node. */
+function childEnv(): NodeJS.ProcessEnv {
+  const own = /^TROUPE_(CONFIG|APP|NAME|CLUSTER|DATA|JOURNAL|HTTP|LISTEN|ANNOUNCE|URL)$/
+  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !own.test(name)))
+}
+
+/** Returns the command's output. */
+export async function runTroupe(
+  args: readonly string[],
+  signal: AbortSignal,
+  input: string = '',
+): Promise<string> {
+  const running = run(process.execPath, [...program, ...args], { signal, env: childEnv() })
+  // The exit code reports a process that ends before it reads.
+  running.child.stdin?.on('error', () => undefined).end(input)
+  try {
+    return (await running).stdout
+  } catch (cause) {
+    throw new Error(`troupe ${args.slice(0, 2).join(' ')} failed: ${(cause as { stderr: string }).stderr}`, {
+      cause,
+    })
+  }
+}
+
+/** Returns the process ID. An attached process stops when its IPC channel closes, however this process ends. */
+export function startTroupe(
+  args: readonly string[],
+  logFile: string,
+  isAttached: boolean,
+): number | undefined {
+  const log = openSync(logFile, 'a', 0o600)
+  try {
+    const child = spawn(process.execPath, [...program, ...args], {
+      stdio: isAttached ? ['ignore', log, log, 'ipc'] : ['ignore', log, log],
+      detached: true,
+      env: childEnv(),
+    })
+    // The caller notices a failed start by the missing ID.
+    child.on('error', () => undefined).unref()
+    child.channel?.unref()
+    return child.pid
+  } finally {
+    closeSync(log)
+  }
+}
+
+/** Process IDs are reused, so the process must also have `argument` on its command line. */
+export async function isAlive(pid: number | undefined, argument: string): Promise<boolean> {
+  if (pid === undefined) return false
+  const line =
+    process.platform === 'linux'
+      ? readFile(`/proc/${pid}/cmdline`, 'utf8')
+      : run('ps', ['-ww', '-o', 'args=', '-p', String(pid)]).then(({ stdout }) => stdout)
+  return (await line.catch(() => '')).replaceAll('\0', ' ').includes(`${argument} `)
+}
+
+export async function stopProcess(
+  pid: number | undefined,
+  argument: string,
+  isGraceful: boolean,
+): Promise<void> {
+  const hasEnded = async (): Promise<boolean> => !(await isAlive(pid, argument))
+  for (const name of isGraceful ? ['SIGTERM', 'SIGKILL'] : ['SIGKILL']) {
+    if (pid === undefined || (await hasEnded())) return
+    process.kill(pid, name)
+    if (await waitFor(hasEnded, providerStopMsMax, new AbortController().signal)) return
+  }
+  throw new Error(`process ${pid} did not stop`)
+}

@@ -1,0 +1,63 @@
+// Actors that break on request, for the fault benchmark.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Fault, defineActor, defineApp, definePool } from 'troupe'
+
+export type Defect = 'leak' | 'hidden-leak' | 'hang' | 'slow' | 'block' | 'flood'
+
+export const service = defineActor('service', {
+  state: () => ({ defect: undefined as Defect | undefined, kept: new Map<number, Uint8Array>() }),
+  resources: { hidden: () => [] as number[][] },
+  on: {
+    inject: (self, defect: Defect) => void (self.state.defect = defect),
+    retained: (self) => self.state.kept.size + self.resources.hidden.length,
+    async work(self): Promise<void> {
+      const { defect, kept } = self.state
+      if (defect === 'leak') kept.set(kept.size, new Uint8Array(100_000))
+      if (defect === 'hidden-leak') self.resources.hidden.push(Array.from(new Float64Array(40_000)))
+      if (defect === 'block') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 80)
+      if (defect === 'flood')
+        for (let copy = 0; copy < 3; copy++) self.lookup(worker, 'sink').tell('work', 20)
+      if (defect === 'hang') await new Promise(() => {})
+      if (defect === 'slow') await sleep(200)
+    },
+    call: (self, path: string): Promise<unknown> =>
+      self.lookup(path).ask('work', undefined, { timeoutMs: 600_000 }),
+  },
+})
+
+export const worker = defineActor('worker', { on: { work: (_, ms: number) => sleep(ms) } })
+export const pool = definePool('pool', { worker, size: 1, routing: 'least-busy' })
+
+export const repository = defineActor('repository', {
+  durable: 'state',
+  state: () => ({}),
+  resources: { connection: () => ({ isOpen: true }) },
+  on: {
+    disconnect: (self) => void (self.resources.connection.isOpen = false),
+    work(self) {
+      if (!self.resources.connection.isOpen)
+        throw new Fault('connection-lost', 'The connection is closed', { hint: 'Reconnect.' })
+    },
+  },
+})
+
+export const parser = defineActor('parser', {
+  on: { parse: (_, text: string): unknown => JSON.parse(text) },
+})
+
+/** Once corrupted, it keeps crashing its child. */
+export const importer = defineActor('importer', {
+  state: () => ({ template: '{}' }),
+  started: (self) => void self.spawn(parser, { name: 'parser', backoff: { minMs: 10, maxMs: 20 } }),
+  on: {
+    corrupt: (self) => void (self.state.template = '{'),
+    work: (self) => self.forward(self.lookup(parser, `${self.path}/parser`), 'parse', self.state.template),
+  },
+})
+
+export const app = defineApp({
+  name: 'faulty',
+  requires: ['healing'],
+  actors: [service, worker, pool, repository, importer],
+  singletons: { parser },
+})

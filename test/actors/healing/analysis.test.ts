@@ -1,0 +1,127 @@
+// The detector, the forecaster, the leak rule and root-cause analysis.
+import fc from 'fast-check'
+import { AnomalyDetector, Forecaster, anomalyThreshold, scoreSeries } from 'troupe/healing'
+import { expect, test } from 'vitest'
+import { averageWeights } from '../../../actors/healing/analyze/forecaster.ts'
+import { diagnose } from '../../../actors/healing/analyze/root-cause.ts'
+import { History } from '../../../actors/healing/monitor/history.ts'
+import { metricFinding } from '../../../actors/healing/monitor/metric-rules.ts'
+import { simulate } from '../../../bench/healing/healthy-day.ts'
+import { estimateBytes } from '../../../node/admin/api/state-size.ts'
+
+const wave = (index: number) => 100 + 10 * Math.sin(index / 3)
+const series = (length: number, value: (index: number) => number) =>
+  Array.from({ length }, (_, index) => value(index))
+
+function historyOf(values: number[]) {
+  const history = new History()
+  return values.map((value, index) => history.add('s', index * 1_000, value)).at(-1)!
+}
+
+test.each([1e-9, 1, -1e12])('finds a spike and nothing else at scale %d', (scale) => {
+  const values = series(1_000, wave).with(700, 160).with(690, Number.NaN)
+  const scores = scoreSeries(values.map((value) => value * scale))
+  expect([...scores.keys()].filter((index) => scores[index] >= anomalyThreshold)).toEqual([700])
+})
+
+test('scores stay between 0 and 1 for any values and times', () => {
+  const property = fc.property(fc.array(fc.tuple(fc.double(), fc.double()), { minLength: 150 }), (points) => {
+    const detector = new AnomalyDetector({ warmup: 0 })
+    return points
+      .map(([value, atMs]) => detector.score(value, atMs))
+      .every((score) => score >= 0 && score <= 1)
+  })
+  fc.assert(property, { seed: 1, numRuns: 30 })
+})
+
+test('a node that imports averaged weights forecasts better than it did', () => {
+  const [trained, fresh] = [new Forecaster(), new Forecaster()]
+  Object.assign(fresh.trains, { shared: false, adapters: false })
+  const error = (model: Forecaster) =>
+    series(600, (index) => Math.abs(model.observe('load', wave(index))[7] - wave(index + 8)))
+      .slice(-100)
+      .reduce((a, b) => a + b)
+  const untrained = error(fresh)
+  expect(error(trained)).toBeLessThan(untrained / 4)
+  fresh.import(averageWeights([trained.export(), fresh.export()]))
+  expect(error(fresh)).toBeLessThan(0.8 * untrained)
+})
+
+test.each([
+  ['steady growth', (index) => index, true],
+  ['growth under a sawtooth', (index) => 2 * index + 40 * (index % 5), true],
+  ['one step', (index) => (index < 94 ? 1 : 100), false],
+  ['a cache that has filled', (index) => Math.min(index, 80), false],
+  ['a buffer that is flushed', (index) => index % 25, false],
+  ['growth that a restart ended', (index) => (index < 99 ? index : 0), false],
+])('judges %s', (_, value, isLeak) => {
+  expect(historyOf(series(100, value)).growth(0) !== undefined).toBe(isLeak)
+})
+
+test('a healthy hour opens no incident, and a slow leak in it is found', () => {
+  expect(simulate(4_000)).toEqual([])
+  expect(simulate(4_000, 5_000)).toEqual(['leak cache'])
+})
+
+test('an anomaly rule holds while the value stays unusual', () => {
+  const judge = (...tail: number[]) =>
+    metricFinding({ metric: 's', anomaly: true }, 'n1', 's', historyOf([...series(100, wave), ...tail]))
+  expect(judge(500, 500, Number.NaN, 500)).toMatchObject({ kind: 'metric' })
+  expect(judge(500, 500, 100)).toBeUndefined()
+})
+
+test('estimates state sizes through cycles, without calling getters', () => {
+  const state: any = { rows: new Map(series(10_000, Number).map((id) => [id, { text: 'x'.repeat(1_000) }])) }
+  state.self = state
+  Object.defineProperty(state, 'lazy', { enumerable: true, get: () => expect.unreachable() })
+  expect(estimateBytes(state) / 1e7).toBeCloseTo(1.1, 1)
+})
+
+function finding(kind: string, path: string, actor = {}): any {
+  const root = path.split('/')[0]
+  const facts = { path, root, parent: root === path ? null : root, callers: [], ...actor }
+  return {
+    kind,
+    subject: path,
+    summary: path,
+    node: 'n1',
+    severity: kind === 'backlog' ? 'warning' : 'critical',
+    isConfirmed: true,
+    actor: facts,
+  }
+}
+
+test.each([
+  [
+    'a chain of asks',
+    [
+      finding('backlog', 'a'),
+      finding('stuck', 'b', { callers: ['a'] }),
+      finding('stuck', 'c', { callers: ['b'] }),
+    ],
+    ['c'],
+  ],
+  [
+    'a deadlock',
+    [finding('stuck', 'a', { callers: ['b'] }), finding('stuck', 'b', { callers: ['a'] })],
+    ['b'],
+  ],
+  [
+    'a group restart',
+    [
+      finding('crash-loop', 's'),
+      finding('crash-loop', 's/a', { hasFailed: true }),
+      finding('crash-loop', 's/b'),
+    ],
+    ['s/a'],
+  ],
+  ['an overloaded pool', [finding('pool-overload', 'p'), finding('backlog', 'p/w')], ['p']],
+  [
+    'a stuck worker',
+    [finding('pool-overload', 'p'), finding('backlog', 'p/w'), finding('stuck', 'p/w')],
+    ['p/w'],
+  ],
+  ['unrelated problems', [finding('leak', 'a'), finding('errors', 'b')], ['b', 'a']],
+])('finds the root cause of %s', (_, findings, causes) => {
+  expect(diagnose(findings).map(({ cause }) => cause.subject)).toEqual(causes)
+})
