@@ -43,7 +43,7 @@ export const votedUpgrade = defineScenario({
             () => 0,
           ),
         )
-      }, 50)
+      }, 100)
       results.push(await decide(stage, 'healing upgrade', { release: 'v2' }, 'no'))
       results.push(await decide(stage, 'healing upgrade', { release: 'v2' }, 'yes'))
       results.push(await decide(stage, 'healing upgrade', { release: 'v3' }, 'yes'))

@@ -2,13 +2,16 @@
 import { Fault, appSettings, defineActor, defineApp, param } from 'troupe'
 
 export const quotes = defineActor('quotes', {
+  durable: 'state',
   state: () => ({ served: 0 }),
   on: {
-    quote(self) {
+    async quote(self) {
       const { build } = appSettings<{ build: string }>(self, 'quotes').config
       if (build === 'v2')
         throw new Fault('rate-missing', 'Cannot quote: v2 has a bug', { hint: 'Deploy v3.' })
-      return { build, served: ++self.state.served }
+      self.state.served++
+      await self.save()
+      return { build, served: self.state.served }
     },
   },
 })

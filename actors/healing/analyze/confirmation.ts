@@ -2,11 +2,12 @@
 import { keyOf } from '../finding.ts'
 import type { Finding, FindingKind } from '../finding.ts'
 
-/** Load comes in bursts, so these must last three times as long. */
+/** Load comes in bursts, and a paused node rejoins by itself, so these must last three times as long. */
 const transient: ReadonlySet<FindingKind> = new Set([
   'cpu-hog',
   'event-loop-lag',
   'link-slow',
+  'node-down',
   'node-overload',
   'cluster-overload',
 ])

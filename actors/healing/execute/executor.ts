@@ -1,9 +1,10 @@
 // The loop stage that runs and undoes approved actions. The start of each is durable before it changes anything.
 import { errorText } from '../error-text.ts'
-import { keyOf } from '../finding.ts'
+import { keyOf, regressions } from '../finding.ts'
 import { activeAttempt, endAttempt, updateAttempt } from '../incident.ts'
 import { defineStage } from '../stage.ts'
 import { withTimeout } from '../timeout.ts'
+import type { Analysis, Finding } from '../finding.ts'
 import type { Attempt, Incident } from '../incident.ts'
 import type { Service } from '../service.ts'
 import type { Stage } from '../stage.ts'
@@ -44,7 +45,8 @@ class Executor implements Stage {
     const { mode, open } = await store.view()
     if (mode === 'off')
       for (const controller of running.values()) controller.abort(new Error('healing was switched off'))
-    if (mode === 'off' || !isLeader || this.#service.latest === undefined) return
+    const { latest } = this.#service
+    if (mode === 'off' || !isLeader || latest === undefined) return
 
     const isExclusive = ({ option }: Attempt): boolean => actions.get(option.action)?.isExclusive === true
     const hasStarted = ({ id, phase }: Attempt): boolean =>
@@ -54,10 +56,11 @@ class Executor implements Stage {
       const attempt = activeAttempt(incident)
       if (attempt === undefined || running.has(attempt.id)) continue
       if (attempt.phase === 'approved') {
+        const { cause } = incident
+        const isWanted = cause.kind === 'request' || (mode === 'auto' && needsRepair(cause, latest, attempts))
         const isBlocked =
           isExclusive(attempt) && attempts.some((other) => isExclusive(other) && hasStarted(other))
-        if (!isBlocked && (mode === 'auto' || incident.cause.kind === 'request'))
-          this.#launch(incident, attempt)
+        if (!isBlocked && isWanted) this.#launch(incident, attempt)
       } else if (['running', 'undoing'].includes(attempt.phase) && !(await this.#runsElsewhere(attempt))) {
         this.#launch(incident, attempt)
       }
@@ -90,6 +93,16 @@ class Executor implements Stage {
 }
 
 export const executor = defineStage('executor', (service) => new Executor(service))
+
+/** A failure that began during an upgrade is left to its rollback, because a repair could hide it. */
+function needsRepair(cause: Finding, analysis: Analysis, active: readonly Attempt[]): boolean {
+  const isSame = (finding: Finding): boolean => keyOf(finding) === keyOf(cause)
+  const baseline = active.find(({ option }) => option.action === 'upgrade')?.baseline
+  return (
+    analysis.findings.some(isSame) &&
+    (baseline === undefined || !regressions(analysis, baseline.keys).some(isSame))
+  )
+}
 
 /** One phase of one attempt. The store rejects its writes if another node has taken the attempt over. */
 class Execution {
