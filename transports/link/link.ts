@@ -204,7 +204,7 @@ export class Link {
   }
 
   kill(to: Addressable, hops: number): void {
-    this.#signal(record.kill, { to, hops })
+    this.#signal(record.kill, { to, hops }, null)
   }
 
   reply(id: number, payload: unknown): void {
@@ -269,11 +269,7 @@ export class Link {
     return this.#ids?.homeOut(home, this.thread) ?? home
   }
 
-  #signal(
-    kind: number,
-    route: { to?: Addressable; id?: number; hops?: number },
-    payload: unknown = null,
-  ): void {
+  #signal(kind: number, route: { to?: Addressable; id?: number; hops?: number }, payload: unknown): void {
     if (this.#isClosed) return
     if (this.#signals.waiting >= linkSignalsWaitingMax) {
       this.wire.cut()

@@ -59,7 +59,7 @@ export class ControlHandler {
 
   async #answer(link: Link, id: number, [method, input]: [string, unknown]): Promise<void> {
     try {
-      link.reply(id, await this.#handler.call(link, method, input))
+      link.reply(id, (await this.#handler.call(link, method, input)) ?? null)
     } catch (error) {
       link.refuse(id, Fault.wrap(error, 'call-failed', `Cannot run "${method}" in another thread`))
     }
