@@ -19,16 +19,12 @@ export const pipeline = defineScenario({
   summary: 'The node that loads a table is killed, and no row is lost or duplicated.',
   nodes: 3,
   isDurable: true,
+  modes: ['local'],
   acts: ['kill'],
   config: { pipelines: { files: folder, artifacts: join(folder, 'artifacts') } },
   promise,
 
   async play(stage) {
-    if (stage.mode !== 'local') {
-      throw new Fault('scenario-invalid', 'This scenario needs real files and processes', {
-        hint: 'Add --mode local.',
-      })
-    }
     using cleanup = new DisposableStack()
     cleanup.defer(() => rmSync(folder, { recursive: true, force: true }))
     const call = (verb: string, input = {}) =>

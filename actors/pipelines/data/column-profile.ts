@@ -27,6 +27,9 @@ export class ColumnProfile {
   readonly declared: string | undefined
   readonly #matches = new Map<Notation, number>()
   #example: string | undefined
+  readonly #firstValues: string[] = []
+  /** The value that ruled out the last notation. */
+  #misfit: string | undefined
   #fitsDouble = true
   #fitsBigint = true
   readonly #digits = { '.': { whole: 0, scale: 0 }, ',': { whole: 0, scale: 0 } }
@@ -54,6 +57,7 @@ export class ColumnProfile {
   add(text: string | null): void {
     if (text === null) return
     this.hasText = true
+    if (this.#firstValues.length < 20) this.#firstValues.push(text.trim())
     if (!this.isOpen) return
     const value = text.trim()
     if (nullWords.includes(value)) return
@@ -66,6 +70,17 @@ export class ColumnProfile {
       } else if (this.declared === undefined) this.#matches.delete(notation)
     }
     if (isNumber) this.#measure(value)
+    if (this.#matches.size === 0) this.#misfit = value
+  }
+
+  /** Whether a column of a file is text although most values are amounts or dates. Codes with leading zeros do not count. */
+  get isNearlyTyped(): boolean {
+    if (this.#misfit === undefined || this.plan.families !== undefined || /^[+0]\d/.test(this.#misfit))
+      return false
+    const bare = this.#firstValues.map((value) => value.normalize('NFKC').replace(/ ?[\p{Sc}%] ?/u, ''))
+    return (
+      bare.filter((value) => notations.some(({ pattern }) => pattern.test(value))).length > bare.length / 2
+    )
   }
 
   /** The conventions that the values could follow. Two mean that the column is ambiguous on its own. */
@@ -82,6 +97,12 @@ export class ColumnProfile {
    * @param usualDecimal decides values such as `1.234` that contain this separator
    */
   choose(evidence: Conventions, usualDecimal: string): { notation: Notation; type: string } | undefined {
+    // IPv4 addresses can look like numbers with thousands separators.
+    if (
+      this.declared === undefined &&
+      this.#firstValues.every((value) => /^\d{1,3}(\.[12]\d\d){3}$/.test(value))
+    )
+      return undefined
     let best = this.#best()
     for (const kind of ['decimal', 'dateOrder'] as const) {
       if (this.conventions(kind).length < 2) continue

@@ -101,7 +101,8 @@ export function requireColumn(columns: readonly Column[], name: string): Column 
 /** Names blank columns and numbers repeated ones. DuckDB compares names without case. */
 export function uniqueNames(names: readonly (string | null)[]): string[] {
   checkColumnCount(names.length)
-  const used = new Set<string>()
+  // A column of this name would hide the row numbers of a Parquet file.
+  const used = new Set(['file_row_number'])
   return names.map((given, index) => {
     const base = given === null || given === '' ? `column${index + 1}` : given
     let name = base

@@ -103,8 +103,8 @@ export const notations: readonly Notation[] = [
   ...localDates(`\\d{4}[./]${month}[./]${day}`, ['%Y %m %d']),
   ...localDates(`${day}[-./]${month}[-./]\\d{4}`, ['%d %m %Y'], 'day-first'),
   ...localDates(`${month}[-/]${day}[-/]\\d{4}`, ['%m %d %Y'], 'month-first'),
-  ...localDates(`${day}[-/]${month}[-/]\\d\\d`, ['%d %m %y'], 'day-first'),
-  ...localDates(`${month}[-/]${day}[-/]\\d\\d`, ['%m %d %y'], 'month-first'),
+  ...localDates(`${day}/${month}/\\d\\d`, ['%d %m %y'], 'day-first'),
+  ...localDates(`${month}/${day}/\\d\\d`, ['%m %d %y'], 'month-first'),
   ...localDates(`${day}[- ]${monthName}[- ]\\d{4}`, ['%d %b %Y', '%d %B %Y']),
   ...localDates(`${monthName} ${day},? \\d{4}`, ['%b %d %Y', '%B %d %Y']),
 ]

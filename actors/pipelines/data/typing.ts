@@ -49,6 +49,21 @@ export async function typeColumns(
     (plan) => new ColumnProfile(plan, (types.get(plan.name) ?? types.get('*'))?.toUpperCase(), options),
   )
 
+  const table = await convert(workspace, relation, profiles, options)
+  for (const { plan } of profiles.filter(({ isNearlyTyped }) => isNearlyTyped)) {
+    workspace.log(
+      `${quoteName(plan.name)} is read as text, because it has units or values that are not numbers or dates`,
+    )
+  }
+  return table
+}
+
+async function convert(
+  workspace: Workspace,
+  relation: string,
+  profiles: readonly ColumnProfile[],
+  options: TypingOptions,
+): Promise<Table> {
   await examine(workspace, `${relation} LIMIT ${sampleRows}`, profiles)
   try {
     return await convertOrFail(workspace, relation, conversionsOf(profiles, options))

@@ -111,8 +111,11 @@ async function detectDialect(workspace: Workspace, file: string, options: Format
   const unused = [',', ';', '\t'].find((candidate) => !head.includes(candidate)) ?? '\u001F'
   const delimiter =
     options.delimiter?.replace('\\t', '\t') ?? announced?.[1] ?? ranked[0]?.candidate ?? unused
-  const later = sample(delimiter).flatMap((row) => row.slice(1, 2))
-  const isPadded = delimiter !== '\t' && later.length > 0 && later.every((cell) => cell.startsWith(' '))
+  const later = sample(delimiter)
+    .flatMap((row) => row.slice(1))
+    .filter(isFilled)
+  const padded = later.filter((cell) => cell.startsWith(' '))
+  const isPadded = delimiter !== '\t' && later[0] === padded[0] && padded.length > later.length / 2
   return { delimiter, isPadded, layout: findLayout(workspace, sample(delimiter, isPadded), options) }
 }
 

@@ -21,17 +21,24 @@ export const xlsx: Format = {
     const sample = rows.slice(0, 100 + (options.skipRows ?? 0)).map(({ cells }) => cells)
     const layout = findLayout(workspace, sample, options)
     const spool = workspace.spool()
-    const numeric = new Set<number>()
-    for await (const { values, cells } of bodyRows(workspace, rows.slice(layout.start), options)) {
-      spool.add(cells)
-      for (const [position, value] of values.entries()) {
-        if (typeof value === 'object' && value !== null && 'digits' in value) numeric.add(position)
-      }
+    const body = await Array.fromAsync(bodyRows(workspace, rows.slice(layout.start), options))
+    const isNumeric = layout.names.map((_, position) =>
+      body.every(({ values }) => isNumber(values[position]) || (values[position] ?? null) === null),
+    )
+    for (const { values, cells } of body) {
+      // Among text cells, a fourth decimal keeps the number 1.234 from being read as thousands.
+      const isMixed = (position: number): boolean =>
+        isNumeric[position] === false && isNumber(values[position])
+      spool.add(
+        cells.map((text, position) =>
+          text !== null && isMixed(position) ? text.replace(/\.\d{3}$/, '$&0') : text,
+        ),
+      )
     }
     const { relation, kept } = await dropEmptyColumns(workspace, spool.relation(layout.names.length), layout)
     const plans = kept.map(({ name, position }) => ({
       name,
-      families: numeric.has(position) ? (['number'] as const) : undefined,
+      families: isNumeric[position] === true ? (['number'] as const) : undefined,
     }))
     return typeColumns(workspace, relation, plans, options)
   },
@@ -88,6 +95,10 @@ async function readSheet(
   }
   if (name === undefined && sheets.length > 1) workspace.log(`Reading sheet "${chosen.sheet}" of ${names}`)
   return chosen.data as unknown as SheetCell[][]
+}
+
+function isNumber(value: SheetCell | undefined): boolean {
+  return typeof value === 'object' && value !== null && 'digits' in value
 }
 
 function textOf(value: SheetCell): string | null {

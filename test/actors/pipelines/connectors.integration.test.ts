@@ -148,6 +148,22 @@ describe('postgres', () => {
     expect(typed?.foreignKeys).toEqual([{ columns: ['id'], table: 'parent', references: ['id'] }])
   })
 
+  serverTest('loads several slices in one transaction', async (connection, { query }) => {
+    await query('CREATE TABLE sliced (id bigint CHECK (id < 130000))')
+    const load = (rows: number) =>
+      project().run({
+        tasks: {
+          a: { sql: `SELECT range AS id FROM range(${rows})` },
+          b: { inputs: ['a'], write: { ...connection, table: 'sliced', mode: 'append' } },
+        },
+      })
+    expect((await load(250_000)).fault?.message).toContain('check constraint')
+    await load(130_000)
+    expect(await query('SELECT count(*), count(DISTINCT id) AS ids FROM sliced')).toEqual([
+      { count: '130000', ids: '130000' },
+    ])
+  })
+
   serverTest('does not let a source query write', async (connection, { query }) => {
     await query('CREATE SEQUENCE counter')
     await expect(project().read({ ...connection, query: `SELECT nextval('counter')` })).rejects.toThrow(

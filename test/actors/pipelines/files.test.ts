@@ -56,6 +56,16 @@ test.each(['utf8', 'latin1'] as const)(
   },
 )
 
+test('keeps codes as text, and reports amounts that stay text', async () => {
+  const { rows, logs } = await read(
+    'ip, sort, code, name, price\n192.168.100.200, 20-11-45, 12E3,"Lee, A", $5',
+  )
+  expect(rows).toEqual([
+    { ip: '192.168.100.200', sort: '20-11-45', code: '12E3', name: 'Lee, A', price: '$5' },
+  ])
+  expect(logs).toEqual([expect.stringContaining('"price" is read as text')])
+})
+
 test('rejects rows of the wrong width or type, with reasons', async () => {
   const { rows, rejected } = await read('id,n\n1,N/A\n2,2,2\n3,1.5\n4,many\n5,007\n', {
     types: { n: 'INTEGER' },
@@ -99,6 +109,18 @@ test('finds the table in a workbook', async () => {
     { data, sheet: 'Data', dateFormat: 'dd.mm.yyyy' },
   ]).toBuffer()
   expect((await read(bytes, {}, 'a.xlsx')).rows).toEqual(expected)
+})
+
+test('reads workbook columns that mix numbers and text', async () => {
+  const bytes = await writeWorkbook([
+    ['a', 'b'],
+    [1.234, 1.234],
+    ['(1,000.5)', '5,5'],
+  ]).toBuffer()
+  expect((await read(bytes, {}, 'a.xlsx')).rows).toEqual([
+    { a: 1.234, b: '1.2340' },
+    { a: -1000.5, b: '5,5' },
+  ])
 })
 
 test('never writes text as a formula', async () => {

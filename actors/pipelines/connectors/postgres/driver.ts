@@ -1,5 +1,6 @@
 // Reads and writes PostgreSQL tables with COPY.
 import { createReadStream } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
 import { Fault } from 'troupe'
 import { familyOf, isInteger, nameList, quoteName, quoteText, scan, toText } from '../../data/columns.ts'
@@ -159,15 +160,32 @@ function postgresType(type: string): string {
   return { DOUBLE: 'double precision', FLOAT: 'real', BLOB: 'bytea' }[type] ?? 'text'
 }
 
+/** One Parquet row group. */
+const sliceRows = 122_880
+
 async function copyIn(workspace: Workspace, client: Client, target: string, table: Table): Promise<void> {
   const { default: copy } = await loadLibrary('pg-copy-streams', () => import('pg-copy-streams'))
-  const file = workspace.file('csv')
   // Unquoted, a lone `\.` would end the data.
   const quoting = table.columns.length === 1 ? ', FORCE_QUOTE *' : ''
-  await workspace.query(`COPY (SELECT ${table.columns.map(toText).join(', ')} FROM ${scan(table)})
-    TO ${quoteText(file)} (FORMAT csv, HEADER false${quoting})`)
-  const stream = client.query(
-    copy.from(`COPY ${target} (${nameList(table.columns)}) FROM STDIN (FORMAT csv)`),
-  )
-  await pipeline(createReadStream(file, { highWaterMark: 1024 * 1024 }), stream)
+  async function send(file: string): Promise<void> {
+    const stream = client.query(
+      copy.from(`COPY ${target} (${nameList(table.columns)}) FROM STDIN (FORMAT csv)`),
+    )
+    await pipeline(createReadStream(file, { highWaterMark: 1024 * 1024 }), stream)
+    await rm(file)
+  }
+  // DuckDB formats the next slice while PostgreSQL loads the previous one.
+  let sending = Promise.resolve()
+  for (let start = 0; start < table.rows; start += sliceRows) {
+    const file = workspace.file('csv')
+    const formatting =
+      workspace.query(`COPY (SELECT ${table.columns.map(toText).join(', ')} FROM ${scan(table)}
+      WHERE file_row_number BETWEEN ${start} AND ${start + sliceRows - 1})
+      TO ${quoteText(file)} (FORMAT csv, HEADER false${quoting})`)
+    // Both must have ended before an error closes the workspace.
+    await Promise.allSettled([sending, formatting])
+    await Promise.all([sending, formatting])
+    sending = send(file)
+  }
+  await sending
 }
