@@ -1,0 +1,56 @@
+// Declares the gateway app.
+import { defineApp } from 'troupe'
+import { relay, relayPath, runningGateways } from './chat.ts'
+import { commands } from './commands.ts'
+import { Gateway } from './gateway.ts'
+import { keyStore, keyStorePath } from './keys/key-store.ts'
+import { addRoutes } from './routes.ts'
+import { gatewayStatus } from './status.ts'
+import type { App } from 'troupe'
+
+const counter = (name: string, help: string, value: number) => ({
+  name: `gateway_${name}_total`,
+  help,
+  type: 'counter' as const,
+  values: [{ value }],
+})
+
+export const app: App = defineApp({
+  name: 'gateway',
+  summary: 'Route model calls with fallback, budgets, redaction and caching.',
+  requires: ['identity'],
+  singletons: { [keyStorePath]: keyStore },
+  perNode: { [relayPath]: { definition: relay, place: 'main' } },
+  config: async () => (await import('./config.ts')).schema,
+  start(context): Gateway {
+    const gateway = new Gateway(context)
+    runningGateways.set(context.dataDir, gateway)
+    return gateway
+  },
+  async stop({ state, dataDir }) {
+    runningGateways.delete(dataDir)
+    await state.stop()
+  },
+  commands,
+  routes: (http, { state }) => addRoutes(http, state),
+  metrics({ state }) {
+    const { totals, targets } = gatewayStatus(state)
+    return [
+      counter('requests', 'Model requests.', totals.requests),
+      counter('failures', 'Model requests that failed or were refused.', totals.failures),
+      counter('cache_hits', 'Responses from the cache.', totals.exactHits + totals.semanticHits),
+      counter('tokens', 'Input and output tokens.', totals.tokens),
+      counter('spent_dollars', 'Spend at the configured prices.', totals.spentUsd),
+      {
+        name: 'gateway_circuit_open',
+        help: 'Whether calls to a target are paused.',
+        type: 'gauge',
+        values: targets.map(({ alias, provider, model, circuit }) => ({
+          labels: { alias, provider, model },
+          value: Number(circuit === 'open'),
+        })),
+      },
+    ]
+  },
+  pages: [{ id: 'gateway', title: 'LLM gateway', role: 'view' }],
+})

@@ -1,0 +1,10 @@
+// An LLM gateway with the OpenAI and Anthropic APIs, fallback, budgets, redaction and caching.
+export { app } from './app.ts'
+export { chat } from './chat.ts'
+export { startScriptedProvider } from './scripted-provider.ts'
+export type { ChatOptions, ChatResult } from './chat.ts'
+export type { GatewayConfig } from './config.ts'
+export type { KeyInfo } from './keys/key-store.ts'
+export type { ChatMessage, ChatPart, ChatRequest, ToolCall } from './protocol/types.ts'
+export type { ProviderScript, ScriptedProvider, ScriptedReply } from './scripted-provider.ts'
+export type { GatewayStatus } from './status.ts'

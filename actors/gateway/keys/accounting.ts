@@ -1,0 +1,145 @@
+// The state machine for rate limits and budgets. Amounts are whole nanodollars.
+// Invariant: a reservation is granted only if spent + reserved stays within the budget.
+
+export const nanosPerUsd = 1e9
+/** The duration of a gateway request, including fallbacks and streaming. */
+export const modelRequestMsMax = 600_000
+/** After this time, a reservation's node is assumed lost and the whole amount is charged. */
+const reservationMs = modelRequestMsMax + 120_000
+
+/** Fixed at creation, so that nodes can cache it. */
+export interface KeyPolicy {
+  readonly name: string
+  readonly tenant: string
+  /** Empty allows all models. */
+  readonly models: readonly string[]
+  readonly redact: boolean
+  readonly cache: 'off' | 'exact' | 'semantic'
+}
+
+export interface KeyLimits {
+  budgetUsd?: number | undefined
+  period?: 'total' | 'day' | 'month' | undefined
+  requestsPerMinute?: number | undefined
+  isRevoked?: boolean | undefined
+}
+
+export interface Account {
+  readonly policy: KeyPolicy
+  limits: KeyLimits
+  /** The latest UTC date with activity, as YYYY-MM-DD. */
+  day: string
+  spent: { total: number; month: number; day: number }
+  reserved: number
+  requests: number
+  tokens: number
+  /** A leaky bucket of recent requests. */
+  bucket: { level: number; atMs: number }
+}
+
+/** A null amount means that the model has no price. */
+export type Reservation = readonly [id: number, key: string, amount: number | null]
+export type Settlement = readonly [id: number, amount: number, tokens: number]
+/** A number is the time in milliseconds until the rate limit allows a request. */
+export type Decision = 'unlimited' | 'budgeted' | 'revoked' | 'over-budget' | 'unpriced' | number
+
+export interface Batch {
+  readonly sender: string
+  readonly sequence: number
+  readonly reserve: readonly Reservation[]
+  readonly settle: readonly Settlement[]
+}
+
+interface Sender {
+  sequence: number
+  atMs: number
+  decisions: Decision[]
+  readonly open: Map<number, { key: string; amount: number; atMs: number }>
+}
+
+export interface Accounts {
+  readonly version: 1
+  readonly keys: Map<string, Account>
+  readonly namesByHash: Map<string, string>
+  readonly senders: Map<string, Sender>
+}
+
+export function newAccount(policy: KeyPolicy, limits: KeyLimits): Account {
+  return {
+    policy,
+    limits,
+    day: '',
+    spent: { total: 0, month: 0, day: 0 },
+    reserved: 0,
+    requests: 0,
+    tokens: 0,
+    bucket: { level: 0, atMs: 0 },
+  }
+}
+
+export function dayOf(atMs: number): string {
+  return new Date(atMs).toISOString().slice(0, 10)
+}
+
+/** Periods never go backwards, even after a failover to a node with a slower clock. */
+export function spentOn({ spent, day: lastDay }: Account, day: string): Account['spent'] {
+  if (day <= lastDay) return spent
+  return { total: spent.total, month: lastDay.startsWith(day.slice(0, 7)) ? spent.month : 0, day: 0 }
+}
+
+export function applyBatch(state: Accounts, batch: Batch & { atMs: number }): void {
+  const { atMs, sequence } = batch
+  const day = dayOf(atMs)
+  const close = ({ open }: Sender, [id, amount, tokens]: Settlement) => {
+    const held = open.get(id)
+    const account = held && state.keys.get(held.key)
+    if (held === undefined || account === undefined) return
+    open.delete(id)
+    const spent = spentOn(account, day)
+    account.spent = { total: spent.total + amount, month: spent.month + amount, day: spent.day + amount }
+    if (day > account.day) account.day = day
+    account.reserved -= held.amount
+    account.tokens += tokens
+  }
+  const sender: Sender = {
+    sequence,
+    atMs,
+    decisions: [],
+    open: state.senders.get(batch.sender)?.open ?? new Map<number, never>(),
+  }
+  state.senders.set(batch.sender, sender)
+  for (const settlement of batch.settle) close(sender, settlement)
+  for (const [name, other] of state.senders) {
+    for (const [id, held] of other.open) {
+      if (held.atMs + reservationMs > atMs) break
+      close(other, [id, held.amount, 0])
+    }
+    if (other.open.size === 0 && other.atMs + reservationMs < atMs) state.senders.delete(name)
+  }
+  for (const [id, key, amount] of batch.reserve) {
+    const decision = admit(state.keys.get(key), amount, atMs, day)
+    if (decision === 'unlimited' || decision === 'budgeted')
+      sender.open.set(id, { key, amount: amount ?? 0, atMs })
+    sender.decisions.push(decision)
+  }
+}
+
+function admit(account: Account | undefined, amount: number | null, atMs: number, day: string): Decision {
+  if (account === undefined || account.limits.isRevoked) return 'revoked'
+  const { budgetUsd, period = 'total', requestsPerMinute } = account.limits
+  if (budgetUsd !== undefined) {
+    if (amount === null) return 'unpriced'
+    if (spentOn(account, day)[period] + account.reserved + amount > Math.round(budgetUsd * nanosPerUsd))
+      return 'over-budget'
+  }
+  if (requestsPerMinute !== undefined) {
+    const intervalMs = 60_000 / requestsPerMinute
+    const elapsedMs = Math.max(0, atMs - account.bucket.atMs)
+    const level = Math.max(0, Math.min(account.bucket.level, requestsPerMinute) - elapsedMs / intervalMs) + 1
+    if (level > requestsPerMinute) return Math.ceil((level - requestsPerMinute) * intervalMs)
+    account.bucket = { level, atMs: account.bucket.atMs + elapsedMs }
+  }
+  account.reserved += amount ?? 0
+  account.requests++
+  return budgetUsd === undefined ? 'unlimited' : 'budgeted'
+}

@@ -1,0 +1,140 @@
+// A node's access to the key store. Concurrent reservations and settlements share one durable write.
+import { hash, randomBytes, randomUUID } from 'node:crypto'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { Fault } from 'troupe'
+import { retryUnavailable } from 'troupe/identity'
+import { nanosPerUsd } from './accounting.ts'
+import type { Log, RefOf } from 'troupe'
+import type { Decision, KeyLimits, KeyPolicy, Reservation, Settlement } from './accounting.ts'
+import type { KeyInfo, keyStore } from './key-store.ts'
+
+/** A settlement waits this long for a reservation to share a write with. */
+const settleDelayMs = 20
+
+export class KeyClient {
+  readonly #store: RefOf<typeof keyStore>
+  readonly #log: Log
+  readonly #signal: AbortSignal
+  readonly #sender = randomUUID()
+  readonly #policies = new Map<string, KeyPolicy>()
+  readonly #waiting: { reservation: Reservation; result: PromiseWithResolvers<Decision> }[] = []
+  readonly #settlements: Settlement[] = []
+  #lastId = 0
+  #flushing: Promise<void> | undefined
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(store: RefOf<typeof keyStore>, log: Log, signal: AbortSignal) {
+    this.#store = store
+    this.#log = log
+    this.#signal = signal
+  }
+
+  /** Returns the secret. Only its hash is stored. */
+  async create(policy: KeyPolicy, limits: KeyLimits): Promise<string> {
+    const secret = `tg-${randomBytes(24).toString('hex')}`
+    await retryUnavailable(
+      () => this.#store.ask('create', { hash: hash('sha256', secret), policy, limits }),
+      this.#signal,
+    )
+    return secret
+  }
+
+  async update(name: string, changes: KeyLimits): Promise<void> {
+    const limits = Object.fromEntries(Object.entries(changes).filter(([, value]) => value !== undefined))
+    await retryUnavailable(() => this.#store.ask('update', { name, limits }), this.#signal)
+  }
+
+  async list(): Promise<KeyInfo[]> {
+    // Under load, flushing never ends and the figures are current anyway.
+    if (this.#flushing === undefined) await this.flush()
+    return retryUnavailable(() => this.#store.ask('list'), this.#signal)
+  }
+
+  /** Revocation is checked by `reserve`, so it takes effect on every node at once. */
+  async authenticate(secret: string): Promise<KeyPolicy> {
+    if (!/^tg-[\da-f]{48}$/.test(secret)) throw refusal('revoked', 0)
+    const digest = hash('sha256', secret)
+    const policy =
+      this.#policies.get(digest) ??
+      (await retryUnavailable(() => this.#store.ask('find', digest), this.#signal))
+    if (policy === undefined) throw refusal('revoked', 0)
+    this.#policies.set(digest, policy)
+    return policy
+  }
+
+  async reserve(key: string, amount: number | null): Promise<{ id: number; hasBudget: boolean }> {
+    const id = ++this.#lastId
+    const result = Promise.withResolvers<Decision>()
+    this.#waiting.push({ reservation: [id, key, amount], result })
+    void this.flush()
+    const decision = await result.promise
+    if (decision !== 'unlimited' && decision !== 'budgeted') throw refusal(decision, amount ?? 0)
+    return { id, hasBudget: decision === 'budgeted' }
+  }
+
+  settle(...settlement: Settlement): void {
+    this.#settlements.push(settlement)
+    if (this.#timer !== undefined) return
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined
+      void this.flush()
+    }, settleDelayMs).unref()
+  }
+
+  flush(): Promise<void> {
+    return (this.#flushing ??= this.#sendAll())
+  }
+
+  async #sendAll(): Promise<void> {
+    await nextTurn()
+    while (this.#waiting.length + this.#settlements.length > 0) {
+      const waiting = this.#waiting.splice(0)
+      const batch = {
+        sender: this.#sender,
+        sequence: ++this.#lastId,
+        reserve: waiting.map(({ reservation }) => reservation),
+        settle: this.#settlements.splice(0),
+      }
+      try {
+        const decisions = await retryUnavailable(() => this.#store.ask('account', batch), this.#signal)
+        waiting.forEach(({ result }, index) => result.resolve(decisions[index] ?? 'revoked'))
+      } catch (error) {
+        this.#log.warn(`Cannot record gateway usage: ${String(error)}`)
+        for (const { result } of [...waiting, ...this.#waiting.splice(0)]) result.reject(error)
+        // The batch may have been applied. Settling is idempotent, so the next batch covers both cases.
+        this.#settlements.push(...batch.settle, ...batch.reserve.map(([id]): Settlement => [id, 0, 0]))
+        break
+      }
+    }
+    this.#flushing = undefined
+  }
+}
+
+function refusal(decision: Decision, amount: number): Fault {
+  if (typeof decision === 'number') {
+    return new Fault('gateway-rate-limited', "The key's rate limit is reached", {
+      hint: 'Retry after the time in Retry-After.',
+      details: { status: 429, retryAfterMs: decision },
+    })
+  }
+  if (decision === 'over-budget') {
+    return new Fault(
+      'gateway-budget-exceeded',
+      `The key's remaining budget does not cover this request, which can cost $${amount / nanosPerUsd}`,
+      {
+        hint: 'Lower max_tokens, or raise the budget with: troupe gateway key update',
+        details: { status: 402 },
+      },
+    )
+  }
+  if (decision === 'unpriced') {
+    return new Fault('model-price-missing', 'A key with a budget cannot use a model that has no price', {
+      hint: "Set price on each of the model's targets; it may be zero.",
+      details: { status: 403 },
+    })
+  }
+  return new Fault('gateway-key-denied', 'The API key is missing, unknown or revoked', {
+    hint: 'Create one with: troupe gateway key create NAME',
+    details: { status: 401 },
+  })
+}

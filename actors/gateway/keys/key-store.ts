@@ -1,0 +1,103 @@
+// The durable singleton that holds every key's limits and spend.
+import { Fault, defineActor } from 'troupe'
+import { applyBatch, dayOf, nanosPerUsd, newAccount, spentOn } from './accounting.ts'
+import type { Accounts, Batch, Decision, KeyLimits, KeyPolicy } from './accounting.ts'
+
+export const keyStorePath = 'gateway/keys'
+/** Gateway keys in a cluster, including revoked ones. */
+const gatewayKeysMax = 10_000
+/** Pays for the playground and for actors. It has no secret, so HTTP clients cannot use it. */
+export const internalKey: KeyPolicy = {
+  name: 'internal',
+  tenant: ':internal',
+  models: [],
+  redact: false,
+  cache: 'exact',
+}
+
+export interface KeyInfo extends KeyPolicy, KeyLimits {
+  readonly spentUsd: number
+  readonly reservedUsd: number
+  readonly requests: number
+  readonly tokens: number
+}
+
+interface NewKey {
+  readonly hash: string
+  readonly policy: KeyPolicy
+  readonly limits: KeyLimits
+}
+
+interface Update {
+  readonly name: string
+  readonly limits: KeyLimits
+}
+
+export const keyStore = defineActor('gateway-keys', {
+  state: (): Accounts => ({
+    version: 1,
+    keys: new Map([[internalKey.name, newAccount(internalKey, {})]]),
+    namesByHash: new Map(),
+    senders: new Map(),
+  }),
+  events: {
+    created(state, { hash, policy, limits }: NewKey) {
+      state.keys.set(policy.name, newAccount(policy, limits))
+      state.namesByHash.set(hash, policy.name)
+    },
+    updated(state, { name, limits }: Update) {
+      const account = state.keys.get(name)
+      if (account) account.limits = { ...account.limits, ...limits }
+    },
+    accounted: applyBatch,
+  },
+  snapshots: { deletesEvents: true },
+  on: {
+    async create(self, key: NewKey): Promise<void> {
+      const { keys, namesByHash } = self.state
+      if (namesByHash.has(key.hash)) return
+      if (keys.has(key.policy.name) || keys.size >= gatewayKeysMax) {
+        const problem = keys.has(key.policy.name) ? 'the name is taken' : `there are ${keys.size} keys`
+        throw new Fault('gateway-key-invalid', `Cannot create the key "${key.policy.name}": ${problem}`, {
+          hint: 'List the keys with: troupe gateway key ls',
+          details: { status: 409 },
+        })
+      }
+      await self.persist('created', key)
+    },
+    async update(self, update: Update): Promise<void> {
+      if (!self.state.keys.has(update.name)) {
+        throw new Fault('gateway-key-invalid', `There is no key "${update.name}"`, {
+          hint: 'List the keys with: troupe gateway key ls',
+          details: { status: 404 },
+        })
+      }
+      await self.persist('updated', update)
+    },
+    /** A retried batch gets its original decisions. */
+    async account(self, { sender, sequence, reserve, settle }: Batch): Promise<Decision[]> {
+      if (sequence > (self.state.senders.get(sender)?.sequence ?? 0))
+        await self.persist('accounted', {
+          sender,
+          sequence,
+          reserve: [...reserve],
+          settle: [...settle],
+          atMs: self.now(),
+        })
+      return self.state.senders.get(sender)?.decisions ?? []
+    },
+    find: ({ state }, hash: string): KeyPolicy | undefined =>
+      state.keys.get(state.namesByHash.get(hash) ?? '')?.policy,
+    list(self): KeyInfo[] {
+      const day = dayOf(self.now())
+      return Array.from(self.state.keys.values(), (account) => ({
+        ...account.policy,
+        ...account.limits,
+        spentUsd: spentOn(account, day)[account.limits.period ?? 'total'] / nanosPerUsd,
+        reservedUsd: account.reserved / nanosPerUsd,
+        requests: account.requests,
+        tokens: account.tokens,
+      }))
+    },
+  },
+})

@@ -1,0 +1,65 @@
+// Tries targets in order until one responds, and updates their circuit breakers.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Fault } from 'troupe'
+import { badResponse, statusOf } from '../protocol/errors.ts'
+import { Attempt } from './attempt.ts'
+import type { Call } from './attempt.ts'
+import type { Target } from './routing.ts'
+
+/** The longest pause before the gateway tries a model's targets a second time. */
+const fallbackWaitMsMax = 2_000
+
+/** `onCurrent` gets the attempt to charge for, and undefined when that attempt failed without output. */
+export async function callWithFallback(
+  call: Call,
+  targets: readonly Target[],
+  onCurrent: (attempt?: Attempt) => void,
+): Promise<string> {
+  const usable = new Set(targets)
+  const waitMs = () => Math.min(...Array.from(usable, ({ breaker }) => breaker.waitMs))
+  for (let round = 0; round < 2 && waitMs() <= fallbackWaitMsMax; round++) {
+    if (round > 0) await sleep(waitMs() + 50 + Math.random() * 100, undefined, { signal: call.signal })
+    for (const target of usable) {
+      call.signal.throwIfAborted()
+      let attempt: Attempt
+      try {
+        attempt = new Attempt(call, target)
+      } catch (error) {
+        usable.delete(target)
+        if (usable.size === 0) throw error
+        continue
+      }
+      if (!target.breaker.tryAcquire()) continue
+      target.health.requests++
+      onCurrent(attempt)
+      try {
+        const text = await attempt.run()
+        target.breaker.succeed()
+        return text
+      } catch (error) {
+        call.signal.throwIfAborted()
+        if (!attempt.hasOutput) onCurrent()
+        const fault = Fault.is(error)
+          ? error
+          : badResponse((error as { code?: string }).code ?? 'it is malformed')
+        if (fault.code === 'model-request-rejected') throw fault
+        target.breaker.fail(statusOf(fault) === 429, fault.details?.['retryAfterMs'] as number | undefined)
+        target.health.failures++
+        target.health.lastError = fault.message
+        if (attempt.hasOutput) throw fault
+      }
+    }
+  }
+  const reasons = Array.from(usable, ({ provider, health }) => `${provider.name}: ${health.lastError}`)
+  throw new Fault(
+    'model-unavailable',
+    `No provider of "${call.body.model}" is available (${reasons.join('; ')})`,
+    {
+      hint: 'Retry later, or check the providers with: troupe gateway status',
+      details: {
+        status: [...usable].every(({ breaker }) => breaker.isRateLimited) ? 429 : 503,
+        retryAfterMs: waitMs(),
+      },
+    },
+  )
+}

@@ -1,0 +1,106 @@
+// Sends HTTP requests to one provider over pooled connections. Redirects are not followed.
+import * as http from 'node:http'
+import * as https from 'node:https'
+import { urlToHttpOptions } from 'node:url'
+import { Fault } from 'troupe'
+import { badResponse } from '../protocol/errors.ts'
+import { modelBodyBytesMax } from '../protocol/request.ts'
+import type { ProviderConfig } from '../config.ts'
+import type { Api } from '../protocol/types.ts'
+
+export const apiPaths: Record<Api, string> = {
+  chat: '/chat/completions',
+  messages: '/messages',
+  embeddings: '/embeddings',
+}
+/** How long a model provider may send nothing, before or during a response. */
+const providerTimeoutMsDefault = 120_000
+const secretCacheMs = 10_000
+
+export type ReadSecret = (name: string) => Promise<string>
+
+export function invalidConfig(problem: string): Fault {
+  return new Fault('gateway-config-invalid', `Cannot start the gateway: ${problem}`, {
+    hint: 'Correct the configuration; see docs/guides/gateway.md.',
+  })
+}
+
+export class Provider {
+  readonly name: string
+  readonly type: NonNullable<ProviderConfig['type']>
+  readonly #config: ProviderConfig
+  readonly #readSecret: ReadSecret
+  readonly #url: URL
+  readonly #basePath: string
+  readonly #transport: typeof http | typeof https
+  readonly #agent: http.Agent
+  readonly #options: http.RequestOptions
+  #apiKey: string | undefined
+  #secretExpiresMs = 0
+
+  constructor(name: string, config: ProviderConfig, readSecret: ReadSecret) {
+    const url = URL.parse(config.url)
+    if (url === null || !/^https?:$/.test(url.protocol))
+      throw invalidConfig(`the url of "${name}" is not an HTTP URL`)
+    this.#apiKey = (config.apiKeyEnv === undefined ? config.apiKey : process.env[config.apiKeyEnv])?.trim()
+    if (config.apiKeyEnv !== undefined && !this.#apiKey)
+      throw invalidConfig(`the variable ${config.apiKeyEnv} is not set`)
+    this.name = name
+    this.type = config.type ?? 'compatible'
+    this.#config = config
+    this.#readSecret = readSecret
+    this.#url = url
+    this.#basePath = url.pathname.replace(/\/$/, '') || '/v1'
+    this.#transport = url.protocol === 'https:' ? https : http
+    const timeout = config.timeoutMs ?? providerTimeoutMsDefault
+    this.#agent = new this.#transport.Agent({ keepAlive: true, timeout })
+    const { hostname, port, auth } = urlToHttpOptions(url)
+    this.#options = { hostname, port, auth, method: 'POST', agent: this.#agent, timeout }
+  }
+
+  /** Resolves when the response headers arrive. */
+  async post(api: Api, body: string, signal: AbortSignal, beta?: string): Promise<http.IncomingMessage> {
+    if (this.#config.apiKeySecret !== undefined && performance.now() > this.#secretExpiresMs) {
+      this.#apiKey = (await this.#readSecret(this.#config.apiKeySecret)).trim()
+      this.#secretExpiresMs = performance.now() + secretCacheMs
+    }
+    const headers: Record<string, string> = { 'content-type': 'application/json' }
+    if (this.type === 'anthropic') {
+      headers['anthropic-version'] = '2023-06-01'
+      if (beta) headers['anthropic-beta'] = beta
+      if (this.#apiKey) headers['x-api-key'] = this.#apiKey
+    } else if (this.#apiKey) headers['authorization'] = `Bearer ${this.#apiKey}`
+    const path = this.#basePath + apiPaths[api] + this.#url.search
+    signal.throwIfAborted()
+    return new Promise((resolve, reject) => {
+      let response: http.IncomingMessage | undefined
+      const request = this.#transport.request({ ...this.#options, path, headers }, (incoming) => {
+        response = incoming.setEncoding('utf8')
+        resolve(response)
+      })
+      const stop = (problem: string) => (response ?? request).destroy(badResponse(problem))
+      signal.addEventListener('abort', () => stop('the request was cancelled'))
+      request.on('timeout', () => stop(`no data for ${this.#options.timeout} ms`))
+      request.on('error', reject).end(body)
+    })
+  }
+
+  hideKey(text: string): string {
+    return this.#apiKey ? text.replaceAll(this.#apiKey, '…') : text
+  }
+
+  close(): void {
+    this.#agent.destroy()
+  }
+}
+
+export function readBody(response: http.IncomingMessage): Promise<string> {
+  return new Promise((resolve, reject) => {
+    let text = ''
+    response.on('data', (chunk: string) => {
+      text += chunk
+      if (text.length > modelBodyBytesMax) response.destroy(badResponse('it is too large'))
+    })
+    response.on('end', () => resolve(text)).on('error', reject)
+  })
+}

@@ -1,0 +1,74 @@
+// Resolves model aliases to targets, and orders the targets for a request.
+import { CircuitBreaker } from './circuit-breaker.ts'
+import { Provider, invalidConfig } from './provider.ts'
+import type { GatewayConfig, ModelConfig, TargetConfig } from '../config.ts'
+import type { Tokens } from '../protocol/types.ts'
+import type { ReadSecret } from './provider.ts'
+
+/** The output limit of a request that has none, if a budget or the provider needs one. */
+const outputTokensDefault = 4_096
+
+export interface Target extends Omit<TargetConfig, 'provider'> {
+  readonly provider: Provider
+  readonly breaker: CircuitBreaker
+  readonly health: { requests: number; failures: number; latencyMs: number; lastError: string }
+}
+
+export interface Route {
+  readonly strategy: NonNullable<ModelConfig['strategy']>
+  readonly outputTokens: number
+  readonly targets: Target[]
+}
+
+export function buildRoutes(config: GatewayConfig, readSecret: ReadSecret): Map<string, Route> {
+  const providers = new Map<string, Provider>()
+  const routes = new Map<string, Route>()
+  const targetOf = (target: TargetConfig): Target => {
+    const provider = providers.get(target.provider)
+    if (provider === undefined) throw invalidConfig(`there is no provider "${target.provider}"`)
+    return {
+      ...target,
+      provider,
+      breaker: new CircuitBreaker(config.breaker),
+      health: { requests: 0, failures: 0, latencyMs: 0, lastError: '' },
+    }
+  }
+  for (const [name, provider] of Object.entries(config.providers ?? {})) {
+    providers.set(name, new Provider(name, provider, readSecret))
+    for (const model of provider.models ?? []) {
+      const targets = [...(routes.get(model)?.targets ?? []), targetOf({ provider: name, model })]
+      routes.set(model, { strategy: 'order', outputTokens: outputTokensDefault, targets })
+    }
+  }
+  for (const [alias, model] of Object.entries(config.models ?? {}))
+    routes.set(alias, {
+      strategy: 'order',
+      outputTokens: outputTokensDefault,
+      ...model,
+      targets: model.targets.map(targetOf),
+    })
+  return routes
+}
+
+/** In nanodollars. Prices are in dollars per million tokens. */
+export function costOf({ price }: Target, { input, output }: Tokens): number {
+  return price === undefined ? 0 : Math.round((input * price.input + output * price.output) * 1_000)
+}
+
+/** Targets for the other complexity come last, as fallbacks. */
+export function orderTargets({ strategy, targets }: Route, complexity: string, tokens: Tokens): Target[] {
+  const rank = (target: Target): number => {
+    if (strategy === 'cost') return target.price ? costOf(target, tokens) : Number.MAX_VALUE
+    if (strategy === 'latency') return target.health.latencyMs
+    // Sorting by exponential variates is a weighted shuffle.
+    return strategy === 'balance' ? -Math.log(Math.random()) / (target.weight ?? 1) : 0
+  }
+  return targets
+    .map((target) => ({
+      target,
+      mismatch: Number((target.complexity ?? complexity) !== complexity),
+      rank: rank(target),
+    }))
+    .toSorted((a, b) => a.mismatch - b.mismatch || a.rank - b.rank)
+    .map(({ target }) => target)
+}

@@ -1,0 +1,40 @@
+// Reports a node's gateway for the CLI, the inspector and Prometheus.
+import type { ResponseCache } from './cache/response-cache.ts'
+import type { Gateway } from './gateway.ts'
+import type { Target } from './providers/routing.ts'
+import type { Statistics } from './statistics.ts'
+
+export interface GatewayStatus {
+  readonly totals: Statistics['totals']
+  readonly p50Ms: number
+  readonly p95Ms: number
+  readonly cache: ResponseCache['status']
+  readonly targets: (Target['health'] & { alias: string; provider: string; model: string; circuit: string })[]
+}
+
+export function gatewayStatus({ routes, statistics, cache }: Gateway): GatewayStatus {
+  const targets: GatewayStatus['targets'] = []
+  for (const [alias, route] of routes) {
+    for (const { provider, model, breaker, health } of route.targets)
+      targets.push({ alias, provider: provider.name, model, circuit: breaker.state, ...health })
+  }
+  return {
+    totals: { ...statistics.totals },
+    p50Ms: statistics.latencyMs(0.5),
+    p95Ms: statistics.latencyMs(0.95),
+    cache: cache.status,
+    targets,
+  }
+}
+
+export function renderStatus({ totals, p50Ms, p95Ms, targets }: GatewayStatus): string {
+  if (targets.length === 0)
+    return 'No models are configured. Set gateway.providers; see docs/guides/gateway.md.'
+  return [
+    `${totals.requests} requests, ${totals.failures} failed, ${totals.exactHits + totals.semanticHits} cached, $${totals.spentUsd.toFixed(4)} spent`,
+    `Latency: median ${Math.round(p50Ms)} ms, p95 ${Math.round(p95Ms)} ms`,
+    ...targets.map((target) =>
+      `${target.alias} → ${target.provider}/${target.model}: circuit ${target.circuit}, ${target.failures} of ${target.requests} failed ${target.lastError}`.trim(),
+    ),
+  ].join('\n')
+}

@@ -1,0 +1,136 @@
+// The gateway's spend, latency, providers and cache.
+import {
+  Badge,
+  Button,
+  Card,
+  Code,
+  Loaded,
+  Notice,
+  Page,
+  Stack,
+  Stat,
+  Stats,
+  Table,
+  Tabs,
+  call,
+  formatBytes,
+  formatDuration,
+  formatPercent,
+  formatTime,
+  useCommand,
+} from 'troupe/inspector'
+import { formatUsd } from './format.ts'
+import { Keys } from './keys.tsx'
+import { Playground } from './playground.tsx'
+import type { RequestRecord } from '../statistics.ts'
+import type { GatewayStatus } from '../status.ts'
+
+export default function GatewayPage() {
+  const query = useCommand<GatewayStatus>('gateway status', {}, { refreshMs: 2_000 })
+  return (
+    <Page
+      title="LLM gateway"
+      description="Traffic, provider health and cache of this node since it started."
+      actions={
+        <Button requires="operate" success="Cache cleared" onClick={() => call('gateway cache clear')}>
+          Clear cache
+        </Button>
+      }
+    >
+      <Loaded query={query}>
+        {(status) => (
+          <Stack>
+            {status.targets.length === 0 && (
+              <Stack>
+                <Notice tone="info">
+                  No models are configured. Add a provider, for example a local Ollama:
+                </Notice>
+                <Code>{`troupe serve --app gateway --set 'gateway.providers={local:{url:"http://localhost:11434/v1",models:["qwen3"]}}'`}</Code>
+              </Stack>
+            )}
+            <Tabs
+              tabs={[
+                { id: 'traffic', title: 'Traffic', content: <Traffic {...status} /> },
+                { id: 'keys', title: 'Keys', content: <Keys /> },
+                {
+                  id: 'playground',
+                  title: 'Playground',
+                  content: <Playground models={[...new Set(status.targets.map(({ alias }) => alias))]} />,
+                },
+              ]}
+            />
+          </Stack>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
+
+function Traffic({ totals, p50Ms, p95Ms, cache, targets }: GatewayStatus) {
+  const requests = useCommand<RequestRecord[]>('gateway requests', {}, { refreshMs: 2_000 })
+  return (
+    <Stack>
+      <Stats>
+        <Stat label="Requests" value={totals.requests} hint={`${totals.failures} failed or refused`} />
+        <Stat
+          label="Spend"
+          value={formatUsd(totals.spentUsd)}
+          hint={`${formatUsd(totals.savedUsd)} saved by the cache`}
+        />
+        <Stat label="Median latency" value={formatDuration(p50Ms)} hint={`p95 ${formatDuration(p95Ms)}`} />
+        <Stat
+          label="Cache hits"
+          value={formatPercent((totals.exactHits + totals.semanticHits) / (totals.requests || 1))}
+          hint={`${totals.exactHits} exact, ${totals.semanticHits} semantic`}
+        />
+        <Stat label="Cached responses" value={cache.entries} hint={formatBytes(cache.bytes)} />
+      </Stats>
+      {cache.embeddingFailures > 0 && (
+        <Notice tone="warn">
+          {cache.embeddingFailures} semantic lookups failed. Check gateway.cache.embedder.
+        </Notice>
+      )}
+      <Card title="Providers" flush>
+        <Table
+          label="Providers"
+          rows={targets}
+          empty="No providers"
+          columns={[
+            { title: 'Alias', cell: (row) => row.alias },
+            { title: 'Target', cell: (row) => `${row.provider} / ${row.model}` },
+            {
+              title: 'Circuit',
+              cell: (row) => <Badge tone={row.circuit === 'closed' ? 'good' : 'bad'}>{row.circuit}</Badge>,
+            },
+            { title: 'Calls', cell: (row) => row.requests, numeric: true },
+            { title: 'Failures', cell: (row) => row.failures, numeric: true },
+            { title: 'First byte', cell: (row) => formatDuration(row.latencyMs), numeric: true },
+            { title: 'Last error', cell: (row) => row.lastError },
+          ]}
+        />
+      </Card>
+      <Card title="Recent requests" flush>
+        <Table
+          label="Recent requests"
+          rows={requests.data ?? []}
+          empty="No requests yet"
+          columns={[
+            { title: 'Time', cell: (row) => formatTime(row.atMs) },
+            { title: 'Key', cell: (row) => row.key },
+            { title: 'Model', cell: (row) => row.model },
+            {
+              title: 'Served by',
+              cell: (row) => (row.cache === 'miss' ? row.provider : `${row.cache} cache`),
+            },
+            {
+              title: 'Outcome',
+              cell: (row) => <Badge tone={row.outcome === 'ok' ? 'good' : 'warn'}>{row.outcome}</Badge>,
+            },
+            { title: 'Latency', cell: (row) => formatDuration(row.latencyMs), numeric: true },
+            { title: 'Cost', cell: (row) => formatUsd(row.costUsd), numeric: true },
+          ]}
+        />
+      </Card>
+    </Stack>
+  )
+}
