@@ -21,7 +21,7 @@ export async function throughput(report: Report): Promise<void> {
   await server.query(
     'create table bare (position bigserial primary key, id text, seq bigint, body bytea, unique (id, seq))',
   )
-  await using node = await startNode({ store: { url: `${server.url}?lease_ms=10000`, secret } })
+  await using node = await startNode({ store: { url: `${server.url}?lease_ms=10000`, secret }, log: false })
   await using cleanup = new AsyncDisposableStack()
   const pool = cleanup.adopt(new Pool({ connectionString: server.url, max: 16 }), (open) => open.end())
   const ids = Array.from({ length: inFlight }, (_, index) => `k${index}`)

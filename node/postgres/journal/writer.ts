@@ -13,6 +13,7 @@ import type { HeadRow } from './rows.ts'
 /** Record bytes that may wait for PostgreSQL on one node. */
 export const storePendingBytesMax = 134_217_728
 const batchOperations = 2_048
+const gatherTurns = 8
 const batchBytes = 4_194_304
 /** The response must fit in socket buffers, or a paused node would keep the transaction open. */
 const batchClaims = 64
@@ -106,13 +107,21 @@ export class JournalWriter {
   async #run(): Promise<void> {
     try {
       while (this.#queue.length > 0) {
-        await nextTurn()
+        await this.#gather()
         const round = this.#takeRound()
         await this.#commitAppends(round)
         if (round.claims.size + round.unused.length > 0) await this.#commitClaims(round)
       }
     } finally {
       this.#running = undefined
+    }
+  }
+
+  /** Actors resumed by the last batch run over several turns of the event loop. Waiting for them saves a commit. */
+  async #gather(): Promise<void> {
+    for (let turn = 0, length = 0; turn < gatherTurns && this.#queue.length > length; turn++) {
+      length = this.#queue.length
+      await nextTurn()
     }
   }
 
