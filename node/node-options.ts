@@ -81,6 +81,8 @@ export interface NodeContracts {
   readonly journalUpkeep?: JournalMaintenance
   /** See `AppSettings.clusterKey`. */
   readonly clusterKey?: string
+  /** See `Node.storeEnvironment`. */
+  readonly storeEnvironment?: Readonly<Record<string, string>>
   /** Called when the node begins to stop. */
   readonly onStopping?: () => void
   /** Creates worker threads. */

@@ -134,6 +134,11 @@ export class Node implements AsyncDisposable {
     return folder === undefined ? undefined : { folder, passphraseFile }
   }
 
+  /** The variables that let another process join this node's PostgreSQL store. They are secret. */
+  get storeEnvironment(): Readonly<Record<string, string>> | undefined {
+    return this.#contracts.storeEnvironment
+  }
+
   #durability(journal: Journal | undefined): Durability | undefined {
     if (journal === undefined) return undefined
     const kept = this.#options.cluster === undefined ? journal : new MirroredJournal(journal)

@@ -17,7 +17,7 @@ export interface OpenStore {
   /** Unique, for a node without a name. */
   readonly defaultName: string
   /** Closing the journal closes the store. */
-  readonly contracts: Pick<NodeContracts, 'journal' | 'clusterKey' | 'onStopping'>
+  readonly contracts: Pick<NodeContracts, 'journal' | 'clusterKey' | 'storeEnvironment' | 'onStopping'>
   openCluster(deps: ClusterNodeDeps): Promise<Cluster>
 }
 
@@ -41,7 +41,12 @@ export async function openStore(store: string | StoreOptions, nodeOptions: NodeO
     database.isRetrying = true
     return {
       defaultName: `node-${randomBytes(4).toString('hex')}`,
-      contracts: { journal, clusterKey: appKey, onStopping },
+      contracts: {
+        journal,
+        clusterKey: appKey,
+        storeEnvironment: { TROUPE_STORE: connectionString, TROUPE_CLUSTER_SECRET: secret },
+        onStopping,
+      },
       openCluster: (deps) => openStoreCluster({ options, database, journal, authority }, deps),
     }
   } catch (error) {

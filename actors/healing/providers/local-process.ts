@@ -45,13 +45,14 @@ export function startTroupe(
   args: readonly string[],
   logFile: string,
   isAttached: boolean,
+  env: Readonly<Record<string, string>> = {},
 ): number | undefined {
   const log = openSync(logFile, 'a', 0o600)
   try {
     const child = spawn(process.execPath, [...program, ...args], {
       stdio: isAttached ? ['ignore', log, log, 'ipc'] : ['ignore', log, log],
       detached: true,
-      env: childEnv(),
+      env: { ...childEnv(), ...env },
     })
     // The caller notices a failed start by the missing ID.
     child.on('error', () => undefined).unref()

@@ -1,5 +1,5 @@
 // A provider that runs nodes as `troupe serve` processes on one machine.
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault } from 'troupe'
 import { Fields, settingInvalid } from '../fields.ts'
@@ -16,7 +16,8 @@ interface LocalOptions {
   readonly releases: Readonly<Record<string, readonly string[]>>
   readonly release: string
   readonly isAttached: boolean
-  readonly clusterFolder: string
+  /** Undefined with a PostgreSQL store, where nodes enrol with the cluster secret. */
+  readonly clusterFolder: string | undefined
   readonly passphraseArgs: readonly string[]
 }
 
@@ -40,15 +41,16 @@ export function openLocalProvider(settings: unknown, app: AppContext): NodeProvi
   const releases = fields.table('releases', (table, name) => table.texts(name))
   const release = fields.choice('release', Object.keys(releases))
   const files = app.node.clusterFiles
-  if (files === undefined)
-    throw settingInvalid('provider', 'local processes need a node started with --cluster')
+  if (files === undefined && app.node.storeEnvironment === undefined)
+    throw settingInvalid('provider', 'local processes need a node started with --cluster or --store')
   if (fields.text('node') !== app.nodeName) return undefined
-  const passphraseArgs = files.passphraseFile === undefined ? [] : ['--passphrase-file', files.passphraseFile]
+  const passphraseArgs =
+    files?.passphraseFile === undefined ? [] : ['--passphrase-file', files.passphraseFile]
   return new LocalProvider(app, {
     releases,
     release,
     isAttached: fields.flag('attached'),
-    clusterFolder: files.folder,
+    clusterFolder: files?.folder,
     passphraseArgs,
   })
 }
@@ -126,14 +128,15 @@ class LocalProvider implements NodeProvider {
   async close(): Promise<void> {
     if (!this.#options.isAttached) return
     await Promise.all(
-      this.#inventory.slots.map((slot) => stopProcess(slot.pid, this.#clusterArg(slot), false)),
+      this.#inventory.slots.map((slot) => stopProcess(slot.pid, this.#folderArg(slot), false)),
     )
   }
 
   async #start(slot: Slot, signal: AbortSignal): Promise<void> {
     const { clusterFolder, passphraseArgs, isAttached } = this.#options
     const folder = this.#folderOf(slot)
-    if (!slot.isEnrolled) {
+    if (clusterFolder === undefined) mkdirSync(folder, { recursive: true })
+    else if (!slot.isEnrolled) {
       rmSync(folder, { recursive: true, force: true })
       const token = await runTroupe(['cluster', 'token', clusterFolder, ...passphraseArgs], signal)
       await runTroupe(['cluster', 'join', folder, '-', ...passphraseArgs], signal, token)
@@ -141,11 +144,12 @@ class LocalProvider implements NodeProvider {
     }
     const [readyFile, logFile] = [join(folder, 'service.json'), join(folder, 'output.log')]
     rmSync(readyFile, { force: true })
-    const identity = [this.#clusterArg(slot), `--name=${slot.name}`, `--data=${folder}`, '--http=127.0.0.1:0']
+    const identity = [this.#folderArg(slot), `--name=${slot.name}`, '--http=127.0.0.1:0']
     slot.pid = startTroupe(
       ['serve', ...identity, ...passphraseArgs, ...this.#argsOf(slot.release)],
       logFile,
       isAttached,
+      this.#app.node.storeEnvironment,
     )
     this.#save()
     await waitFor(
@@ -160,11 +164,11 @@ class LocalProvider implements NodeProvider {
   /** A process that the cluster has removed is hung or cut off, and has nothing to hand over. */
   #stop(slot: Slot): Promise<void> {
     const isMember = this.#app.node.cluster?.facts.memberByName(slot.name) !== undefined
-    return stopProcess(slot.pid, this.#clusterArg(slot), isMember)
+    return stopProcess(slot.pid, this.#folderArg(slot), isMember)
   }
 
   #isRunning(slot: Slot): Promise<boolean> {
-    return isAlive(slot.pid, this.#clusterArg(slot))
+    return isAlive(slot.pid, this.#folderArg(slot))
   }
 
   #argsOf(release: string): readonly string[] {
@@ -177,8 +181,9 @@ class LocalProvider implements NodeProvider {
     return join(this.#app.dataDir, 'nodes', name)
   }
 
-  #clusterArg(slot: Slot): string {
-    return `--cluster=${this.#folderOf(slot)}`
+  /** Identifies the process. A cluster folder is also the data folder. */
+  #folderArg(slot: Slot): string {
+    return `--${this.#options.clusterFolder === undefined ? 'data' : 'cluster'}=${this.#folderOf(slot)}`
   }
 
   #save(): void {
