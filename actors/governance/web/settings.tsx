@@ -22,7 +22,7 @@ import type { Contract, Proposal } from '../voting/types.ts'
 
 const refresh = { refreshMs: 5_000 }
 const contractExample =
-  "function check({ proposal, ballots, tally }) {\n  return tally.no === 0 || 'a voter objected'\n}"
+  "function check({ proposal, ballots, tally }) {\n  if (tally.cast < tally.eligible) return 'everyone must vote'\n  return tally.no === 0 || 'a voter objected'\n}"
 
 async function propose(command: string, values: object): Promise<void> {
   const given = Object.entries(values).filter(([, value]) => value !== '')
