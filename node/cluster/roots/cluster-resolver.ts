@@ -46,8 +46,8 @@ interface Lookup {
   readonly claim: number
 }
 
-/** `here`: owned by this node. `nobody`: temporarily without an owner. */
-type Location = Home | 'here' | 'nobody' | undefined
+/** `here`: owned by this node. `unowned`: temporarily without an owner. */
+type Location = Home | 'here' | 'unowned' | undefined
 
 export class ClusterResolver implements ClusterDirectory {
   readonly #deps: ClusterResolverDeps
@@ -194,7 +194,7 @@ export class ClusterResolver implements ClusterDirectory {
   }
 
   #answer(lookup: Lookup, found: Location): void {
-    if (found === 'nobody') this.#wait(this.#awaitingOwner, lookup)
+    if (found === 'unowned') this.#wait(this.#awaitingOwner, lookup)
     else if (found === 'here') this.#answerHere(lookup)
     else lookup.answer(typeof found === 'object' ? found : undefined)
   }
@@ -222,18 +222,18 @@ export class ClusterResolver implements ClusterDirectory {
   #locate(path: string): Location {
     const { facts, member } = this.#deps
     // A non-member has no links, and its replica may be stale.
-    if (member() === 0) return 'nobody'
+    if (member() === 0) return 'unowned'
     const home = facts().under(path)
     if (home !== undefined) return this.#at(home.top, home.member, home.epoch)
     const anonymous = this.#locateAnonymous(path)
     if (anonymous !== undefined) return anonymous
     if (!this.#deps.isEntity(path)) return undefined
-    if (!this.#deps.isAnnounced(path)) return 'nobody'
+    if (!this.#deps.isAnnounced(path)) return 'unowned'
     const shard = facts().shards()[shardOf(path)]
     if (shard === undefined) return undefined
     // Neither owner activates entities during a handoff. Entities that are still active are found before this point.
-    if (shard.from !== 0 && (shard.owner === member() || shard.from === member())) return 'nobody'
-    if (shard.owner === member() && this.#isHeld(path)) return 'nobody'
+    if (shard.from !== 0 && (shard.owner === member() || shard.from === member())) return 'unowned'
+    if (shard.owner === member() && this.#isHeld(path)) return 'unowned'
     // Use the previous epoch for the old owner, so that a route to the new owner supersedes it.
     return shard.from === 0
       ? this.#at(path, shard.owner, shard.epoch)
@@ -249,8 +249,8 @@ export class ClusterResolver implements ClusterDirectory {
   }
 
   #at(rootPath: string, owner: number, epoch: number): Location {
-    if (owner === 0) return 'nobody'
-    if (owner === this.#deps.member()) return this.#deps.isLeaving() ? 'nobody' : 'here'
+    if (owner === 0) return 'unowned'
+    if (owner === this.#deps.member()) return this.#deps.isLeaving() ? 'unowned' : 'here'
     return { top: rootPath, thread: -owner, epoch: epoch * threadEpochs }
   }
 }
