@@ -46,7 +46,6 @@ const rows = [
   [3, null, null, null, null, null, null],
 ].map((values) => Object.fromEntries(columns.map(({ name }, index) => [name, values[index]])))
 
-const byId = (list: any[]) => list.toSorted((a, b) => a.id - b.id)
 const numbered = (from: number, count: number) =>
   Array.from({ length: count }, (_, index) => ({ id: from + index }))
 
@@ -54,6 +53,12 @@ export function connectorContract(
   { kind, endpoint, isAtLeastOnce }: ConnectorSubject,
   isAvailable = () => true,
 ) {
+  function byId(list: any[]) {
+    const delivered = isAtLeastOnce
+      ? [...new Map(list.map((row) => [JSON.stringify(row), row])).values()]
+      : list
+    return delivered.toSorted((a, b) => a.id - b.id)
+  }
   function behaviour(
     title: string,
     name: string,
@@ -91,7 +96,7 @@ export function connectorContract(
       const many = numbered(0, source.connector === 'mqtt' ? 15 : 2100)
       for (const _ of [1, 2]) await write(sink, many, { loadId: 'same' })
       const ids = byId((await read(source)).rows).map(({ id }) => id)
-      expect(isAtLeastOnce ? [...new Set(ids)] : ids).toEqual(many.map(({ id }) => id))
+      expect(ids).toEqual(many.map(({ id }) => id))
     },
   )
 
