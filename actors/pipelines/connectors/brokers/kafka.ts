@@ -125,6 +125,7 @@ async function createClient({
     brokers,
     ssl: tls,
     connectionTimeout: 10_000,
+    retry: { retries: 12, initialRetryTime: 300, maxRetryTime: 3000 },
     logLevel: library.logLevel.NOTHING,
     ...(username !== undefined && { sasl: { mechanism, username, password } as SASLOptions }),
   })
