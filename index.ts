@@ -1,4 +1,5 @@
 // The public API of Troupe.
+/// <reference lib="es2024.promise" preserve="true" />
 export { defineActor } from './runtime/definition.ts'
 export { defineTypedActor } from './runtime/typed-actor.ts'
 export { Fault } from './runtime/fault.ts'
