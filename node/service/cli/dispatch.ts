@@ -104,7 +104,11 @@ async function runOnData(
     settings.data ?? settings.cluster ?? (existsSync(defaultDataFolder) ? defaultDataFolder : undefined)
   const service = data === undefined ? undefined : await runningService(data)
   if (service !== undefined)
-    return await runRemote(options, { url: service.url, token: input.token ?? service.token }, signal)
+    return await runRemote(
+      options,
+      { url: service.url, token: input.token ?? service.token, sharesFiles: true },
+      signal,
+    )
   const app = family === undefined ? settings.app : [...settings.app, family]
   return await runOnTemporaryNode(options, { ...configuration, settings: { ...settings, app, data } }, signal)
 }

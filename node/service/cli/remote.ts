@@ -1,4 +1,5 @@
 // Runs console commands on a running service, for `troupe attach` and `--url`.
+import { resolve } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
 import { consoleCommand } from '../../apps/console-commands.ts'
 import { connect } from '../../client/client.ts'
@@ -16,6 +17,8 @@ import type { SessionOptions } from '../../console/session.ts'
 export interface Endpoint {
   readonly url: string
   readonly token: string | undefined
+  /** The service was found by its data folder, so paths are relative to this process, as on a temporary node. */
+  readonly sharesFiles?: boolean
 }
 
 /** Finds a token in the flag, the environment, or the data folder of the service at that URL. */
@@ -55,9 +58,19 @@ export async function runRemote(
     getJson<{ node: string }>(endpoint, 'health'),
   ])
   using client = connect(endpoint.url, { token: endpoint.token })
+  const withPaths = (command: string, input: object): object => {
+    if (endpoint.sharesFiles !== true) return input
+    const parameters = described.find((one) => one.name === command)?.parameters
+    const paths = Object.entries(input).filter(
+      ([key, value]) => parameters?.[key]?.kind === 'file' && typeof value === 'string' && value !== '-',
+    )
+    return { ...input, ...Object.fromEntries(paths.map(([key, path]) => [key, resolve(path as string)])) }
+  }
   const invoker: Invoker = {
-    call: (command, input, context) => client.call(command, input, { ...context, render: true }),
-    stream: (command, input, context) => client.stream(command, input, { ...context, render: true }),
+    call: (command, input, context) =>
+      client.call(command, withPaths(command, input), { ...context, render: true }),
+    stream: (command, input, context) =>
+      client.stream(command, withPaths(command, input), { ...context, render: true }),
   }
   const complete = (line: string): Promise<Completion> =>
     client.call<{ word: string; candidates: string[] }>('complete', { line }).then(
