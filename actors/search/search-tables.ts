@@ -95,10 +95,9 @@ export class SearchTables {
 
   /** Does nothing if the document has changed or gone since it was read. */
   setVectors(key: number, vectors: readonly { start: number; vector: Float32Array }[]): void {
-    if (
-      this.#prepare('UPDATE @documents SET pending = 0 WHERE key = ? AND pending = 1').run(key).changes === 0
-    )
-      return
+    // A statement's `run` would throw when FTS5 has left a last row ID above 2^53.
+    const claim = 'UPDATE @documents SET pending = 0 WHERE key = ? AND pending = 1 RETURNING key'
+    if (this.#run(claim, key).length === 0) return
     for (const { start, vector } of vectors)
       this.#run('INSERT INTO @vectors VALUES (?, ?, ?)', key, start, this.#blob(vector))
   }
