@@ -1,0 +1,156 @@
+// Commands for pairing, relays and keys.
+import { defineCommand, param } from 'troupe'
+import { deviceOf, owner, reader, serviceOf } from './command-parts.ts'
+import type { AppCommand } from 'troupe'
+
+export interface GraphStatus {
+  readonly isLocked: boolean
+  readonly hasPassphrase: boolean
+  readonly name?: string
+  readonly nodes?: number
+  readonly version?: number
+  readonly isPaused?: boolean
+}
+
+const contactFlag = param.flag('for another person, who can chat but sees no notes')
+const renderRecovery = ({ recoveryCode }: { recoveryCode: string }): string =>
+  `Recovery code: ${recoveryCode}\nKeep it away from this device. It is shown once and replaces any earlier code.`
+
+export const deviceCommands: readonly AppCommand[] = [
+  defineCommand({
+    name: 'graph status',
+    summary: 'Show the size and state of the graph on this device.',
+    ...reader,
+    http: { method: 'GET', path: '/graph' },
+    run(_, context): GraphStatus {
+      const {
+        isLocked,
+        keyring: { hasPassphrase },
+      } = serviceOf(context)
+      if (isLocked) return { isLocked, hasPassphrase }
+      const { graph, roster, sync } = deviceOf(context)
+      return {
+        name: roster.self.name,
+        nodes: graph.index.size,
+        version: graph.version,
+        isPaused: sync.isPaused,
+        isLocked,
+        hasPassphrase,
+      }
+    },
+  }),
+  defineCommand({
+    name: 'graph devices',
+    summary: 'List devices, contacts and relays, and who is online.',
+    ...owner,
+    run: (_, context) => deviceOf(context).sync.peers(),
+    render: (peers) =>
+      peers
+        .map(({ id, kind, status, name, problem = '' }) =>
+          `${id.slice(0, 8)}  ${kind.padEnd(7)}  ${status.padEnd(11)}  ${name}  ${problem}`.trimEnd(),
+        )
+        .join('\n'),
+  }),
+  defineCommand({
+    name: 'graph invite',
+    summary: 'Create a one-time code that pairs another device with this one.',
+    role: 'admin',
+    parameters: { contact: contactFlag },
+    run: ({ contact }, context) => deviceOf(context).sync.invite(contact ? 'contact' : 'device'),
+    render: ({ code, isLocalOnly }) =>
+      [
+        code,
+        'Keep "troupe serve --app graph" running here, and enter the code with "graph pair" within 10 minutes.',
+        ...(isLocalOnly
+          ? [
+              'It works only on this machine. For others, serve with --set graph.listen=0.0.0.0:7410 or add a relay.',
+            ]
+          : []),
+      ].join('\n'),
+  }),
+  defineCommand({
+    name: 'graph pair',
+    summary: 'Pair with the device that created a code. The two graphs merge.',
+    role: 'admin',
+    parameters: { code: param.secret('the code from "graph invite"'), contact: contactFlag },
+    run: ({ code, contact }, context) =>
+      deviceOf(context).sync.pair(code, { kind: contact ? 'contact' : 'device' }),
+    render: ({ name }) => `Paired with ${name}. Devices sync while "troupe serve --app graph" runs.`,
+  }),
+  defineCommand({
+    name: 'graph unpair',
+    summary: 'Remove a device and rotate the keys, or remove a contact or relay.',
+    role: 'admin',
+    parameters: { name: param.text('a name or ID from "graph devices"') },
+    run({ name }, context) {
+      deviceOf(context).sync.remove(name)
+      return { removed: name }
+    },
+  }),
+  defineCommand({
+    name: 'graph sync',
+    summary: 'Pause or resume all connections to other devices.',
+    role: 'admin',
+    parameters: { action: param.choice('what to do', ['pause', 'resume']) },
+    async run({ action }, context) {
+      const { sync } = deviceOf(context)
+      await (action === 'pause' ? sync.pause() : sync.resume())
+      return { isPaused: sync.isPaused }
+    },
+  }),
+  defineCommand({
+    name: 'graph relay code',
+    summary: 'Make this device a relay, and show the code that admits others.',
+    role: 'admin',
+    parameters: { renew: param.flag('invalidate the previous code') },
+    run: async ({ renew }, context) => ({ code: await deviceOf(context).sync.relayCode(renew) }),
+    render: ({ code }) => code,
+  }),
+  defineCommand({
+    name: 'graph relay add',
+    summary: 'Sync through a relay, which stores updates that it cannot read.',
+    role: 'admin',
+    parameters: { code: param.secret('the code from "graph relay code"') },
+    async run({ code }, context) {
+      await deviceOf(context).sync.addRelay(code)
+      return { added: true }
+    },
+  }),
+  defineCommand({
+    name: 'graph passphrase',
+    summary: 'Set or change the passphrase that protects this device.',
+    role: 'admin',
+    parameters: { passphrase: param.secret('the new passphrase') },
+    run: async ({ passphrase }, context) => ({
+      recoveryCode: await serviceOf(context).setPassphrase(passphrase),
+    }),
+    render: renderRecovery,
+  }),
+  defineCommand({
+    name: 'graph recovery-code',
+    summary: 'Create a new recovery code.',
+    role: 'admin',
+    run: (_, context) => ({ recoveryCode: serviceOf(context).createRecoveryCode() }),
+    render: renderRecovery,
+  }),
+  defineCommand({
+    name: 'graph recover',
+    summary: 'Replace a forgotten passphrase, using the recovery code.',
+    role: 'admin',
+    parameters: { code: param.secret('the recovery code'), passphrase: param.secret('the new passphrase') },
+    run: async ({ code, passphrase }, context) => ({
+      recoveryCode: await serviceOf(context).setPassphrase(passphrase, code),
+    }),
+    render: renderRecovery,
+  }),
+  defineCommand({
+    name: 'graph unlock',
+    summary: 'Unlock the graph of a running service.',
+    role: 'admin',
+    parameters: { passphrase: param.secret('the passphrase') },
+    async run({ passphrase }, context) {
+      await serviceOf(context).unlock(passphrase)
+      return { isLocked: false }
+    },
+  }),
+]

@@ -1,0 +1,48 @@
+// Commands for import, export and attachments. Paths on the node need the admin role.
+import { basename } from 'node:path'
+import { defineCommand, param } from 'troupe'
+import { deviceOf, editor, nodeId } from './command-parts.ts'
+import type { AppCommand } from 'troupe'
+
+export const fileCommands: readonly AppCommand[] = [
+  defineCommand({
+    name: 'graph import',
+    summary: 'Import a Markdown folder, or a Markdown, CSV or JSON file.',
+    role: 'admin',
+    parameters: { path: param.file('the folder or file') },
+    run: ({ path }, context) => deviceOf(context).import(path, context.caller.id),
+    render({ added, updated, unchanged, edges, problems }) {
+      const total = `${added} added, ${updated} updated, ${unchanged} unchanged${edges > 0 ? `; edges: ${edges}` : ''}`
+      return [...problems.map(({ file, problem }) => `Skipped ${file}: ${problem}`), total].join('\n')
+    },
+    exitCode: ({ problems }) => problems.length,
+  }),
+  defineCommand({
+    name: 'graph export',
+    summary: 'Export the graph, unencrypted, as Markdown, CSV or JSON.',
+    role: 'admin',
+    parameters: { path: param.file('an empty folder, or a new .csv or .json file') },
+    run: ({ path }, context) => deviceOf(context).export(path),
+    render: ({ nodes, missing }) =>
+      [...missing.map((name) => `Missing attachment of ${name}`), `${nodes} exported`].join('\n'),
+    exitCode: ({ missing }) => missing.length,
+  }),
+  defineCommand({
+    name: 'graph attach',
+    summary: 'Attach a file to a node.',
+    ...editor,
+    http: { method: 'POST', path: '/nodes/:id/attachments', status: 201 },
+    parameters: { id: nodeId, file: param.content('the file') },
+    run({ id, file }, context) {
+      const { graph } = deviceOf(context)
+      graph.get(id)
+      const stored = graph.storeFile(file.bytes, context.caller.id)
+      const name = basename(file.name || 'attachment')
+      const { version } = graph.update(
+        [{ op: 'put', id, attachments: { [name]: stored } }],
+        context.caller.id,
+      )
+      return { name, ...stored, version }
+    },
+  }),
+]

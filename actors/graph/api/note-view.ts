@@ -1,0 +1,52 @@
+// What the explorer shows around a node: resolved links, backlinks and its neighbourhood.
+import { findLinks, findTags } from '../markup.ts'
+import type { Edge, GraphNode } from '../model.ts'
+import type { Graph } from '../store/graph.ts'
+
+const edgesShown = 500
+
+export interface NoteView extends GraphNode {
+  readonly inlineTags: readonly string[]
+  /** The node that each link target in the text resolves to. */
+  readonly targets: readonly [target: string, id: string][]
+  readonly edges: readonly Edge[]
+  readonly backlinks: readonly Edge[]
+}
+
+export interface Neighbourhood {
+  readonly nodes: readonly Pick<GraphNode, 'id' | 'type' | 'title'>[]
+  readonly edges: readonly Edge[]
+}
+
+export function noteView(graph: Graph, id: string, at?: number): NoteView {
+  const node = graph.get(id, at)
+  const targets = [...new Set(findLinks(node.text).map(({ target }) => target))].flatMap(
+    (target): [string, string][] => {
+      const found = graph.index.links.resolve(id, target)
+      return found === undefined ? [] : [[target, found.id]]
+    },
+  )
+  return {
+    ...node,
+    inlineTags: findTags(node.text),
+    targets,
+    edges: graph.edges({ from: id, limit: edgesShown }),
+    backlinks: graph.edges({ to: id, limit: edgesShown }),
+  }
+}
+
+/** The nodes nearest to `center` in either direction, or else the most recent ones. */
+export function neighbourhood(graph: Graph, center: string | undefined, limit: number): Neighbourhood {
+  const ids = new Set(center === undefined ? graph.list({ limit }).map(({ id }) => id) : [center])
+  for (const id of ids) {
+    if (ids.size >= limit) break
+    for (const { from, to } of [...graph.edges({ from: id, limit }), ...graph.edges({ to: id, limit })])
+      if (ids.size < limit) ids.add(from).add(to)
+  }
+  return {
+    nodes: [...ids].map((id) => graph.get(id)).map(({ id, type, title }) => ({ id, type, title })),
+    edges: [...ids].flatMap((from) =>
+      graph.edges({ from, limit: edgesShown }).filter(({ to }) => ids.has(to)),
+    ),
+  }
+}

@@ -1,0 +1,171 @@
+// Commands that read the graph.
+import { once } from 'node:events'
+import { defineCommand, param } from 'troupe'
+import { anyCount, deviceOf, nodeId, paging, reader } from './command-parts.ts'
+import { neighbourhood, noteView } from './note-view.ts'
+import type { AppCommand } from 'troupe'
+import type { Query } from '../store/query-compiler.ts'
+
+const ofType = param.option(param.text('only this type'))
+const atVersion = param.option(param.count('an earlier version', anyCount))
+
+export const readCommands: readonly AppCommand[] = [
+  defineCommand({
+    name: 'graph search',
+    summary: 'Find notes by their words or their meaning.',
+    ...reader,
+    http: { method: 'GET', path: '/graph/search' },
+    parameters: {
+      words: param.words('words and "quoted phrases"'),
+      type: ofType,
+      mode: param.option(param.choice('vector needs graph.embedder', ['hybrid', 'text', 'vector'])),
+      prefix: param.flag('treat the last word as a prefix'),
+      ...paging,
+    },
+    run: ({ words, type, ...options }, context) =>
+      deviceOf(context).graph.search(words, { ...options, scope: type, signal: context.signal }),
+    render: (hits) =>
+      hits.map(({ id, snippet, title }) => `${id}\n  ${snippet || title}`).join('\n') || 'No notes match.',
+  }),
+  defineCommand({
+    name: 'graph list',
+    summary: 'List nodes, the most recently changed first.',
+    ...reader,
+    http: { method: 'GET', path: '/nodes' },
+    parameters: { type: ofType, tag: param.option(param.text('only nodes with this tag')), ...paging },
+    run: (filter, context) => deviceOf(context).graph.list(filter),
+  }),
+  defineCommand({
+    name: 'graph get',
+    summary: 'Show a node with its current edges and backlinks.',
+    ...reader,
+    http: { method: 'GET', path: '/nodes/:id' },
+    parameters: { id: nodeId, at: atVersion },
+    run: ({ id, at }, context) => noteView(deviceOf(context).graph, id, at),
+    render(node) {
+      const lists = {
+        tags: [...new Set([...node.tags, ...node.inlineTags])],
+        properties: Object.entries(node.properties).map(
+          ([name, value]) => `${name}=${JSON.stringify(value)}`,
+        ),
+        attachments: Object.keys(node.attachments),
+        links: node.edges.map(({ to }) => to),
+        backlinks: node.backlinks.map(({ from }) => from),
+      }
+      const facts = Object.entries(lists).flatMap(([name, items]) =>
+        items.length > 0 ? `${name}: ${items.join(', ')}` : [],
+      )
+      return [`${node.title} (${node.type}, version ${node.version})`, ...facts, '', node.text]
+        .join('\n')
+        .trimEnd()
+    },
+  }),
+  defineCommand({
+    name: 'graph edges',
+    summary: 'List edges.',
+    ...reader,
+    http: { method: 'GET', path: '/edges' },
+    parameters: { from: param.option(nodeId), to: param.option(nodeId), type: ofType, ...paging },
+    run: (filter, context) => deviceOf(context).graph.edges(filter),
+  }),
+  defineCommand({
+    name: 'graph neighbours',
+    summary: 'List the nodes around a node, and the edges between them.',
+    ...reader,
+    isHidden: true,
+    parameters: { id: param.optional(nodeId), limit: paging.limit },
+    run: ({ id, limit }, context) => neighbourhood(deviceOf(context).graph, id, limit),
+  }),
+  defineCommand({
+    name: 'graph query',
+    summary: 'Match a pattern of nodes and edges.',
+    ...reader,
+    http: { method: 'POST', path: '/query' },
+    parameters: {
+      query: param.json<Query>('match, and optionally where, select, order, distinct, limit and offset'),
+    },
+    run: ({ query }, context) => deviceOf(context).graph.query(query),
+    render: ({ rows, next }) =>
+      [
+        ...rows.map((row) => JSON.stringify(row)),
+        ...(next === null ? [] : [`More rows follow at offset ${next}.`]),
+      ].join('\n') || 'No rows.',
+  }),
+  defineCommand({
+    name: 'graph graphql',
+    summary: 'Run a GraphQL request.',
+    ...reader,
+    http: { method: 'POST', path: '/graphql' },
+    parameters: {
+      query: param.text('the GraphQL document'),
+      variables: param.option(param.json<Record<string, unknown>>('its variables')),
+      operationName: param.option(param.text('the operation to run')),
+      extensions: param.option(param.json('ignored; some clients send it')),
+    },
+    async run(request, context) {
+      const { runGraphql } = await import('./graphql.ts')
+      const { app, caller } = context
+      return runGraphql(deviceOf(context).graph, request, (operations) =>
+        app.call('graph update', { operations }, { caller }),
+      )
+    },
+    render: (result) => JSON.stringify(result, undefined, 2),
+    exitCode: ({ errors = [] }) => errors.length,
+  }),
+  defineCommand({
+    name: 'graph history',
+    summary: 'List the versions of a node and who made them.',
+    ...reader,
+    http: { method: 'GET', path: '/nodes/:id/history' },
+    parameters: { id: nodeId, ...paging },
+    run({ id, ...page }, context) {
+      const { graph, roster } = deviceOf(context)
+      const { devices } = roster.state
+      return graph
+        .history(id, page)
+        .map((revision) => Object.assign(revision, { deviceName: devices[revision.device]?.name }))
+    },
+    render: (revisions) =>
+      revisions
+        .map(
+          ({ version, atMs, author, deviceName }) =>
+            `${version}  ${new Date(atMs).toISOString()}  ${author} on ${deviceName}`,
+        )
+        .join('\n'),
+  }),
+  defineCommand({
+    name: 'graph diff',
+    summary: 'Compare two versions of a node.',
+    ...reader,
+    http: { method: 'GET', path: '/nodes/:id/diff' },
+    parameters: {
+      id: nodeId,
+      from: param.count('the older version', anyCount),
+      to: param.optional(param.count('the newer version; default the newest', anyCount)),
+    },
+    run: ({ id, from, to }, context) => deviceOf(context).graph.diff(id, from, to),
+    render: (changes) =>
+      changes
+        .map(
+          ({ field, before, after }) => `${field}\n- ${JSON.stringify(before)}\n+ ${JSON.stringify(after)}`,
+        )
+        .join('\n') || 'No differences.',
+  }),
+  defineCommand({
+    name: 'graph changes',
+    summary: 'Follow changes from this device and from others.',
+    ...reader,
+    parameters: {
+      after: param.option(param.count('resume after this version; default the newest', anyCount)),
+    },
+    async *run({ after }, context) {
+      const { graph, signal: closed } = deviceOf(context)
+      const signal = AbortSignal.any([context.signal, closed])
+      for (let version = after ?? graph.version; !signal.aborted;) {
+        if (version < graph.version) yield graph.index.change(++version)
+        // An abort ends the loop.
+        else await once(graph, 'changed', { signal }).catch(() => {})
+      }
+    },
+  }),
+]

@@ -1,0 +1,103 @@
+// Commands that change the graph.
+import { randomUUID } from 'node:crypto'
+import { defineCommand, param } from 'troupe'
+import { anyCount, deviceOf, editor, nodeId } from './command-parts.ts'
+import type { AppCommand, AppCommandContext } from 'troupe'
+import type { Operation, Properties } from '../model.ts'
+import type { UpdateResult } from '../store/graph.ts'
+
+const properties = param.option(param.json<Properties>('properties by name; null removes one'))
+const fields = {
+  type: param.option(param.text('the type; default note')),
+  title: param.option(param.text('the title')),
+  text: param.option(param.text('the Markdown text')),
+  tags: param.option(param.json<string[]>('a list that replaces the tags')),
+  properties,
+}
+const ends = { from: nodeId, type: param.text('the type of the edge'), to: nodeId }
+const versionParameter = param.count('a version from "graph history"', anyCount)
+const writes = {
+  ...editor,
+  render: ({ version, changed }: UpdateResult) =>
+    changed.length === 0
+      ? 'Nothing changed.'
+      : `Version ${version} changed ${changed.length > 3 ? `${changed.length} nodes` : changed.join(', ')}.`,
+}
+
+function update(context: AppCommandContext, operations: readonly Operation[]): UpdateResult {
+  return deviceOf(context).graph.update(operations, context.caller.id)
+}
+
+export const writeCommands: readonly AppCommand[] = [
+  defineCommand({
+    name: 'graph create',
+    summary: 'Create a node, unless its ID is taken.',
+    ...writes,
+    http: { method: 'POST', path: '/nodes', status: 201 },
+    parameters: { id: param.optional(nodeId), ...fields },
+    run: ({ id = randomUUID(), ...node }, context) => ({
+      id,
+      ...update(context, [{ op: 'put', id, ...node, ifVersion: 0 }]),
+    }),
+  }),
+  defineCommand({
+    name: 'graph put',
+    summary: 'Create a node or change some of its fields.',
+    ...writes,
+    http: { method: 'PUT', path: '/nodes/:id' },
+    parameters: {
+      id: nodeId,
+      ...fields,
+      base: param.option(param.count('the version that the text was edited from', anyCount)),
+      ifVersion: param.option(param.count('fail unless the node has this version', anyCount)),
+    },
+    run: (node, context) => update(context, [{ op: 'put', ...node }]),
+  }),
+  defineCommand({
+    name: 'graph delete',
+    summary: 'Delete a node. Its history remains.',
+    ...writes,
+    http: { method: 'DELETE', path: '/nodes/:id' },
+    parameters: { id: nodeId },
+    run: ({ id }, context) => update(context, [{ op: 'delete', id }]),
+  }),
+  defineCommand({
+    name: 'graph link',
+    summary: 'Create or replace an edge.',
+    ...writes,
+    http: { method: 'POST', path: '/edges', status: 201 },
+    parameters: { ...ends, properties },
+    run: (edge, context) => update(context, [{ op: 'link', ...edge }]),
+  }),
+  defineCommand({
+    name: 'graph unlink',
+    summary: 'Delete an edge.',
+    ...writes,
+    http: { method: 'DELETE', path: '/edges' },
+    parameters: ends,
+    run: (edge, context) => update(context, [{ op: 'unlink', ...edge }]),
+  }),
+  defineCommand({
+    name: 'graph update',
+    summary: 'Apply several operations atomically.',
+    ...writes,
+    http: { method: 'POST', path: '/graph/updates' },
+    parameters: { operations: param.json<Operation[]>('a list of put, delete, link and unlink operations') },
+    run: ({ operations }, context) => update(context, operations),
+  }),
+  defineCommand({
+    name: 'graph restore',
+    summary: 'Bring back an earlier version of a node.',
+    ...writes,
+    http: { method: 'POST', path: '/nodes/:id/restore' },
+    parameters: { id: nodeId, version: versionParameter },
+    run: ({ id, version }, context) => deviceOf(context).graph.restore(id, version, context.caller.id),
+  }),
+  defineCommand({
+    name: 'graph undo',
+    summary: 'Revert one version and keep later edits.',
+    ...writes,
+    parameters: { version: versionParameter },
+    run: ({ version }, context) => deviceOf(context).graph.undo(version, `undo:${context.caller.id}`),
+  }),
+]

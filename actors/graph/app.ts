@@ -1,0 +1,71 @@
+// Declares the graph app. Every node that runs it is a separate device.
+import { defineApp, param } from 'troupe'
+import { agentActor } from './agents/agent-actor.ts'
+import { agentCommands } from './api/agent-commands.ts'
+import { chatCommands } from './api/chat-commands.ts'
+import { deviceCommands } from './api/device-commands.ts'
+import { fileCommands } from './api/file-commands.ts'
+import { readCommands } from './api/read-commands.ts'
+import { writeCommands } from './api/write-commands.ts'
+import type { App } from 'troupe'
+import type { EmbedderConfig } from 'troupe/search'
+import type { GraphService } from './service.ts'
+
+export const app: App = defineApp({
+  name: 'graph',
+  summary: 'Keep linked notes in sync across devices.',
+  actors: [agentActor],
+  config: {
+    name: param.option(param.text('the name that other devices see')),
+    listen: param.option(param.text('HOST:PORT for sync; default a free port on loopback')),
+    announce: param.option(param.text('the HOST:PORT that other devices dial, if it differs')),
+    passphrase: param.option(param.secret('unlocks the graph, or becomes its passphrase')),
+    embedder: param.option(param.json<EmbedderConfig>('the model for semantic search')),
+    relayBytes: param.option(
+      param.count('the storage quota as a relay', { min: 0, max: Number.MAX_SAFE_INTEGER }),
+    ),
+  },
+  roles: {
+    'graph-reader': { summary: 'reads the knowledge graph' },
+    'graph-editor': { summary: 'edits the knowledge graph', includes: ['graph-reader'] },
+  },
+  async start(context): Promise<GraphService> {
+    const service = new (await import('./service.ts')).GraphService(context)
+    await service.start()
+    return service
+  },
+  stop: ({ state }) => state.stop(),
+  commands: [
+    ...readCommands,
+    ...writeCommands,
+    ...fileCommands,
+    ...deviceCommands,
+    ...chatCommands,
+    ...agentCommands,
+  ],
+  routes(http, { state }) {
+    // Always a download, so that an attached HTML or SVG file cannot run in the inspector's origin.
+    http.get<{ Params: { hash: string } }>(
+      '/api/v1/attachments/:hash',
+      { config: { role: 'graph-reader' } },
+      (request, reply) => {
+        const content = state.device.graph.readFile(request.params.hash)
+        return reply
+          .type('application/octet-stream')
+          .headers({ 'content-disposition': 'attachment', 'cache-control': 'no-store' })
+          .send(content)
+      },
+    )
+  },
+  metrics({ state }) {
+    if (state.isLocked) return []
+    const { graph, sync } = state.device
+    const counters = [
+      ['graph_versions_total', 'Changes applied on this device.', graph.version],
+      ['graph_sync_sent_bytes_total', 'Encrypted updates sent to peers.', sync.counters.sentBytes],
+      ['graph_sync_rejected_total', 'Invalid or refused updates and frames.', sync.counters.rejected],
+    ] as const
+    return counters.map(([name, help, value]) => ({ name, help, type: 'counter', values: [{ value }] }))
+  },
+  pages: [{ id: 'graph', title: 'Knowledge graph', role: 'graph-reader' }],
+})

@@ -1,0 +1,120 @@
+// Opens the parts of one device from its folder: graph, sync and chat.
+import { hostname } from 'node:os'
+import { join } from 'node:path'
+import { Fault } from 'troupe'
+import { openSearchIndex } from 'troupe/search'
+import { BackgroundTask } from './background-task.ts'
+import { Messenger } from './chat/messenger.ts'
+import { deriveKey } from './keys/crypto.ts'
+import { Keyring } from './keys/keyring.ts'
+import { Roster } from './keys/roster.ts'
+import { FeedLog } from './store/feed-log.ts'
+import { GraphIndex } from './store/graph-index.ts'
+import { Graph } from './store/graph.ts'
+import { IndexFile } from './store/index-file.ts'
+import { parsePeer } from './sync/protocol.ts'
+import { Replicator } from './sync/replicator.ts'
+import { Sync } from './sync/sync.ts'
+import { messageOf } from './validation.ts'
+import type { Embedder } from 'troupe/search'
+import type { ExportReport } from './files/export.ts'
+import type { ImportReport } from './files/import.ts'
+import type { SyncOptions } from './sync/replicator.ts'
+
+export interface DeviceOptions extends SyncOptions {
+  /** Shown to other devices. Default: the host name and the start of the device's ID. */
+  readonly name?: string | undefined
+  /** Unlocks the graph, or becomes its passphrase if it has none. */
+  readonly passphrase?: string | undefined
+  readonly embedder?: Embedder | undefined
+  /** Receives background failures. Default `process.emitWarning`. */
+  readonly warn?: (message: string) => void
+}
+
+export interface Device extends AsyncDisposable {
+  readonly graph: Graph
+  readonly sync: Sync
+  readonly chat: Messenger
+  readonly log: FeedLog
+  readonly roster: Roster
+  /** Aborts when the device closes. */
+  readonly signal: AbortSignal
+  import(path: string, author?: string): Promise<ImportReport>
+  export(path: string): Promise<ExportReport>
+  close(): Promise<void>
+}
+
+export async function unlockDevice(folder: string, passphrase: string | undefined): Promise<Buffer> {
+  const keyring = new Keyring(folder)
+  const master = await keyring.unlock(passphrase)
+  if (passphrase !== undefined && !keyring.hasPassphrase) await keyring.setPassphrase(master, passphrase)
+  return master
+}
+
+export async function startDevice(
+  folder: string,
+  master: Uint8Array,
+  options: DeviceOptions,
+): Promise<Device> {
+  const { name, embedder, warn = (message: string) => process.emitWarning(message) } = options
+  await using opening = new AsyncDisposableStack()
+  const log = opening.adopt(openLog(folder, master), (opened) => opened.close())
+  const roster = new Roster(log, `${hostname()}-${log.keys.id.slice(0, 4)}`)
+  if (name !== undefined && name !== roster.self.name) roster.putDevice(parsePeer({ ...roster.self, name }))
+  const indexKey = new Keyring(folder).hasPassphrase ? deriveKey(master, 'index') : undefined
+  const { database } = opening.adopt(new IndexFile(folder, indexKey, log.version, warn), (file) =>
+    file.close(),
+  )
+  const report = (error: unknown): void => warn(messageOf(error))
+  const search = opening.use(
+    await openSearchIndex({ database: database.connection, embedder, onEmbedderError: report }),
+  )
+  const graph = new Graph(log, roster, new GraphIndex(database, search), warn)
+  const closing = new AbortController()
+  const embedding = opening.adopt(
+    new BackgroundTask(() => search.embedPending(closing.signal), report),
+    (task) => task.stop(),
+  )
+  const chat = opening.adopt(new Messenger(log, roster, warn), (messenger) => messenger.stop())
+  const replicator = opening.adopt(new Replicator(log, roster, options, warn), (started) => started.stop())
+  opening.defer(() => closing.abort())
+
+  graph.on('changed', () => embedding.request())
+  replicator.on('received', () => {
+    graph.applyReceived()
+    if (log.pending('mail').length > 0) chat.inbox.request()
+  })
+  graph.applyReceived()
+  embedding.request()
+  chat.inbox.request()
+  const sync = new Sync(log, roster, replicator)
+  // Local work never waits for the network.
+  if (!sync.isPaused) sync.resume().catch(report)
+
+  const resources = opening.move()
+  const close = (): Promise<void> => resources.disposeAsync()
+  return {
+    graph,
+    sync,
+    chat,
+    log,
+    roster,
+    signal: closing.signal,
+    import: async (path, author) => new (await import('./files/import.ts')).Importer(graph, author).run(path),
+    export: async (path) => new (await import('./files/export.ts')).Exporter(graph).run(path),
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}
+
+function openLog(folder: string, master: Uint8Array): FeedLog {
+  try {
+    return new FeedLog(join(folder, 'log.sqlite'), master)
+  } catch (cause) {
+    if (Fault.is(cause)) throw cause
+    throw new Fault('graph-unavailable', `Cannot open the graph in ${folder}: ${messageOf(cause)}`, {
+      hint: 'Stop the other process that uses the folder. If log.sqlite is damaged, restore it from a backup.',
+      cause,
+    })
+  }
+}

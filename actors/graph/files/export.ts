@@ -1,0 +1,134 @@
+// Exports the current graph as a Markdown folder, a CSV file or a JSON file. It never overwrites notes.
+import { hash } from 'node:crypto'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { basename, dirname, extname, join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { Fault } from 'troupe'
+import { fold } from '../markup.ts'
+import { messageOf } from '../validation.ts'
+import { csvHeader, writeCsvRow } from './csv.ts'
+import { jsonFormat } from './json.ts'
+import { writeMarkdown } from './markdown.ts'
+import type { Attachment } from '../model.ts'
+import type { Graph } from '../store/graph.ts'
+import type { ExportedNode } from './record.ts'
+
+export interface ExportReport {
+  nodes: number
+  /** Attachments that have not reached this device. */
+  readonly missing: string[]
+}
+
+export class Exporter {
+  readonly #graph: Graph
+  readonly #report: ExportReport = { nodes: 0, missing: [] }
+
+  constructor(graph: Graph) {
+    this.#graph = graph
+  }
+
+  async run(path: string): Promise<ExportReport> {
+    const extension = extname(path).toLowerCase()
+    try {
+      if (extension === '.csv') await create(path, this.#csv(dirname(path)))
+      else if (extension === '.json') await create(path, this.#json(dirname(path)))
+      else await this.#markdown(path)
+      return this.#report
+    } catch (cause) {
+      throw new Fault('export-failed', `Cannot export to ${path}: ${messageOf(cause)}`, {
+        hint: 'Give an empty folder, or a new .json or .csv file.',
+        cause,
+      })
+    }
+  }
+
+  async *#csv(folder: string): AsyncGenerator<string> {
+    yield csvHeader
+    for (const node of this.#nodes()) {
+      await this.#saveAttachments(node, folder)
+      yield writeCsvRow(node)
+    }
+  }
+
+  async *#json(folder: string): AsyncGenerator<string> {
+    yield `{"format":"${jsonFormat}","nodes":[`
+    for (const node of this.#nodes()) {
+      await this.#saveAttachments(node, folder)
+      yield `${this.#report.nodes > 1 ? ',' : ''}\n${JSON.stringify(node)}`
+    }
+    yield '\n]}\n'
+  }
+
+  async #markdown(folder: string): Promise<void> {
+    await mkdir(folder, { recursive: true })
+    if ((await readdir(folder)).length > 0) throw new Error('the folder is not empty')
+    const taken = new Set<string>()
+    for (const node of this.#nodes()) {
+      const { id } = node
+      const isUsable = isPortablePath(id) && !taken.has(fold(id))
+      taken.add(fold(id))
+      const file = isUsable ? plainFile(node) : undefined
+      if (file !== undefined && this.#graph.hasFile(file)) {
+        await create(join(folder, id), this.#graph.readFile(file.hash))
+        continue
+      }
+      const name = isUsable
+        ? id
+        : `${id.slice(0, 50).replace(/[^\p{L}\p{N}]+/gu, '_')}-${hash('sha256', id).slice(0, 12)}`
+      await this.#saveAttachments(node, folder)
+      await create(join(folder, `${name}.md`), writeMarkdown(node, name))
+    }
+  }
+
+  *#nodes(): Generator<ExportedNode> {
+    for (const { version: _version, ...node } of this.#graph.index.nodes()) {
+      const edges = this.#graph.edges({ from: node.id, limit: -1 }).filter(({ type }) => type !== 'wikilink')
+      this.#report.nodes++
+      yield { ...node, edges: edges.map(({ type, to, properties }) => ({ type, to, properties })) }
+    }
+  }
+
+  async #saveAttachments({ id, attachments }: ExportedNode, folder: string): Promise<void> {
+    for (const [name, file] of Object.entries(attachments)) {
+      if (this.#graph.hasFile(file))
+        await create(join(folder, '.attachments', file.hash), this.#graph.readFile(file.hash), 'w')
+      else this.#report.missing.push(`${id}: ${name}`)
+    }
+  }
+}
+
+async function create(
+  path: string,
+  content: string | Uint8Array | AsyncIterable<string>,
+  flag: string = 'wx',
+): Promise<void> {
+  await mkdir(dirname(path), { recursive: true })
+  await writeFile(path, content, { flag })
+}
+
+/** Whether an ID is a path inside the folder that every file system accepts and an import reads. */
+function isPortablePath(id: string): boolean {
+  const unsafe = /^$|^[.~]|[. ]$|\.md$|[<>:"\\|?*]|^(con|prn|aux|nul|com\d|lpt\d|node_modules|__MACOSX)$/i
+  return (
+    id === id.normalize('NFC') &&
+    id.split('/').every((part) => !unsafe.test(part) && Buffer.byteLength(part) < 240)
+  )
+}
+
+/** The content of a node that is nothing but an imported file, such as an image. */
+function plainFile(node: ExportedNode): Attachment | undefined {
+  const { id } = node
+  const title = basename(id)
+  const file = node.attachments[title]
+  const plain = {
+    id,
+    type: 'file',
+    title,
+    text: '',
+    tags: [],
+    properties: {},
+    attachments: { [title]: file },
+    edges: [],
+  }
+  return isDeepStrictEqual(node, plain) && !/\.(markdown|[ct]sv|(nd)?jsonl?)$/i.test(id) ? file : undefined
+}

@@ -1,0 +1,85 @@
+// The form in which all file formats exchange nodes and edges.
+import { parseOperations } from '../store/operations.ts'
+import { isRecord } from '../validation.ts'
+import type { Edge, EdgeOperation, NodeContent, PutOperation } from '../model.ts'
+
+export interface ExportedNode extends NodeContent {
+  readonly edges: readonly Omit<Edge, 'from'>[]
+}
+
+export type Row = Record<string, unknown>
+export type Imported = PutOperation | EdgeOperation
+
+/** Converts a row to a node with its edges, or to one edge. Other columns become properties. Throws if it is invalid. */
+export function operationsOf(row: unknown): Imported[] {
+  if (!isRecord(row)) throw new Error('it is not an object')
+  const hasEnds = ('from' in row && 'to' in row) || ('source' in row && 'target' in row)
+  if (hasEnds && !['title', 'name', 'text'].some((key) => key in row))
+    return parseOperations([edgeOf(row)]) as Imported[]
+  const {
+    id: givenId,
+    type,
+    title = row['name'] ?? row['label'],
+    text,
+    tags,
+    properties,
+    attachments,
+    edges = [],
+    ...rest
+  } = row
+  const id = textOf(givenId ?? title)
+  if (id === undefined) throw new Error('it has no id, title or name, and no from and to')
+  if (!Array.isArray(edges)) throw new Error('edges must be a list')
+  const put = {
+    op: 'put',
+    id,
+    type: textOf(type),
+    title: textOf(title),
+    text: textOf(text),
+    tags: tagsOf(tags),
+    properties: merged(rest, properties),
+    attachments,
+  }
+  return parseOperations([put, ...edges.map((edge: Row) => edgeOf({ ...edge, from: id }))]) as Imported[]
+}
+
+function edgeOf(row: Row): Row {
+  const [start, end] = 'from' in row ? (['from', 'to'] as const) : (['source', 'target'] as const)
+  const { [start]: from, [end]: to, type, properties, ...rest } = row
+  return {
+    op: 'link',
+    from: textOf(from),
+    to: textOf(to),
+    type: textOf(type) ?? 'related',
+    properties: merged(rest, properties),
+  }
+}
+
+function merged(columns: Row, properties: unknown = {}): Row {
+  return { ...columns, ...(isRecord(properties) ? properties : { properties }) }
+}
+
+function textOf(value: unknown): unknown {
+  return typeof value === 'number' || typeof value === 'boolean' ? String(value) : (value ?? undefined)
+}
+
+function tagsOf(tags: unknown): unknown[] {
+  const items = typeof tags === 'string' ? tags.split(/[\s,;#]+/) : [tags].flat()
+  return items.map(textOf).filter((tag) => tag !== undefined && tag !== '')
+}
+
+/** Decodes UTF-8, UTF-16 with a byte order mark, and Windows-1252. */
+export function decodeText(bytes: Buffer): string {
+  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)]
+  if (encoding !== undefined) return new TextDecoder(encoding, { fatal: true }).decode(bytes)
+  if (bytes.includes(0))
+    throw new Error('it is binary, or UTF-16 without a byte order mark; save it as UTF-8')
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+  } catch (cause) {
+    // Runs of high bytes mean another script, whose code page cannot be told reliably.
+    if (/[\x80-\xff]{4}/.test(bytes.toString('latin1')))
+      throw new Error('its encoding is unknown; save it as UTF-8', { cause })
+    return new TextDecoder('windows-1252').decode(bytes)
+  }
+}

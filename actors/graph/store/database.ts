@@ -1,0 +1,89 @@
+// A SQLite connection with cached statements and nested transactions.
+import { DatabaseSync } from 'node:sqlite'
+import { Fault } from 'troupe'
+import type { SQLInputValue, StatementSync } from 'node:sqlite'
+
+const cachedStatements = 256
+
+export class Database {
+  readonly connection: DatabaseSync
+  readonly #statements = new Map<string, StatementSync>()
+
+  /** Locks the file until `close`. `image` is the initial content of an in-memory database. */
+  constructor(path: string, schema: string, image?: Uint8Array) {
+    this.connection = new DatabaseSync(path, { allowExtension: true })
+    try {
+      if (image !== undefined) this.connection.deserialize(image)
+      this.connection.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA temp_store = MEMORY')
+      const format = this.value<number>('PRAGMA user_version') ?? 0
+      if (format > 1) {
+        throw new Fault('graph-format-unsupported', `Cannot open ${path}: it has format ${format}`, {
+          hint: 'Upgrade Troupe.',
+        })
+      }
+      if (path !== ':memory:') this.connection.exec('PRAGMA journal_mode = WAL')
+      if (format === 0) this.connection.exec(`BEGIN; ${schema}; PRAGMA user_version = 1; COMMIT`)
+    } catch (error) {
+      this.connection.close()
+      throw error
+    }
+  }
+
+  all<T>(sql: string, ...values: SQLInputValue[]): T[] {
+    return this.#prepare(sql).all(...values) as T[]
+  }
+
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller names the stored type
+  get<T>(sql: string, ...values: SQLInputValue[]): T | undefined {
+    return this.#prepare(sql).get(...values) as T | undefined
+  }
+
+  column<T>(sql: string, ...values: SQLInputValue[]): T[] {
+    return this.all<object>(sql, ...values).map((row) => Object.values(row)[0] as T)
+  }
+
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller names the stored type
+  value<T>(sql: string, ...values: SQLInputValue[]): T | undefined {
+    return this.column<T | null>(sql, ...values)[0] ?? undefined
+  }
+
+  /** Avoids the statement's `run`, which throws when FTS5 has left a last row ID above 2^53. */
+  run(sql: string, ...values: SQLInputValue[]): void {
+    this.#prepare(sql).get(...values)
+  }
+
+  /** Inserts one row and returns its ID. */
+  insert(sql: string, ...values: SQLInputValue[]): number {
+    return Number(this.#prepare(sql).run(...values).lastInsertRowid)
+  }
+
+  atomically<T>(work: () => T): T {
+    this.run('SAVEPOINT work')
+    try {
+      return work()
+    } catch (error) {
+      if (this.connection.isTransaction) this.run('ROLLBACK TO work')
+      throw error
+    } finally {
+      if (this.connection.isTransaction) this.run('RELEASE work')
+    }
+  }
+
+  close(): void {
+    if (this.connection.isOpen) this.connection.close()
+  }
+
+  #prepare(sql: string): StatementSync {
+    const cached = this.#statements.get(sql)
+    if (cached !== undefined) return cached
+    if (this.#statements.size >= cachedStatements) this.#statements.clear()
+    const statement = this.connection.prepare(sql)
+    this.#statements.set(sql, statement)
+    return statement
+  }
+}
+
+/** A storage failure must be retried, unlike input that can never be applied. */
+export function isStorageError(error: unknown): boolean {
+  return (error as { code?: string } | undefined)?.code === 'ERR_SQLITE_ERROR'
+}

@@ -1,0 +1,251 @@
+// The graph of one device. A write is durable in the local log before it returns, and needs no other device.
+import { hash as digest } from 'node:crypto'
+import { EventEmitter } from 'node:events'
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { pack, unpack } from 'msgpackr'
+import { Fault } from 'troupe'
+import { decrypt, encrypt } from '../keys/crypto.ts'
+import { messageOf, nodeUnknown } from '../validation.ts'
+import { isStorageError } from './database.ts'
+import { authorOf } from './feed-log.ts'
+import { randomWriter } from './node-document.ts'
+import { contentOf, differences } from './node-state.ts'
+import { parseOperations } from './operations.ts'
+import { QueryEngine } from './query-engine.ts'
+import { Transaction } from './transaction.ts'
+import type { SearchHit, SearchOptions } from 'troupe/search'
+import type { Roster } from '../keys/roster.ts'
+import type { Attachment, Difference, Edge, GraphNode, Operation, Revision } from '../model.ts'
+import type { Entry, FeedLog } from './feed-log.ts'
+import type { EdgeFilter, GraphIndex, NodeUpdate, Paging } from './graph-index.ts'
+import type { Query } from './query-compiler.ts'
+import type { QueryResult } from './query-engine.ts'
+
+/** The largest encoded graph update. */
+const graphUpdateBytesMax = 16_777_216
+/** The largest attachment or imported file of a graph. */
+export const graphFileBytesMax = 268_435_456
+const chunkBytes = 1_048_576
+
+interface Payload {
+  readonly atMs: number
+  readonly author: string
+  readonly updates: readonly NodeUpdate[]
+  readonly chunk?: { hash: string; part: number; bytes: Uint8Array } | undefined
+}
+
+export interface UpdateResult {
+  readonly version: number
+  /** The IDs of the changed nodes. If there are none, no version was created. */
+  readonly changed: readonly string[]
+}
+
+export class Graph extends EventEmitter<{ changed: [] }> {
+  readonly index: GraphIndex
+  readonly #log: FeedLog
+  readonly #roster: Roster
+  readonly #queries: QueryEngine
+  readonly #warn: (message: string) => void
+  readonly #writer = randomWriter()
+
+  constructor(log: FeedLog, roster: Roster, index: GraphIndex, warn: (message: string) => void) {
+    super()
+    this.setMaxListeners(0)
+    this.index = index
+    this.#log = log
+    this.#roster = roster
+    this.#warn = warn
+    this.#queries = new QueryEngine(index.database)
+    this.#catchUp()
+  }
+
+  get version(): number {
+    return this.index.version
+  }
+
+  /** Reads a node, now or at an earlier version. Throws `graph-node-unknown`. */
+  get(id: string, at?: number): GraphNode {
+    const node = at === undefined ? this.index.get(id) : this.#nodeAt(id, at)
+    if (node === undefined) throw nodeUnknown(id, at)
+    return node
+  }
+
+  /** The most recently changed nodes first. */
+  list({
+    type,
+    tag,
+    limit,
+    offset,
+  }: Paging & { type?: string | undefined; tag?: string | undefined } = {}): Omit<
+    GraphNode,
+    'text' | 'properties' | 'attachments'
+  >[] {
+    const { rows } = this.query({ match: [{ node: 'n', type, tag }], order: ['-n.version'], limit, offset })
+    return rows.map((row) => {
+      const node = this.get(String(row['n']))
+      return { id: node.id, type: node.type, title: node.title, tags: node.tags, version: node.version }
+    })
+  }
+
+  edges(filter: EdgeFilter = {}): Edge[] {
+    return this.index.edges(filter)
+  }
+
+  /** `types` hides all other nodes. Throws `query-invalid` or `query-too-expensive`. */
+  query(query: Query, types?: readonly string[]): QueryResult {
+    return this.#queries.run(query, types)
+  }
+
+  /** `scope` is a node type. A `vector` search first waits until all nodes are embedded. */
+  async search(words: string, options: SearchOptions = {}): Promise<SearchHit[]> {
+    if (options.mode === 'vector') await this.index.search.embedPending(options.signal)
+    return this.index.search.search(words, options)
+  }
+
+  /** Newest first. Deleted nodes keep their history. */
+  history(id: string, paging?: Paging): Revision[] {
+    if (this.index.history(id, { limit: 1 }).length === 0) throw nodeUnknown(id)
+    return this.index.history(id, paging)
+  }
+
+  diff(id: string, from: number, to: number = this.version): Difference[] {
+    this.history(id, { limit: 0 })
+    this.#checkVersion(Math.max(from, to))
+    return differences(this.index.stateAt(id, from), this.index.stateAt(id, to))
+  }
+
+  /** Applies all operations or none. Throws `graph-update-invalid`, `graph-node-unknown` or `version-conflict`. */
+  update(operations: readonly Operation[], author?: string): UpdateResult {
+    return this.transact((transaction) => {
+      for (const operation of parseOperations(operations)) transaction.apply(operation)
+    }, author)
+  }
+
+  /** Makes an earlier state of a node and its outgoing edges the newest version. */
+  restore(id: string, version: number, author?: string): UpdateResult {
+    this.get(id, version)
+    return this.transact(
+      (transaction) => Object.assign(transaction.state(id), this.index.stateAt(id, version)),
+      author,
+    )
+  }
+
+  /** Reverts one version and keeps later edits. */
+  undo(version: number, author?: string): UpdateResult {
+    this.#checkVersion(version)
+    return this.transact((transaction) => {
+      for (const id of this.index.change(version)?.nodes ?? []) transaction.undo(id, version)
+    }, author)
+  }
+
+  transact(work: (transaction: Transaction) => unknown, author: string = 'local'): UpdateResult {
+    this.#catchUp()
+    using transaction = new Transaction(this.index)
+    work(transaction)
+    const updates = transaction.finish(this.#writer)
+    const version = updates.length > 0 ? this.#commit({ atMs: Date.now(), author, updates }) : this.version
+    return { version, changed: updates.map(({ id }) => id) }
+  }
+
+  /** Stores content once per hash. Put the result in a node's `attachments`. */
+  storeFile(content: Uint8Array, author: string = 'local'): Attachment {
+    if (content.length > graphFileBytesMax) throw tooLarge(content.length, graphFileBytesMax)
+    this.#catchUp()
+    const hash = digest('sha256', content)
+    for (let part = 0; part * chunkBytes < content.length; part++) {
+      if (this.index.chunkVersion(hash, part) !== undefined) continue
+      const bytes = content.subarray(part * chunkBytes, (part + 1) * chunkBytes)
+      this.#commit({ atMs: Date.now(), author, updates: [], chunk: { hash, part, bytes } })
+    }
+    return { hash, size: content.length }
+  }
+
+  hasFile({ hash, size }: Attachment): boolean {
+    return size === 0 || this.index.chunkVersion(hash, Math.ceil(size / chunkBytes) - 1) !== undefined
+  }
+
+  readFile(hash: string): Buffer {
+    const parts: Uint8Array[] = []
+    for (
+      let version = this.index.chunkVersion(hash, 0);
+      version !== undefined;
+      version = this.index.chunkVersion(hash, parts.length)
+    )
+      parts.push(this.#decode(this.#log.atVersion(version)).chunk?.bytes ?? new Uint8Array())
+    const content = Buffer.concat(parts)
+    if (digest('sha256', content) === hash) return content
+    throw new Fault('attachment-unknown', `The attachment ${hash} is not on this device`, {
+      hint: 'Check the hash, or wait for sync to finish.',
+    })
+  }
+
+  /** Applies the received entries whose keys are known. The others stay pending until their key arrives. */
+  applyReceived(): void {
+    const log = this.#log
+    log.atomically(() => {
+      const positions = Object.keys(this.#roster.state.keys).flatMap((keyId) => log.pending(keyId))
+      for (const position of positions.toSorted((a, b) => a - b)) {
+        const entry = log.at(position)
+        if (!this.#roster.accepts(entry)) continue
+        log.markProcessed(entry)
+        log.assignVersion(position)
+      }
+    })
+    this.#catchUp()
+  }
+
+  #commit(payload: Payload): number {
+    const log = this.#log
+    const plain = pack({ ...payload, updates: payload.updates.map(({ id, delta }) => ({ id, delta })) })
+    if (plain.length > graphUpdateBytesMax) throw tooLarge(plain.length, graphUpdateBytesMax)
+    const { keys, currentKey } = this.#roster.state
+    const body = encrypt(keys[currentKey] as Uint8Array, deflateRawSync(plain, { level: 1 }))
+    const version = log.atomically(() => log.assignVersion(log.append('graph', currentKey, body)))
+    this.index.apply({ ...payload, version, device: log.keys.id }, payload.updates, payload.chunk)
+    this.emit('changed')
+    return version
+  }
+
+  #catchUp(): void {
+    const last = this.#log.version
+    if (this.version === last) return
+    for (let version = this.version + 1; version <= last; version++) {
+      const entry = this.#log.atVersion(version)
+      const device = authorOf(entry.feed)
+      try {
+        const { atMs, author, updates, chunk } = this.#decode(entry)
+        this.index.apply({ version, atMs, author, device }, updates, chunk)
+      } catch (error) {
+        if (isStorageError(error)) throw error
+        this.#warn(`Skipped the unreadable graph version ${version}: ${messageOf(error)}`)
+        this.index.apply({ version, atMs: 0, author: 'unreadable', device }, [])
+      }
+    }
+    this.emit('changed')
+  }
+
+  #decode({ keyId, body }: Entry): Payload {
+    const compressed = decrypt(this.#roster.state.keys[keyId] as Uint8Array, body)
+    return unpack(inflateRawSync(compressed, { maxOutputLength: graphUpdateBytesMax })) as Payload
+  }
+
+  #nodeAt(id: string, at: number): GraphNode | undefined {
+    this.#checkVersion(at)
+    const state = this.index.stateAt(id, at)
+    const [revision] = this.index.history(id, { limit: 1 }, at)
+    return state.exists && revision ? { ...contentOf(id, state), version: revision.version } : undefined
+  }
+
+  #checkVersion(version: number): void {
+    if (version <= this.version) return
+    throw new Fault('version-unknown', `There is no version ${version}: the newest is ${this.version}`, {
+      hint: 'Each device numbers its versions separately. Run "graph history" on this one.',
+    })
+  }
+}
+
+function tooLarge(bytes: number, limit: number): Fault {
+  return new Fault('graph-update-too-large', `Cannot store ${bytes} bytes at once: the limit is ${limit}`, {
+    hint: 'Split it into smaller parts.',
+  })
+}

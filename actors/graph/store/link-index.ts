@@ -1,0 +1,92 @@
+// Derives `wikilink` edges from text. They depend only on the current nodes, so all devices derive the same edges.
+import { posix } from 'node:path'
+import { findLinks, fold } from '../markup.ts'
+import { defaultTitle } from './node-state.ts'
+import type { WikiLink } from '../markup.ts'
+import type { NodeContent } from '../model.ts'
+import type { Database } from './database.ts'
+
+function namesOf(node: NodeContent | undefined): Set<string> {
+  if (node === undefined) return new Set()
+  const names = [node.id, node.title, node.properties['aliases'], node.properties['alias']].flat()
+  return new Set(names.filter((name) => typeof name === 'string').map(lookupName))
+}
+
+function lookupName(target: string): string {
+  return fold(defaultTitle(target))
+}
+
+export function linksOf({ text, properties }: NodeContent): WikiLink[] {
+  return [text, ...Object.values(properties).flat()].flatMap((value) =>
+    typeof value === 'string' ? findLinks(value) : [],
+  )
+}
+
+export class LinkIndex {
+  readonly #database: Database
+  readonly #stale = new Set<number>()
+
+  constructor(database: Database) {
+    this.#database = database
+  }
+
+  update(key: number, before: NodeContent | undefined, after: NodeContent | undefined): void {
+    const database = this.#database
+    const names = namesOf(after)
+    for (const name of names.symmetricDifference(namesOf(before))) {
+      database.run(
+        names.has(name)
+          ? 'INSERT OR IGNORE INTO names VALUES (?, ?)'
+          : 'DELETE FROM names WHERE name = ? AND node = ?',
+        name,
+        key,
+      )
+      for (const source of database.column<number>('SELECT node FROM links WHERE name = ?', name))
+        this.#stale.add(source)
+    }
+    if (before !== undefined) database.run('DELETE FROM links WHERE node = ?', key)
+    for (const link of after === undefined ? [] : linksOf(after)) {
+      database.run('INSERT INTO links VALUES (?, ?, ?)', key, lookupName(link.target), JSON.stringify(link))
+      this.#stale.add(key)
+    }
+  }
+
+  /** Rewrites the edges of every node whose links may resolve differently after `update`. */
+  flush(): void {
+    const database = this.#database
+    for (const source of this.#stale) {
+      database.run("DELETE FROM edges WHERE source = ? AND type = 'wikilink'", source)
+      const from = database.value<string>('SELECT id FROM nodes WHERE key = ?', source) ?? ''
+      for (const json of database.column<string>(
+        'SELECT link FROM links WHERE node = ? ORDER BY rowid',
+        source,
+      )) {
+        const { target, ...properties } = JSON.parse(json) as WikiLink
+        const found = this.resolve(from, target)
+        if (found !== undefined)
+          database.run(
+            "INSERT OR IGNORE INTO edges VALUES (?, 'wikilink', ?, ?)",
+            source,
+            found.key,
+            JSON.stringify(properties),
+          )
+      }
+    }
+    this.#stale.clear()
+  }
+
+  /** Prefers a relative path, then a full path, then the end of a path, then a title or alias. */
+  resolve(from: string, target: string): { key: number; id: string } | undefined {
+    const candidates = this.#database.all<{ key: number; id: string; title: string }>(
+      'SELECT key, id, title FROM names JOIN nodes ON key = node WHERE name = ? ORDER BY length(id), id',
+      lookupName(target),
+    )
+    const path = fold(target).replace(/^\//, '')
+    const relative = posix.join(posix.dirname(fold(from)), path)
+    return (
+      candidates.find(({ id }) => fold(id) === relative) ??
+      candidates.find(({ id }) => `/${fold(id)}`.endsWith(`/${path}`)) ??
+      candidates.find(({ title }) => !path.includes('/') || fold(title) === path)
+    )
+  }
+}

@@ -1,0 +1,70 @@
+// A node as text plus a flat map of fields, each of which merges independently.
+import type { Attachment, Difference, Edge, NodeContent, Properties } from '../model.ts'
+
+export interface NodeState {
+  exists: boolean
+  text: string
+  /**
+   * JSON by key: `type`, `title`, `tag:NAME`, `property:NAME`, `file:NAME` and `edge:TYPE\tTARGET`.
+   * `source` and `undone:HASH` are hidden records of imports and undos.
+   */
+  fields: Map<string, string>
+}
+
+/** Null and undefined remove the field. */
+export function setField({ fields }: NodeState, key: string, value: unknown): void {
+  if (value === null || value === undefined) fields.delete(key)
+  else fields.set(key, JSON.stringify(value))
+}
+
+export function getField({ fields }: NodeState, key: string): unknown {
+  return JSON.parse(fields.get(key) ?? 'null')
+}
+
+export function clearFields({ fields }: NodeState, prefix: string): void {
+  for (const key of fields.keys()) if (key.startsWith(prefix)) fields.delete(key)
+}
+
+function group<T>(state: NodeState, prefix: string): [string, T][] {
+  const keys = [...state.fields.keys()].filter((key) => key.startsWith(prefix))
+  return keys.toSorted().map((key) => [key.slice(prefix.length), getField(state, key) as T])
+}
+
+export function defaultTitle(id: string): string {
+  return id.slice(id.lastIndexOf('/') + 1)
+}
+
+export function contentOf(id: string, state: NodeState): NodeContent {
+  return {
+    id,
+    type: (getField(state, 'type') as string | null) ?? 'note',
+    title: (getField(state, 'title') as string | null) ?? defaultTitle(id),
+    text: state.text,
+    tags: group(state, 'tag:').map(([tag]) => tag),
+    properties: Object.fromEntries(group(state, 'property:')),
+    attachments: Object.fromEntries(group<Attachment>(state, 'file:')),
+  }
+}
+
+export function edgesOf(from: string, state: NodeState): Edge[] {
+  return group<Properties>(state, 'edge:').map(([key, properties]) => {
+    const [type = '', to = ''] = key.split('\t')
+    return { from, type, to, properties }
+  })
+}
+
+export function changedFields(before: NodeState, after: NodeState): string[] {
+  const keys = new Set([...before.fields.keys(), ...after.fields.keys()])
+  return [...keys].filter((key) => before.fields.get(key) !== after.fields.get(key))
+}
+
+export function differences(before: NodeState, after: NodeState): Difference[] {
+  const fields = changedFields(before, after).filter((field) => !/^(source|undone:)/.test(field))
+  return [
+    { field: 'exists', before: before.exists, after: after.exists },
+    { field: 'text', before: before.text, after: after.text },
+    ...fields
+      .toSorted()
+      .map((field) => ({ field, before: getField(before, field), after: getField(after, field) })),
+  ].filter((difference) => difference.before !== difference.after)
+}

@@ -1,0 +1,113 @@
+// The frames of the sync protocol, and their validation.
+import { unpack } from 'msgpackr'
+import { Fault } from 'troupe'
+import { isFeedName } from '../store/feed-log.ts'
+import { Validator } from '../validation.ts'
+import type { Peer } from '../keys/roster.ts'
+import type { Entry } from '../store/feed-log.ts'
+
+/** The most feeds that a graph device requests: one per device, and two per device or contact. */
+const graphFeedsMax = 4_096
+/** The most entries in one frame of graph sync. */
+export const graphFrameEntriesMax = 256
+
+/** Asks for the entries after these heads, now and as they appear. It replaces the previous request. */
+export interface WantFrame {
+  readonly kind: 'want'
+  readonly heads: [feed: string, sequence: number][]
+  /** Admits the sender to a relay. */
+  readonly token: string
+}
+
+/** A relay forwards it to the device `to`. */
+export interface PairFrame {
+  readonly kind: 'pair'
+  readonly to: string
+  readonly box: Uint8Array
+}
+
+export type Frame =
+  | WantFrame
+  | PairFrame
+  | { kind: 'entries'; entries: Entry[] }
+  | { kind: 'ack' }
+  | { kind: 'presence'; online: string[] }
+  | { kind: 'problem'; message: string }
+
+/** An authenticated stream of frames. */
+export interface Channel {
+  readonly peer: string
+  read(): Promise<Uint8Array>
+  write(bytes: Uint8Array): Promise<void>
+  close(): void
+}
+
+const check = new Validator(
+  (problem) =>
+    new Fault('graph-frame-invalid', `A peer sent invalid data: ${problem}`, {
+      hint: 'Run the same release of Troupe on all devices.',
+    }),
+)
+
+export function parseFrame(bytes: Uint8Array): Frame {
+  const frame = check.object(unpack(bytes), 'a frame')
+  const { kind } = frame
+  switch (kind) {
+    case 'ack':
+      return { kind }
+    case 'want':
+      return {
+        kind,
+        heads: check.list(frame['heads'], 'heads', graphFeedsMax).map(parseHead),
+        token: check.text(frame['token'], 'token'),
+      }
+    case 'entries':
+      return { kind, entries: check.list(frame['entries'], 'entries', graphFrameEntriesMax).map(parseEntry) }
+    case 'presence':
+      return { kind, online: check.names(frame['online'], 'online') }
+    case 'problem':
+      return { kind, message: check.name(frame['message'], 'message') }
+    case 'pair':
+      return { kind, to: parseKey(frame['to']), box: parseBytes(frame['box']) }
+    default:
+      throw check.fault('the kind of frame is unknown')
+  }
+}
+
+export function parsePeer(value: unknown): Peer {
+  const { id, name, exchangeKey, addresses } = check.object(value, 'a peer')
+  return {
+    id: parseKey(id),
+    name: check.name(name, 'name'),
+    exchangeKey: parseKey(exchangeKey),
+    addresses: check.names(addresses, 'addresses'),
+  }
+}
+
+function parseHead(head: unknown): [string, number] {
+  const [feed, sequence] = check.list(head, 'a head', 2)
+  if (typeof feed !== 'string' || !isFeedName(feed)) throw check.fault('a feed name is malformed')
+  return [feed, check.count(sequence, 'sequence')]
+}
+
+function parseEntry(value: unknown): Entry {
+  const entry = check.object(value, 'an entry')
+  const [feed, sequence] = parseHead([entry['feed'], entry['sequence']])
+  return {
+    feed,
+    sequence,
+    keyId: check.name(entry['keyId'], 'keyId'),
+    body: parseBytes(entry['body']),
+    signature: parseBytes(entry['signature']),
+  }
+}
+
+function parseKey(value: unknown): string {
+  if (typeof value === 'string' && /^[\da-f]{64}$/.test(value)) return value
+  throw check.fault('a public key is malformed')
+}
+
+function parseBytes(value: unknown): Uint8Array {
+  if (value instanceof Uint8Array) return value
+  throw check.fault('bytes were expected')
+}

@@ -1,0 +1,168 @@
+// What a user does with sync: invite, pair, remove, use relays, pause, and see who is online.
+import { Fault } from 'troupe'
+import { formatCode, parseCode } from './codes.ts'
+import type { Peer, Roster } from '../keys/roster.ts'
+import type { FeedLog } from '../store/feed-log.ts'
+import type { Replicator } from './replicator.ts'
+
+/** How long pairing waits for the other graph device. */
+const graphPairingMsDefault = 30_000
+const requestIntervalMs = 100
+
+export interface PeerStatus {
+  readonly id: string
+  readonly name: string
+  readonly kind: 'device' | 'contact' | 'relay'
+  readonly status: 'this device' | 'online' | 'offline' | 'removed'
+  readonly problem: string | undefined
+}
+
+export interface PairOptions {
+  /** The code must be of this kind, so that adding a contact can never share notes. Default `device`. */
+  readonly kind?: 'device' | 'contact'
+  readonly timeoutMs?: number | undefined
+}
+
+export class Sync {
+  readonly #log: FeedLog
+  readonly #roster: Roster
+  readonly #replicator: Replicator
+
+  constructor(log: FeedLog, roster: Roster, replicator: Replicator) {
+    this.#log = log
+    this.#roster = roster
+    this.#replicator = replicator
+  }
+
+  get isPaused(): boolean {
+    return this.#log.read('paused') === true
+  }
+
+  get counters(): Readonly<Replicator['counters']> {
+    return { ...this.#replicator.counters }
+  }
+
+  peers(): PeerStatus[] {
+    const { connections, problems, relays } = this.#replicator
+    const { devices, cutoffs } = this.#roster.state
+    const online = new Set(
+      [...connections.sessions]
+        .filter(({ heads }) => heads.size > 0)
+        .flatMap((session) => session.online.concat(session.peer)),
+    )
+    const describe = (kind: PeerStatus['kind'], { id, name }: Pick<Peer, 'id' | 'name'>): PeerStatus => {
+      const presence = online.has(id) ? 'online' : 'offline'
+      const status = id === this.#log.keys.id ? 'this device' : id in cutoffs ? 'removed' : presence
+      return {
+        id,
+        name,
+        kind,
+        status,
+        problem: problems.get(id) ?? (status === 'offline' ? connections.dialErrors.get(id) : undefined),
+      }
+    }
+    return [
+      ...Object.values(devices).map((device) => describe('device', device)),
+      ...this.#roster.peers
+        .filter(({ id }) => !(id in devices))
+        .map((contact) => describe('contact', contact)),
+      ...relays.map(({ id, addresses }) => describe('relay', { id, name: addresses.join(', ') })),
+    ]
+  }
+
+  /** A device shares the whole graph; a contact can only chat. */
+  async invite(
+    kind: 'device' | 'contact' = 'device',
+  ): Promise<{ code: string; expiresAtMs: number; isLocalOnly: boolean }> {
+    await this.#connect()
+    const { secret, expiresAtMs } = this.#replicator.pairing.invite(kind)
+    const { id, addresses } = this.#roster.self
+    const relays = this.#replicator.relays.map(formatCode)
+    const isLocalOnly = relays.length === 0 && addresses.every((address) => address.startsWith('127.'))
+    return { code: formatCode({ kind, id, secret, addresses, relays }), expiresAtMs, isLocalOnly }
+  }
+
+  /** Rejects with `graph-code-invalid`, `pairing-denied` or `pairing-unavailable`. */
+  async pair(
+    text: string,
+    { kind = 'device', timeoutMs = graphPairingMsDefault }: PairOptions = {},
+  ): Promise<Peer> {
+    const code = parseCode(text, ['device', 'contact'])
+    if (code.kind !== kind) {
+      throw new Fault('graph-code-invalid', `This code adds a ${code.kind}, not a ${kind}`, {
+        hint: 'A device shares all notes. For a contact, use --contact on both sides.',
+      })
+    }
+    const { pairing, connections, relays } = this.#replicator
+    const newRelays = code.relays
+      .map((relay) => parseCode(relay, ['relay']))
+      .filter(({ id }) => id !== this.#log.keys.id && !relays.some((known) => known.id === id))
+    await this.#connect()
+    for (const relay of newRelays) await this.addRelay(formatCode(relay))
+    const request = pairing.request(code)
+    const timer = setInterval(
+      () => connections.sessions.forEach((session) => session.send(request)),
+      requestIntervalMs,
+    )
+    try {
+      const [peer] = await Promise.all([
+        pairing.attempt(code, AbortSignal.timeout(timeoutMs)),
+        connections.start(),
+      ])
+      return peer
+    } catch (error) {
+      for (const { id } of newRelays) this.remove(id)
+      throw error
+    } finally {
+      clearInterval(timer)
+    }
+  }
+
+  /** Removes a relay, a contact or a device. Removing a device rotates the keys. */
+  remove(name: string): void {
+    const relay = this.#replicator.relays.find(
+      ({ id, addresses }) => addresses.includes(name) || (name.length >= 6 && id.startsWith(name)),
+    )
+    const { id } = relay ?? this.#roster.find(name)
+    this.#log.remove(`relay/${id}`)
+    this.#roster.remove(id)
+    for (const session of this.#replicator.connections.sessions) if (session.peer === id) session.close()
+  }
+
+  /** Makes this device a relay. `renew` invalidates the previous code. */
+  async relayCode(renew: boolean = false): Promise<string> {
+    await this.#connect()
+    const { relay } = this.#replicator
+    const secret = (renew ? undefined : relay.token) ?? relay.createToken()
+    return formatCode({ ...this.#roster.self, kind: 'relay', secret, relays: [] })
+  }
+
+  async addRelay(text: string): Promise<void> {
+    const code = parseCode(text, ['relay'])
+    this.#log.write(`relay/${code.id}`, code)
+    this.#replicator.problems.delete(code.id)
+    this.#replicator.refresh()
+    if (!this.isPaused) await this.#connect()
+  }
+
+  /** Goes offline until `resume`, also across restarts. */
+  async pause(): Promise<void> {
+    this.#log.write('paused', true)
+    await this.#replicator.connections.stop()
+  }
+
+  async resume(): Promise<void> {
+    this.#log.remove('paused')
+    const { relay, pairing } = this.#replicator
+    if (this.#replicator.targets().length > 0 || relay.token !== undefined || pairing.isInviting)
+      await this.#connect()
+  }
+
+  async #connect(): Promise<void> {
+    if (this.isPaused)
+      throw new Fault('graph-sync-paused', 'Sync is paused on this device', {
+        hint: 'Run "graph sync resume".',
+      })
+    await this.#replicator.connections.start()
+  }
+}

@@ -1,0 +1,70 @@
+// The knowledge graph's page: notes, the graph view, devices, chat and agents.
+import { useState } from 'react'
+import {
+  Loaded,
+  Page,
+  Tabs,
+  formatNumber,
+  useCommand,
+  useSession,
+  useStream,
+  useUrlState,
+} from 'troupe/inspector'
+import { Agents } from './agents.tsx'
+import { ChatView } from './chat.tsx'
+import { Devices } from './devices.tsx'
+import { GraphView } from './graph-view.tsx'
+import { RecoveryCode, Unlock } from './keys.tsx'
+import { Note } from './note.tsx'
+import { GraphVersion } from './parts.tsx'
+import { Search } from './search.tsx'
+import './graph.css'
+import type { ReactNode } from 'react'
+import type { GraphStatus } from '../api/device-commands.ts'
+import type { Change } from '../model.ts'
+
+export default function GraphPage(): ReactNode {
+  const query = useCommand<GraphStatus>('graph status', {}, { refreshMs: 3_000 })
+  const [recoveryCode, setRecoveryCode] = useState<string>()
+  const { nodes, name } = query.data ?? {}
+  return (
+    <Page
+      title="Knowledge graph"
+      description={
+        nodes === undefined ? '' : `${formatNumber(nodes)} ${nodes === 1 ? 'node' : 'nodes'} on ${name}`
+      }
+    >
+      <Loaded query={query}>
+        {(status) =>
+          status.isLocked ? (
+            <Unlock onCode={setRecoveryCode} />
+          ) : (
+            <Explorer key={String(status.hasPassphrase)} status={status} onCode={setRecoveryCode} />
+          )
+        }
+      </Loaded>
+      {recoveryCode && <RecoveryCode code={recoveryCode} onClose={() => setRecoveryCode(undefined)} />}
+    </Page>
+  )
+}
+
+function Explorer({ status, onCode }: { status: GraphStatus; onCode: (code: string) => void }): ReactNode {
+  const [note] = useUrlState('note')
+  const { latest } = useStream<Change>('graph changes', {}, { keep: 1 })
+  const tabs = [
+    { id: 'notes', title: 'Notes', content: note === '' ? <Search /> : <Note key={note} id={note} /> },
+    { id: 'view', title: 'Graph', content: <GraphView center={note || undefined} /> },
+  ]
+  if (useSession().can('admin')) {
+    tabs.push(
+      { id: 'devices', title: 'Devices', content: <Devices status={status} onCode={onCode} /> },
+      { id: 'chat', title: 'Chat', content: <ChatView /> },
+      { id: 'agents', title: 'Agents', content: <Agents /> },
+    )
+  }
+  return (
+    <GraphVersion value={Math.max(latest?.version ?? 0, status.version ?? 0)}>
+      <Tabs tabs={tabs} />
+    </GraphVersion>
+  )
+}

@@ -1,0 +1,55 @@
+// Forms for the passphrase and the recovery code.
+import { Card, Code, Dialog, Field, Form, Grid, Stack, call } from 'troupe/inspector'
+import type { ReactNode } from 'react'
+
+interface KeyProps {
+  readonly onCode: (recoveryCode: string) => void
+}
+
+export function Unlock({ onCode }: KeyProps): ReactNode {
+  return (
+    <Grid>
+      <Card title="The graph is locked">
+        <Form submit="Unlock" requires="admin" onSubmit={(values) => call('graph unlock', values)}>
+          <Field label="Passphrase" name="passphrase" type="password" required />
+        </Form>
+      </Card>
+      <Card title="Forgotten passphrase">
+        <PassphraseForm command="graph recover" onCode={onCode}>
+          <Field label="Recovery code" name="code" autoComplete="off" required />
+        </PassphraseForm>
+      </Card>
+    </Grid>
+  )
+}
+
+export function PassphraseForm({
+  command,
+  onCode,
+  children,
+}: KeyProps & { command: string; children: ReactNode }): ReactNode {
+  return (
+    <Form
+      submit="Set passphrase"
+      requires="admin"
+      reset
+      onSubmit={async (values) =>
+        onCode((await call<{ recoveryCode: string }>(command, values)).recoveryCode)
+      }
+    >
+      {children}
+      <Field label="New passphrase" name="passphrase" type="password" autoComplete="new-password" required />
+    </Form>
+  )
+}
+
+export function RecoveryCode({ code, onClose }: { code: string; onClose: () => void }): ReactNode {
+  return (
+    <Dialog title="Your recovery code" onClose={onClose}>
+      <Stack>
+        <p>Keep it away from this device. It is shown once and replaces any earlier code.</p>
+        <Code>{code}</Code>
+      </Stack>
+    </Dialog>
+  )
+}

@@ -1,0 +1,105 @@
+// Search results, or the most recent notes.
+import { useState } from 'react'
+import {
+  Button,
+  Card,
+  Dialog,
+  Field,
+  Form,
+  Loaded,
+  Row,
+  Table,
+  call,
+  navigate,
+  useUrlState,
+} from 'troupe/inspector'
+import { NoteLink, Tags, useLive } from './parts.tsx'
+import type { ReactNode } from 'react'
+
+interface Result {
+  readonly id: string
+  readonly title: string
+  readonly snippet?: string
+  readonly tags?: readonly string[]
+}
+
+const limit = 50
+
+async function create({ id, text }: { id: string; text: string }): Promise<void> {
+  await call('graph create', { id: id.trim(), text })
+  navigate('graph', { note: id.trim() })
+}
+
+export function Search(): ReactNode {
+  const [words, setWords] = useUrlState('q')
+  const [isCreating, setCreating] = useState(false)
+  return (
+    <>
+      <Field
+        label="Search notes"
+        type="search"
+        placeholder='Words, "a phrase" or #tag'
+        value={words}
+        onChange={setWords}
+      />
+      <Card
+        flush
+        title={words === '' ? 'Recently changed' : 'Results'}
+        actions={
+          <Button primary requires="graph-editor" onClick={() => setCreating(true)}>
+            New note
+          </Button>
+        }
+      >
+        <Results key={words} words={words.trim()} />
+      </Card>
+      {isCreating && (
+        <Dialog title="New note" onClose={() => setCreating(false)}>
+          <Form submit="Create" onSubmit={create}>
+            <Field label="Name" name="id" placeholder="projects/Garden" required />
+            <Field label="Text" name="text" rows={10} hint="Markdown, with [[links]] and #tags." />
+          </Form>
+        </Dialog>
+      )}
+    </>
+  )
+}
+
+function Results({ words }: { words: string }): ReactNode {
+  const [offset, setOffset] = useState(0)
+  const tag = /^#(.+)$/.exec(words)?.[1]
+  const isSearch = words !== '' && tag === undefined
+  const query = useLive<Result[]>(isSearch ? 'graph search' : 'graph list', {
+    ...(isSearch ? { words, prefix: true } : { tag }),
+    limit,
+    offset,
+  })
+  return (
+    <Loaded query={query}>
+      {(rows) => (
+        <>
+          <Table
+            label="Notes"
+            rows={rows}
+            rowKey={({ id }) => id}
+            empty={
+              words === '' ? 'No notes. Create one, or run: troupe graph import FOLDER' : 'No notes match'
+            }
+            columns={[
+              { title: 'Title', cell: ({ id, title }) => <NoteLink id={id}>{title || id}</NoteLink> },
+              {
+                title: isSearch ? 'Excerpt' : 'Tags',
+                cell: ({ snippet, tags = [] }) => snippet ?? <Tags tags={tags} />,
+              },
+              { title: 'ID', cell: ({ id }) => <span className="muted">{id}</span> },
+            ]}
+          />
+          <Row>
+            {offset > 0 && <Button onClick={() => setOffset(offset - limit)}>Previous</Button>}
+            {rows.length === limit && <Button onClick={() => setOffset(offset + limit)}>Next</Button>}
+          </Row>
+        </>
+      )}
+    </Loaded>
+  )
+}

@@ -1,0 +1,79 @@
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { contents, fault, folderWith, open, vault } from './support.ts'
+
+test('imports a vault, names bad files and adds nothing the second time', async () => {
+  const device = await open()
+  const { graph } = device
+  const folder = folderWith({ ...vault, 'bad.md': '---\na: [\n---\n', 'binary.md': Buffer.from([1, 0, 2]) })
+  expect(await device.import(folder)).toMatchObject({
+    added: 5,
+    problems: [{ file: 'bad.md' }, { file: 'binary.md' }],
+  })
+  expect(graph.get('Soup')).toMatchObject({ title: 'Tomato soup', tags: ['food', 'winter'] })
+  expect(
+    graph
+      .edges()
+      .map(({ from, to }) => `${from}>${to}`)
+      .toSorted(),
+  ).toEqual([
+    'Soup>garden/Tomatoes',
+    'Soup>images/pot.png',
+    'garden/Tomatoes>Soup',
+    'Заметка>garden/Tomatoes',
+    '東京>Заметка',
+  ])
+  expect(graph.edges({ to: 'Soup' })[0]?.properties).toEqual({ heading: 'Steps', alias: 'the soup' })
+  expect([
+    await graph.search('天気'),
+    graph.list({ tag: '旅行' }),
+    graph.list({ tag: 'code' }),
+  ]).toMatchObject([[{ id: '東京' }], [{ id: '東京' }], []])
+  const version = device.put('Soup', 'edited in the graph')
+  expect(await device.import(folder)).toMatchObject({ added: 0, updated: 0, unchanged: 5 })
+  expect(graph.version).toBe(version)
+})
+
+test.each(['notes', 'graph.json', 'graph.csv'])('imports the export %s back whole', async (name) => {
+  const [source, copy] = [await open(), await open()]
+  await source.import(folderWith(vault))
+  const file = source.graph.storeFile(Buffer.from('attached'))
+  for (const text of ['../outside', '/root', 'soup', '=1+1', "'=x", ' padded ', '007', 'e\u0301', '#tag'])
+    source.put(text, `---\r\n${text}\n---\n"`, {
+      type: text,
+      title: text,
+      tags: [text],
+      properties: { [text]: [text, null], title: 1, id: {}, tags: '' },
+      attachments: { [text]: file },
+    })
+  source.put('rule', '---\na: 1\n---\n')
+  source.graph.update([{ op: 'link', from: 'Soup', type: 'needs', to: '007', properties: { from: 2 } }])
+  const path = join(folderWith(), name)
+  await source.export(path)
+  expect((await copy.import(path)).problems).toEqual([])
+  expect(contents(copy)).toEqual(contents(source))
+  expect(copy.graph.readFile(file.hash).toString()).toBe('attached')
+  expect(await source.import(path)).toMatchObject({ added: 0, updated: 0, edges: 0 })
+  await expect(source.export(path)).rejects.toEqual(fault('export-failed'))
+})
+
+test('reads tables as spreadsheets save them, and continues after a bad row', async () => {
+  const device = await open()
+  const report = await device.import(
+    folderWith({
+      'edges.csv': 'Source,Target,weight\n1,9007199254740993,2\n1,absent,3\n',
+      'places.csv': Buffer.from(
+        'Places;;;\r\n\r\nID; Title ;zip;seats\r\n1;Café;0123;40\r\n;;;\r\n;;9;\r\n',
+        'latin1',
+      ),
+      'more.jsonl': '{"id":9007199254740993}\n{broken\n',
+    }),
+  )
+  expect(report).toMatchObject({ added: 2, edges: 1 })
+  expect(report.problems.map(({ file }) => file)).toEqual([
+    'more.jsonl, record 2',
+    'places.csv, record 2',
+    'edges.csv, record 2',
+  ])
+  expect(device.graph.get('1')).toMatchObject({ title: 'Café', properties: { zip: '0123', seats: 40 } })
+})

@@ -1,0 +1,69 @@
+// Devices and folders that last for one test.
+import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { openDevice } from 'troupe/graph'
+import { expect, onTestFinished } from 'vitest'
+import type { Device, DeviceOptions } from 'troupe/graph'
+
+export function folderWith(files: Record<string, string | Uint8Array> = {}) {
+  const folder = mkdtempSync(join(tmpdir(), 'troupe-graph-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true })
+    writeFileSync(join(folder, name), content)
+  }
+  return folder
+}
+
+export async function open(
+  name = 'laptop',
+  { folder = folderWith(), ...options }: DeviceOptions & { folder?: string } = {},
+) {
+  const warnings: string[] = []
+  const device = await openDevice(folder, { name, warn: (message) => warnings.push(message), ...options })
+  onTestFinished(() => device.close())
+  const put = (id: string, text?: string, fields = {}) =>
+    device.graph.update([{ op: 'put', id, text, ...fields }]).version
+  return { ...device, folder, warnings, put }
+}
+
+export function eventually<T>(read: () => T) {
+  return expect.poll(read, { timeout: 60_000, interval: 25 })
+}
+
+export const fault = (code: string) => expect.objectContaining({ code })
+
+export function contents({ graph }: Device) {
+  return Array.from(graph.index.nodes(), (node) => ({
+    ...node,
+    version: 0,
+    edges: graph
+      .edges({ from: node.id })
+      .map((edge) => JSON.stringify(edge))
+      .toSorted(),
+  }))
+}
+
+export function filesContaining(folder: string, text: string) {
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) =>
+    entry.isFile(),
+  )
+  return files
+    .filter(({ parentPath, name }) => readFileSync(join(parentPath, name)).includes(text))
+    .map(({ name }) => name)
+}
+
+export const vault = {
+  'garden/Tomatoes.md':
+    '---\naliases: [Pomodori]\ntags: [plants]\nyear: 2024\n---\n## Watering\n\nWater **twice** a week. See [[Soup#Steps|the soup]]. #garden\n',
+  'Soup.md':
+    '\ufeff---\r\ntitle: Tomato soup\r\ntags: food, winter\r\n---\r\nRoast [[pomodori]]. ![[pot.png]] `[[東京]] #code`\r\n```\r\n[[東京]]\r\n```\r\n',
+  '東京.md': '東京の天気は晴れ。#旅行 [[Заметка]]',
+  'Заметка.md': Buffer.from('\ufeffПривет, [мир](garden/Tomatoes.md)', 'utf16le'),
+  'images/pot.png': Buffer.from(
+    'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==',
+    'base64',
+  ),
+  '.obsidian/app.json': '{}',
+}
