@@ -32,7 +32,7 @@ export const configTable = {
   stuckMs: duration('time after which a handler is stuck', 30_000),
   backlog: count('queued messages that count as a backlog', 100),
   lagMs: duration('tolerated event-loop lag and link latency', 500),
-  diskPercent: count('tolerated disk usage', 95, 1, 100),
+  diskPercent: count('tolerated disk usage', 95, 0, 100),
   memoryPercent: count('tolerated memory usage', 95, 1, 100),
   loadPercent: count('tolerated thread utilization', 85, 1, 100),
   poolSizeMax: count('workers to which a pool may grow', 32, 1, 1_024),

@@ -78,6 +78,7 @@ function* samples(leakBytesPerSecond: number): Generator<Sample> {
       metrics: new Map(),
       pools: new Map(),
       checks: [],
+      exhausted: [],
       workers: [1],
       silentThreads: [],
     }

@@ -92,8 +92,13 @@ function rowsOf(text: string, delimiter: string): Row[] {
       relax_quotes: true,
       ltrim: delimiter !== '\t',
       on_record(record, { lines }) {
-        const cells = record.map((cell) => cell.trim().replace(/^'|^="(.*)"$/, '$1'))
-        if (cells.some(Boolean) && cells[0]?.startsWith('#') === false) rows.push({ line: lines, cells })
+        const cells = record.map((cell) =>
+          cell
+            .normalize('NFKC')
+            .trim()
+            .replace(/^'|^="(.*)"$/, '$1'),
+        )
+        if (cells.some(Boolean) && !/^(#|```)/.test(cells[0] ?? '')) rows.push({ line: lines, cells })
         return null
       },
     })

@@ -2,7 +2,7 @@
 import { AnomalyDetector, anomalyThreshold } from '../analyze/detector.ts'
 
 /** Series that a node's monitor keeps. The one that was updated longest ago is dropped first. */
-const monitoredSeriesMax = 600
+const monitoredSeriesMax = 1_000
 /** Samples kept for each monitored series, and as many minima of 60 samples each. */
 const seriesSamplesMax = 300
 const samplesPerFloor = 60
@@ -66,6 +66,7 @@ export class Series {
 export class History {
   readonly anomalies: Anomaly[] = []
   readonly #series = new Map<string, Series>()
+  #sampleTimes: [previous: number, current: number] = [0, 0]
 
   get names(): string[] {
     return [...this.#series.keys()]
@@ -78,14 +79,21 @@ export class History {
   /** A value that is not finite leaves a gap. */
   add(name: string, atMs: number, value: number): Series {
     const series = this.#series.get(name) ?? new Series()
-    if (!Number.isFinite(value)) return series
+    if (atMs !== this.#sampleTimes[1]) this.#sampleTimes = [this.#sampleTimes[1], atMs]
+    if (!Number.isFinite(value) || !(this.#series.has(name) || this.#makeRoom())) return series
     this.#series.delete(name)
     this.#series.set(name, series)
-    if (this.#series.size > monitoredSeriesMax)
-      this.#series.delete(this.#series.keys().next().value as string)
     const score = series.add(atMs, value)
     if (score >= anomalyThreshold) append(this.anomalies, { series: name, atMs, value, score }, anomaliesKept)
     return series
+  }
+
+  /** A series that is still updated is never dropped: with too many, none would build up a history. */
+  #makeRoom(): boolean {
+    const [oldest] = this.#series
+    if (oldest === undefined || this.#series.size < monitoredSeriesMax) return true
+    const [name, { data }] = oldest
+    return !this.#sampleTimes.includes(data.times.at(-1) ?? 0) && this.#series.delete(name)
   }
 }
 

@@ -5,7 +5,7 @@ import { isUnder } from '../finding.ts'
 import { serviceOf } from '../service.ts'
 import { Observer } from './observer.ts'
 import { Sampler } from './sampler.ts'
-import type { Exit, LifecycleNotice } from 'troupe'
+import type { Sample } from './sample.ts'
 import type { Finding, NodeHealth } from '../finding.ts'
 import type { Anomaly, SeriesData } from './history.ts'
 
@@ -31,10 +31,7 @@ interface MonitorState {
 export const monitor = defineActor('healing-monitor', {
   state: (): MonitorState => ({ terminated: new Map() }),
   readOnly: ['report', 'series', 'seriesNames', 'anomalies'],
-  async started(self) {
-    self.after(0, 'sample')
-    await self.subscribe({ to: 'lifecycle', kinds: ['stopped', 'killed'] }, 'actorEnded')
-  },
+  started: (self) => self.after(0, 'sample'),
   stopping: (self) => self.state.parts?.sampler[Symbol.dispose](),
   on: {
     async sample(self): Promise<void> {
@@ -47,7 +44,9 @@ export const monitor = defineActor('healing-monitor', {
       }
       const { sampler, observer } = state.parts
       try {
-        const health = observer.observe(await sampler.read(observer.suspects), service.rules)
+        const sample = await sampler.read(observer.suspects)
+        const health = observer.observe(sample, service.rules)
+        trackTerminated(state.terminated, sample)
         for (const path of state.terminated.keys()) {
           const mayExist = service.node.find(path) !== undefined
           if (mayExist && (await service.node.admin.actor(path)) !== undefined) state.terminated.delete(path)
@@ -58,26 +57,6 @@ export const monitor = defineActor('healing-monitor', {
         service.warn('Cannot sample the node', errorText(error))
       }
       self.after(sampler.intervalMs, 'sample')
-    },
-
-    actorEnded(self, { path, node, detail }: LifecycleNotice): void {
-      const { fault } = Object(detail) as Exit
-      if (node !== self.node.name || fault?.code !== 'restarts-exhausted') return
-      if (serviceOf(self)?.excluded.some((subtree) => isUnder(path, subtree)) !== false) return
-      const { terminated } = self.state
-      for (const other of terminated.keys()) if (isUnder(other, path)) terminated.delete(other)
-      if (terminated.size >= terminatedActorsMax)
-        return self.log.warn(`Not tracking "${path}": too many actors have terminated`)
-      terminated.set(path, {
-        kind: 'actor-down',
-        subject: path,
-        node,
-        severity: 'critical',
-        summary: `${path} has terminated: ${fault.message.slice(0, 300)}`,
-        value: 1,
-        series: 'errorRate',
-        isConfirmed: true,
-      })
     },
 
     forget: (self, path: string): boolean => self.state.terminated.delete(path),
@@ -95,3 +74,22 @@ export const monitor = defineActor('healing-monitor', {
     },
   },
 })
+
+/** A supervisor that has terminated replaces its children in the list. */
+function trackTerminated(terminated: Map<string, Finding>, { node, exhausted }: Sample): void {
+  for (const { path, reason } of exhausted) {
+    for (const other of terminated.keys()) if (isUnder(other, path)) terminated.delete(other)
+    if (terminated.size >= terminatedActorsMax) continue
+    const summary = `${path} has terminated: ${reason}`
+    terminated.set(path, {
+      kind: 'actor-down',
+      subject: path,
+      node,
+      severity: 'critical',
+      summary,
+      value: 1,
+      series: 'errorRate',
+      isConfirmed: true,
+    })
+  }
+}

@@ -23,6 +23,15 @@ export function nodeFindings(context: ActorContext): Finding[] {
   else if (lagMs > config.lagMs)
     add('event-loop-lag', 'lagMs', `The main thread of ${node} lags by ${Math.round(lagMs)} ms`)
 
+  // Buffers and native memory are outside the heaps.
+  const resident = context.history.get('rssBytes')?.growth(2 * config.heapGrowthBytes)
+  if (resident !== undefined)
+    add(
+      'heap-growth',
+      'rssBytes',
+      `The memory of ${node} grew steadily from ${mebibytes(resident.from)} to ${mebibytes(resident.to)}`,
+    )
+
   for (const [gauge, value] of Object.entries(gauges)) {
     const [name, of] = gauge.split(' ')
     if (name === 'linkMs' && value > config.lagMs)

@@ -83,8 +83,12 @@ export class Observer {
       this.#actors.set(path, window)
       window.add({ ...actor, sequence, atMs, queued })
       const values = { stateBytes, queued, cpu: window.cpuShare, errorRate: window.rate('failed') }
-      for (const [metric, value] of Object.entries(values))
-        this.history.add(`actor ${path} ${metric}`, atMs, value)
+      for (const [metric, value] of Object.entries(values)) {
+        const name = `actor ${path} ${metric}`
+        const isNotable =
+          value > (metric === 'stateBytes' ? 65_536 : 0.02) || (actor.isPool && metric === 'queued')
+        if (isNotable || this.history.get(name) !== undefined) this.history.add(name, atMs, value)
+      }
       return window
     })
   }

@@ -1,17 +1,15 @@
 // One reading of a node.
-import type { Hotspot, PoolStatus } from 'troupe'
+import type { Hotspots, PoolStatus } from 'troupe'
 import type { CheckResult } from './checks.ts'
 
-export interface Sample {
+export interface Sample extends Hotspots {
   readonly node: string
   readonly atMs: number
   /** `cpu`, `load`, `memory`, `disk`, `lagMs`, `heapBytes SLOT`, `linkMs PEER` and others. */
   readonly gauges: Readonly<Record<string, number>>
   readonly metrics: ReadonlyMap<string, number>
-  readonly actors: readonly Hotspot[]
   readonly pools: ReadonlyMap<string, PoolStatus>
   readonly checks: readonly CheckResult[]
   /** Slots of the worker threads. */
   readonly workers: readonly number[]
-  readonly silentThreads: readonly number[]
 }

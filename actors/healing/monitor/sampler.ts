@@ -45,7 +45,7 @@ export class Sampler implements Disposable {
   async read(include: readonly string[]): Promise<Sample> {
     const { node, excluded } = this.#service
     this.#startSlowReads()
-    const [statistics, { actors, silentThreads }] = await Promise.all([
+    const [statistics, { actors, exhausted, silentThreads }] = await Promise.all([
       node.admin.statistics(),
       node.admin.hotspots({ include, exclude: excluded }),
     ])
@@ -58,6 +58,7 @@ export class Sampler implements Disposable {
       gauges: this.#gauges(statistics),
       metrics,
       actors,
+      exhausted,
       pools,
       checks: [...this.#checks.values()],
       workers: statistics.threads.map(({ slot }) => slot).filter((slot) => slot > 0),

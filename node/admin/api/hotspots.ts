@@ -2,6 +2,7 @@
 import { describe } from '../../../runtime/diagnostics/inspect.ts'
 import { estimateBytes } from './state-size.ts'
 import { gather } from '../dispatch/gather.ts'
+import { takeExhausted } from './exhausted-actors.ts'
 import { threadTimeoutMs } from './node-query.ts'
 import type { Hotspot, HotspotQuery, Hotspots } from './statistics.ts'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -38,15 +39,19 @@ const measures: readonly ((cell: Cell, last: Reading) => number)[] = [
   (_, last) => last.stateBytes - 65_536,
 ]
 
-export const hotspotsProbe: Probe<HotspotQuery, Omit<Hotspot, 'thread'>[]> = {
+export const hotspotsProbe: Probe<
+  HotspotQuery,
+  { rows: Omit<Hotspot, 'thread'>[]; exhausted: Hotspots['exhausted'] }
+> = {
   name: 'thread-hotspots',
   run({ runtime }, { include = [], exclude = [] }) {
     const prefixes = exclude.map((path) => `${path}/`)
+    const isExcluded = (path: string): boolean =>
+      exclude.includes(path) || prefixes.some((prefix) => path.startsWith(prefix))
     const cells: Cell[] = []
     const visit = (parent: Cell): void => {
       for (let cell = parent.firstChild; cell !== undefined; cell = cell.next) {
-        const { path } = cell
-        if (exclude.includes(path) || prefixes.some((prefix) => path.startsWith(prefix))) continue
+        if (isExcluded(cell.path)) continue
         if (cell.accepted > 0 || failuresOf(cell) > 0 || isPool(cell)) cells.push(cell)
         visit(cell)
       }
@@ -60,14 +65,19 @@ export const hotspotsProbe: Probe<HotspotQuery, Omit<Hotspot, 'thread'>[]> = {
     ])
     for (const cell of cells)
       Object.assign(readingOf(cell), { handled: cell.handled, cpuMs: cell.cpuMs, failures: failuresOf(cell) })
-    return [...selected].map(rowOf)
+    return {
+      rows: [...selected].map(rowOf),
+      exhausted: takeExhausted(runtime.host).filter(({ path }) => !isExcluded(path)),
+    }
   },
 }
 
 export async function nodeHotspots(node: Node, input: HotspotQuery, signal: AbortSignal): Promise<Hotspots> {
   const { parts, silent } = await gather(node, hotspotsProbe, { input, signal, ms: threadTimeoutMs })
-  const actors = parts.flatMap(({ slot, data }) => data.map((row) => Object.assign(row, { thread: slot })))
-  return { actors, silentThreads: silent }
+  const actors = parts.flatMap(({ slot, data }) =>
+    data.rows.map((row) => Object.assign(row, { thread: slot })),
+  )
+  return { actors, exhausted: parts.flatMap(({ data }) => data.exhausted), silentThreads: silent }
 }
 
 /** Measures the largest states, then the others in turn until the time is used up. */

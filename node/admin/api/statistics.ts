@@ -156,7 +156,14 @@ export interface Hotspot extends ActorView {
   readonly senders: readonly { readonly path: string; readonly share: number; readonly isAsking: boolean }[]
 }
 
+export interface ExhaustedActor {
+  readonly path: string
+  readonly reason: string
+}
+
 export interface Hotspots {
+  /** Actors that have terminated with `restarts-exhausted` since the previous call. */
+  readonly exhausted: readonly ExhaustedActor[]
   readonly actors: readonly Hotspot[]
   /** Slots of the threads that did not respond. */
   readonly silentThreads: readonly number[]

@@ -58,6 +58,15 @@ test.each([
   expect(historyOf(series(100, value)).growth(0) !== undefined).toBe(isLeak)
 })
 
+test('keeps a bounded, continuous history when there are too many series', () => {
+  const history = new History()
+  for (const atMs of [1, 2, 3]) for (let index = 0; index < 1_200; index++) history.add(`s${index}`, atMs, 1)
+  expect(history.names).toHaveLength(1_000)
+  expect(history.get('s0')?.data.times).toEqual([1, 2, 3])
+  for (const atMs of [4, 5]) history.add('new', atMs, 1)
+  expect(history.names).toContain('new')
+})
+
 test('a healthy hour opens no incident, and a slow leak in it is found', () => {
   expect(simulate(4_000)).toEqual([])
   expect(simulate(4_000, 5_000)).toEqual(['leak cache'])

@@ -1,5 +1,5 @@
 // The healing loop on one node, through its commands and extension points.
-import { defineActor, definePool } from 'troupe'
+import { defineActor, defineApp, definePool } from 'troupe'
 import { healingSetting } from 'troupe/healing'
 import { ledger } from 'troupe/ledger'
 import { expect, test } from 'vitest'
@@ -157,6 +157,17 @@ test.each([
     expect(gauge.runs).toBe(runs)
   },
 )
+
+test('applies a rule to an application metric, and compacts a full disk', async () => {
+  await using loop = await startHealing({ diskPercent: 0, rules: [{ metric: 'jobs', above: 5 }] })
+  const values = [{ labels: { queue: 'mail' }, value: 9 }]
+  const disk = await loop.incident(1, { status: 'escalated', attempts: [{ outcome: 'ineffective' }] })
+  expect(disk.options).toMatchObject([{ action: 'compact' }])
+  await loop.node.apps.add(
+    defineApp({ name: 'jobs', metrics: () => [{ name: 'jobs', help: '', type: 'gauge', values }] }),
+  )
+  await loop.incident(2, { cause: { summary: 'jobs{queue=mail} on local is 9, above 5' } })
+})
 
 test('restores the size of a restarted pool', async () => {
   await using loop = await startHealing()
