@@ -9,7 +9,7 @@ import { Services } from '../../test/node/postgres/services.ts'
 import { startPostgres } from '../../test/support/postgres.ts'
 import type { Report } from '../standalone.ts'
 
-const runs = 10
+const runs = Number(process.env['TROUPE_BENCH_RUNS'] ?? 20)
 const activeKeys = Array.from({ length: 100 }, (_, index) => String(index + 1))
 
 /** Copies one entity's rows. The shard column only selects timers, and these entities have none. */
