@@ -33,6 +33,7 @@ export class CatchUpRunner {
   readonly #deps: CatchUpRunnerDeps
   /** Two queues per member, so that roots, whose writes wait for the copy, do not queue behind shards. */
   readonly #queues = new Map<string, CatchUp[]>()
+  #warnedMs = -Infinity
 
   constructor(deps: CatchUpRunnerDeps) {
     this.#deps = deps
@@ -105,9 +106,13 @@ export class CatchUpRunner {
     phaseChanged(catchUp)
     await pause(clock, catchUpRetryMs)
     if (!isActive(catchUp) || isClosed()) return
-    warn(
-      `Retrying the copy of "${catchUp.key}" to ${facts().member(catchUp.member)?.name}: ${describeThrown(error).message}`,
-    )
+    // A stalled peer fails the copies of many shards at once.
+    const isRepeated = clock.now() - this.#warnedMs < catchUpRetryMs
+    if (!isRepeated) this.#warnedMs = clock.now()
+    if (!isRepeated)
+      warn(
+        `Retrying the copy of "${catchUp.key}" to ${facts().member(catchUp.member)?.name}: ${describeThrown(error).message}`,
+      )
     catchUp.phase = 'ended'
     phaseChanged(catchUp)
   }

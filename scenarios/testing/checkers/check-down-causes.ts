@@ -40,6 +40,8 @@ interface FaultEvent {
   readonly type: 'fault'
   readonly number: number
   readonly phase: 'begin' | 'end'
+  readonly fault?: string
+  readonly on?: readonly string[]
 }
 
 export type EndEvent = { readonly atMs: number } & (
@@ -147,12 +149,15 @@ class WatchModel {
     return undefined
   }
 
-  #onFault({ number, phase, atMs }: FaultEvent & { readonly atMs: number }): undefined {
+  #onFault({ number, phase, atMs, fault, on = [] }: FaultEvent & { readonly atMs: number }): undefined {
     if (phase === 'begin') this.#activeFaults.add(number)
     else this.#activeFaults.delete(number)
     this.#calmMs = atMs + troubleFeltMs
+    const stopping = phase === 'begin' && fault?.startsWith('stop') === true ? on : []
     for (const watch of this.#watches.values()) {
       watch.isCalm = false
+      // A node that shuts down without a lease drops its actors, and reports them as lost to its own watchers.
+      if (stopping.includes(nodeOf(watch.watcher))) watch.causes.add('node-lost')
       // The fault may have destroyed the notification in transit.
       if (watch.due !== undefined && atMs - watch.due.atMs <= watchReachMs) watch.due = undefined
     }
