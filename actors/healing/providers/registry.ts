@@ -7,6 +7,7 @@ type ProviderFactory = (options: unknown, app: AppContext) => Promise<NodeProvid
 
 const providerTypes = {
   local: async (options, app) => (await import('./local.ts')).openLocalProvider(options, app),
+  kubernetes: async (options) => new (await import('./kubernetes.ts')).KubernetesProvider(options),
 } satisfies Record<string, ProviderFactory>
 
 /** @throws {Fault} `setting-invalid` */

@@ -1,0 +1,43 @@
+{{- define "troupe.selector" -}}
+app.kubernetes.io/name: troupe
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{- define "troupe.labels" -}}
+{{ include "troupe.selector" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+{{- end }}
+
+{{- define "troupe.metadata" -}}
+name: {{ .Release.Name | quote }}
+namespace: {{ .Release.Namespace | quote }}
+labels: {{- include "troupe.labels" . | nindent 2 }}
+{{- end }}
+
+{{- define "troupe.secretName" -}}
+{{ .Values.secret.name | default .Release.Name | quote }}
+{{- end }}
+
+{{/* The configuration file of `troupe serve`. */}}
+{{- define "troupe.config" -}}
+{{- $apps := .Values.apps }}
+{{- $config := deepCopy .Values.config }}
+{{- if .Values.healing.manageWorkload }}
+  {{- $apps = append $apps "healing" | uniq }}
+  {{- $provider := dict "type" "kubernetes" "namespace" .Release.Namespace "statefulSet" .Release.Name "credentials" "/var/run/troupe/kubernetes" }}
+  {{- $config = mergeOverwrite $config (dict "healing" (dict "provider" $provider)) }}
+{{- end -}}
+apps: {{ toJson $apps }}
+threads: {{ .Values.threads }}
+http: 0.0.0.0:{{ .Values.http.port }}
+listen: /ip4/0.0.0.0/tcp/{{ .Values.clusterPort }}
+allowedHosts: {{ toJson .Values.http.allowedHosts }}
+{{- if .Values.http.tlsSecret }}
+tlsCert: /var/run/troupe/tls/tls.crt
+tlsKey: /var/run/troupe/tls/tls.key
+{{- else }}
+behindProxy: true
+{{- end }}
+config: {{ toJson $config }}
+{{- end }}

@@ -1,0 +1,67 @@
+# Build an image from deploy/docker/Dockerfile and push it to your registry.
+image:
+  repository: troupe
+  tag: latest
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+replicas: 3
+# Worker threads per node.
+threads: 2
+# Built-in apps, or absolute paths in the image.
+apps: []
+# Each app's settings. They go in a ConfigMap: pass secrets through `env`.
+config: {}
+# More container variables, as in a pod spec.
+env: []
+
+secret:
+  # A Secret with the keys TROUPE_STORE, TROUPE_CLUSTER_SECRET and TROUPE_ADMIN_TOKEN. Default: the release's name.
+  name: ''
+  # Set all three to have the chart create that Secret.
+  store: ''
+  clusterSecret: ''
+  adminToken: ''
+
+http:
+  port: 7400
+  # A kubernetes.io/tls Secret. Without one, nodes serve plain HTTP for an ingress that terminates TLS.
+  tlsSecret: ''
+  allowedHosts: []
+clusterPort: 4001
+
+healing:
+  # Load the healing app and let it scale, restart and upgrade the pods.
+  # After the installation, the loop controls the replica count and the image.
+  manageWorkload: false
+
+networkPolicy:
+  enabled: true
+  # Who may reach the HTTP port. Add your ingress controller and Prometheus. An empty list allows nobody.
+  httpFrom:
+    - podSelector:
+        matchLabels:
+          troupe-client: 'true'
+
+serviceMonitor:
+  # Needs the Prometheus Operator.
+  enabled: false
+  # A Secret whose key `token` is a Troupe token with the role `view`.
+  tokenSecret: troupe-metrics
+  interval: 30s
+  labels: {}
+  tlsConfig: {}
+
+maxUnavailable: 1
+terminationGracePeriodSeconds: 90
+resources:
+  requests:
+    cpu: 500m
+    memory: 1Gi
+  limits:
+    memory: 2Gi
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+volumes: []
+volumeMounts: []

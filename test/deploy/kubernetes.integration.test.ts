@@ -1,0 +1,108 @@
+// The chart, the Terraform module and the healing provider against a real Kubernetes API server.
+import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { parseAllDocuments } from 'yaml'
+import { KubernetesProvider } from '../../actors/healing/providers/kubernetes.ts'
+import { chart, deployFolder, kubernetesBin, patience, startControlPlane } from './control-plane.ts'
+
+const secret = {
+  store: 'postgres://127.0.0.1/unused',
+  clusterSecret: 'a "quoted", $long: secret',
+  adminToken: 'test-administrator-token',
+}
+const managed = { secret, image: { tag: 'v1' }, healing: { manageWorkload: true } }
+
+describe.skipIf(kubernetesBin === undefined)('Kubernetes', { timeout: 900_000 }, () => {
+  let plane
+  beforeAll(async () => {
+    plane = await startControlPlane()
+  }, 300_000)
+  afterAll(() => plane?.stop(), 60_000)
+  const podsOf = async (namespace) => (await plane.api('GET', `/api/v1/namespaces/${namespace}/pods`)).items
+  const imagesOf = async (namespace) => (await podsOf(namespace)).map(({ spec }) => spec.containers[0].image)
+  const render = (values) => plane.run('helm', 'template', 'troupe', chart, '--set-json', values)
+
+  test('renders the optional resources, and refuses wrong values', async () => {
+    await plane.run('helm', 'lint', '--strict', chart)
+    const yaml = await render(
+      'serviceMonitor={"enabled":true,"labels":{"team":"a"}},networkPolicy.httpFrom=[],image.tag=20261225',
+    )
+    const byKind = Object.groupBy(
+      parseAllDocuments(yaml).map((document) => document.toJS()),
+      ({ kind }) => kind,
+    )
+    expect(byKind.ServiceMonitor).toMatchObject([{ metadata: { labels: { team: 'a' } } }])
+    expect(byKind.Service[0].metadata.labels).toMatchObject(
+      byKind.ServiceMonitor[0].spec.selector.matchLabels,
+    )
+    expect(byKind.NetworkPolicy[0].spec.ingress).toMatchObject([{ ports: [{ port: 4001 }] }])
+    expect(yaml).toContain('"troupe:20261225"')
+    expect(byKind.Role).toBeUndefined()
+    await expect(render('replica=2')).rejects.toThrow("'replica' not allowed")
+    await expect(render('secret.store="postgres://db"')).rejects.toThrow('Set secret.clusterSecret')
+  })
+
+  test("scales and replaces pods with the chart's role, and keeps the result in a chart upgrade", async () => {
+    await plane.createNamespace('shop')
+    await plane.install('shop', { ...managed, healing: {}, http: { tlsSecret: 'certificate' } })
+    const credentials = plane.file('credentials')
+    mkdirSync(credentials)
+    copyFileSync(plane.caFile, join(credentials, 'ca.crt'))
+    writeFileSync(join(credentials, 'token'), await plane.accountToken('shop', 'shop'))
+    const provider = new KubernetesProvider({
+      url: plane.url,
+      credentials,
+      namespace: 'shop',
+      statefulSet: 'shop',
+    })
+    await expect(provider.list()).rejects.toMatchObject({ code: 'kubernetes-denied' })
+    await plane.install('shop', managed)
+    await expect.poll(() => provider.list(), patience).toHaveLength(3)
+
+    const { signal } = new AbortController()
+    expect(await Promise.all([1, 2].map(() => provider.add({ id: 'a' }, signal)))).toEqual([
+      'shop-3',
+      'shop-3',
+    ])
+    await expect.poll(() => podsOf('shop'), patience).toHaveLength(4)
+    await expect(provider.remove('shop-0', signal)).rejects.toThrow('removes its last pod')
+    await expect(provider.restart('other-0', {}, signal)).rejects.toThrow('not a pod of shop')
+    await expect(provider.restart('shop-0', { release: 'two words' }, signal)).rejects.toThrow('not an image')
+    await provider.restart('shop-1', { release: 'troupe:v2' }, signal)
+    await expect
+      .poll(() => imagesOf('shop'), patience)
+      .toEqual(['troupe:v1', 'troupe:v2', 'troupe:v1', 'troupe:v1'])
+
+    await plane.install('shop', { ...managed, threads: 4 })
+    const { spec } = await plane.api('GET', '/apis/apps/v1/namespaces/shop/statefulsets/shop')
+    expect([spec.replicas, spec.template.spec.containers[0].image]).toEqual([4, 'troupe:v2'])
+    await provider.restart('shop-1', { release: 'troupe:v1' }, signal)
+    await Promise.all([1, 2].map(() => provider.remove('shop-3', signal)))
+    await expect.poll(() => imagesOf('shop'), patience).toEqual(['troupe:v1', 'troupe:v1', 'troupe:v1'])
+  })
+
+  test('applies and destroys the Terraform module', async () => {
+    cpSync(deployFolder, plane.file('deploy'), { recursive: true })
+    const main = {
+      terraform: { required_providers: { helm: { source: 'registry.terraform.io/hashicorp/helm' } } },
+      provider: { helm: { kubernetes: { config_path: plane.file('kubeconfig') } } },
+      module: {
+        troupe: {
+          source: './deploy/terraform',
+          image: { repository: 'shop', tag: '1.10' },
+          secret_name: 'shop',
+          replicas: 2,
+          wait: false,
+        },
+      },
+    }
+    writeFileSync(plane.file('main.tf.json'), JSON.stringify(main))
+    await plane.run('tofu', 'init', `-plugin-dir=${join(kubernetesBin, '../plugins')}`)
+    await plane.run('tofu', 'apply', '-auto-approve')
+    await expect.poll(() => imagesOf('troupe'), patience).toEqual(['shop:1.10', 'shop:1.10'])
+    expect(await plane.run('tofu', 'plan')).toContain('No changes')
+    await plane.run('tofu', 'destroy', '-auto-approve')
+    expect((await plane.api('GET', '/apis/apps/v1/namespaces/troupe/statefulsets')).items).toEqual([])
+  })
+})
