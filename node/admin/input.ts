@@ -96,7 +96,7 @@ function checkValue(place: ArgumentPlace, parameter: AnyParameter, value: unknow
       checkChoice(place, parameter, value)
       return
     default:
-      if (typeof value !== 'string' || value === '')
+      if (typeof value !== 'string' || (value === '' && parameter.mayBeEmpty !== true))
         throw argumentInvalid(place, value, `a ${parameter.kind}`)
   }
 }

@@ -43,6 +43,8 @@ export interface AnyParameter {
   readonly schema?: StandardSchemaV1
   /** Keeps the value out of audit events. */
   readonly isSecret?: boolean
+  /** Accepts the empty text. */
+  readonly mayBeEmpty?: boolean
 }
 
 /** `T` is the parsed type. Durations are in milliseconds. */
