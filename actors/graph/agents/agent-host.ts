@@ -48,7 +48,11 @@ export class AgentHost {
 
   async #withActor(ask: (actor: AgentRef) => Promise<void>): Promise<void> {
     const name = `graph/agents/${this.runner.record.name}-${randomId().slice(0, 6)}`
-    this.#actor ??= this.#node.spawn(agentActor, { name, place: 'main', onNodeLoss: 'stop' }, this.#key)
+    this.#actor ??= this.#node.spawn(
+      agentActor,
+      { name, place: 'main', onNodeLoss: 'stop', restart: 'transient' },
+      this.#key,
+    )
     try {
       await ask(await this.#actor)
     } catch (error) {
@@ -62,6 +66,6 @@ export class AgentHost {
     const starting = this.#actor
     this.#actor = undefined
     const actor = await starting?.catch(() => undefined)
-    actor?.kill()
+    actor?.stop()
   }
 }

@@ -9,8 +9,8 @@ import type { UpdateResult } from '../store/graph.ts'
 const properties = param.option(param.json<Properties>('properties by name; null removes one'))
 const fields = {
   type: param.option(param.text('the type; default note')),
-  title: param.option(param.text('the title')),
-  text: param.option(param.text('the Markdown text')),
+  title: param.option({ ...param.text('the title'), mayBeEmpty: true }),
+  text: param.option({ ...param.text('the Markdown text'), mayBeEmpty: true }),
   tags: param.option(param.json<string[]>('a list that replaces the tags')),
   properties,
 }

@@ -1,0 +1,87 @@
+// The main use, with two processes and Chromium.
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { hasChromium, openInspector } from '../../support/browser.ts'
+import { runCli, serveProcesses } from '../../support/serve.ts'
+import { eventually, folderWith, vault } from './support.ts'
+
+const exact = { exact: true }
+const serve = (name: string) => serveProcesses({ apps: ['graph'], config: { graph: { name } } })
+
+test.skipIf(!hasChromium)(
+  'imports, searches, pairs, merges offline edits, tags and chats',
+  { timeout: 340_000 },
+  async () => {
+    await using first = await serve('laptop')
+    await using second = await serve('phone')
+    const [laptop, phone] = [first.nodes[0]!, second.nodes[0]!]
+    expect(
+      (await runCli(['graph', 'import', '.', '--data', laptop.data], { cwd: folderWith(vault) })).stdout,
+    ).toMatch(/^5 added/)
+    await using ui = await openInspector(laptop, 'graph')
+    const { page } = ui
+    const click = (name: string, role: 'button' | 'link' | 'tab' = 'button') =>
+      page
+        .getByRole(role, { name, ...exact })
+        .first()
+        .click()
+    const review = async (name: string) => {
+      expect.soft(await ui.axe()).toEqual([])
+      if (process.env['SCREENSHOTS']) await ui.screenshot(join(process.env['SCREENSHOTS'], `${name}.png`))
+    }
+
+    await page.getByLabel('Search notes').fill('roast')
+    await review('search')
+    await click('Tomato soup', 'link')
+    await eventually(() => page.evaluate('document.querySelector(".note-text img")?.naturalWidth')).toBe(1)
+    await click('pomodori', 'link')
+    await click('Devices', 'tab')
+    await page.getByLabel('Code', exact).fill((await phone.call('graph invite')).code)
+    await click('Pair')
+    const id = 'garden/Tomatoes'
+    await eventually(() => phone.call('graph list')).toHaveLength(5)
+    await click('Invite a device')
+    await review('devices')
+    await click('Pause sync')
+    await page.getByText('Resume sync').waitFor()
+
+    const { text } = await phone.call('graph get', { id })
+    await phone.call('graph put', { id, text: `From the phone.\n\n${text}` })
+    await click('Notes', 'tab')
+    await click('Edit')
+    const addition = '\n- [ ] From the <b>laptop</b> & more\n'
+    await page.getByLabel('Text', exact).fill(text + addition)
+    await click('Save')
+    await page.locator('li', { hasText: '<b>laptop</b> & more' }).waitFor()
+    await laptop.call('graph sync', { action: 'resume' })
+    await page.getByText('From the phone.').waitFor()
+    await eventually(() => phone.call('graph get', { id })).toMatchObject({
+      text: `From the phone.\n\n${text}${addition}`,
+    })
+    await review('note')
+    await click('Graph', 'tab')
+    await page.getByText('東京').waitFor()
+    await review('view')
+
+    await click('Agents', 'tab')
+    await click('Install tagger')
+    await page.getByText('No changes yet').waitFor()
+    await ui.goto('graph')
+    await click('New note')
+    await page.getByLabel('Name', exact).fill('Monday')
+    await page.getByLabel('Text', exact).fill('Agenda for the week')
+    await click('Create')
+    await page.getByText('#meeting').waitFor()
+    await click('Agents', 'tab')
+    await review('agents')
+
+    await click('Chat', 'tab')
+    await page.getByLabel('Message', exact).fill('Are the notes there?')
+    await click('Send')
+    await eventually(() => phone.call('graph chat read', { chat: 'laptop' })).toHaveLength(1)
+    await phone.call('graph chat send', { chat: 'laptop', text: 'All of them.' })
+    await page.getByText('All of them.').waitFor()
+    await review('chat')
+    expect(ui.errors).toEqual([])
+  },
+)
