@@ -1,0 +1,23 @@
+// Injected faults are repaired with the right action, and the detector keeps its score.
+import { expect, test } from 'vitest'
+import { faults } from '../../../bench/healing/faults.ts'
+import { detectorScore } from '../../../bench/healing/models.ts'
+import { hasNab, loadNab } from '../../../bench/healing/nab.ts'
+import { runTrial } from '../../../bench/healing/trial.ts'
+
+test.concurrent.each([
+  ['hung-handler', 'restart'],
+  ['lost-connection', 'restart'],
+  ['crash-loop', 'restart'],
+  ['restarts-exhausted', 'respawn'],
+  ['message-flood', 'suspend'],
+  ['pool-overload', 'resize'],
+])('repairs %s with %s', async (name, action) => {
+  const { repairedMs, incidents } = await runTrial(faults[name], 'auto', 120_000)
+  expect(incidents).toContainEqual(expect.objectContaining({ status: 'resolved', action }))
+  expect(repairedMs).toBeDefined()
+})
+
+test.skipIf(!hasNab)('reaches a NAB standard score of 60', () => {
+  expect(detectorScore(loadNab())).toBeGreaterThan(60)
+})
