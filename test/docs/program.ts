@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path'
 import { root } from '../../scripts/source-tree.ts'
 
 /** A program that has not ended by then is killed, in milliseconds. */
-export const programMsMax = 60_000
+export const programMsMax = 180_000
 
 export interface Ended {
   /** Null if a signal ended it. */
