@@ -53,7 +53,7 @@ const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {
   exit: ['exit', {}],
 }
 
-/** Commands that need a cluster; covered by cluster.test.ts. */
+/** Commands that need a cluster; covered by the cluster and mirror tests. */
 const clustered: readonly string[] = [
   'nodes',
   'cluster',
@@ -62,6 +62,7 @@ const clustered: readonly string[] = [
   'homes',
   'mirrors',
   'drain',
+  'accept-loss',
   'cluster rebalance',
   'cluster rollback',
   'cluster spread',

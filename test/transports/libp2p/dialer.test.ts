@@ -11,7 +11,7 @@ import { clock, never, TestCredentials, LoopbackNetwork } from './loopback-netwo
 import type { AddressInfo } from 'node:net'
 
 test.each([
-  'localhost:4001',
+  'localhost',
   '/ip4/127.0.0.1',
   '/ip4/127.0.0.1/udp/4001',
   '/ip4/127.0.0.1/tcp/4001/ws',
