@@ -1,0 +1,192 @@
+// The academy under load: many avatars, many terminals, runaway scripts and moves.
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { startNode, startService } from 'troupe'
+import { connect } from 'troupe/client'
+import { emptyState, loadProgram, runHandler, testEnvironment } from '../../actors/academy/avatar/program.ts'
+import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
+import { median, quantile } from '../quantile.ts'
+import { plain } from './plain-actor.ts'
+import type { Node } from 'troupe'
+import type { Service } from '../../actors/academy/service/service.ts'
+import type { Workloads } from '../standalone.ts'
+
+const peer = 'troupe'
+const seconds = 10
+const memoryBytes = 64 * 1024
+
+export const workloads: Workloads = {
+  async avatars(report) {
+    await using cleanup = new AsyncDisposableStack()
+    const { node, names } = await startAcademy(1_000, cleanup)
+    const code =
+      'function onStart() { every(1000) } function onTimer() { memory.ticks = (memory.ticks ?? 0) + 1 }'
+    await inBatches(names, async (name) => {
+      await node.apps.call('avatar pause', { name })
+      await node.apps.call('avatar deploy', { name, code })
+    })
+    await inBatches(names, (name) => node.apps.call('avatar resume', { name }))
+    const { counters } = coordinatorOf(node)
+    while (counters.events < 3 * names.length) await sleep(100)
+    const before = { events: counters.events, ms: performance.now(), cpu: process.cpuUsage() }
+    await sleep(seconds * 1_000)
+    const events = counters.events - before.events
+    report({
+      peer,
+      metric: 'rate',
+      value: (1_000 * events) / (performance.now() - before.ms),
+      unit: 'events/s',
+    })
+    report({
+      peer,
+      metric: 'cpu per event',
+      value: totalMs(process.cpuUsage(before.cpu)) / events,
+      unit: 'ms',
+    })
+    report({ peer, metric: 'peak memory', value: process.resourceUsage().maxRSS / 1024, unit: 'MiB' })
+    report({ peer, metric: 'script errors', value: counters.errors, unit: 'calls' })
+  },
+
+  /** Each terminal follows its feed and types a line every two seconds. The clients share the server's thread. */
+  async terminals(report) {
+    await using cleanup = new AsyncDisposableStack()
+    const { node, url, token, names } = await startAcademy(200, cleanup)
+    const rooms = Array.from({ length: 20 }, (_, index) => `room${index}`)
+    for (const name of rooms)
+      await node.apps.call('academy entity put', {
+        type: 'location',
+        name,
+        file: JSON.stringify({ name, description: name }),
+        shared: true,
+      })
+    const room = (index: number) => rooms[index % rooms.length] ?? ''
+    const terminals = await Promise.all(
+      names.map(async (name, index) => {
+        const client = cleanup.use(connect(url, { token }))
+        await client.call('avatar do', { name, line: `go ${room(index)}` })
+        return { name, client }
+      }),
+    )
+    // The streams end with an error when their clients close.
+    for (const { name, client } of terminals)
+      Array.fromAsync(client.stream('avatar watch', { name, after: Date.now() * 1_000 })).catch(
+        () => undefined,
+      )
+    await sleep(2_000)
+    const latenciesMs: number[] = []
+    const cpu = process.cpuUsage()
+    const sessions = terminals.map(async ({ name, client }, index) => {
+      await sleep(10 * index)
+      for (let turn = 0; turn < seconds; turn++) {
+        const line = ['look', 'say hello', 'inventory', `go ${room(index + turn + 1)}`][(index + turn) % 4]
+        latenciesMs.push(await timeMs(() => client.call('avatar do', { name, line })))
+        await sleep(2_000)
+      }
+    })
+    await Promise.all(sessions)
+    for (const percent of [50, 95])
+      report({ peer, metric: `p${percent}`, value: quantile(latenciesMs, percent / 100), unit: 'ms' })
+    report({
+      peer,
+      metric: 'cpu per command',
+      value: totalMs(process.cpuUsage(cpu)) / latenciesMs.length,
+      unit: 'ms',
+    })
+  },
+
+  async runaway(report) {
+    const program = await loadProgram({ language: 'javascript', source: 'function onStart() { for (;;); }' })
+    const samples = Array.from({ length: 15 }, () => {
+      const cpu = process.threadCpuUsage()
+      runHandler(program, { handler: 'onStart', data: {} }, emptyState, testEnvironment)
+      return totalMs(process.threadCpuUsage(cpu))
+    })
+    report({ peer, metric: 'cpu until stopped', value: median(samples), unit: 'ms', runs: samples.length })
+  },
+
+  /** From the request to move until the first reply from the other node. */
+  async move(report) {
+    await using cleanup = new AsyncDisposableStack()
+    const node = await startPair(cleanup)
+    const actor = await node.spawn(plain, 'plain')
+    await actor.ask('write', 'x'.repeat(memoryBytes))
+    const name = 'mover'
+    await node.apps.call('avatar create', { name })
+    await node.apps.call('avatar deploy', {
+      name,
+      code: `function onStart() { memory.text = 'x'.repeat(${memoryBytes}) }`,
+    })
+    const samples = { avatar: [] as number[], plain: [] as number[] }
+    for (let run = 0; run < 30; run++) {
+      const target = run % 2 === 0 ? 'n1' : node.name
+      samples.plain.push(await timeMs(() => node.move(actor, { node: target }).then(() => actor.ask('size'))))
+      samples.avatar.push(await timeMs(() => node.apps.call('avatar do', { name, line: `travel ${target}` })))
+    }
+    for (const [kind, all] of Object.entries(samples)) {
+      const warm = all.slice(6)
+      report({
+        peer: kind,
+        metric: 'move and first reply',
+        value: median(warm),
+        unit: 'ms',
+        runs: warm.length,
+      })
+    }
+  },
+}
+
+async function startAcademy(avatars: number, cleanup: AsyncDisposableStack) {
+  const data = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-'))).path
+  const { node, url, token } = cleanup.use(
+    await startService({ apps: ['academy'], data, threads: 1, log: false, http: { listen: '127.0.0.1:0' } }),
+  )
+  await node.apps.call('academy quota', { name: 'system', avatars, cpuMs: 1e9, networkBytes: 1e12 })
+  const names = Array.from({ length: avatars }, (_, index) => `avatar${index}`)
+  await inBatches(names, (name) => node.apps.call('avatar create', { name }))
+  return { node, url, token, names }
+}
+
+async function startPair(cleanup: AsyncDisposableStack): Promise<Node> {
+  const data = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-'))).path
+  const load = ['troupe/academy', fileURLToPath(new URL('plain-actor.ts', import.meta.url))]
+  const words = () => [
+    ...load.flatMap((file) => ['--load', file]),
+    '--threads',
+    '0',
+    '--journal',
+    join(data, 'n1'),
+  ]
+  const nodes = cleanup.adopt(await startLocalNodes(1, { clock: new SystemClock(), words }), (started) =>
+    started.stop(),
+  )
+  const { folder, passphraseFile, seeds } = await nodes.admit('n2')
+  const cluster = { folder, passphraseFile, seeds }
+  return cleanup.use(
+    await startNode({ name: 'n2', load, threads: 0, log: false, journal: join(data, 'n2'), cluster }),
+  )
+}
+
+function coordinatorOf(node: Node) {
+  const { coordinator } = node.apps.get<unknown, Service>('academy').state
+  if (coordinator === undefined) throw new Error('The coordinator is not running')
+  return coordinator
+}
+
+async function inBatches(names: string[], work: (name: string) => Promise<unknown>): Promise<void> {
+  for (let start = 0; start < names.length; start += 50)
+    await Promise.all(names.slice(start, start + 50).map(work))
+}
+
+async function timeMs(work: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now()
+  await work()
+  return performance.now() - startMs
+}
+
+function totalMs({ user, system }: NodeJS.CpuUsage): number {
+  return (user + system) / 1_000
+}
