@@ -13,6 +13,9 @@ import type { ActionContext } from './action.ts'
 /** How long a healing action may take unless it sets `timeoutMs`. */
 const actionTimeoutMsDefault = 60_000
 
+/** How long a pending attempt waits after a start for another app to register its action. */
+const actionRegistrationMsMax = 60_000
+
 type Step = 'prepare' | 'run' | 'undo'
 
 export interface StepRequest extends Omit<ActionContext, 'node' | 'signal'> {
@@ -34,6 +37,7 @@ export async function runStep(
 
 class Executor implements Stage {
   readonly #service: Service
+  readonly #startedMs = Date.now()
 
   constructor(service: Service) {
     this.#service = service
@@ -55,6 +59,8 @@ class Executor implements Stage {
     for (const incident of open) {
       const attempt = activeAttempt(incident)
       if (attempt === undefined || running.has(attempt.id)) continue
+      if (!actions.has(attempt.option.action) && Date.now() - this.#startedMs < actionRegistrationMsMax)
+        continue
       if (attempt.phase === 'approved') {
         const { cause } = incident
         const isWanted = cause.kind === 'request' || (mode === 'auto' && needsRepair(cause, latest, attempts))
