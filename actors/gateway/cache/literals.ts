@@ -1,7 +1,7 @@
 // Extracts the parts of a prompt that embeddings tend to ignore. A semantic hit needs them to be equal.
 
 /** The cosine similarity that a semantic cache hit needs. */
-export const cacheSimilarityDefault = 0.97
+export const cacheSimilarityDefault = 0.99
 
 const negation = /^(no|not|never|none|nor|without|except|cannot|\p{L}+n['’]t|не|нет|ни|без|кроме|никогда)$/iu
 

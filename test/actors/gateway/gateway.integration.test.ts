@@ -1,0 +1,49 @@
+// The gateway from the CLI, in Chromium, and through the loss of a node.
+import { startScriptedProvider } from 'troupe/gateway'
+import { playScenario } from 'troupe/testing'
+import { expect, test } from 'vitest'
+import { hasChromium, openInspector } from '../../support/browser.ts'
+import { runCli, serveInProcess } from '../../support/serve.ts'
+
+test('keeps a budget when a node is killed', { timeout: 300_000 }, async () => {
+  expect(await playScenario('gateway', { mode: 'local' })).toMatchObject({ isKept: true })
+})
+
+test.skipIf(!hasChromium)(
+  'creates a key and chats in the browser and the CLI',
+  { timeout: 300_000 },
+  async () => {
+    await using provider = await startScriptedProvider(() => '<b>Hello</b>')
+    await using service = await serveInProcess({
+      apps: ['gateway'],
+      config: { gateway: { providers: { local: { url: provider.url, models: ['small'] } } } },
+    })
+    await using ui = await openInspector(service, 'gateway?tab=playground')
+    const { page } = ui
+    await page.getByLabel('Prompt').fill('Hi')
+    await page.getByRole('button', { name: 'Send' }).click()
+    await page.getByText('<b>Hello</b>').waitFor()
+    const cli = await runCli([
+      'gateway',
+      'chat',
+      'small',
+      'Hi',
+      '--url',
+      service.url,
+      '--token',
+      service.token,
+    ])
+    expect(cli).toMatchObject({ code: 0, stdout: '<b>Hello</b>\n' })
+    await ui.goto('gateway?tab=traffic')
+    await page.getByText('exact cache').waitFor()
+    expect(await ui.axe()).toEqual([])
+    await ui.goto('gateway?tab=keys')
+    await page.getByRole('textbox', { name: 'Name' }).fill('shop')
+    await page.getByRole('button', { name: 'Create key' }).click()
+    const [key] = (await page.getByText('OPENAI_API_KEY').textContent()).match(/tg-\w+/)
+    expect((await fetch(`${service.url}/v1/models/small`, { headers: { 'x-api-key': key } })).status).toBe(
+      200,
+    )
+    expect(ui.errors).toEqual([])
+  },
+)
