@@ -1,0 +1,26 @@
+// Declares the agents app.
+import { defineApp } from 'troupe'
+import { createEmbedder } from 'troupe/search'
+import { config } from './config.ts'
+import { checker, checkerPath } from './data/checker.ts'
+import { history } from './generation/history.ts'
+import { generationRecord } from './generation/record.ts'
+import { roles } from './generation/roles.ts'
+import { generationWorkflow } from './generation/workflow.ts'
+import { commands } from './service/commands.ts'
+import type { App } from 'troupe'
+
+export const app: App = defineApp({
+  name: 'agents',
+  summary: 'Turn a request into a tested pipeline.',
+  requires: ['gateway', 'pipelines'],
+  entities: [generationWorkflow, generationRecord, history, ...Object.values(roles)],
+  perNode: { [checkerPath]: checker },
+  config,
+  start(context) {
+    // Reports an invalid embedder at startup instead of in the first request.
+    createEmbedder(context.config.embedder)
+  },
+  commands,
+  pages: [{ id: 'agents', title: 'Pipeline agents', role: 'user' }],
+})

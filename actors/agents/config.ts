@@ -1,0 +1,30 @@
+// The agents app's configuration.
+import { Fault, param } from 'troupe'
+import type { EmbedderConfig } from 'troupe/search'
+
+export interface AgentsConfig {
+  readonly model?: string | undefined
+  readonly rounds: number
+  readonly spendUsd: number
+  readonly adversarialCases: number
+  readonly embedder?: EmbedderConfig | undefined
+}
+
+export const config = {
+  model: param.option(param.text('the gateway alias of the model')),
+  rounds: param.optionOr(param.count('drafts per request', { min: 1, max: 10 }), 3),
+  spendUsd: param.optionOr(param.number('dollars per request', { min: 0, max: 100 }), 2),
+  adversarialCases: param.optionOr(param.count('generated inputs per draft', { min: 1, max: 50 }), 50),
+  embedder: param.option(
+    param.json<EmbedderConfig>('finds approved pipelines by meaning; default: by words'),
+  ),
+}
+
+export const setupFlags = `--set agents.model=qwen3 --set 'gateway.providers={local:{url:"http://localhost:11434/v1",models:["qwen3"]}}'`
+
+export function requireModel({ model }: AgentsConfig): string {
+  if (model) return model
+  throw new Fault('model-missing', 'Cannot generate a pipeline: no model is configured', {
+    hint: `Name a model and its provider. For a local Ollama, add: ${setupFlags}`,
+  })
+}

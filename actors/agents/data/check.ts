@@ -1,0 +1,94 @@
+// Runs a draft on its source and on adversarial inputs. No model takes part, and nothing is written.
+import { Fault } from 'troupe'
+import { dryRunPipeline, redactPii } from 'troupe/pipelines'
+import { adversarialCases } from './adversarial.ts'
+import { assemble, tablesOf } from './draft.ts'
+import type { Column, DryRun, DryRunTask, InspectOptions, Row, SourceTable } from 'troupe/pipelines'
+import type { CaseColumn } from './adversarial.ts'
+import type { Draft } from './draft.ts'
+
+/** The sample output of a generated pipeline, in characters of JSON. */
+const sampleLengthMax = 100_000
+
+export interface CheckReport {
+  /** The first failure. A draft that has one is never put to the vote. */
+  error?: string | undefined
+  readonly warnings: string[]
+  casesPassed: number
+  output?: { readonly columns: readonly Column[]; readonly rows: Row[]; readonly rowCount: number }
+}
+
+function errorOf({ tasks }: DryRun): string | undefined {
+  const failed = tasks.find(({ fault }) => fault)
+  return failed && redactPii(`Task "${failed.name}" failed: ${failed.fault?.message}`.slice(0, 2_000))
+}
+
+export async function checkDraft(
+  draft: Draft,
+  tables: readonly SourceTable[],
+  caseCount: number,
+  options: InspectOptions,
+): Promise<CheckReport> {
+  const report: CheckReport = { warnings: [], casesPassed: 0 }
+  const used = tablesOf(draft.sql, tables)
+  if (used.size === 0) return { ...report, error: 'The query reads none of the tables of the source' }
+  const pipeline = assemble(draft, tables)
+  try {
+    const real = await dryRunPipeline(pipeline, options)
+    const last = real.tasks.at(-1)
+    if (!real.isSuccess || last === undefined)
+      return { ...report, error: errorOf(real) ?? 'The dry run failed' }
+    let length = 0
+    const rows = last.rows.filter((row) => (length += JSON.stringify(row).length) <= sampleLengthMax)
+    report.output = { columns: last.columns, rows, rowCount: last.rowCount }
+    if (last.rowCount === 0) report.warnings.push('The pipeline returns no rows')
+    const samples = real.tasks.flatMap((task) => {
+      const table = used.get(task.name)
+      if (table && task.rowCount >= 10_000)
+        report.warnings.push(`The sample output uses only the first ${task.rowCount} rows of ${table.name}`)
+      return table ? sampleOf(task, table, tables) : []
+    })
+    for (const test of adversarialCases.slice(0, caseCount)) {
+      const given = Object.fromEntries(
+        samples.map(({ name, columns, sample }, index) => [
+          name,
+          { columns, rows: test.rows(sample, columns, index) },
+        ]),
+      )
+      const error = errorOf(await dryRunPipeline(pipeline, { ...options, given, limit: 1 }))
+      if (error === undefined) report.casesPassed++
+      else if (test.isExtreme) report.warnings.push(`With ${test.name}: ${error}`)
+      else return { ...report, error: `With ${test.name}: ${error}` }
+    }
+    return report
+  } catch (error) {
+    if (Fault.is(error) && error.code === 'inspection-expired') return { ...report, error: error.message }
+    throw error
+  }
+}
+
+/** Keys are renumbered alike in every table, so that the generated rows pass through joins. */
+function sampleOf(task: DryRunTask, table: SourceTable, tables: readonly SourceTable[]) {
+  const referenced = tables
+    .flatMap(({ foreignKeys }) => foreignKeys)
+    .filter((key) => key.table === table.name)
+  const keys = new Set([
+    ...table.primaryKey,
+    ...table.foreignKeys.flatMap((key) => key.columns),
+    ...referenced.flatMap((key) => key.references),
+  ])
+  const columns = task.columns.map(({ name, type }): CaseColumn => ({
+    name,
+    type,
+    isKey: keys.has(name),
+    isNullable:
+      !table.primaryKey.includes(name) &&
+      table.columns.find((column) => column.name === name)?.isNullable !== false,
+  }))
+  const numbered = columns.filter(({ isKey, type }) => isKey && /INT$|^INTEGER$/.test(type))
+  const sample = Array.from(task.rows.slice(0, 4), (row, index) => ({
+    ...row,
+    ...Object.fromEntries(numbered.map(({ name }) => [name, index + 1])),
+  }))
+  return { name: task.name, columns, sample }
+}

@@ -1,0 +1,63 @@
+// Infers relationships between tables, describes them for a model, and suggests connector settings.
+import type { SourceTable } from 'troupe/pipelines'
+
+/** Characters of the schema in an agent's prompt. Agents read the other tables with tools. */
+const schemaPromptLengthMax = 24_000
+
+export const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`
+const normalize = (name: string) => name.toLowerCase().replaceAll(/[_\s-]/g, '')
+
+/** Links a column such as `customer_id` to the key of `customers`, if their types match. */
+export function inferRelationships(tables: readonly SourceTable[]): SourceTable[] {
+  const parents = new Map<string, { table: string; name: string; type: string }>()
+  for (const { name, columns, primaryKey } of tables) {
+    const plain = normalize(name)
+    const references = [
+      plain,
+      plain.replace(/s$/, ''),
+      plain.replace(/es$/, ''),
+      plain.replace(/ies$/, 'y'),
+    ].map((stem) => `${stem}id`)
+    const key = columns.find((column) =>
+      primaryKey.length === 1
+        ? column.name === primaryKey[0]
+        : ['id', ...references].includes(normalize(column.name)),
+    )
+    if (key) for (const reference of references) parents.set(reference, { ...key, table: name })
+  }
+  return Array.from(tables, (table) => {
+    const inferred = table.columns.flatMap(({ name, type }) => {
+      const parent = parents.get(normalize(name))
+      const isDeclared = table.foreignKeys.some(({ columns }) => columns.includes(name))
+      if (parent?.type !== type || parent.table === table.name || isDeclared) return []
+      return { columns: [name], table: parent.table, references: [parent.name], isInferred: true }
+    })
+    return { ...table, foreignKeys: [...table.foreignKeys, ...inferred] }
+  })
+}
+
+export function schemaText(tables: readonly SourceTable[]): string {
+  const lines = tables.map(({ name, columns, foreignKeys }) => {
+    const fields = columns.map((column) => `${quoteName(column.name)} ${column.type}`)
+    const links = foreignKeys.map(
+      (key) => `${key.columns.join('+')} -> ${key.table}.${key.references.join('+')}`,
+    )
+    return `${quoteName(name)}(${[...fields, ...links].join(', ')})`
+  })
+  const text = lines.join('\n')
+  return text.length > schemaPromptLengthMax ? `${text.slice(0, schemaPromptLengthMax)}… (truncated)` : text
+}
+
+/** Derived from keys and column types. They are not applied, because an aggregate needs all rows. */
+export function suggestSettings(tables: readonly SourceTable[]): string[] {
+  return tables.flatMap(({ name, columns, primaryKey }) => {
+    const changed = columns.find(
+      (column) => /updated|modified/i.test(column.name) && /^(TIMESTAMP|DATE)/.test(column.type),
+    )
+    const cursor =
+      changed ?? columns.find((column) => primaryKey.join() === column.name && column.type.includes('INT'))
+    if (cursor === undefined) return []
+    const write = primaryKey.length > 0 ? `mode: upsert, key: [${primaryKey.join(', ')}]` : 'mode: append'
+    return `To copy only ${changed ? 'changed' : 'new'} rows of ${name}, read with { cursor: ${cursor.name} } and write with { ${write} }.`
+  })
+}

@@ -1,0 +1,85 @@
+// The durable record of one request: the agents' messages, their result and the user's decision.
+import { Fault, defineActor } from 'troupe'
+import type { Endpoint, Pipeline, SourceTable } from 'troupe/pipelines'
+import type { CheckReport } from '../data/check.ts'
+import type { DataScope } from '../data/tools.ts'
+
+export interface GenerationRequest extends DataScope {
+  readonly request: string
+  readonly tables: SourceTable[]
+  readonly name: string | undefined
+  readonly target: Endpoint | undefined
+  readonly image: string | undefined
+  readonly model: string
+  readonly rounds: number
+  readonly spendUsd: number
+  readonly caseCount: number
+}
+
+export interface TeamMessage {
+  readonly id: string
+  readonly from: string
+  /** Roles, or `all`. */
+  readonly to: readonly string[]
+  readonly text: string
+  readonly tools: readonly string[]
+}
+
+export interface Generation {
+  readonly id: string
+  request: string
+  status: 'new' | 'running' | 'ready' | 'failed' | 'approving' | 'approved' | 'rejected'
+  tables: SourceTable[]
+  readonly messages: TeamMessage[]
+  spentUsd: number
+  /** Whether the user chose the name, which allows a new version of an existing pipeline. */
+  isNamed?: boolean
+  pipeline?: Pipeline
+  check?: CheckReport
+  suggestions?: string[]
+  error?: string
+  saved?: { name: string; version: number }
+}
+
+export interface Change {
+  /** The change is refused in any other status. */
+  readonly from: readonly Generation['status'][]
+  readonly set: Partial<Generation>
+  readonly message?: TeamMessage
+}
+
+/** Keyed by `PROJECT:ID`. */
+export const generationRecord = defineActor('agents-record', {
+  state: (key: string): Generation => ({
+    id: key.slice(key.indexOf(':') + 1),
+    request: '',
+    status: 'new',
+    tables: [],
+    messages: [],
+    spentUsd: 0,
+  }),
+  events: {
+    changed: (state, { set, message }: Change): Generation => ({
+      ...state,
+      ...set,
+      messages: message ? [...state.messages, message] : state.messages,
+    }),
+  },
+  on: {
+    get: (self): Generation => self.state,
+    /** Safe to repeat. */
+    async change(self, change: Change): Promise<void> {
+      const { id, status, messages } = self.state
+      if (status === change.set.status || messages.some((message) => message.id === change.message?.id))
+        return
+      if (!change.from.includes(status)) {
+        throw new Fault(
+          'generation-status-invalid',
+          `The request "${id}" is ${status}, not ${change.from.join(' or ')}`,
+          { hint: `See it with: troupe agents show ${id}`, details: { status: 409 } },
+        )
+      }
+      await self.persist('changed', change)
+    },
+  },
+})

@@ -1,0 +1,77 @@
+// Checks the source, target and diagram of a request.
+import { hash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { basename } from 'node:path'
+import { Fault } from 'troupe'
+import type { Endpoint, Environment, SourceTable } from 'troupe/pipelines'
+
+/** The size of a diagram for the agents. */
+const diagramBytesMax = 512 * 1024
+const imageSignatures = { png: /^\x89PNG/, jpeg: /^\xFF\xD8\xFF/, gif: /^GIF8/, webp: /^RIFF.{4}WEBP/s }
+
+export interface FileContent {
+  readonly name: string
+  readonly bytes: Uint8Array
+}
+
+export function invalidInput(problem: string): Fault {
+  return new Fault('generation-invalid', `Cannot generate a pipeline: ${problem}`, {
+    hint: 'See: troupe pipeline generate --help',
+  })
+}
+
+/** A file has an extension, and a connection's name cannot contain a dot. */
+export function sourceEndpoint(text: string): Endpoint {
+  return text.includes('.') ? { path: text } : { connection: text }
+}
+
+export function targetEndpoint(
+  { target, table }: { target?: string | undefined; table?: string | undefined },
+  tables: readonly SourceTable[],
+  environment: Environment,
+): Endpoint | undefined {
+  if (!target && !table) return undefined
+  if (!target || /\.(csv|tsv|jsonl?|parquet|xlsx)$/i.test(target) === Boolean(table))
+    throw invalidInput('the target must be a CSV, JSON, Parquet or XLSX file, or a database with a table')
+  const endpoint = sourceEndpoint(target)
+  const placeOf = ({ path, connection }: Endpoint) =>
+    typeof path === 'string' ? environment.resolvePath(path) : connection
+  if (
+    tables.some(
+      ({ name, read }) =>
+        placeOf(read) === placeOf(endpoint) && (!table || table.toLowerCase() === name.toLowerCase()),
+    )
+  )
+    throw invalidInput('the target would replace data of the source')
+  if (table) return { ...endpoint, table, mode: 'replace' }
+  return /\.csv$/i.test(target) ? { ...endpoint, escapeFormulas: true } : endpoint
+}
+
+/** Returns the file's path in the project. A different file of the same name is kept. */
+export async function storeSource(
+  file: FileContent,
+  environment: Environment,
+  upload: (path: string) => Promise<unknown>,
+): Promise<string> {
+  let path = basename(file.name)
+  const existing = environment.resolvePath(path)
+  if (existsSync(existing)) {
+    if ((await readFile(existing)).equals(file.bytes)) return path
+    path = `${hash('sha256', file.bytes).slice(0, 12)}/${path}`
+  }
+  await upload(path)
+  return path
+}
+
+export function imageUrl(image: FileContent): string {
+  const bytes = Buffer.from(image.bytes)
+  const type = Object.entries(imageSignatures).find(([, signature]) =>
+    signature.test(bytes.toString('latin1', 0, 12)),
+  )?.[0]
+  if (type === undefined || bytes.length > diagramBytesMax)
+    throw invalidInput(
+      `the diagram must be a PNG, JPEG, GIF or WebP image of at most ${diagramBytesMax / 1024} KiB`,
+    )
+  return `data:image/${type};base64,${bytes.toString('base64')}`
+}

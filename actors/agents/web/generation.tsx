@@ -1,0 +1,157 @@
+// One request: the agents' messages, the pipeline, its sample output and the approval.
+import {
+  Badge,
+  Button,
+  Card,
+  Code,
+  Field,
+  Form,
+  Link,
+  Loaded,
+  Notice,
+  Row,
+  Stack,
+  Tabs,
+  call,
+  useCommand,
+} from 'troupe/inspector'
+import { Dag, ErDiagram, RowsTable } from '../../pipelines/web/index.ts'
+import './agents.css'
+import type { GenerationView } from '../service/generations.ts'
+
+const tones = {
+  new: 'neutral',
+  running: 'info',
+  ready: 'warn',
+  approving: 'warn',
+  approved: 'good',
+  failed: 'bad',
+  rejected: 'neutral',
+} as const
+
+export function Status({ status }: Pick<GenerationView, 'status'>) {
+  return <Badge tone={tones[status]}>{status === 'ready' ? 'awaiting approval' : status}</Badge>
+}
+
+export function GenerationDetails({ id, project }: { id: string; project: string }) {
+  const query = useCommand<GenerationView>('agents show', { id, project }, { refreshMs: 1_000 })
+  return (
+    <Loaded query={query}>
+      {(record) => (
+        <Stack>
+          <Card title={record.request}>
+            <Stack>
+              <Row>
+                <Status status={record.status} />
+                <span className="muted">${record.spentUsd.toFixed(4)} spent</span>
+                {record.check && (
+                  <span className="muted">{record.check.casesPassed} adversarial inputs passed</span>
+                )}
+                {['running', 'ready'].includes(record.status) && (
+                  <Button danger onClick={() => call('pipeline reject', { id, project })}>
+                    {record.status === 'running' ? 'Stop' : 'Reject'}
+                  </Button>
+                )}
+              </Row>
+              {record.error && <Notice tone="bad">{record.error}</Notice>}
+              {record.check?.warnings.map((warning) => (
+                <Notice key={warning} tone="warn">
+                  {warning}
+                </Notice>
+              ))}
+              {['ready', 'approving'].includes(record.status) && (
+                <Form<{ name: string }>
+                  inline
+                  submit="Approve"
+                  onSubmit={({ name }) => call('pipeline approve', { id, project, name: name || undefined })}
+                >
+                  <Field label="Pipeline name" name="name" placeholder={record.pipeline?.name ?? ''} />
+                </Form>
+              )}
+              {record.saved && (
+                <Notice tone="good">
+                  Saved as version {record.saved.version}.{' '}
+                  <Link page="pipelines" params={{ project, name: record.saved.name }}>
+                    Open {record.saved.name} to run it
+                  </Link>
+                </Notice>
+              )}
+            </Stack>
+          </Card>
+          <Tabs
+            tabs={[
+              ...(record.pipeline
+                ? [{ id: 'pipeline', title: 'Pipeline', content: <Result {...record} /> }]
+                : []),
+              { id: 'messages', title: 'Messages', content: <Messages {...record} /> },
+              {
+                id: 'schema',
+                title: 'Source schema',
+                content: (
+                  <Card>
+                    <ErDiagram tables={record.tables} />
+                  </Card>
+                ),
+              },
+            ]}
+          />
+        </Stack>
+      )}
+    </Loaded>
+  )
+}
+
+function Result({ pipeline, check, yaml, suggestions = [] }: GenerationView) {
+  return (
+    <Stack>
+      {pipeline && (
+        <Card title="Tasks">
+          <Dag pipeline={pipeline} />
+        </Card>
+      )}
+      {check?.output && (
+        <Card title={`Sample of ${check.output.rowCount} rows`} flush>
+          <RowsTable
+            label="Sample output"
+            preview={{ ...check.output, rows: check.output.rows.slice(0, 10) }}
+          />
+        </Card>
+      )}
+      <Card title="Definition">
+        <Code>{yaml}</Code>
+      </Card>
+      {suggestions.length > 0 && (
+        <Card title="Suggested connector settings">
+          {suggestions.map((text) => (
+            <p key={text}>{text}</p>
+          ))}
+        </Card>
+      )}
+    </Stack>
+  )
+}
+
+function Messages({ messages }: GenerationView) {
+  return (
+    <Card>
+      <ol className="agent-messages" aria-live="polite">
+        {messages
+          .filter(({ from }) => from !== 'source')
+          .map(({ id, from, to, text, tools }) => (
+            <li key={id}>
+              <Row>
+                <strong>{from}</strong>
+                {to.length > 0 && <span className="muted">to {to.join(', ')}</span>}
+                {[...new Set(tools)].map((tool) => (
+                  <Badge key={tool} tone="info">
+                    {tool}
+                  </Badge>
+                ))}
+              </Row>
+              <p>{text}</p>
+            </li>
+          ))}
+      </ol>
+    </Card>
+  )
+}

@@ -1,0 +1,2 @@
+// The app that every node of the scenario loads.
+export { app } from 'troupe/agents'

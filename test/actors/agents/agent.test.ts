@@ -1,0 +1,144 @@
+// defineAgent against a scripted provider: tools, memory, limits and recovery.
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { defineApp, startNode } from 'troupe'
+import { defineAgent, runAgent } from 'troupe/agents'
+import { startScriptedProvider } from 'troupe/gateway'
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
+import { inferRelationships } from '../../../actors/agents/data/schema.ts'
+
+vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 })
+let node, provider, script, seen, calls
+const folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-agent-'))
+const count = {
+  description: 'Count.',
+  parameters: { type: 'object', required: ['n'], properties: { n: { type: 'integer' } } },
+  run: ({ n }) => (calls += n),
+}
+const stuck = { description: 'Never return.', run: () => new Promise(() => {}) }
+const base = { model: 'm', instructions: 'Help.', outputTokensMax: 5 }
+const clerk = defineAgent('clerk', { ...base, tools: { count, stuck }, stepsMax: 3, toolTimeoutMs: 50 })
+const remote = defineAgent('remote', {
+  ...base,
+  mcp: [{ command: process.execPath, args: [join(import.meta.dirname, 'mcp-server.ts')], tools: ['double'] }],
+})
+const app = defineApp({
+  name: 'office',
+  summary: 'Test agents.',
+  requires: ['agents'],
+  entities: [clerk, remote],
+})
+const task = { id: '1', prompt: 'Count.' }
+const useTool =
+  (tool, input) =>
+  ({ messages }) =>
+    messages.length === 2 ? { tool, input } : messages.at(-1).content
+
+async function start() {
+  const gateway = {
+    providers: { p: { url: provider.url } },
+    models: { m: { targets: [{ provider: 'p', model: 'm', price: { input: 0, output: 2_000 } }] } },
+  }
+  node = await startNode({
+    name: 'one',
+    threads: 0,
+    log: false,
+    data: folder.path,
+    apps: [app],
+    config: { gateway },
+  })
+}
+
+beforeAll(async () => {
+  provider = await startScriptedProvider((request) => {
+    seen.push(request)
+    return script(request)
+  })
+  await start()
+})
+beforeEach(() => {
+  seen = []
+  calls = 0
+})
+afterAll(async () => {
+  await node?.stop()
+  await provider.close()
+  folder.remove()
+})
+
+test('resumes by itself after a restart, without repeating a finished call', async () => {
+  script = (request) => (seen.length === 2 ? undefined : useTool('count', { n: 1 })(request))
+  await node.entity(clerk, 'restart').ask('start', task)
+  await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(2)
+  await node.stop()
+  await start()
+  await expect.poll(() => seen.length, { timeout: 30_000 }).toBe(3)
+  expect(await runAgent(node.entity(clerk, 'restart'), task)).toMatchObject({
+    answer: '1',
+    steps: 2,
+    spentUsd: 0.02,
+  })
+  expect([calls, seen.length]).toEqual([1, 3])
+})
+
+test.each([
+  ['constructor', {}, 'not permitted'],
+  ['count', {}, 'required'],
+  ['count', { n: 'x' }, 'integer'],
+  ['count', null, 'object'],
+  ['stuck', {}, 'timed out'],
+])('reports a bad call of %s with %j to the model', async (tool, input, problem) => {
+  script = useTool(tool, input)
+  expect((await runAgent(node.entity(clerk, problem), task)).answer).toContain(problem)
+  expect(calls).toBe(0)
+})
+
+test('stops at its step and spend limits', async () => {
+  script = () => ({ tool: 'count', input: { n: 1 } })
+  expect(await runAgent(node.entity(clerk, 'steps'), task)).toMatchObject({
+    steps: 3,
+    fault: { code: 'agent-steps-exceeded' },
+  })
+  expect(await runAgent(node.entity(clerk, 'spend'), { ...task, spendUsdMax: 0.015 })).toMatchObject({
+    spentUsd: 0.01,
+    fault: { code: 'model-spend-exceeded' },
+  })
+})
+
+test('remembers messages and earlier answers', async () => {
+  script = () => 'Seven'
+  const agent = node.entity(clerk, 'memory')
+  await agent.ask('remember', { id: 'n', from: 'planner', text: 'Use words' })
+  await Promise.all(['1', '2'].map((id) => runAgent(agent, { ...task, id })))
+  expect(seen[1].messages[1].content).toMatch(/Use words.*Seven/s)
+})
+
+test('uses only the listed tools of an MCP server', async () => {
+  script = useTool('double', { n: 21 })
+  expect(await runAgent(node.entity(remote, 'a'), task)).toMatchObject({ answer: '42' })
+  expect(seen[0].tools).toHaveLength(1)
+})
+
+test('says how to configure a model', async () => {
+  await expect(node.apps.call('agents start', { request: 'x', source: 'a.csv' })).rejects.toMatchObject({
+    code: 'model-missing',
+    hint: expect.stringContaining('agents.model'),
+  })
+})
+
+test('infers relationships from column names', () => {
+  const table = (name, ...columns) => ({
+    name,
+    columns: columns.map((name) => ({ name, type: 'BIGINT' })),
+    primaryKey: [],
+    foreignKeys: [],
+  })
+  const tables = inferRelationships([
+    table('companies', 'id'),
+    table('orders', 'order_id', 'company_id', 'other_id'),
+  ])
+  expect(tables.flatMap(({ foreignKeys }) => foreignKeys)).toEqual([
+    { columns: ['company_id'], table: 'companies', references: ['id'], isInferred: true },
+  ])
+})

@@ -1,0 +1,225 @@
+// The six agents with scripted replies, and real tools, checks and pipelines.
+import { existsSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
+import { dataTools, defineAgent, runAgent } from 'troupe/agents'
+import { startScriptedProvider } from 'troupe/gateway'
+import { describeSource } from 'troupe/pipelines'
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
+import { checkDraft } from '../../../actors/agents/data/check.ts'
+import { referenceRows } from '../../../actors/agents/eval/evaluate.ts'
+import { invoices, revenueSql, scriptedTeam, senderOf } from '../../../scenarios/agents/script.ts'
+import { hasChromium, openInspector } from '../../support/browser.ts'
+import { runCli, serveInProcess } from '../../support/serve.ts'
+
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })
+const chinook = resolve('../shared/data/chinook/chinook.sqlite')
+const request = 'monthly revenue by country'
+const inspector = defineAgent('tool-user', {
+  model: 'm',
+  instructions: 'You are the tool-user.',
+  tools: dataTools,
+})
+let service, provider, config, replies, seen
+const file = (name) => join(service.data, 'apps/pipelines/files/default', name)
+
+beforeAll(async () => {
+  provider = await startScriptedProvider((body) => {
+    seen.push(body)
+    return (replies[senderOf(body)] ?? scriptedTeam)(body)
+  })
+  config = {
+    gateway: { providers: { p: { url: provider.url, models: ['m'] } } },
+    agents: { model: 'm', rounds: 2, adversarialCases: 1 },
+  }
+  service = await serveInProcess({ apps: ['agents'], config })
+  await service.call('pipeline upload', { file: { name: 'invoices.csv', text: invoices } })
+  using database = new DatabaseSync(file('shop.sqlite'))
+  database.exec(`CREATE TABLE "Наши заказы" (id INTEGER PRIMARY KEY, email TEXT, n INTEGER, price NUMERIC(10,2), paid DATETIME);
+    INSERT INTO "Наши заказы" VALUES (1, 'ada@example.com', 2, 1.5, '2025-01-01 10:00:00')`)
+})
+beforeEach(() => {
+  replies = {}
+  seen = []
+})
+afterAll(async () => {
+  await service?.stop()
+  await provider.close()
+})
+
+async function generate(input = {}) {
+  const response = await service.fetch('/api/v1/pipelines/generate', {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ request, source: 'invoices.csv', ...input }),
+  })
+  const body = await response.json()
+  expect(body).toEqual({ id: expect.any(String) })
+  const show = () => service.call('agents show', body)
+  await expect
+    .poll(async () => (await show()).status, { timeout: 200_000, interval: 300 })
+    .not.toBe('running')
+  return show()
+}
+
+test('repairs a draft from its real error, writes only after approval, and remembers the pipeline', async () => {
+  const { id, error } = await generate({ image: { name: 'a.png', base64: 'iVBORw0KGgo=' } })
+  expect(error).toBeUndefined()
+  expect(seen[0].messages[1].content[1].image_url.url).toMatch(/^data:image\/png/)
+  expect(seen.find((body) => senderOf(body) === 'reflector').messages[1].content).toMatch(/failed.*amount/s)
+  expect(existsSync(file('output'))).toBe(false)
+  for (let round = 0; round < 2; round++)
+    expect(await service.call('pipeline approve', { id })).toEqual({ name: 'revenue', version: 1 })
+  await service.call('pipeline run', { name: 'revenue', wait: true })
+  expect(readFileSync(file('output/revenue.csv'), 'utf8')).toContain('2025-01,France,200')
+
+  const votes = ['Да', 'NO', '**Yes**']
+  replies = { vote: () => votes.shift(), 'sql-expert': () => revenueSql }
+  const second = await generate({ request: 'выручка (revenue) по странам' })
+  expect(second.messages.find(({ from }) => from === 'memory').text).toContain(revenueSql)
+  await expect(service.call('pipeline approve', { id: second.id })).rejects.toMatchObject({
+    code: 'pipeline-name-taken',
+  })
+  expect(await service.call('pipeline approve', { id: second.id, name: 'revenue' })).toMatchObject({
+    version: 2,
+  })
+})
+
+test('never votes on or approves code that fails an adversarial input', async () => {
+  replies = {
+    planner: () => '{"code":"javascript"}',
+    'sql-expert': () => revenueSql,
+    coder: () => 'function transform(row) { return { country: row.country.toUpperCase() } }',
+  }
+  const { id, error } = await generate()
+  expect(error).toContain('With null values')
+  expect(seen.map(senderOf)).not.toContain('vote')
+  await expect(service.call('pipeline approve', { id })).rejects.toMatchObject({
+    code: 'generation-status-invalid',
+  })
+})
+
+test('needs two of three votes', async () => {
+  const votes = ['YES', 'NO', 'Perhaps']
+  replies = { vote: () => votes.shift() }
+  expect((await generate()).error).toContain('1 of 3')
+})
+
+test('refuses bad input and callers without the role, and stops on rejection', async () => {
+  const input = { request, source: 'invoices.csv' }
+  for (const bad of [
+    { target: './invoices.csv' },
+    { target: 'a.sqlite' },
+    { name: 'a b' },
+    { image: 'text' },
+    { source: undefined },
+  ])
+    await expect(service.call('agents start', { ...input, ...bad })).rejects.toMatchObject({
+      code: 'generation-invalid',
+    })
+  const { token } = await service.call('token create', { name: 'viewer', role: ['pipeline-viewer'] })
+  await expect(service.call('agents start', input, token)).rejects.toThrow('pipeline-editor')
+  replies = { 'schema-analyst': () => undefined }
+  const started = await service.call('agents start', input)
+  await expect.poll(() => seen.length, { timeout: 60_000 }).toBe(1)
+  await service.call('pipeline reject', started)
+  await expect
+    .poll(async () => (await service.call('gateway requests', {}))[0].outcome, { timeout: 60_000 })
+    .toBe('cancelled')
+})
+
+const table = 'Наши заказы'
+const sql = `SELECT n * price AS total, n + 1 AS next, email, paid FROM "${table}"`
+test.each([
+  ['list_tables', {}, table],
+  ['get_schema', { table }, '"email" VARCHAR'],
+  ['sample_rows', { table }, '[EMAIL]'],
+  ['profile_columns', { table }, 'null_percentage'],
+  ['validate_sql', { sql }, 'email VARCHAR'],
+  ['explain_query', { sql }, '"plan"'],
+  ['run_query', { sql }, '"next":3'],
+  ['run_query', { sql: `DELETE FROM "${table}"` }, 'Error'],
+  [
+    'run_code',
+    { language: 'javascript', code: 'function transform({ n }) { return { n: n + 1 } }', rows: [{ n: 1 }] },
+    '[{"n":2}]',
+  ],
+  ['detect_pii', { table }, '"types":["email"]'],
+  ['dry_run_pipeline', { sql }, '"rowCount":1'],
+])('runs the tool %s', async (tool, input, expected) => {
+  replies = {
+    'tool-user': ({ messages }) => (messages.length === 2 ? { tool, input } : messages.at(-1).content),
+  }
+  const { answer } = await runAgent(service.node.entity(inspector, expected), {
+    id: '1',
+    prompt: '',
+    context: { project: 'default', source: { path: 'shop.sqlite' } },
+  })
+  expect(answer).toContain(expected)
+  expect(answer).not.toContain('example.com')
+})
+
+test('runs fifty adversarial inputs and only warns about overflow', async () => {
+  const { error, casesPassed, warnings } = await checkDraft(
+    { sql },
+    await describeSource({ path: file('shop.sqlite') }),
+    50,
+    {},
+  )
+  expect(error).toBeUndefined()
+  expect(casesPassed + warnings.length).toBe(50)
+  expect(warnings[0]).toMatch(/largest numbers.*overflow/is)
+})
+
+test.skipIf(!existsSync(chinook))('judges Chinook tasks by their rows', async () => {
+  const sizes = referenceRows(chinook, 30).map(({ expected }) => expected.length)
+  expect(sizes.filter((size) => size > 0 && size <= 100)).toHaveLength(30)
+  replies = {
+    '': () => 'SELECT 1',
+    'sql-expert': ({ messages }) =>
+      messages[1].content.includes('Выручка по')
+        ? 'SELECT sum(Total), BillingCountry FROM Invoice GROUP BY 2'
+        : 'SELECT count(*) FROM Track JOIN Album USING (AlbumId)',
+  }
+  const source = { name: 'chinook.sqlite', base64: readFileSync(chinook, 'base64') }
+  const scores = await Array.fromAsync(service.node.apps.stream('agents eval', { source, tasks: 2 }))
+  expect(scores.at(-1)).toEqual({ task: 'Total', agents: '2/2', singlePrompt: '0/2' })
+})
+
+test('generates from the CLI without a server', async () => {
+  const settings = Object.entries(config).flatMap(([app, value]) => [
+    '--set',
+    `${app}=${JSON.stringify(value)}`,
+  ])
+  const result = await runCli([
+    'pipeline',
+    'generate',
+    request,
+    '--source',
+    file('invoices.csv'),
+    '--approve',
+    ...settings,
+  ])
+  expect(result).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/reflector.*invoices → query.*France.*version 1/s),
+  })
+})
+
+test.skipIf(!hasChromium)('generates and approves in the browser', async () => {
+  await using ui = await openInspector(service, 'agents')
+  const { page } = ui
+  await page.getByLabel('What should it produce?').fill('выручка по месяцам и странам')
+  await page.getByLabel('Or upload a file').setInputFiles(file('invoices.csv'))
+  await page.getByRole('button', { name: 'Generate' }).click()
+  await page.getByLabel('Pipeline name').fill('from-browser', { timeout: 120_000 })
+  await page.getByRole('cell', { name: 'Japan' }).waitFor()
+  expect(await ui.axe()).toEqual([])
+  await page.getByRole('button', { name: 'Approve' }).click()
+  await page.getByText('Saved as version 1').waitFor()
+  await page.getByRole('tab', { name: 'Messages' }).click()
+  await page.getByText('The column is named total.').waitFor()
+  await page.getByRole('tab', { name: 'Source schema' }).click()
+  await page.getByText('invoices').first().waitFor()
+  expect(ui.errors).toEqual([])
+})
