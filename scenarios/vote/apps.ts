@@ -1,0 +1,2 @@
+// The app that every node of the vote scenario runs.
+export { app } from 'troupe/governance'
