@@ -1,10 +1,13 @@
 // The chart, the Terraform module and the healing provider against a real Kubernetes API server.
 import { copyFileSync, cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { KubernetesProvider } from '../../actors/healing/providers/kubernetes.ts'
+import { postgresBin, startPostgres } from '../support/postgres.ts'
+import { freePort } from '../support/programs.ts'
 import { chart, deployFolder, kubernetesBin, patience, startControlPlane } from './control-plane.ts'
+import { runPods } from './pod-runner.ts'
 
 const secret = {
   store: 'postgres://127.0.0.1/unused',
@@ -105,4 +108,66 @@ describe.skipIf(kubernetesBin === undefined)('Kubernetes', { timeout: 900_000 },
     await plane.run('tofu', 'destroy', '-auto-approve')
     expect((await plane.api('GET', '/apis/apps/v1/namespaces/troupe/statefulsets')).items).toEqual([])
   })
+
+  test.skipIf(postgresBin() === undefined)(
+    'runs the pods, which scale and upgrade themselves by vote',
+    async () => {
+      await using postgres = await startPostgres()
+      const [port, clusterPort] = await Promise.all([freePort(), freePort()])
+      // The thresholds keep a busy test machine from looking like a bad release.
+      const healing = {
+        nodesMin: 1,
+        intervalMs: 500,
+        verifySamples: 2,
+        lagMs: 60_000,
+        loadPercent: 100,
+        memoryPercent: 100,
+        diskPercent: 100,
+        idleMs: 3_600_000,
+      }
+      await plane.createNamespace('live')
+      await plane.install('live', {
+        ...managed,
+        replicas: 1,
+        threads: 0,
+        http: { port },
+        clusterPort,
+        config: { healing },
+        secret: { ...secret, store: `${postgres.url}?lease_ms=10000` },
+      })
+      await using pods = runPods(plane, 'live')
+      onTestFailed(() => console.error(pods.output()))
+      const readyImages = async () => (await pods.ready()).map(({ image }) => image)
+      const call = async (name, input = {}) => {
+        const [{ url }] = await pods.ready()
+        const response = await fetch(`${url}/api/v1/commands/${name.replaceAll(' ', '/')}`, {
+          method: 'POST',
+          headers: { authorization: `Bearer ${secret.adminToken}`, 'content-type': 'application/json' },
+          body: JSON.stringify(input),
+        })
+        if (!response.ok) throw new Error(await response.text())
+        return response.json()
+      }
+      const approve = async (action, args) => {
+        const { incident, proposal } = await call('healing run', { action, args })
+        await expect
+          .poll(() => call('proposal show', { id: proposal }), patience)
+          .toMatchObject({ status: 'open' })
+        await call('proposal vote', { id: proposal, choice: 'yes' })
+        await expect
+          .poll(() => call('healing incident', { id: incident }), patience)
+          .toMatchObject({ status: 'resolved' })
+      }
+
+      await expect.poll(readyImages, patience).toEqual(['troupe:v1'])
+      await approve('add-node', {})
+      await expect.poll(readyImages, patience).toEqual(['troupe:v1', 'troupe:v1'])
+      await approve('upgrade', { release: 'troupe:v2' })
+      await expect.poll(readyImages, patience).toEqual(['troupe:v2', 'troupe:v2'])
+      await approve('remove-node', { node: 'live-1' })
+      await expect.poll(() => pods.exitCodes, patience).toEqual([0, 0, 0])
+      // Every pod and its disk has been replaced since the first vote.
+      expect(await call('ledger list', { kind: 'vote.cast' })).toHaveLength(3)
+    },
+  )
 })

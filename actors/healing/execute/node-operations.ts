@@ -7,6 +7,7 @@ import type { Loop } from './action.ts'
 
 /** How long a node that was added or restarted by an action may take to join and report. */
 const nodeJoinMsMax = 180_000
+const departureWaitMs = 5_000
 
 export async function managedNode(loop: Loop, name: string): Promise<ManagedNode> {
   const node = (await (await loop.findProvider()).list()).find((one) => one.name === name)
@@ -33,11 +34,22 @@ export async function drainNode(loop: Loop, name: string): Promise<void> {
   if (loop.statusOf(name) === undefined) return
   if (!loop.trustedNodes.some((other) => other !== name && loop.statusOf(other) === 'up'))
     throw actionFailed(`No other node can take the actors of ${name}`)
-  await loop.app.node.admin.drain(name)
+  await setDraining(loop, name, true)
 }
 
 export async function undrainNode(loop: Loop, name: string): Promise<void> {
-  if (loop.statusOf(name) === 'draining') await loop.app.node.admin.drain(name, { undo: true })
+  if (loop.statusOf(name) === 'draining') await setDraining(loop, name, false)
+}
+
+/** An action that stopped its own node resumes while that node is leaving, so the member may vanish meanwhile. */
+async function setDraining(loop: Loop, name: string, isDraining: boolean): Promise<void> {
+  const member = memberNumber(loop, name)
+  try {
+    await loop.app.node.admin.drain(name, { undo: !isDraining })
+  } catch (error) {
+    const hasLeft = async (): Promise<boolean> => memberNumber(loop, name) !== member
+    if (!(await waitFor(hasLeft, departureWaitMs, loop.app.signal))) throw error
+  }
 }
 
 /** Waits until a member other than `replaced` has the name and its monitor reports. */
