@@ -8,11 +8,17 @@ import type { ManagedNode, Requested } from 'troupe/healing'
 import type { Stage } from 'troupe/testing'
 
 const appFile = fileURLToPath(import.meta.url).replace(/play(\.\w+)$/, 'quotes$1')
-const common = [`--app=${appFile}`, '--threads=0', `--set=healing=${JSON.stringify(quickHealing)}`]
+const voters = ['operations', 'security', 'product']
+const electorate = { voters: voters.map((name) => ({ name })) }
+const common = [
+  `--set=governance=${JSON.stringify(electorate)}`,
+  `--app=${appFile}`,
+  '--threads=0',
+  `--set=healing=${JSON.stringify(quickHealing)}`,
+]
 const releases = Object.fromEntries(
   ['v1', 'v2', 'v3'].map((build) => [build, [...common, `--set=quotes.build=${build}`]]),
 )
-const voters = ['operations', 'security', 'product']
 
 export const votedUpgrade = defineScenario({
   summary: 'An upgrade needs a vote; a faulty release rolls back and a good one keeps all state.',
@@ -25,7 +31,7 @@ export const votedUpgrade = defineScenario({
       ...quickHealing,
       provider: { type: 'local', node: 'n1', attached: true, release: 'v1', releases },
     },
-    governance: { voters: voters.map((name) => ({ name })) },
+    governance: electorate,
   },
   promise: 'rejected: v1 v1; failed: v1 v1; succeeded: v3 v3; quotes runs v3 and lost 0 updates',
 

@@ -98,7 +98,7 @@ test('killing a thread fails its command, and the next one finds the respawned a
   const asking = harness.run('ask s forever --timeout 1m')
   await harness.run('info s')
   await harness.node.fleet?.crew.inSlot(1)?.thread.terminate()
-  expect((await asking)[0]?.error).toMatchObject({ code: 'thread-lost', outcome: 'unknown' })
+  expect((await asking).at(-1)?.error).toMatchObject({ code: 'thread-lost', outcome: 'unknown' })
   expect(await harness.data('ask s wake')).toMatchObject({ reply: 'awake' })
   expect(await harness.data('info s')).toMatchObject({ thread: 1 })
   expect(await harness.data('threads')).toMatchObject({
