@@ -152,11 +152,10 @@ export class Runtime {
   async stop(): Promise<void> {
     // Reject new roots now, even if the stop itself is deferred.
     this.guardian.flags |= closed
-    const cancelTimeouts = timeOutStuckHandlers(this.guardian)
+    timeOutStuckHandlers(this.guardian)
     await new Promise<void>((resolve) => {
       afterActorCode(this.host, () => stopPermanently(this.guardian, STOPPED, () => resolve()))
     })
-    cancelTimeouts()
   }
 
   /** Stops all timers. Settle remote asks first, because they can no longer time out. */

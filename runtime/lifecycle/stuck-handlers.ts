@@ -1,15 +1,14 @@
 // Lets the shutdown timeouts of stuck handlers run concurrently while a runtime stops its actors one by one.
+import { whenEnded } from './watches.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { killPermanently } from './termination.ts'
 import type { Cell } from '../cell.ts'
 
 /**
  * Kills each actor below `guardian` that is handling a message now and still handles the same one after its `shutdownMs`.
- * @returns a function that cancels the remaining timeouts
  */
-export function timeOutStuckHandlers(guardian: Cell): () => void {
+export function timeOutStuckHandlers(guardian: Cell): void {
   const { timers, clock } = guardian.host
-  const deadlines: Deadline[] = []
   const pending = [guardian]
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
     for (const cell of next.children()) {
@@ -20,10 +19,7 @@ export function timeOutStuckHandlers(guardian: Cell): () => void {
         if (cell.current === current) killPermanently(cell)
       })
       timers.add(deadline, clock.now() + spec.shutdownMs)
-      deadlines.push(deadline)
+      whenEnded(cell, () => timers.remove(deadline))
     }
-  }
-  return () => {
-    for (const deadline of deadlines) timers.remove(deadline)
   }
 }

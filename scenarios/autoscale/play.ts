@@ -15,9 +15,15 @@ const healing = {
   nodesMin: 2,
   nodesMax: 3,
 }
-const current = [`--app=${appFile}`, '--threads=1', `--set=healing=${JSON.stringify(healing)}`]
 const policy =
   "function vote({ data }) { return ['add-node', 'remove-node'].includes(data.action) ? 'yes' : 'no' }"
+const governance = { voters: [{ name: 'capacity', policy }] }
+const current = [
+  `--app=${appFile}`,
+  '--threads=1',
+  `--set=healing=${JSON.stringify(healing)}`,
+  `--set=governance=${JSON.stringify(governance)}`,
+]
 
 export const autoscale = defineScenario({
   summary: 'A pool and the cluster grow under load and shrink when it ends.',
@@ -31,7 +37,7 @@ export const autoscale = defineScenario({
       ...healing,
       provider: { type: 'local', node: 'n1', attached: true, release: 'current', releases: { current } },
     },
-    governance: { voters: [{ name: 'capacity', policy }] },
+    governance,
   },
   promise:
     'the pool grew and returned to 2 workers with 0 failed requests; the cluster went from 2 to 3 to 2 nodes',

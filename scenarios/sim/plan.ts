@@ -37,6 +37,8 @@ export interface Plan {
 }
 
 export interface PlanOptions {
+  /** Whether random plans may stop or kill all nodes at once. Default true, but false in `simulate`. */
+  readonly hasOutages?: boolean | undefined
   /** The smallest random cluster size, up to 5. Default 3. */
   readonly nodesMin?: number | undefined
   /** Default: `nodesMin` to 5, at random. */
@@ -60,12 +62,14 @@ interface Bounds {
 /** Deterministic for a given seed and options. */
 export function generatePlan(seed: number | string, overrides: PlanOptions = {}): Plan {
   const random = seededRandom(`plan ${seed}`)
-  const { troubleMs = 30_000 } = overrides
-  const counts = nodeCounts.filter((size) => size >= (overrides.nodesMin ?? 3))
+  const { troubleMs = 30_000, hasOutages = true } = overrides
+  const counts = (hasOutages ? nodeCounts : [...new Set(nodeCounts)]).filter(
+    (size) => size >= (overrides.nodesMin ?? 3),
+  )
   const count = counts[random.fork('nodes').integer(counts.length)]
   const { nodes = nodesDefault.slice(0, count) } = overrides
   const { threads = random.fork('threads').next() < 0.3 ? 1 : 0 } = overrides
-  const { kinds = drawKinds(random.fork('kinds')) } = overrides
+  const { kinds = drawKinds(random.fork('kinds'), hasOutages) } = overrides
   const mayLose = kinds.length > 0 && nodes.length >= mirroredFrom
   const { losesJournal = mayLose && random.fork('journal lost').integer(6) === 0 } = overrides
   const able = kinds.filter((kind) => threads > 0 || !kind.startsWith('thread-'))
@@ -86,11 +90,12 @@ export function generatePlan(seed: number | string, overrides: PlanOptions = {})
 }
 
 /** Swarm testing: omitting whole fault kinds finds more bugs than uniform runs. */
-function drawKinds(random: Random): readonly InjectedFaultKind[] {
+function drawKinds(random: Random, hasOutages: boolean): readonly InjectedFaultKind[] {
+  const kinds = injectedFaultKinds.filter((kind) => hasOutages || !kind.endsWith('-many'))
   const roll = random.integer(10)
   if (roll === 0) return []
-  const one = injectedFaultKinds[random.integer(injectedFaultKinds.length)] ?? 'kill'
-  return roll === 1 ? [one] : injectedFaultKinds.filter(() => random.next() < 0.5)
+  const one = kinds[random.integer(kinds.length)] ?? 'kill'
+  return roll === 1 ? [one] : kinds.filter(() => random.next() < 0.5)
 }
 
 function drawShape(random: Random): PipeShape {

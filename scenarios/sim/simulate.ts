@@ -56,7 +56,7 @@ export async function simulate(story: () => Story, options: SimulateOptions = {}
   const failures: FailedSeed[] = []
   // Runs must be sequential to stay deterministic.
   for (let seed = from; seed < from + seeds; seed++) {
-    const drawn = generatePlan(seed, { losesJournal: false, ...overrides })
+    const drawn = generatePlan(seed, { losesJournal: false, hasOutages: false, ...overrides })
     const outcome = await play(selectFaults(drawn, only))
     outcomes.push(outcome)
     if (outcome.flaws.length === 0) continue

@@ -1,4 +1,5 @@
 // Runs a scenario on an existing cluster, from a temporary node in this process.
+import { missingHolders, shardIn } from '../../runtime/cluster/state/replica-set.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { ScratchFolder } from './scratch-folder.ts'
 import { startNode } from '../../node/start-node.ts'
@@ -41,9 +42,15 @@ export class AttachedEnvironment implements Environment {
     try {
       const node = await startNode({ log: false, ...ownOptions(options, cluster, folder.path) })
       const environment = new AttachedEnvironment(node, folder, signal)
-      if (environment.names.length >= count) return environment
-      await node.stop()
-      throw missing(`the cluster has ${environment.names.length} nodes of ${count}`)
+      try {
+        if (environment.names.length < count)
+          throw missing(`the cluster has ${environment.names.length} nodes of ${count}`)
+        await forgetEarlierRuns(node)
+        return environment
+      } catch (fault) {
+        await node.stop()
+        throw fault
+      }
     } catch (fault) {
       await folder[Symbol.asyncDispose]()
       throw fault
@@ -83,6 +90,22 @@ export class AttachedEnvironment implements Environment {
     while (own().length > 0 && this.clock.now() < lastMs)
       await new Promise<void>((resolve) => void this.clock.alarm(this.clock.now() + 20, resolve))
   }
+}
+
+/**
+ * An earlier run deleted its journal, so the council would refuse the names of its stopped roots. If an entity or a running
+ * root waits for that journal too, the decision is left to the operator.
+ */
+async function forgetEarlierRuns({ cluster, name }: Node): Promise<void> {
+  if (cluster === undefined) return
+  await cluster.agreement.council.read()
+  const { facts, proposals } = cluster.agreement
+  const waiting = [...facts.replicaSets()].filter(([, set]) => missingHolders(facts, set).includes(name))
+  if (
+    waiting.length > 0 &&
+    waiting.every(([key]) => shardIn(key) === undefined && facts.home(key) === undefined)
+  )
+    await proposals.order({ type: 'accept-loss', node: name })
 }
 
 function ownOptions(options: EnvironmentOptions, cluster: string, scratch: string): NodeOptions {

@@ -61,7 +61,8 @@ export function isShownOnly({ note }: Block): boolean {
 
 /** Validates a block's language tag and annotation. */
 export function fenceErrors({ place, language, note }: Block): string[] {
-  if (aliases.includes(language)) return [`${place}: call it \`ts\` or \`sh\`, or it does not run`]
+  if (aliases.includes(language) && !note.startsWith('no-run '))
+    return [`${place}: call it \`ts\` or \`sh\`, or it does not run`]
   if (language !== 'ts' && language !== 'sh') return []
   if (note === 'no-run') return [`${place}: \`no-run\` gives no reason`]
   const isKnown = note === '' || note.startsWith('no-run ') || (language === 'sh' && /^exit \d+$/.test(note))

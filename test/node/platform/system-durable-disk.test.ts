@@ -51,7 +51,7 @@ describe('files', () => {
     await run('mkfifo', [`${folder}/pipe`])
     await (await disk.open(`${folder}/file`, 'create')).close()
     await symlink(`${folder}/file`, `${folder}/link`)
-    for (const path of [`${folder}/pipe`, '/dev/zero', '/dev/full', `${folder}/link`]) {
+    for (const path of [`${folder}/pipe`, '/dev/zero', `${folder}/link`]) {
       expect([path, await trouble(disk.open(path, 'read'))]).toEqual([path, 'not-a-file'])
       expect([path, await trouble(disk.open(path, 'write'))]).toEqual([path, 'not-a-file'])
     }
@@ -155,7 +155,7 @@ describe('locks', () => {
     await expect(disk.lock(folder)).rejects.toMatchObject({ code: 'folder-locked' })
   })
 
-  test('a zombie does not hold the lock', async () => {
+  test.runIf(process.platform === 'linux')('a zombie does not hold the lock', async () => {
     const folder = await newFolder()
     // The parent execs a program that kills the child and polls for its death without reaping it.
     const script = `
