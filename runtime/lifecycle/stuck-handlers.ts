@@ -1,5 +1,4 @@
 // Lets the shutdown timeouts of stuck handlers run concurrently while a runtime stops its actors one by one.
-import { whenEnded } from './watches.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { killPermanently } from './termination.ts'
 import type { Cell } from '../cell.ts'
@@ -19,7 +18,9 @@ export function timeOutStuckHandlers(guardian: Cell): void {
         if (cell.current === current) killPermanently(cell)
       })
       timers.add(deadline, clock.now() + spec.shutdownMs)
-      whenEnded(cell, () => timers.remove(deadline))
+      // First in line, because another listener may complete the shutdown.
+      cell.extras.whenEnded ??= []
+      cell.extras.whenEnded.unshift(() => timers.remove(deadline))
     }
   }
 }
