@@ -14,7 +14,11 @@ async function start(
     '/api/v1/actors/ask',
     ({ body: { path, message, payload } }) => ({ path, message, reply: payload }),
   )
-  return { url: await http.listen({ host: '127.0.0.1', port: 0 }), token: '0'.repeat(48), stop: () => http.close() }
+  return {
+    url: await http.listen({ host: '127.0.0.1', port: 0 }),
+    token: '0'.repeat(48),
+    stop: () => http.close(),
+  }
 }
 
 const server = await start(process.argv[2])

@@ -34,7 +34,7 @@ export const pipeline = defineScenario({
     const definition = sample.replace('sales, mode: upsert, key: [id]', '"sales_${run.id}", mode: append')
     await stage.node.apps.call('pipeline save', { definition })
     const first = await call('run', { wait: true })
-if (first.fault !== undefined) throw Fault.from(first.fault)
+    if (first.fault !== undefined) throw Fault.from(first.fault)
     stage.say(
       `run 1 ${first.status}: ${first.tasks.map(({ name, node }) => `${name} on ${node}`).join(', ')}`,
     )
