@@ -1,4 +1,16 @@
 // The tour page. Like any page of a user's app, it receives the components and needs no build.
+
+/** @typedef {{ name: string, link: string }} NodeRow */
+/** @typedef {{ path: string, node: string, isSettled: boolean }} Home */
+/** @typedef {Record<'Page' | 'Card' | 'Grid' | 'Row' | 'Link' | 'Button' | 'Loaded' | 'Table' | 'Badge' | 'ActorLink', unknown>} Components */
+/**
+ * @typedef {object} Functions
+ * @property {(type: unknown, props: object | null, ...children: unknown[]) => unknown} h
+ * @property {(command: string, input: object) => Promise<unknown>} call
+ * @property {(command: string, input: object, options: object) => { data?: { nodes?: NodeRow[] } }} useCommand
+ */
+
+/** @param {Components & Functions} kit */
 export default function createTour({
   h,
   Page,
@@ -15,9 +27,12 @@ export default function createTour({
   useCommand,
 }) {
   const live = { refreshMs: 1000 }
+  /** @type {(title: string, text: string, action: unknown) => unknown} */
   const step = (title, text, action) => h(Card, { title }, h('p', null, text), h(Row, null, action))
+  /** @type {(text: string, page: string, params: object) => unknown} */
   const link = (text, page, params) => h(Link, { page, params }, text)
 
+  /** @type {(node: NodeRow, index: number, all: NodeRow[]) => unknown} */
   const killButton = ({ name }, _index, all) =>
     h(
       Button,
@@ -32,6 +47,7 @@ export default function createTour({
       `Kill ${name}`,
     )
 
+  /** @type {{ title: string, cell: (home: Home) => unknown }[]} */
   const columns = [
     { title: 'Actor', cell: ({ path }) => h(ActorLink, { path }) },
     { title: 'Node', cell: ({ node }) => node },
@@ -41,6 +57,7 @@ export default function createTour({
         h(Badge, { tone: isSettled ? 'good' : 'warn' }, isSettled ? 'placed' : 'recovering'),
     },
   ]
+  /** @type {(result: { homes: Home[] }) => unknown} */
   const placement = ({ homes }) =>
     h(Table, {
       label: 'Placement',
