@@ -41,7 +41,10 @@ export interface MoveOutcome {
 /** Request and response types by method. */
 export interface ThreadCalls extends JournalCalls {
   /** A handler's call to the node API. */
-  'node-request': { readonly input: NodeRequest; readonly answer: unknown }
+  'node-request': {
+    readonly input: NodeRequest
+    readonly answer: object | string | number | boolean | null | undefined
+  }
   /** Spawns a root; responds when its start has finished. */
   spawn: { readonly input: RootSpawnRequest; readonly answer: null }
   /** Moves a root away; responds on commit or abort. */

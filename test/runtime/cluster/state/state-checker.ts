@@ -50,6 +50,9 @@ export class StateChecker {
 
   #learn(facts: ClusterFacts, change: ClusterChange): void {
     switch (change.type) {
+      case 'journal-registered':
+      case 'replicas-changed':
+        break
       case 'member-joined':
         if (change.member.number <= this.#lastNumber) this.#complain('a number was given again')
         this.#lastNumber = change.member.number
