@@ -75,6 +75,7 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   homes: [[{}, main]],
   mirrors: [[{}, main]],
   drain: [[{}, main]],
+  'accept-loss': [[{}, main]],
   definitions: [[{}, main]],
   entities: [[{}, main]],
   load: [[{}, main]],
