@@ -46,10 +46,10 @@ test('rejects an endless device', async () => {
   })
 })
 
-test('reads invalid UTF-8 as replacement characters', async () => {
+test('refuses invalid UTF-8', async () => {
   const { disk, folder } = await open()
   await writeFile(join(folder, 'bytes'), new Uint8Array([0x61, 0xff, 0x62]))
-  expect(await disk.read(join(folder, 'bytes'), 10)).toBe('a\uFFFDb')
+  await expect(disk.read(join(folder, 'bytes'), 10)).rejects.toMatchObject({ code: 'file-unreadable' })
 })
 
 test('reports the system code when a parent folder is a file', async () => {

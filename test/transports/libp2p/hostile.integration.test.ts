@@ -229,7 +229,7 @@ test.each([
   ['no question', ''],
   ['another purpose', 'foyer\n/ip4/127.0.0.1/tcp/1'],
   ['no address', 'main'],
-  ['something that is no address', 'main\nlocalhost:1'],
+  ['something that is no address', 'main\nlocalhost'],
   ['too many addresses', `main${'\n/ip4/127.0.0.1/tcp/1'.repeat(9)}`],
   ['too many bytes', `main\n${'x'.repeat(20_000)}`],
 ])('a connect-back with %s is not answered', async (_, question) => {
