@@ -185,8 +185,8 @@ async function runClusterCommand(options: SessionOptions): Promise<number> {
   const { runClusterProgram } = await import('./console/cli/cluster-program.ts')
   const { systemTrustContext: systemTrustDesk } = await import('./console/cli/trust-context.ts')
   const { SystemClock: Clock } = await import('./platform/system-clock.ts')
-  const desk = systemTrustDesk(new Clock(), { stdin, env })
-  return await runClusterProgram(options, { stdout, stderr, env, desk, signal: shutdownSignal() })
+  const trustContext = systemTrustDesk(new Clock(), { stdin, env })
+  return await runClusterProgram(options, { stdout, stderr, env, trustContext, signal: shutdownSignal() })
 }
 
 /** Runs a subcommand supplied by a higher layer. */

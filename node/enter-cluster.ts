@@ -32,15 +32,15 @@ export async function attachCluster(
   clock: Clock,
   open: (deps: ClusterNodeDeps) => Promise<Cluster>,
 ): Promise<void> {
-  const { fleet, runtime, definitions, name, entityKeeper: keeper } = node
-  invariant(fleet !== undefined, 'A cluster node has no thread coordinator')
+  const { coordinator, runtime, definitions, name, entityManager } = node
+  invariant(coordinator !== undefined, 'A cluster node has no thread coordinator')
   const random = new SystemRandom()
   const nodeDeps = {
     name,
     runtime,
-    fleet,
+    coordinator,
     definitions,
-    keeper,
+    entityManager,
     clock,
     random,
     journalFolder: node.journalUpkeep?.folder,
@@ -63,13 +63,13 @@ async function openKeys(options: ClusterOptions): Promise<TrustFolder> {
 
 /** Imports the admin commands on the first remote request. */
 function serveCommandsOnDemand(node: Node, cluster: Cluster): void {
-  const { errands } = cluster
+  const { peerRpc } = cluster
   let serving: Promise<void> | undefined
-  errands.onCommand = async (order, member) => {
+  peerRpc.onCommand = async (order, member) => {
     serving ??= import('./admin/dispatch/node-command-server.ts').then(({ serveAdminCommands: serveVerbs }) =>
       serveVerbs(node, cluster),
     )
     await serving
-    return await errands.onCommand(order, member)
+    return await peerRpc.onCommand(order, member)
   }
 }

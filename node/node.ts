@@ -70,7 +70,7 @@ export class Node implements AsyncDisposable {
   )
   /** The node's apps and their commands. */
   readonly apps: Apps
-  readonly entityKeeper: EntityManager
+  readonly entityManager: EntityManager
   /** Projections and event streams over the journal. */
   readonly projections: Projections
   readonly #options: NodeOptions
@@ -79,7 +79,7 @@ export class Node implements AsyncDisposable {
   readonly #reminderPoller: ReminderPoller | undefined
   readonly #services: MainServices
   readonly #singletons = new StandaloneSingletons((path) => this.find(path) !== undefined)
-  #fleet: ThreadCoordinator | undefined
+  #coordinator: ThreadCoordinator | undefined
   #cluster: Cluster | undefined
   #stopping: Promise<void> | undefined
   #closing: () => void = () => {}
@@ -103,7 +103,7 @@ export class Node implements AsyncDisposable {
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)
     this.apps = new Apps(this, options, contracts.clusterKey)
     this.#log = new NodeLog(this.runtime, this.name, options.log ?? false)
-    this.entityKeeper = new EntityManager(this.runtime, options.residentMax)
+    this.entityManager = new EntityManager(this.runtime, options.residentMax)
     this.#reminderPoller = this.#createReminderPoller(contracts.journal)
     this.projections = new Projections({
       clock: contracts.clock,
@@ -120,9 +120,9 @@ export class Node implements AsyncDisposable {
     const wake = (path: string): boolean => {
       // The cluster's check also registers an entity type that another node announced.
       if (this.#cluster?.isEntity(path) === false) return false
-      if (this.entityKeeper.register.find(path) === undefined) return false
-      if (this.#fleet === undefined) host.activator?.activate(path)
-      else this.#fleet.office.awaken(path, 0, () => undefined)
+      if (this.entityManager.register.find(path) === undefined) return false
+      if (this.#coordinator === undefined) host.activator?.activate(path)
+      else this.#coordinator.directory.awaken(path, 0, () => undefined)
       return true
     }
     return new ReminderPoller({ clock: host.clock, journal, wake })
@@ -186,7 +186,7 @@ export class Node implements AsyncDisposable {
       return await this.#singletons.get(options.name, () => this.spawnRoot(plain))
     }
     const requested = readStandalonePlace(asked, this.name)
-    if (this.#fleet === undefined) {
+    if (this.#coordinator === undefined) {
       const placement = placeAlone(requested, options.name)
       if (Fault.is(placement)) throw placement
       return await this.runtime.spawn({ ...request, options })
@@ -194,7 +194,13 @@ export class Node implements AsyncDisposable {
     const { name, ...rest } = options
     const definition = compiled(request.definition)
     if (name !== undefined) checkPath(name)
-    return await this.#fleet.spawn({ definition, name, wish: requested, options: rest, args: request.args })
+    return await this.#coordinator.spawn({
+      definition,
+      name,
+      wish: requested,
+      options: rest,
+      args: request.args,
+    })
   }
 
   /**
@@ -203,8 +209,9 @@ export class Node implements AsyncDisposable {
    */
   find(path: string): Ref | undefined {
     const here = this.runtime.find(path)
-    if (here !== undefined || this.#fleet === undefined) return here
-    const isKnown = this.#fleet.office.homes.under(path) !== undefined || this.cluster?.knows(path) === true
+    if (here !== undefined || this.#coordinator === undefined) return here
+    const isKnown =
+      this.#coordinator.directory.homes.under(path) !== undefined || this.cluster?.knows(path) === true
     return isKnown ? refAt(this.runtime.host, path) : undefined
   }
 
@@ -239,7 +246,7 @@ export class Node implements AsyncDisposable {
     key: string,
     options?: EntityOptions,
   ): Ref<DefinitionProtocol<H, B>> {
-    const path = this.entityKeeper.pathOf(definition, key, options)
+    const path = this.entityManager.pathOf(definition, key, options)
     this.#reminderPoller?.start()
     return refAt(this.runtime.host, path) as unknown as Ref<DefinitionProtocol<H, B>>
   }
@@ -249,7 +256,7 @@ export class Node implements AsyncDisposable {
    * @throws {Fault} `entity-invalid` `entity-taken` `place-invalid`
    */
   entities(definition: Pick<Definition, 'name'>, options?: EntityOptions): void {
-    this.entityKeeper.define(definition, options)
+    this.entityManager.define(definition, options)
     this.#reminderPoller?.start()
   }
 
@@ -267,8 +274,8 @@ export class Node implements AsyncDisposable {
   async move({ path }: Pick<Ref, 'path'>, to: MoveTarget): Promise<void> {
     if (to.node !== undefined && this.#cluster !== undefined)
       await this.#cluster.moves.move(path, to, { signal: to.signal })
-    else if (this.#fleet === undefined || to.thread === undefined) throw noMoveTarget(path)
-    else await this.#fleet.move(path, to.thread, to.deadlineMs)
+    else if (this.#coordinator === undefined || to.thread === undefined) throw noMoveTarget(path)
+    else await this.#coordinator.move(path, to.thread, to.deadlineMs)
   }
 
   /**
@@ -277,7 +284,7 @@ export class Node implements AsyncDisposable {
    * @throws {Fault} `file-unloadable` `file-empty` `definition-taken` from any thread; nothing is registered then
    */
   async load(file: string): Promise<string[]> {
-    const names = await (this.#fleet ?? this.definitions).load(file)
+    const names = await (this.#coordinator ?? this.definitions).load(file)
     await this.apps.start()
     return names
   }
@@ -299,8 +306,8 @@ export class Node implements AsyncDisposable {
   }
 
   /** The thread coordinator; undefined on a standalone node without workers. */
-  get fleet(): ThreadCoordinator | undefined {
-    return this.#fleet
+  get coordinator(): ThreadCoordinator | undefined {
+    return this.#coordinator
   }
 
   /** Starts the worker threads, once the definitions are loaded. @throws {Fault} why one is not ready */
@@ -311,7 +318,7 @@ export class Node implements AsyncDisposable {
     const count = threadCount(this.#options.threads, threads.cores)
     // A cluster node needs the coordinator even without workers, to route between nodes.
     if (count === 0 && isAlone) return
-    this.#fleet = new ThreadCoordinator({
+    this.#coordinator = new ThreadCoordinator({
       name: this.name,
       runtime: this.runtime,
       definitions: this.definitions,
@@ -320,23 +327,23 @@ export class Node implements AsyncDisposable {
       threadStallMs: this.#options.threadStallMs,
       threadHeapMiBMax: this.#options.threadHeapMiBMax,
       failpoint: this.#contracts.failpoint,
-      entities: this.entityKeeper,
+      entities: this.entityManager,
       log: this.#log,
       isLeased: !isAlone,
     })
-    await this.#fleet.open(count)
-    this.#startQuarantine(this.#fleet)
+    await this.#coordinator.open(count)
+    this.#startQuarantine(this.#coordinator)
   }
 
-  #startQuarantine(fleet: ThreadCoordinator): void {
+  #startQuarantine(coordinator: ThreadCoordinator): void {
     const policy = readQuarantine(this.#options.quarantine)
     if (policy === undefined) return
     const watch = new QuarantineMonitor({
       host: this.runtime.host,
-      crew: fleet.crew,
+      workerPool: coordinator.workerPool,
       policy,
-      shares: (thread) => fleet.call(thread, 'shares', null),
-      move: (path, slot) => fleet.move(path, slot),
+      shares: (thread) => coordinator.call(thread, 'shares', null),
+      move: (path, slot) => coordinator.move(path, slot),
     })
     this.#closing = () => watch.close()
   }
@@ -375,7 +382,7 @@ export class Node implements AsyncDisposable {
    */
   async auditAll(): Promise<NodeAudit> {
     const { runtime } = this
-    const counters = await this.#fleet?.books()
+    const counters = await this.#coordinator?.books()
     return (
       counters ??
       mergeCounters([countersOf(0, runtime)], new Map(), { lostThreads: 0, silent: [], slotOf: () => 0 })
@@ -393,12 +400,13 @@ export class Node implements AsyncDisposable {
   async #stop(): Promise<void> {
     this.#contracts.onStopping?.()
     if (this.definitions.apps.size > 0) await this.apps.stop()
-    const hasPendingReplies = (): boolean => this.#fleet?.resident.station.replies.hasPendingProxies === true
+    const hasPendingReplies = (): boolean =>
+      this.#coordinator?.rootHost.endpoint.replies.hasPendingProxies === true
     if (this.#cluster !== undefined)
       await drainBeforeShutdown(this.#cluster, this.#contracts.clock, hasPendingReplies)
     // Stop local actors before leaving, so that no actor ever runs on two nodes.
     this.#cluster?.beginLeave()
-    await (this.#fleet === undefined ? this.runtime.stop() : this.#fleet.stop())
+    await (this.#coordinator === undefined ? this.runtime.stop() : this.#coordinator.stop())
     await this.#cluster?.leave()
     await this.#cluster?.close()
     this.#services.close()
@@ -411,6 +419,16 @@ export class Node implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop()
+  }
+
+  /** @deprecated Use `coordinator`. */
+  get fleet(): ThreadCoordinator | undefined {
+    return this.coordinator
+  }
+
+  /** @deprecated Use `entityManager`. */
+  get entityKeeper(): EntityManager {
+    return this.entityManager
   }
 }
 

@@ -58,7 +58,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     enforceLease(new SharedLease(request.lease), runtime.host.scheduler, contracts.clock, inside.aheadMs)
   const fault = contracts.definitions === undefined ? await loadAll(definitions, request.load) : undefined
   const desk = new ThreadRpcHandler(() => ({
-    resident: rootHost,
+    rootHost,
     mover,
     verb: (order) => runCommand(order),
     otherNote: (_link, method, input) => services.handleNotification(method, input),
@@ -68,12 +68,12 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     runtime,
     definitions,
     desk,
-    office: directoryClient(() => rootHost),
+    directory: directoryClient(() => rootHost),
   })
-  const services = new WorkerServices(rootHost.station, definitions)
+  const services = new WorkerServices(rootHost.endpoint, definitions)
   runtime.host.services = services
   runtime.host.remoteSpawner = {
-    start: async (child, owner) => void (await rootHost.station.call(0, 'start-far', { child, owner })),
+    start: async (child, owner) => void (await rootHost.endpoint.call(0, 'start-far', { child, owner })),
   }
   const runCommand = commandRunner({ name: request.name, runtime, definitions, operator: new Operator() })
   const mover = new Mover(
@@ -82,11 +82,11 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     failpoint === undefined ? undefined : (step, rootPath) => failpoint(request.id, step, rootPath),
   )
   contracts.opened?.(rootHost)
-  const main = rootHost.station.link(0, inside.wire)
+  const main = rootHost.endpoint.link(0, inside.wire)
   followLog(runtime, { node: request.name, level: request.logLevel ?? 'silent' }, (record) =>
     main.control('log', record),
   )
-  inside.onConnect((id, wire) => void rootHost.station.link(id, wire))
+  inside.onConnect((id, wire) => void rootHost.endpoint.link(id, wire))
   main.control('ready', { fault: fault?.toJSON() ?? null })
 }
 
@@ -96,10 +96,10 @@ function proxyDurability(thread: number, clock: Clock, rootHost: () => RootHost)
     clock,
     // Both ends run this package, so the response matches `ThreadCalls`.
     call: (method, input) =>
-      rootHost().station.call(0, method, input) as Promise<ThreadCalls[typeof method]['answer']>,
-    tell: (method, input) => rootHost().station.control(0, method, input),
+      rootHost().endpoint.call(0, method, input) as Promise<ThreadCalls[typeof method]['answer']>,
+    tell: (method, input) => rootHost().endpoint.control(0, method, input),
   })
-  return { journal, codec: new BodyCodec((path) => refAt(rootHost().station.runtime.host, path)) }
+  return { journal, codec: new BodyCodec((path) => refAt(rootHost().endpoint.runtime.host, path)) }
 }
 
 async function loadAll(definitions: Definitions, files: readonly string[]): Promise<Fault | undefined> {
@@ -125,7 +125,7 @@ function commandRunner(ground: ThreadContext): (order: CommandRequest) => Promis
 /** An RPC proxy for the node directory. */
 function directoryClient(rootHost: () => RootHost): DirectoryClient {
   const tell = (method: string, input: unknown): void => {
-    rootHost().station.control(0, method, input)
+    rootHost().endpoint.control(0, method, input)
   }
   return {
     resolve: (path, answer) => void resolve(rootHost(), path, answer),
@@ -144,7 +144,7 @@ async function awaken(
   input: ThreadCalls['awaken']['input'],
   answer: (found: Home | DeadReason | undefined) => void,
 ): Promise<void> {
-  const found = await rootHost.station.call(0, 'awaken', input).then(
+  const found = await rootHost.endpoint.call(0, 'awaken', input).then(
     (way) => way as ThreadCalls['awaken']['answer'],
     () => null,
   )
@@ -157,7 +157,7 @@ async function resolve(
   path: string,
   answer: (home: Home | undefined) => void,
 ): Promise<void> {
-  const home = await rootHost.station.call(0, 'resolve', path).then(
+  const home = await rootHost.endpoint.call(0, 'resolve', path).then(
     (found) => found as Home | null,
     () => null,
   )

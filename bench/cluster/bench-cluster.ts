@@ -103,7 +103,7 @@ export class BenchCluster {
     const look = (): void => {
       if (isSo()) resolve()
     }
-    const unwatch = this.cluster.agreement.directory.watch(look, look)
+    const unwatch = this.cluster.councilClient.directory.watch(look, look)
     const late = setTimeout(() => reject(new Error('timed out waiting for the cluster state')), untilMsMax)
     try {
       await promise

@@ -19,14 +19,14 @@ async function startThreeNodes(): Promise<BenchCluster> {
   const cluster = await BenchCluster.found()
   for (const name of ['b', 'c']) await cluster.join(name)
   // The council takes one more voter at a time.
-  const areVoters = (): boolean => cluster.cluster.agreement.council.voters.length === 3
+  const areVoters = (): boolean => cluster.cluster.councilClient.council.voters.length === 3
   while (!areVoters()) await new Promise((resolve) => setTimeout(resolve, 50))
   return cluster
 }
 
 async function committing(): Promise<Repetition> {
   const { cluster } = await startThreeNodes()
-  const { proposals } = cluster.agreement
+  const { proposals } = cluster.councilClient
   const set = async (place: number, value: number): Promise<void> => {
     await proposals.order({ type: 'set', key: `place-${place}`, value: String(value) })
   }

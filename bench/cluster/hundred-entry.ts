@@ -26,15 +26,15 @@ tell({ 'hundred/time': performance.now() - startMs, 'hundred/rss': process.memor
 async function started(name: string): Promise<Cluster> {
   const node = new Node({ name, cluster: { folder: name } }, { clock, random })
   await node.openThreads()
-  const { fleet, runtime, definitions } = node
-  if (fleet === undefined) throw new Error('the node has no thread coordinator')
+  const { coordinator, runtime, definitions } = node
+  if (coordinator === undefined) throw new Error('the node has no thread coordinator')
   const cluster = await Cluster.open({
     name,
     cluster: 'hundred',
     kind: name === first ? 'initial' : 'trusted',
     labels: [],
     runtime,
-    fleet,
+    coordinator,
     definitions,
     clock,
     random,
@@ -43,15 +43,15 @@ async function started(name: string): Promise<Cluster> {
     book: new AddressBook(new MemoryFiles(), 'peers'),
     seeds: name === first ? [] : [{ addresses: [`memory/${first}`] }],
     founds: name === first,
-    keeper: node.entityKeeper,
+    entityManager: node.entityManager,
   })
   node.enter(cluster)
   return cluster
 }
 
 /** Resolves when this node sees all members as up. */
-async function converged({ agreement }: Cluster): Promise<void> {
-  const { directory } = agreement
+async function converged({ councilClient }: Cluster): Promise<void> {
+  const { directory } = councilClient
   const isSo = (): boolean =>
     directory.facts.memberCount === count &&
     [...directory.facts.members()].every(({ status }) => status === 'up')

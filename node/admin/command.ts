@@ -62,7 +62,7 @@ export interface CommandContext {
   /** Receives progress updates. */
   readonly progress?: ((done: number, all: number) => void) | undefined
   /** The request came from another node and must not be forwarded. */
-  readonly isFar?: boolean
+  readonly isRemote?: boolean
 }
 
 /** Cluster routing other than by an actor's home. */

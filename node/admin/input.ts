@@ -47,18 +47,18 @@ export function optionUnknown(signature: Declared, name: string): Fault {
 
 /** Identifies a parameter of a command. */
 export interface ArgumentPlace {
-  readonly verb: string
+  readonly command: string
   readonly name: string
 }
 
 export function argumentInvalid(
-  { verb, name }: ArgumentPlace,
+  { command, name }: ArgumentPlace,
   value: unknown,
   allowed: string,
-  hint: string = `Pass ${allowed}; see "help ${verb}".`,
+  hint: string = `Pass ${allowed}; see "help ${command}".`,
 ): Fault {
   const shown = typeof value === 'string' ? `"${escapeText(value, shownMax)}"` : `a ${typeof value}`
-  return new Fault('argument-invalid', `Cannot run "${verb}": ${name} is ${shown}, not ${allowed}`, {
+  return new Fault('argument-invalid', `Cannot run "${command}": ${name} is ${shown}, not ${allowed}`, {
     hint,
     details: { parameter: name },
   })
@@ -72,7 +72,7 @@ function valueOf(signature: Declared, name: string, parameter: AnyParameter, val
     })
   }
   const values: readonly unknown[] = parameter.isRepeated === true && Array.isArray(value) ? value : [value]
-  for (const one of values) checkValue({ verb: signature.name, name }, parameter, one)
+  for (const one of values) checkValue({ command: signature.name, name }, parameter, one)
   return value
 }
 

@@ -147,7 +147,7 @@ export class Apps {
   }
 
   async #configure(): Promise<void> {
-    const { definitions, fleet, name: nodeName } = this.#node
+    const { definitions, coordinator, name: nodeName } = this.#node
     const added = loadedApps(definitions).filter(({ name }) => !(name in this.#settings))
     for (const app of added) {
       const config = await validateConfig(
@@ -159,10 +159,12 @@ export class Apps {
       mkdirSync(dataDir, { recursive: true, mode: 0o700 })
       this.#settings[app.name] = { config, dataDir, nodeName, ...this.#sharedSettings }
     }
-    if (fleet === undefined || added.length === 0) return
+    if (coordinator === undefined || added.length === 0) return
     // A call fails only if its thread is lost, and the replacement gets the settings when it starts.
-    const workers = fleet.crew.members.filter(({ isLost }) => !isLost)
-    await Promise.allSettled(workers.map(({ id }) => fleet.call(id, 'app-settings', { ...this.#settings })))
+    const workers = coordinator.workerPool.members.filter(({ isLost }) => !isLost)
+    await Promise.allSettled(
+      workers.map(({ id }) => coordinator.call(id, 'app-settings', { ...this.#settings })),
+    )
   }
 
   #dataRoot(): string {

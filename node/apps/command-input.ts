@@ -23,7 +23,7 @@ export async function validateInput(
   for (const [name, parameter] of Object.entries(parameters)) {
     const value = input[name]
     if (value === undefined || value === parameter.fallback) continue
-    const place = { verb: signature.name, name }
+    const place = { command: signature.name, name }
     if (parameter.isRepeated === true)
       input[name] = await Promise.all([value].flat().map((one) => convert(place, parameter, one)))
     else input[name] = await convert(place, parameter, value)
@@ -55,10 +55,14 @@ async function convert(
   const issues = result.issues.map(
     (issue) => `${[place.name, ...issuePath(issue)].join('.')}: ${issue.message}`,
   )
-  throw new Fault('argument-invalid', `Cannot run "${place.verb}": ${escapeText(issues.join('; '), 1_000)}`, {
-    hint: `See "help ${place.verb}".`,
-    details: { parameter: place.name },
-  })
+  throw new Fault(
+    'argument-invalid',
+    `Cannot run "${place.command}": ${escapeText(issues.join('; '), 1_000)}`,
+    {
+      hint: `See "help ${place.command}".`,
+      details: { parameter: place.name },
+    },
+  )
 }
 
 export function issuePath({ path = [] }: StandardSchemaV1.Issue): string[] {

@@ -19,7 +19,7 @@ export interface ClusterDeps {
   readonly kind: NodeKind
   readonly labels: readonly string[]
   readonly runtime: Runtime
-  readonly fleet: ThreadCoordinator
+  readonly coordinator: ThreadCoordinator
   readonly definitions: Definitions
   readonly clock: Clock
   readonly random: Random
@@ -36,7 +36,7 @@ export interface ClusterDeps {
   readonly isRestored?: boolean | undefined
   /** Whether this node bootstraps the cluster on its first start. */
   readonly founds: boolean
-  readonly keeper: EntityManager
+  readonly entityManager: EntityManager
   /** Process utilization. If omitted, load is not reported. */
   usage?(): NodeUsage
   /** Test hook, called at each local step of a node move. */

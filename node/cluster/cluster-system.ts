@@ -33,7 +33,10 @@ import type { TrustFolder } from '../trust/trust-folder.ts'
 const localAddresses: readonly string[] = ['/ip4/127.0.0.1/tcp/0']
 
 /** The dependencies that come from the node itself. */
-export type ClusterNodeDeps = Pick<ClusterDeps, 'name' | 'runtime' | 'fleet' | 'definitions' | 'keeper'> & {
+export type ClusterNodeDeps = Pick<
+  ClusterDeps,
+  'name' | 'runtime' | 'coordinator' | 'definitions' | 'entityManager'
+> & {
   readonly clock: Clock
   readonly random: Random
   readonly journalFolder?: string | undefined

@@ -36,8 +36,8 @@ import type { PeerConnection } from './peers/peer-connection.ts'
 import type { MonitorDriver } from './membership/monitor-driver.ts'
 
 export class Cluster {
-  readonly agreement: CouncilClient = new CouncilClient()
-  readonly company: PeerNetwork
+  readonly councilClient: CouncilClient = new CouncilClient()
+  readonly peerNetwork: PeerNetwork
   readonly #deps: ClusterDeps
   readonly #links: MemberLinks
   readonly #resolver: ClusterResolver
@@ -56,7 +56,7 @@ export class Cluster {
   #tick: Alarm | undefined = undefined
   readonly #closers: (() => Promise<void>)[] = []
   /** Serves RPCs from other nodes. */
-  readonly errands: PeerRpc
+  readonly peerRpc: PeerRpc
   readonly trustedPeers: TrustedPeers = new TrustedPeers(this)
   readonly messageFilters: MessageFilters = new MessageFilters(this)
   readonly leases: Leases = leasesOf(this)
@@ -68,15 +68,15 @@ export class Cluster {
     this.#deps = deps
     this.#threads = new ThreadBridge(deps)
     this.messageFilters.install(deps)
-    const { agreement } = this
-    const { clock, fleet } = deps
+    const { councilClient } = this
+    const { clock, coordinator } = deps
     const facts = (): ClusterFacts => this.facts
     const member = (): number => this.member
-    const catchUp = (run: (isKnown: boolean) => void): void => agreement.applied.catchUp(run)
+    const catchUp = (run: (isKnown: boolean) => void): void => councilClient.applied.catchUp(run)
     const isLeaving = (): boolean => this.#lifecycle.isLeaving
     this.#claims = new RootClaims({
       ...deps,
-      agreement,
+      councilClient,
       member,
       isLeaving,
       awaitRecords: async (home) => await this.mirrors?.awaitRecords(home),
@@ -94,49 +94,53 @@ export class Cluster {
       claim: (order) => claimAndFetch(order, this, { ...deps, claims: this.#claims }),
       release: (rootPath, epoch) => this.#claims.release(rootPath, epoch),
       isLeaving,
-      tellEnd: (node, input) => fleet.resident.station.control(node, 'tell-end', input),
+      tellEnd: (node, input) => coordinator.rootHost.endpoint.control(node, 'tell-end', input),
     })
     this.#links = new MemberLinks({
       clock,
-      station: fleet.resident.station,
-      office: fleet.office,
+      endpoint: coordinator.rootHost.endpoint,
+      directory: coordinator.directory,
       facts,
       member,
-      connectTo: ({ peer, uid, addresses }) => this.company.peers.connectTo({ peer, uid, addresses }),
+      connectTo: ({ peer, uid, addresses }) => this.peerNetwork.peers.connectTo({ peer, uid, addresses }),
     })
-    this.company = this.#makeNetwork(deps)
+    this.peerNetwork = this.#makeNetwork(deps)
     this.#lifecycle = this.#makeLifecycle(deps)
     this.#shards = this.#makeShards(deps)
     this.groups = this.#makeGroups(deps)
-    this.moves = new NodeMoves({ ...deps, agreement, member, isLeaving })
-    this.errands = this.#makePeerRpc(deps)
-    this.#voters = new VoterManager({ clock, facts, council: () => agreement.council })
+    this.moves = new NodeMoves({ ...deps, councilClient, member, isLeaving })
+    this.peerRpc = this.#makePeerRpc(deps)
+    this.#voters = new VoterManager({ clock, facts, council: () => councilClient.council })
     this.#watchChanges(deps)
     this.mirrors = openMirrors(this, { ...deps, isEntity: (path) => this.#entityTypes.isEntity(path) })
   }
 
-  #watchChanges({ book, transport, clock, fleet, runtime }: ClusterDeps): void {
+  #watchChanges({ book, transport, clock, coordinator, runtime }: ClusterDeps): void {
     runtime.host.scheduler.guard(() => this.mayAct)
     const handlers = new ChangeHandlers({
       clock,
-      directory: this.agreement.directory,
+      directory: this.councilClient.directory,
       links: this.#links,
       resolver: this.#resolver,
       takeovers: this.#claims.takeovers,
       shards: this.#shards,
-      routes: new RouteInvalidation({ clock, roads: fleet.resident.station.roads, kinds: this.#entityTypes }),
+      routes: new RouteInvalidation({
+        clock,
+        roads: coordinator.rootHost.endpoint.roads,
+        kinds: this.#entityTypes,
+      }),
       claimed: (home) => this.#claims.claimed(home),
-      peers: this.company.peers,
+      peers: this.peerNetwork.peers,
       book,
       peer: transport.peer,
       member: () => this.member,
       uid: () => this.#lifecycle.uid,
       expelled: () => this.#lifecycle.expel(),
       membersChanged: () => {
-        this.vigil?.updateView()
+        this.monitorDriver?.updateView()
         this.#membersChanged()
         clock.later(() => {
-          if (this.agreement.isOpen) this.#voters.reconcile()
+          if (this.councilClient.isOpen) this.#voters.reconcile()
         })
       },
       note: (kind, about) => this.note(kind, about),
@@ -166,7 +170,7 @@ export class Cluster {
   }
 
   get facts(): ClusterFacts {
-    return this.agreement.facts
+    return this.councilClient.facts
   }
 
   /** This node's member number, or 0 if it is not a member. */
@@ -181,11 +185,11 @@ export class Cluster {
 
   /** Whether the lease has expired. False while waiting for the first lease after joining. */
   get isFrozen(): boolean {
-    return !this.mayAct && this.vigil?.sentinel.lease.isAwaited !== true
+    return !this.mayAct && this.monitorDriver?.failureMonitor.lease.isAwaited !== true
   }
 
-  get vigil(): MonitorDriver | undefined {
-    return this.#lifecycle.vigil
+  get monitorDriver(): MonitorDriver | undefined {
+    return this.#lifecycle.monitorDriver
   }
 
   /** Number of roots that failed over to this node and have not started yet. */
@@ -213,13 +217,13 @@ export class Cluster {
    * @throws {Fault} those of `node.spawn`, and those of `spawnInCluster`
    */
   spawn(request: ClusterSpawnRequest): Promise<LocalRef> {
-    const { fleet } = this.#deps
+    const { coordinator } = this.#deps
     return spawnInCluster(
       {
-        fleet,
+        coordinator,
         facts: () => this.facts,
         member: () => this.member,
-        catchUp: (run) => this.agreement.applied.catchUp(run),
+        catchUp: (run) => this.councilClient.applied.catchUp(run),
         isDraining: () => this.facts.member(this.member)?.status === 'draining',
         ownerOf: (path) => this.facts.under(path)?.member,
         spawnAt: async (member, wish) => (await this.call(member, 'spawn', wish)) as string,
@@ -230,7 +234,7 @@ export class Cluster {
 
   /** Calls an RPC method on another node. @throws {Fault} `node-lost`, or the remote fault */
   call(member: number, method: string, input: unknown): Promise<unknown> {
-    return this.#deps.fleet.resident.station.call(-member, method, input)
+    return this.#deps.coordinator.rootHost.endpoint.call(-member, method, input)
   }
 
   /**
@@ -238,7 +242,7 @@ export class Cluster {
    * @throws {Fault} `council-unreachable`
    */
   async drain(number: number): Promise<void> {
-    await this.agreement.proposals.order({ type: 'drain', number })
+    await this.councilClient.proposals.order({ type: 'drain', number })
   }
 
   /**
@@ -259,13 +263,13 @@ export class Cluster {
   async close(): Promise<void> {
     this.#lifecycle.close()
     this.#links.close()
-    this.company.stopDiscovery()
+    this.peerNetwork.stopDiscovery()
     this.#claims.close()
     this.#shards.close()
     this.groups.close()
     this.#tick?.cancel()
-    await this.agreement.close()
-    await this.company.close()
+    await this.councilClient.close()
+    await this.peerNetwork.close()
     for (const run of this.#closers.splice(0)) await run()
   }
 
@@ -277,18 +281,21 @@ export class Cluster {
   async #open(): Promise<void> {
     const { book, founds } = this.#deps
     await book.open()
-    await this.company.open()
-    this.#deps.listening?.((target) => this.company.found(target))
-    if (!founds && book.entries.length === 0) await this.company.firstContact()
-    await this.agreement.open(
-      { ...this.#deps, peers: this.company.peers, contacts: () => this.company.voterIds },
-      { changed: () => this.vigil?.councilChanged(), stopped: (fault) => this.#lifecycle.stopped(fault) },
+    await this.peerNetwork.open()
+    this.#deps.listening?.((target) => this.peerNetwork.found(target))
+    if (!founds && book.entries.length === 0) await this.peerNetwork.firstContact()
+    await this.councilClient.open(
+      { ...this.#deps, peers: this.peerNetwork.peers, contacts: () => this.peerNetwork.voterIds },
+      {
+        changed: () => this.monitorDriver?.councilChanged(),
+        stopped: (fault) => this.#lifecycle.stopped(fault),
+      },
     )
     this.#threads.open({
-      errands: this.errands,
+      peerRpc: this.peerRpc,
       guide: this.#resolver,
       facts: () => this.facts,
-      catchUp: (run) => this.agreement.applied.catchUp(run),
+      catchUp: (run) => this.councilClient.applied.catchUp(run),
       spawn: (request) => this.spawn(request),
     })
     this.#poll()
@@ -300,10 +307,10 @@ export class Cluster {
   #makeNetwork(deps: ClusterDeps): PeerNetwork {
     return new PeerNetwork({
       ...deps,
-      agreement: this.agreement,
+      councilClient: this.councilClient,
       member: () => this.member,
       uid: () => this.#lifecycle.uid,
-      vigil: () => this.vigil,
+      monitorDriver: () => this.monitorDriver,
       groups: () => this.groups,
       copies: (from, bytes) => this.mirrors?.take(from, bytes),
       readdressed: () => void this.#readdressed(),
@@ -318,7 +325,7 @@ export class Cluster {
       host: deps.runtime.host,
       send: (to, bytes) => this.#links.connection(to)?.wire.sendControl('groups', bytes),
       survivingOwnerOf: (path) => this.#resolver.survivingOwnerOf(path),
-      overfull: () => this.errands.count('groups-full'),
+      overfull: () => this.peerRpc.count('groups-full'),
     })
   }
 
@@ -326,7 +333,7 @@ export class Cluster {
     return new ClusterEntityTypes({
       ...deps,
       facts: () => this.facts,
-      propose: (command) => this.agreement.proposals.order(command),
+      propose: (command) => this.councilClient.proposals.order(command),
       announceFailed: () => this.#resolver.changed(),
     })
   }
@@ -339,15 +346,15 @@ export class Cluster {
       member: () => this.member,
       isEntity: (path) => this.#entityTypes.isEntity(path),
       events: (input) => serveEvents(deps.runtime.host.durability?.journal, this, input),
-      moves: (method) => this.moves.desk.methods.get(method),
+      moves: (method) => this.moves.handler.methods.get(method),
     })
   }
 
   #makeLifecycle(deps: ClusterDeps): MemberLifecycle {
-    const { agreement } = this
+    const { councilClient } = this
     return new MemberLifecycle({
       ...deps,
-      agreement,
+      councilClient,
       say: (to, bytes) => this.#links.connection(to)?.sendIfConnected('failure', bytes),
       became: (number) => {
         this.#threads.setMember(number)
@@ -361,37 +368,37 @@ export class Cluster {
         this.#threads.leaseChanged(this.#lifecycle)
         if (this.mayAct) this.#resolver.quorumReached()
       },
-      isAlone: () => ![...this.company.peers.connections].some(({ line }) => line.isAttached),
+      isAlone: () => ![...this.peerNetwork.peers.connections].some(({ line }) => line.isAttached),
       expelled: () => this.#onRemoved(),
       note: (kind, detail) => this.note(kind, undefined, detail),
     })
   }
 
-  #makeShards({ clock, fleet }: ClusterDeps): ShardHandoff {
-    const { office } = fleet
+  #makeShards({ clock, coordinator }: ClusterDeps): ShardHandoff {
+    const { directory } = coordinator
     return new ShardHandoff({
       clock,
       facts: () => this.facts,
       member: () => this.member,
-      propose: (command) => this.agreement.proposals.propose(command),
+      propose: (command) => this.councilClient.proposals.propose(command),
       entities: () =>
-        [...office.homes.entries()].flatMap(({ isEntity, top: rootPath }) => (isEntity ? [rootPath] : [])),
-      passivate: (shards) => fleet.passivateShards(shards),
+        [...directory.homes.entries()].flatMap(({ isEntity, top: rootPath }) => (isEntity ? [rootPath] : [])),
+      passivate: (shards) => coordinator.passivateShards(shards),
       beforeRelease: async (shards) => await this.mirrors?.upgrade.beforeHandoff(shards),
-      stop: (path) => fleet.handOffEntity(path),
+      stop: (path) => coordinator.handOffEntity(path),
     })
   }
 
   #lacksRecords(path: string): boolean {
     if (this.mirrors?.canActivate(path) !== false) return false
-    return this.#deps.keeper.register.find(path)?.definition.isDurable !== false
+    return this.#deps.entityManager.register.find(path)?.definition.isDurable !== false
   }
 
   #onRemoved(): void {
     this.moves.forget()
     this.#threads.disown()
     this.#links.dropAll()
-    this.company.peers.disconnectAll()
+    this.peerNetwork.peers.disconnectAll()
   }
 
   #membersChanged(): void {
@@ -399,13 +406,13 @@ export class Cluster {
   }
 
   async #readdressed(): Promise<void> {
-    if (!(await this.#lifecycle.publishAddresses())) this.company.peers.count('update-lost')
+    if (!(await this.#lifecycle.publishAddresses())) this.peerNetwork.peers.count('update-lost')
   }
 
   #poll(): void {
     const { clock } = this.#deps
     this.#voters.reconcile()
-    this.company.sendLeaderHints()
+    this.peerNetwork.sendLeaderHints()
     this.#links.expireCalls(this.mayAct)
     this.#tick = clock.alarm(clock.now() + votersEveryMs, () => this.#poll())
   }
@@ -418,5 +425,25 @@ export class Cluster {
   /** Emits a node event. */
   note(kind: EventKind, about?: Member, detail?: unknown): void {
     this.#deps.runtime.host.events.emit(kind, { path: about?.name ?? this.#deps.name }, detail)
+  }
+
+  /** @deprecated Use `councilClient`. */
+  get agreement(): CouncilClient {
+    return this.councilClient
+  }
+
+  /** @deprecated Use `peerNetwork`. */
+  get company(): PeerNetwork {
+    return this.peerNetwork
+  }
+
+  /** @deprecated Use `peerRpc`. */
+  get errands(): PeerRpc {
+    return this.peerRpc
+  }
+
+  /** @deprecated Use `monitorDriver`. */
+  get vigil(): MonitorDriver | undefined {
+    return this.monitorDriver
   }
 }

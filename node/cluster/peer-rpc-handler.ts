@@ -26,7 +26,7 @@ export interface RemoteSpawnRequest {
 }
 
 export interface PeerRpcHandlerDeps {
-  readonly office: NodeDirectory
+  readonly directory: NodeDirectory
   /** The member on the other side of a link. */
   member(node: number): Member | undefined
   /** Whether a definition may run on, and be accepted from, untrusted nodes. */
@@ -88,26 +88,26 @@ export class PeerRpcHandler implements LinkRpcHandler {
   }
 
   #handleControl(node: number, method: string, input: unknown): boolean {
-    const { office, mayTell } = this.#deps
+    const { directory, mayTell } = this.#deps
     const { watcher, path, exit: how, id, claim: since } = Object(input) as Record<string, unknown>
     const exit = parseExit(how)
     const claim = typeof since === 'number' ? since : undefined
     switch (method) {
       case 'observe':
         if (typeof path !== 'string' || typeof id !== 'number') return false
-        office.watches.watchFor(node, { path, id, claim })
+        directory.watches.watchFor(node, { path, id, claim })
         return true
       case 'unobserve':
-        if (typeof input === 'string') office.unwatch(input, { thread: node, id: 0 })
+        if (typeof input === 'string') directory.unwatch(input, { thread: node, id: 0 })
         return typeof input === 'string'
       case 'ended':
         if (typeof path !== 'string' || typeof id !== 'number' || exit === undefined) return false
-        office.watches.reported(node, { path, exit, id, claim })
+        directory.watches.reported(node, { path, exit, id, claim })
         return true
       case 'tell-end':
         if (typeof watcher !== 'string' || typeof path !== 'string' || exit === undefined) return false
         if (!mayTell(node, path)) return false
-        office.tellEnd(watcher, path, exit)
+        directory.tellEnd(watcher, path, exit)
         return true
       default:
         return false

@@ -10,7 +10,7 @@ import type { CommandRequest } from '../rpc/command-protocol.ts'
 
 export interface PeerRpcDeps
   extends
-    Pick<ClusterDeps, 'fleet' | 'definitions'>,
+    Pick<ClusterDeps, 'coordinator' | 'definitions'>,
     Pick<PeerRpcHandlerDeps, 'moves' | 'events' | 'app'>,
     Omit<SenderAuthorizationDeps, 'refused' | 'goesAnywhere'> {}
 
@@ -43,9 +43,9 @@ export class PeerRpc {
     )
 
   createHandler(): PeerRpcHandler {
-    const { fleet, facts, moves, definitions } = this.#deps
+    const { coordinator, facts, moves, definitions } = this.#deps
     return new PeerRpcHandler({
-      office: fleet.office,
+      directory: coordinator.directory,
       member: (node) => facts().member(-node),
       mayTell: (node, path) => this.authorization.mayReportExit(node, path),
       moves,
@@ -64,10 +64,10 @@ export class PeerRpc {
   }
 
   async #spawn({ definition: of, version, name, ...rest }: RemoteSpawnRequest): Promise<string> {
-    const { definitions, fleet } = this.#deps
+    const { definitions, coordinator } = this.#deps
     const definition = definitions.get(of)
     if (definition.version !== version) throw versionMismatch(of, version, definition.version)
-    return (await fleet.spawn({ definition, name, wish: 'auto', ...rest })).path
+    return (await coordinator.spawn({ definition, name, wish: 'auto', ...rest })).path
   }
 }
 

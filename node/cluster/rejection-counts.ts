@@ -2,25 +2,25 @@
 import type { Cluster } from './cluster.ts'
 
 export interface RejectionSources {
-  readonly errands: Pick<Cluster['errands'], 'refused'>
-  readonly company: Pick<Cluster['company'], 'refused'>
+  readonly peerRpc: Pick<Cluster['peerRpc'], 'refused'>
+  readonly peerNetwork: Pick<Cluster['peerNetwork'], 'refused'>
   readonly groups: Pick<Cluster['groups'], 'refused'>
-  readonly agreement: { readonly council: { readonly counts: { readonly messagesBad: number } } }
-  readonly vigil: { readonly malformed: number } | undefined
+  readonly councilClient: { readonly council: { readonly counts: { readonly messagesBad: number } } }
+  readonly monitorDriver: { readonly malformed: number } | undefined
   readonly mirrors: { readonly malformed: number } | undefined
 }
 
 /** The failure-monitor and group counters reset when the node rejoins. */
 export function rejectionCounts(sources: RejectionSources): Record<string, number> {
-  const { errands, company, groups, agreement, vigil, mirrors } = sources
+  const { peerRpc, peerNetwork, groups, councilClient, monitorDriver, mirrors } = sources
   const messages = new Map([
-    ['council-refused', agreement.council.counts.messagesBad],
-    ['sentinel-malformed', vigil?.malformed ?? 0],
+    ['council-refused', councilClient.council.counts.messagesBad],
+    ['sentinel-malformed', monitorDriver?.malformed ?? 0],
     ['groups-refused', groups.refused],
     ['copies-malformed', mirrors?.malformed ?? 0],
   ])
   const counts: Record<string, number> = {}
-  for (const some of [errands.refused, ...company.refused, messages])
+  for (const some of [peerRpc.refused, ...peerNetwork.refused, messages])
     for (const [reason, count] of some) if (count > 0) counts[reason] = (counts[reason] ?? 0) + count
   return counts
 }

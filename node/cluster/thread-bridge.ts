@@ -8,7 +8,7 @@ import type { MemberLifecycle } from './membership/member-lifecycle.ts'
 
 /** The cluster services that the threads use. */
 export interface ClusterServices extends Pick<RemoteChildrenDeps, 'facts' | 'catchUp' | 'spawn'> {
-  readonly errands: PeerRpc
+  readonly peerRpc: PeerRpc
   readonly guide: ClusterResolver
 }
 
@@ -19,18 +19,18 @@ export class ThreadBridge {
     this.#deps = deps
   }
 
-  open({ errands, guide, ...services }: ClusterServices): void {
-    const { fleet, runtime } = this.#deps
-    fleet.peerHandler = errands.createHandler()
-    fleet.office.beyond = guide
-    fleet.office.homes.ended = (entry) => guide.released(entry)
-    fleet.isSenderAuthorized = (...args) => errands.authorization.maySendAs(...args)
+  open({ peerRpc, guide, ...services }: ClusterServices): void {
+    const { coordinator, runtime } = this.#deps
+    coordinator.peerHandler = peerRpc.createHandler()
+    coordinator.directory.clusterDirectory = guide
+    coordinator.directory.homes.ended = (entry) => guide.released(entry)
+    coordinator.isSenderAuthorized = (...args) => peerRpc.authorization.maySendAs(...args)
     runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })
   }
 
   /** Sets this process's member number. */
   setMember(number: number): void {
-    this.#deps.fleet.border.member = number
+    this.#deps.coordinator.border.member = number
   }
 
   /** Called when the lease is extended or expires, or the node starts leaving. */
@@ -39,20 +39,20 @@ export class ThreadBridge {
     mayAct,
     isLeaving,
   }: Pick<MemberLifecycle, 'untilMs' | 'mayAct' | 'isLeaving'>): void {
-    const { fleet, runtime, clock } = this.#deps
-    fleet.mayActUntil(untilMs, clock.wall() - clock.now())
+    const { coordinator, runtime, clock } = this.#deps
+    coordinator.mayActUntil(untilMs, clock.wall() - clock.now())
     // A wall-clock jump can invalidate a lease without a notification.
     if (mayAct) runtime.host.scheduler.thaw()
     // Frozen actors are not scheduled, so a graceful stop could hang.
-    else if (isLeaving) fleet.disown()
+    else if (isLeaving) coordinator.disown()
   }
 
   /** Drops local actors after removal: they have been reassigned, and the member number is invalid. */
   disown(): void {
-    const { fleet } = this.#deps
-    fleet.border.member = 0
-    fleet.handWatchesOn()
-    fleet.disown()
-    fleet.resident.station.arrivals.lostWays.removed()
+    const { coordinator } = this.#deps
+    coordinator.border.member = 0
+    coordinator.handWatchesOn()
+    coordinator.disown()
+    coordinator.rootHost.endpoint.arrivals.lostWays.removed()
   }
 }

@@ -95,13 +95,13 @@ export type AnyCommand = SingleResultCommand | StreamingCommand
 
 /** Binds an admin command to its view. */
 export function withView<I, D>(
-  verb: AdminCommand<I, D> | MainThreadCommand<I, D>,
+  command: AdminCommand<I, D> | MainThreadCommand<I, D>,
   view: View<D>,
 ): AnyCommand {
   const print = (data: D, style: Style): string => withMissingWarnings(view.print(data, style), data, style)
   const run = (shell: Shell, input: I, context: CommandContext): D | Promise<D> =>
-    execute(shell.node, verb, input, context)
-  return builtin({ ...verb, run }, { ...view, print })
+    execute(shell.node, command, input, context)
+  return builtin({ ...command, run }, { ...view, print })
 }
 
 /** Appends warnings for threads and nodes missing from a result. */
@@ -129,25 +129,26 @@ export interface Builtin<I, D> extends Signature<I> {
 }
 
 /** Binds a built-in to its view. */
-export function builtin<I, D>(verb: Builtin<I, D>, view: View<D>): AnyCommand {
-  const command = {
-    ...verb,
+export function builtin<I, D>(command: Builtin<I, D>, view: View<D>): AnyCommand {
+  const bound = {
+    ...command,
     answers: 'once',
-    run: (shell: Shell, input: I, context: CommandContext) => verb.run(shell, input, context),
+    run: (shell: Shell, input: I, context: CommandContext) => command.run(shell, input, context),
     print: (data: D, style: Style) => view.print(data, style),
     isNo: (data: D) => view.isNo?.(data) ?? false,
     ...(view.hasLastWord === true ? { hasLastWord: true } : {}),
     ...(view.counts === undefined ? {} : { counts: view.counts }),
     ...(view.table === undefined ? {} : { table: view.table }),
   }
-  return command as unknown as SingleResultCommand
+  return bound as unknown as SingleResultCommand
 }
 
 /** Binds a streaming command to its view. */
-export function streaming<I, R>(verb: StreamingAdminCommand<I, R>, view: StreamView<I, R>): AnyCommand {
-  const command = {
-    ...verb,
-    run: (shell: Shell, input: I, context: CommandContext) => executeStream(shell.node, verb, input, context),
+export function streaming<I, R>(command: StreamingAdminCommand<I, R>, view: StreamView<I, R>): AnyCommand {
+  const bound = {
+    ...command,
+    run: (shell: Shell, input: I, context: CommandContext) =>
+      executeStream(shell.node, command, input, context),
     head: (input: I, style: Style) => view.head?.(input, style) ?? '',
     record: (record: R, style: Style) => view.record(record, style),
     screen:
@@ -155,7 +156,7 @@ export function streaming<I, R>(verb: StreamingAdminCommand<I, R>, view: StreamV
     suit: (input: I, style: Style) => view.suit?.(input, style) ?? input,
     ...(view.table === undefined ? {} : { table: view.table }),
   }
-  return command as unknown as StreamingCommand
+  return bound as unknown as StreamingCommand
 }
 
 /** Says which rows of the data are tabulated and how. */

@@ -185,7 +185,7 @@ export class Session {
 function threadsFrom(text: string): number | 'auto' {
   if (text === 'auto') return text
   if (/^\d{1,6}$/.test(text) && Number(text) < threadsMax) return Number(text)
-  const place = { verb: 'troupe', name: '--threads' }
+  const place = { command: 'troupe', name: '--threads' }
   throw argumentInvalid(place, text, 'a number of threads', `Pass 0 to ${threadsMax - 1}, or auto.`)
 }
 

@@ -14,7 +14,7 @@ export class EntityManager {
   readonly cooldowns: Cooldowns = new Cooldowns()
   readonly waiting: ActivationQueue
   /** Activations on the main thread. */
-  readonly residents: ActivationTable
+  readonly activations: ActivationTable
   readonly #runtime: Runtime
   #isThreaded = false
   /** Called when a new entity type is registered. */
@@ -25,7 +25,7 @@ export class EntityManager {
     this.#runtime = runtime
     this.register = new EntityTypeRegistry(residentMax)
     this.waiting = new ActivationQueue(runtime.host)
-    this.residents = new ActivationTable(runtime.host)
+    this.activations = new ActivationTable(runtime.host)
   }
 
   /** Delegates activation to the thread coordinator. */
@@ -54,7 +54,12 @@ export class EntityManager {
   }
 
   #createLocalActivator(): LocalActivator {
-    const { register, residents, cooldowns, waiting } = this
-    return new LocalActivator({ runtime: this.#runtime, register, residents, cooldowns, waiting })
+    const { register, activations, cooldowns, waiting } = this
+    return new LocalActivator({ runtime: this.#runtime, register, activations, cooldowns, waiting })
+  }
+
+  /** @deprecated Use `activations`. */
+  get residents(): ActivationTable {
+    return this.activations
   }
 }

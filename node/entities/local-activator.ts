@@ -21,7 +21,7 @@ import type { ActivationQueue } from './activation-queue.ts'
 export interface LocalActivatorDeps {
   readonly runtime: Runtime
   readonly register: EntityTypeRegistry
-  readonly residents: ActivationTable
+  readonly activations: ActivationTable
   readonly cooldowns: Cooldowns
   readonly waiting: ActivationQueue
 }
@@ -89,7 +89,7 @@ export class LocalActivator implements Activator<Cell> {
   }
 
   #activate(kind: EntityType, path: string): Cell | DeadReason {
-    const { register, residents, runtime } = this.#deps
+    const { register, activations, runtime } = this.#deps
     const { definition, rules, tally } = kind
     let cell: Cell
     register.add(kind, 1)
@@ -106,7 +106,7 @@ export class LocalActivator implements Activator<Cell> {
       return 'actor-failed'
     }
     whenEnded(cell, (exit) => this.#ended(kind, path, exit))
-    residents.admit(cell, rules.idleMs)
+    activations.admit(cell, rules.idleMs)
     // Deliver queued offers before any new ones.
     this.#deps.waiting.serve(path)
     return cell
@@ -122,13 +122,13 @@ export class LocalActivator implements Activator<Cell> {
 
   /** Evicts the least recently used idle entity if needed. */
   #makeRoom(kind: EntityType): boolean {
-    const { register, residents } = this.#deps
+    const { register, activations } = this.#deps
     const { name } = kind.definition
     // An entity that is reactivated immediately frees no capacity.
     for (let tries = evictScanMax; tries > 0; tries--) {
-      const room = register.checkCapacity(kind, residents.passivatingCounts(name))
+      const room = register.checkCapacity(kind, activations.passivatingCounts(name))
       if (room === 'room') return true
-      const { now, later } = residents.evict(room === 'kind-full' ? name : undefined, 1)
+      const { now, later } = activations.evict(room === 'kind-full' ? name : undefined, 1)
       if (now + later.length === 0) return false
       kind.tally.evicted++
     }

@@ -140,13 +140,14 @@ export class ActorGateway {
 
   /** The main thread knows the definitions of its own actors, of entities and of roots. */
   #knownDefinition(path: string): ActorDefinition | undefined {
-    const { runtime, entityKeeper, fleet, cluster, definitions } = this.#node
+    const { runtime, entityManager, coordinator, cluster, definitions } = this.#node
     const name =
-      fleet?.office.homes.get(path)?.order.definition ?? cluster?.facts.home(path)?.definition.split('@')[0]
+      coordinator?.directory.homes.get(path)?.order.definition ??
+      cluster?.facts.home(path)?.definition.split('@')[0]
     return (
       runtime.host.registry.get(path)?.definition ??
       definitions.find(name ?? '') ??
-      entityKeeper.register.find(path)?.definition
+      entityManager.register.find(path)?.definition
     )
   }
 

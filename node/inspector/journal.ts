@@ -22,9 +22,12 @@ export async function replayRange(
   input: { actor: string; from: number; to: number },
   signal: AbortSignal,
 ): Promise<ReplayStep[]> {
-  const { fleet, cluster } = node
+  const { coordinator, cluster } = node
   const owner = ownerOf(node, input.actor)
-  if (fleet === undefined || owner === undefined || owner === cluster?.member)
+  if (coordinator === undefined || owner === undefined || owner === cluster?.member)
     return await nodeReplay.run(node, input, signal)
-  return (await runRemote({ fleet, thread: -owner, name: nodeReplay.name, input }, signal)) as ReplayStep[]
+  return (await runRemote(
+    { coordinator, thread: -owner, name: nodeReplay.name, input },
+    signal,
+  )) as ReplayStep[]
 }

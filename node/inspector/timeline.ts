@@ -24,7 +24,7 @@ export class Timeline {
 
   constructor(node: Node) {
     this.#node = node
-    this.#unwatch = node.cluster?.agreement.directory.watch(
+    this.#unwatch = node.cluster?.councilClient.directory.watch(
       (change) => this.#onChange(change),
       () => {},
     )

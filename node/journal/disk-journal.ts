@@ -43,7 +43,7 @@ export interface DiskJournalDeps {
   readonly clock: Clock
   readonly folder: string
   readonly lock: DiskLock
-  readonly trial: CrashLoopGuard
+  readonly crashLoopGuard: CrashLoopGuard
   readonly log: Log
   readonly index: RecordIndex
   readonly owners: Owners
@@ -218,7 +218,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
   }
 
   async #releaseFolder(): Promise<void> {
-    const { checkpointing, discardIndex, gate, index, lock, repair, trial } = this.#deps
+    const { checkpointing, discardIndex, gate, index, lock, repair, crashLoopGuard } = this.#deps
     // Unindexed records are replayed from the log on the next open.
     await checkpointing.run(this.#tip).catch(() => {})
     await gate.run(() => checkpointing.end(this.#log.tip - 1)).catch(() => {})
@@ -231,7 +231,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
     // If the log has a hole, the index may hold the only copy of some records.
     const isDistrusted = repair.hasFailed || gate.hasFoundDamage
     if (isDistrusted && this.#log.findings.holes.length === 0) await discardIndex()
-    await trial.end()
+    await crashLoopGuard.end()
     await lock.release()
   }
 

@@ -44,26 +44,26 @@ export async function openJournal(place: OpenJournalOptions): Promise<DiskJourna
   const { disk, folder } = place
   await disk.makeFolder(folder)
   const lock = await disk.lock(folder)
-  const trial = await CrashLoopGuard.begin(place, folder)
+  const crashLoopGuard = await CrashLoopGuard.begin(place, folder)
   let opener = new JournalOpener(
     place,
-    { lock, trial },
-    trial.isTripped ? 'was open in processes that ended soon' : undefined,
+    { lock, crashLoopGuard },
+    crashLoopGuard.isTripped ? 'was open in processes that ended soon' : undefined,
   )
   try {
     try {
-      if (trial.isTripped) await opener.discard()
+      if (crashLoopGuard.isTripped) await opener.discard()
       return await opener.run()
     } catch (error) {
       if (!isIndexDamage(error)) throw error
       // Discard the damaged index and retry once, rebuilding it from the log.
       await opener.discard()
-      opener = new JournalOpener(place, { lock, trial }, 'could not be read')
+      opener = new JournalOpener(place, { lock, crashLoopGuard }, 'could not be read')
       return await opener.run()
     }
   } catch (error) {
     await opener.close()
-    await trial.end()
+    await crashLoopGuard.end()
     await lock.release()
     throw error
   }
@@ -72,7 +72,7 @@ export async function openJournal(place: OpenJournalOptions): Promise<DiskJourna
 /** Released when the journal closes. */
 interface HeldResources {
   readonly lock: DiskLock
-  readonly trial: CrashLoopGuard
+  readonly crashLoopGuard: CrashLoopGuard
 }
 
 class JournalOpener {

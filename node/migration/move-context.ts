@@ -8,7 +8,7 @@ import type { RootHost } from '../threads/root-host.ts'
 
 /** @param originOf serializes the reply address of a pending ask */
 export function captureContextOf(rootHost: RootHost, originOf: (origin: Origin) => unknown): CaptureContext {
-  const { host } = rootHost.station.runtime
+  const { host } = rootHost.endpoint.runtime
   return {
     origin: originOf,
     watchedBy: (cell, token, hear) => rootHost.handWatchOver(cell, token, hear),
@@ -26,7 +26,7 @@ export function captureContextOf(rootHost: RootHost, originOf: (origin: Origin) 
 /** @param originOf deserializes that reply address */
 export function restoreContextOf(rootHost: RootHost, originOf: (data: unknown) => Origin): RestoreContext {
   const { definitions } = rootHost
-  const { host } = rootHost.station.runtime
+  const { host } = rootHost.endpoint.runtime
   return {
     definitionOf: (name) => definitions.get(name),
     origin: originOf,

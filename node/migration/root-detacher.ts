@@ -36,11 +36,11 @@ export class RootDetacher {
   readonly #failpoint: ((step: 'quiesced' | 'captured', rootPath: string) => void) | undefined
 
   constructor(
-    { station: endpoint, uprooted }: Pick<RootHost, 'station' | 'uprooted'>,
+    { endpoint, detachedRoots }: Pick<RootHost, 'endpoint' | 'detachedRoots'>,
     failpoint: ((step: 'quiesced' | 'captured', rootPath: string) => void) | undefined,
   ) {
     this.#endpoint = endpoint
-    this.#detached = uprooted
+    this.#detached = detachedRoots
     this.#failpoint = failpoint
   }
 

@@ -15,7 +15,7 @@ import type { PeerConnection } from '../cluster/peers/peer-connection.ts'
 
 /** The cluster services that mirrors need. */
 export interface MirrorContext {
-  readonly agreement: CouncilClient
+  readonly councilClient: CouncilClient
   /** This node's number; 0 while it is no member. */
   readonly member: number
   /** The connection to a member. */
@@ -33,12 +33,12 @@ export function openMirrors(
   deps: ClusterDeps & Pick<MirrorsDeps, 'isEntity'>,
 ): Mirrors | undefined {
   const { clock, runtime, storage, mirrors: count = mirrorsDefault } = deps
-  const { agreement } = context
+  const { councilClient } = context
   if (!Number.isInteger(count) || count < 0 || count > mirrorsMax) throw invalid(count)
-  const view = { facts: () => agreement.facts, member: () => context.member, isEntity: deps.isEntity }
+  const view = { facts: () => councilClient.facts, member: () => context.member, isEntity: deps.isEntity }
   const ownership = new Ownership(view)
   runtime.host.asks.explainTimeout = (path) =>
-    recordsUnavailable(agreement.facts, ownership.keyOf(path) ?? '', path)
+    recordsUnavailable(councilClient.facts, ownership.keyOf(path) ?? '', path)
   const { journal, codec } = runtime.host.durability ?? {}
   if (!(journal instanceof MirroredJournal) || codec === undefined || storage === undefined) return undefined
   const local = { ...view, clock, journal: journal.own }
@@ -47,10 +47,10 @@ export function openMirrors(
     ...local,
     count,
     isRestored: deps.isRestored,
-    propose: (command) => agreement.proposals.propose(command),
+    propose: (command) => councilClient.proposals.propose(command),
     send: (to, bytes, room) => context.talk(to)?.wire.send('copies', bytes, room) === true,
     call: (to, method, input) => context.call(to, method, input),
-    catchUp: (run) => agreement.applied.catchUp(run),
+    catchUp: (run) => councilClient.applied.catchUp(run),
     warn: (message) => context.warn(message),
     async setAside(id) {
       const file = await saveDivergedCopy(
@@ -60,13 +60,13 @@ export function openMirrors(
       context.warn(`The local copy of "${id}" differs from the current one and was saved to ${file}`)
     },
   })
-  agreement.directory.watch(
+  councilClient.directory.watch(
     (change) => mirrors.changed(change),
     () => mirrors.renewed(),
   )
   context.onClosed(async () => mirrors.close())
   journal.mirroring = mirrors
-  context.moves.freight = {
+  context.moves.journalTransfer = {
     bring: (rootPath, member) => mirrors.transfer(rootPath, member),
     traces: (rootPaths) => recordVersions(local, rootPaths),
     bequeath: (keys, member) => mirrors.sendTo(member, keys),

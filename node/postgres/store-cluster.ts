@@ -68,7 +68,7 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
     maintain()
     if (credentials.leaf.endsMs - clock.wall() > authority.lifeMs / 2) return
     credentials.install(issue())
-    cluster.company.certificateRenewed()
+    cluster.peerNetwork.certificateRenewed()
   }, maintenanceEveryMs)
   running.defer(() => clearInterval(timer))
   return cluster
@@ -80,34 +80,34 @@ function attachJournal(cluster: Cluster, journal: PostgresJournal): void {
     shards: () =>
       cluster.facts.shards().flatMap(({ shard, owner }) => (owner === cluster.member ? [shard] : [])),
   }
-  cluster.agreement.directory.watch(
+  cluster.councilClient.directory.watch(
     (change) => {
       if (change.type === 'shard-changed' && change.to === cluster.member) journal.shardsChanged()
     },
     () => journal.shardsChanged(),
   )
   // Every node reads the same records, so a move copies none.
-  cluster.moves.freight = { bring: async () => {}, traces: async () => [], bequeath: async () => {} }
+  cluster.moves.journalTransfer = { bring: async () => {}, traces: async () => [], bequeath: async () => {} }
 }
 
 /** Returns the periodic task that reports unreachable members and, on the leader, cleans the database. */
 function maintenanceOf(cluster: Cluster, database: Database): () => void {
-  const { agreement } = cluster
+  const { councilClient } = cluster
   let suspects: readonly number[] = []
   let cleaning: Promise<unknown> | undefined
   return () => {
     const previous = suspects
-    suspects = cluster.vigil?.sentinel.opinions.map(({ member }) => member) ?? []
+    suspects = cluster.monitorDriver?.failureMonitor.opinions.map(({ member }) => member) ?? []
     if (!cluster.mayAct) return
     for (const { number, name, addresses } of cluster.facts.members())
       if (suspects.includes(number) && previous.includes(number))
         cluster.warn(
           `"${name}" holds a lease but does not respond at ${addresses.join(', ')}: check its --listen and --announce`,
         )
-    if (agreement.council.role !== 'leader') return
+    if (councilClient.council.role !== 'leader') return
     // `Database` logs failures, and the next run retries.
     cleaning ??= Promise.allSettled([
-      compactCouncil(database, agreement.directory),
+      compactCouncil(database, councilClient.directory),
       deleteObsoleteRecords(database),
     ]).finally(() => (cleaning = undefined))
   }

@@ -7,7 +7,7 @@ import type { Host } from '../../runtime/cell.ts'
 import type { JournalServer } from '../journal/proxy/journal-server.ts'
 
 export interface MainThreadHandlerDeps {
-  readonly office: NodeDirectory
+  readonly directory: NodeDirectory
   readonly border: IdTranslator
   readonly host: Host
   /** Undefined on a node without a journal. */
@@ -24,11 +24,11 @@ export class MainThreadHandler {
   readonly #methods = threadTable({
     resolve: (path, thread) =>
       new Promise((resolve) =>
-        this.#deps.office.resolve(path, (home) => resolve(this.#homeFor(thread, home))),
+        this.#deps.directory.resolve(path, (home) => resolve(this.#homeFor(thread, home))),
       ),
     awaken: ({ path, waitMs }, thread) =>
       new Promise((resolve) =>
-        this.#deps.office.awaken(path, waitMs, (found) =>
+        this.#deps.directory.awaken(path, waitMs, (found) =>
           resolve(typeof found === 'string' ? found : this.#homeFor(thread, found)),
         ),
       ),

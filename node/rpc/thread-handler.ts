@@ -17,7 +17,7 @@ import type { Endpoint } from '../threads/endpoint.ts'
 
 /** Supplied lazily, because the endpoint needs the handler first. */
 export interface ThreadRpcHandlerDeps {
-  readonly resident: RootHost
+  readonly rootHost: RootHost
   readonly mover: Mover
   /** Runs an admin command. Absent on the main thread, which runs them directly. */
   verb?(order: CommandRequest): unknown
@@ -49,13 +49,13 @@ export class ThreadRpcHandler implements LinkRpcHandler {
   }
 
   control(link: Link, method: string, input: unknown): void {
-    const { resident: rootHost, otherNote } = this.#deps()
+    const { rootHost, otherNote } = this.#deps()
     if (!rootHost.handleNotification(method, input)) otherNote?.(link, method, input)
   }
 }
 
-function methodsOf({ resident: rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
-  const { station: endpoint } = rootHost
+function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
+  const { endpoint } = rootHost
   return threadTable({
     ping: () => null,
     spawn: (request) => rootHost.spawn(request),
@@ -73,7 +73,7 @@ function methodsOf({ resident: rootHost, mover, verb }: ThreadRpcHandlerDeps): R
     stop: () => stop(endpoint),
     evict: ({ name, count }) => rootHost.evict(name ?? undefined, count),
     lull: (shards) => rootHost.passivateShards(shards),
-    wards: () => [...rootHost.residents.lrus()].map(activationStats),
+    wards: () => [...rootHost.activations.lrus()].map(activationStats),
     books: () => countersOf(endpoint.thread, endpoint.runtime),
     shares: () => threadLoadOf(endpoint.runtime),
     ...(verb === undefined ? {} : { verb }),

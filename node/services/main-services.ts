@@ -13,7 +13,7 @@ import type { EventSources } from './subscription-hub.ts'
 /** The part of `Node` that handlers reach. */
 export interface ServedNode extends EventSources {
   readonly definitions: Definitions
-  readonly entityKeeper: EntityManager
+  readonly entityManager: EntityManager
   readonly admin: object
   entities(definition: ActorDefinition): void
   spawnRoot(request: { definition: unknown; options: unknown; args: readonly unknown[] }): Promise<unknown>
@@ -40,7 +40,7 @@ export class MainServices implements NodeServices {
     const node = this.#node
     switch (request.type) {
       case 'entities':
-        if (node.entityKeeper.register.has(request.definition)) return undefined
+        if (node.entityManager.register.has(request.definition)) return undefined
         return node.entities(node.definitions.get(request.definition))
       case 'spawn': {
         const { definition: given, options, args } = request

@@ -15,7 +15,7 @@ export const subscriptionsMax = 10_000
 
 export interface EventSources {
   readonly runtime: Runtime
-  readonly fleet: ThreadCoordinator | undefined
+  readonly coordinator: ThreadCoordinator | undefined
   readonly cluster: Cluster | undefined
 }
 
@@ -36,7 +36,7 @@ export class SubscriptionHub {
 
   /** Replaces the actor's subscription for that message. @throws {Fault} `subscription-invalid` `subscriptions-full` */
   async subscribe(path: string, name: string, subscription: Subscription): Promise<void> {
-    const { runtime, fleet } = this.#node
+    const { runtime, coordinator } = this.#node
     const ref = refAt(runtime.host, path)
     const send = (notice: unknown): void => {
       if (this.#isLocal(path)) ref.tellFrom(undefined, name, notice)
@@ -52,8 +52,10 @@ export class SubscriptionHub {
     }
     this.#entries.set(`${path} ${name}`, { path, name, end })
     // A worker that answers the ping has enabled its feed.
-    if (subscription.to === 'lifecycle' && fleet !== undefined)
-      await Promise.allSettled(fleet.crew.serving.map(({ id }) => fleet.call(id, 'ping', null)))
+    if (subscription.to === 'lifecycle' && coordinator !== undefined)
+      await Promise.allSettled(
+        coordinator.workerPool.serving.map(({ id }) => coordinator.call(id, 'ping', null)),
+      )
   }
 
   unsubscribe(path: string, name: string): void {
@@ -68,8 +70,8 @@ export class SubscriptionHub {
 
   /** An actor that moved to another node or was lost with its thread has not unsubscribed. */
   #isLocal(path: string): boolean {
-    const { fleet } = this.#node
-    return fleet === undefined || fleet.office.homes.under(path) !== undefined
+    const { coordinator } = this.#node
+    return coordinator === undefined || coordinator.directory.homes.under(path) !== undefined
   }
 
   #checkCapacity(): void {
@@ -115,10 +117,11 @@ export class SubscriptionHub {
 
   #enableFeeds(isEnabled: boolean): void {
     this.#feed.setEnabled(isEnabled)
-    const { fleet } = this.#node
-    if (fleet === undefined) return
-    fleet.workerStarted = (id): void => fleet.resident.station.control(id, 'lifecycle-feed', isEnabled)
-    for (const { id } of fleet.crew.members) fleet.workerStarted(id)
+    const { coordinator } = this.#node
+    if (coordinator === undefined) return
+    coordinator.workerStarted = (id): void =>
+      coordinator.rootHost.endpoint.control(id, 'lifecycle-feed', isEnabled)
+    for (const { id } of coordinator.workerPool.members) coordinator.workerStarted(id)
   }
 
   /** Compares member lists, which also covers changes that arrive in a snapshot. */
@@ -141,7 +144,7 @@ export class SubscriptionHub {
       }
     }
     compare()
-    return cluster.agreement.directory.watch((change) => {
+    return cluster.councilClient.directory.watch((change) => {
       if (change.type.startsWith('member-')) compare()
     }, compare)
   }

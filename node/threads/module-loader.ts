@@ -6,7 +6,7 @@ import type { Definitions, PreparedModule } from '../definitions.ts'
 
 export interface ModuleLoaderDeps {
   readonly definitions: Definitions
-  readonly crew: WorkerPool
+  readonly workerPool: WorkerPool
   /** Has one thread load a module. */
   load(thread: number, url: string): Promise<unknown>
 }
@@ -43,10 +43,10 @@ export class ModuleLoader {
 
   /** Registers the definitions last, so that none can be spawned before every thread has it. */
   async #loadEverywhere(prepared: PreparedModule): Promise<string[]> {
-    const { crew, load } = this.#deps
+    const { workerPool, load } = this.#deps
     const done = new Set<number>()
     for (;;) {
-      const missing = crew.members.filter(({ id, isLost }) => !isLost && !done.has(id))
+      const missing = workerPool.members.filter(({ id, isLost }) => !isLost && !done.has(id))
       if (missing.length === 0) return prepared.keep()
       // Loop, because new workers may start meanwhile.
       await Promise.all(missing.map((member) => loadIn(member, () => load(member.id, prepared.url))))

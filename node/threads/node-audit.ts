@@ -11,7 +11,7 @@ export const countersMsMax = 2_000
 
 export interface AuditDeps {
   readonly runtime: Runtime
-  readonly crew: WorkerPool
+  readonly workerPool: WorkerPool
   readonly slotOf: (thread: number) => number
   /**
    * Fetches a thread's counters.
@@ -21,7 +21,7 @@ export interface AuditDeps {
 }
 
 /** Uses two rounds, so that all sent counts are sampled after all read counts. */
-export async function auditOf({ runtime, crew, slotOf, books }: AuditDeps): Promise<NodeAudit> {
+export async function auditOf({ runtime, workerPool, slotOf, books }: AuditDeps): Promise<NodeAudit> {
   const ask = async (thread: number): Promise<ThreadCounters | undefined> => {
     try {
       return await withTimeout(runtime.host, countersMsMax, books(thread))
@@ -30,7 +30,7 @@ export async function auditOf({ runtime, crew, slotOf, books }: AuditDeps): Prom
       throw error
     }
   }
-  const threads = crew.serving.map(({ id }) => id)
+  const threads = workerPool.serving.map(({ id }) => id)
   const first = [countersOf(0, runtime), ...(await Promise.all(threads.map(ask)))].filter(
     (one) => one !== undefined,
   )
@@ -38,6 +38,12 @@ export async function auditOf({ runtime, crew, slotOf, books }: AuditDeps): Prom
   const later = await Promise.all(answered.slice(1).map(ask))
   const traffic = new Map<number, Pick<ThreadCounters, 'links' | 'held'>>([[0, trafficOf(runtime)]])
   for (const one of later) if (one !== undefined) traffic.set(one.thread, one)
-  const silent = threads.filter((thread) => !answered.includes(thread) && crew.member(thread) !== undefined)
-  return mergeCounters(first, traffic, { lostThreads: crew.replaced, silent: silent.map(slotOf), slotOf })
+  const silent = threads.filter(
+    (thread) => !answered.includes(thread) && workerPool.member(thread) !== undefined,
+  )
+  return mergeCounters(first, traffic, {
+    lostThreads: workerPool.replaced,
+    silent: silent.map(slotOf),
+    slotOf,
+  })
 }

@@ -37,7 +37,7 @@ export interface RootHostDeps {
   readonly thread: number
   readonly runtime: Runtime
   readonly definitions: Definitions
-  readonly office: DirectoryClient
+  readonly directory: DirectoryClient
   readonly desk: LinkRpcHandler
   readonly border?: IdTranslator | undefined
   isSenderAuthorized?(node: number, sender: string, sentOnBy: number, to: string): boolean
@@ -51,12 +51,12 @@ const endKinds: ReadonlySet<EventKind> = new Set(['stopped', 'killed', 'passivat
 const report = {}
 
 export class RootHost {
-  readonly station: Endpoint
+  readonly endpoint: Endpoint
   readonly definitions: Definitions
   /** The active entities on this thread. */
-  readonly residents: ActivationTable
+  readonly activations: ActivationTable
   /** Captured roots whose move is undecided. */
-  readonly uprooted: Set<CapturedSubtree> = new Set()
+  readonly detachedRoots: Set<CapturedSubtree> = new Set()
   readonly #directory: DirectoryClient
   /** Local callbacks that watch remote actors. */
   readonly #watchCallbacks = new Map<number, (exit: Exit) => void>()
@@ -65,19 +65,19 @@ export class RootHost {
   #disownedAt = 0
 
   constructor(deps: RootHostDeps) {
-    const { thread, runtime, definitions, office, desk } = deps
+    const { thread, runtime, definitions, directory, desk } = deps
     this.definitions = definitions
-    this.residents = new ActivationTable(runtime.host)
-    this.#directory = office
-    this.station = new Endpoint({
+    this.activations = new ActivationTable(runtime.host)
+    this.#directory = directory
+    this.endpoint = new Endpoint({
       thread,
       runtime,
       desk,
       guide: {
-        resolve: (path, answer) => office.resolve(path, answer),
-        awaken: (path, waitMs, answer) => office.awaken(path, waitMs, answer),
+        resolve: (path, answer) => directory.resolve(path, answer),
+        awaken: (path, waitMs, answer) => directory.awaken(path, waitMs, answer),
         watch: (path, watcher) => this.watch(path, watcher),
-        ended: (path, exit) => office.ended(path, exit),
+        ended: (path, exit) => directory.ended(path, exit),
       },
       border: deps.border,
       isSenderAuthorized: (...said) => deps.isSenderAuthorized?.(...said) !== false,
@@ -91,7 +91,7 @@ export class RootHost {
    * @throws {Fault} those of `node.spawn`, `definition-differs`
    */
   async spawn(order: RootSpawnRequest, given?: ActorDefinition): Promise<void> {
-    const { runtime } = this.station
+    const { runtime } = this.endpoint
     const definition = given ?? this.definitions.get(order.definition)
     if (definition.version !== order.version) throw differs(order, definition.version)
     if (order.idleMs !== undefined) {
@@ -107,7 +107,7 @@ export class RootHost {
       isNamedByNode: isNamedByNode(order),
     })
     const cell = runtime.cellAt(order.path)
-    const home = { top: order.path, thread: this.station.thread, epoch: order.epoch }
+    const home = { top: order.path, thread: this.endpoint.thread, epoch: order.epoch }
     if (cell === undefined) this.#directory.gone(home, this.lastExitAt(order.path))
     else {
       this.adopt(cell, home)
@@ -118,7 +118,7 @@ export class RootHost {
 
   /** Activates an entity without waiting; its supervisor handles start failures. */
   #activate({ path, epoch, args }: RootSpawnRequest, idleMs: number, definition: ActorDefinition): void {
-    const { runtime, thread } = this.station
+    const { runtime, thread } = this.endpoint
     const cell = activate(runtime.guardian, { definition, options: path, args })
     const home = { top: path, thread, epoch }
     if ((cell.flags & endedFlag) !== 0) {
@@ -131,7 +131,7 @@ export class RootHost {
 
   /** Passivates idle entities of one or any definition and resolves with the count. */
   async evict(name: string | undefined, count: number): Promise<number> {
-    const { now, later } = this.residents.evict(name, count)
+    const { now, later } = this.activations.evict(name, count)
     const slept = await Promise.all(later)
     return now + slept.filter((sleeps) => sleeps).length
   }
@@ -151,21 +151,21 @@ export class RootHost {
   /** Kills all roots, including captured ones, because other nodes now own them. */
   disown(): void {
     const cells = this.#cells()
-    for (const root of this.station.runtime.guardian.children()) killPermanently(root)
+    for (const root of this.endpoint.runtime.guardian.children()) killPermanently(root)
     // Make existing refs resolve remotely.
     for (const cell of cells) if ((cell.flags & endedFlag) !== 0) cell.flags |= detached
-    for (const departure of this.uprooted) departure.discard()
-    this.uprooted.clear()
-    this.#disownedAt = this.station.runtime.host.events.count
+    for (const departure of this.detachedRoots) departure.discard()
+    this.detachedRoots.clear()
+    this.#disownedAt = this.endpoint.runtime.host.events.count
   }
 
   #cells(): Cell[] {
-    return this.station.runtime.guardian.children().flatMap((root) => subtree(root))
+    return this.endpoint.runtime.guardian.children().flatMap((root) => subtree(root))
   }
 
   /** Passivates the eligible entities of these shards. */
   async passivateShards(shards: readonly number[]): Promise<null> {
-    await this.residents.passivateMatching((path) => shards.includes(shardOf(path)))
+    await this.activations.passivateMatching((path) => shards.includes(shardOf(path)))
     return null
   }
 
@@ -174,8 +174,8 @@ export class RootHost {
    * @param idleMs entities only: idle time before passivation
    */
   adopt(root: Cell, home: Home, idleMs?: number): void {
-    const { roads } = this.station
-    if (idleMs !== undefined) this.residents.admit(root, idleMs)
+    const { roads } = this.endpoint
+    if (idleMs !== undefined) this.activations.admit(root, idleMs)
     // Messages sent from here to its previous home may still be in flight.
     if (roads.local.movedIn(home)) for (const cell of subtree(root)) cell.flags |= settling
     whenEnded(root, (exit) => {
@@ -192,7 +192,7 @@ export class RootHost {
         this.observe((input as ThreadNotifications['observe']).path)
         return true
       case 'unobserve': {
-        const cell = this.station.runtime.cellAt(input as ThreadNotifications['unobserve'])
+        const cell = this.endpoint.runtime.cellAt(input as ThreadNotifications['unobserve'])
         if (cell !== undefined) unobserve(cell, report)
         return true
       }
@@ -207,12 +207,12 @@ export class RootHost {
         return true
       }
       case 'oust': {
-        const cell = this.station.runtime.cellAt(input as ThreadNotifications['oust'])
+        const cell = this.endpoint.runtime.cellAt(input as ThreadNotifications['oust'])
         if (cell !== undefined) stopForHandoff(cell)
         return true
       }
       case 'lost':
-        this.station.threadLost(input as ThreadNotifications['lost'])
+        this.endpoint.threadLost(input as ThreadNotifications['lost'])
         return true
       default:
         return false
@@ -221,7 +221,7 @@ export class RootHost {
 
   /** Reports an actor's exit, immediately if it has already ended. */
   observe(path: string): void {
-    const cell = this.station.runtime.cellAt(path)
+    const cell = this.endpoint.runtime.cellAt(path)
     if (cell === undefined || (cell.flags & endedFlag) !== 0)
       this.#directory.ended(path, this.lastExitAt(path))
     else this.report(cell)
@@ -233,7 +233,7 @@ export class RootHost {
 
   /** Delivers a remote exit to a local actor. */
   notifyActor(watcher: string, path: string, exit: Exit): void {
-    const cell = this.station.runtime.cellAt(watcher)
+    const cell = this.endpoint.runtime.cellAt(watcher)
     if (cell !== undefined) notifyRemoteExit(cell, path, exit)
   }
 
@@ -250,7 +250,7 @@ export class RootHost {
     if (hear === undefined) return this.#watchAs(path, { path: watcher.path })
     const id = ++this.#lastCallbackId
     this.#watchCallbacks.set(id, hear)
-    const unwatch = this.#watchAs(path, { thread: this.station.thread, id })
+    const unwatch = this.#watchAs(path, { thread: this.endpoint.thread, id })
     return () => {
       this.#watchCallbacks.delete(id)
       unwatch()
@@ -281,7 +281,7 @@ export class RootHost {
 
   /** The latest exit at a path that is still in the event log. */
   lastExitAt(path: string): Exit {
-    const { events } = this.station.runtime.host
+    const { events } = this.endpoint.runtime.host
     const last = events
       .recent()
       .findLast(
@@ -289,6 +289,16 @@ export class RootHost {
       )
     // Passivation is not an exit. The other kinds carry the exit as their detail.
     return last === undefined || last.kind === 'passivated' ? NEVER_EXISTED : (last.detail as Exit)
+  }
+
+  /** @deprecated Use `endpoint`. */
+  get station(): Endpoint {
+    return this.endpoint
+  }
+
+  /** @deprecated Use `activations`. */
+  get residents(): ActivationTable {
+    return this.activations
   }
 }
 

@@ -38,12 +38,12 @@ export class ThreadCoordinator {
   peerHandler: LinkRpcHandler | undefined = undefined
   /** Called once the link to a new worker is open. */
   workerStarted: ((thread: number) => void) | undefined = undefined
-  readonly office: NodeDirectory
-  readonly resident: RootHost
-  readonly crew: WorkerPool
+  readonly directory: NodeDirectory
+  readonly rootHost: RootHost
+  readonly workerPool: WorkerPool
   readonly #deps: ThreadCoordinatorDeps
   readonly #handler: ThreadRpcHandler
-  readonly journeys: ThreadMoves
+  readonly threadMoves: ThreadMoves
   readonly #losses: ThreadLossHandler
   /** Undefined on a node without a journal. */
   readonly #journal: JournalServer | undefined
@@ -56,43 +56,43 @@ export class ThreadCoordinator {
     const { runtime, definitions, failpoint } = deps
     this.#deps = deps
     this.#journal = this.#createJournalServer()
-    this.office = new NodeDirectory(() => this.resident)
-    this.office.homes.isRunning = (thread) => thread === 0 || this.crew.member(thread) !== undefined
-    this.office.homes.emptied = (thread) => this.#emptied(thread)
-    this.office.sleepers = this.#createActivator(deps.entities)
-    const { office, border } = this
-    const inquiries = new MainThreadHandler({ office, border, host: runtime.host, journal: this.#journal })
+    this.directory = new NodeDirectory(() => this.rootHost)
+    this.directory.homes.isRunning = (thread) => thread === 0 || this.workerPool.member(thread) !== undefined
+    this.directory.homes.emptied = (thread) => this.#emptied(thread)
+    this.directory.sleepers = this.#createActivator(deps.entities)
+    const { directory, border } = this
+    const inquiries = new MainThreadHandler({ directory, border, host: runtime.host, journal: this.#journal })
     this.#handler = new ThreadRpcHandler(() => ({
-      resident: this.resident,
+      rootHost: this.rootHost,
       mover,
       otherCall: ({ thread }, method, input) => inquiries.handle(thread, method, input),
       otherNote: (link, method, input) => this.#handleNotification(link.thread, method, input),
     }))
-    this.resident = this.#createRootHost(deps)
+    this.rootHost = this.#createRootHost(deps)
     const mover = new Mover(
-      this.resident,
-      this.office.decisions,
+      this.rootHost,
+      this.directory.decisions,
       failpoint === undefined ? undefined : (step, rootPath) => failpoint(0, step, rootPath),
     )
-    this.crew = this.#createPool(deps)
-    const { crew, resident: rootHost } = this
+    this.workerPool = this.#createPool(deps)
+    const { workerPool, rootHost } = this
     const shared = {
       host: runtime.host,
-      office,
-      crew,
-      resident: rootHost,
+      directory,
+      workerPool,
+      rootHost,
       journal: this.#journal,
       spawn: (thread: number, order: RootSpawnRequest) => this.call(thread, 'spawn', order),
-      wasLost: (thread: number, fault: unknown) => rootHost.station.wasLost(thread, fault),
+      wasLost: (thread: number, fault: unknown) => rootHost.endpoint.wasLost(thread, fault),
     }
     this.#loader = new ModuleLoader({
       definitions,
-      crew,
+      workerPool,
       load: (thread, url) => this.call(thread, 'load', url),
     })
     this.#spawner = new RootSpawner({ ...shared, loading: this.#loader })
     const returns = new Respawner(shared)
-    this.journeys = new ThreadMoves({
+    this.threadMoves = new ThreadMoves({
       ...shared,
       returns,
       nowMs: () => runtime.host.clock.now(),
@@ -110,13 +110,13 @@ export class ThreadCoordinator {
       journal: this.#journal !== undefined,
       threadStallMs: deps.threadStallMs,
       heapMiBMax: deps.threadHeapMiBMax,
-      decisions: this.office.decisions.words,
+      decisions: this.directory.decisions.words,
       lease: () => (deps.isLeased === true ? this.#lease.words : undefined),
       load: () => deps.definitions.sources(),
     }
     return new WorkerPool(deps.threads, deps.runtime.host, options, {
       started: (thread) => {
-        this.resident.station.link(thread.id, thread.wire)
+        this.rootHost.endpoint.link(thread.id, thread.wire)
         this.workerStarted?.(thread.id)
       },
       lost: (member, why) => void this.#losses.handle(member, why),
@@ -129,7 +129,7 @@ export class ThreadCoordinator {
       thread: 0,
       runtime,
       definitions,
-      office: this.office,
+      directory: this.directory,
       desk: {
         call: (link, method, input) => this.#handlerFor(link).call(link, method, input),
         control: (link, method, input) => this.#handlerFor(link).control(link, method, input),
@@ -148,26 +148,26 @@ export class ThreadCoordinator {
   }
 
   /** Switches entity activation to multi-threaded mode. */
-  #createActivator(keeper: EntityManager): ThreadedActivator<Home> {
-    keeper.useThreads()
+  #createActivator(entityManager: EntityManager): ThreadedActivator<Home> {
+    entityManager.useThreads()
     return createActivator({
       host: this.#deps.runtime.host,
-      homes: this.office.homes,
-      keeper,
-      threads: () => this.crew.serving.map(({ id }) => id),
+      homes: this.directory.homes,
+      entityManager,
+      threads: () => this.workerPool.serving.map(({ id }) => id),
       isStopping: () => this.#isStopping,
-      epochFor: (path) => this.office.epochFor(path),
-      keeps: (path) => this.office.beyond?.keeps(path) !== false,
+      epochFor: (path) => this.directory.epochFor(path),
+      keeps: (path) => this.directory.clusterDirectory?.keeps(path) !== false,
       placeFor: (path, request) => this.placeFor(path, request),
       spawn: (thread, order, definition) =>
-        thread === 0 ? this.resident.spawn(order, definition) : this.call(thread, 'spawn', order),
+        thread === 0 ? this.rootHost.spawn(order, definition) : this.call(thread, 'spawn', order),
       evict: (thread, input) => this.call(thread, 'evict', input),
     })
   }
 
   #createJournalServer(): JournalServer | undefined {
     const { durability } = this.#deps.runtime.host
-    const isAlive = (thread: number): boolean => this.crew.member(thread)?.isLost === false
+    const isAlive = (thread: number): boolean => this.workerPool.member(thread)?.isLost === false
     return durability === undefined ? undefined : new JournalServer(durability.journal, isAlive)
   }
 
@@ -176,7 +176,7 @@ export class ThreadCoordinator {
    * @throws {Fault} the startup failure of a worker
    */
   async open(count: number): Promise<void> {
-    await this.crew.open(count)
+    await this.workerPool.open(count)
   }
 
   /** Imports a module here and in every thread. @throws {Fault} those of `Definitions.load`, here or in one of them */
@@ -192,7 +192,7 @@ export class ThreadCoordinator {
   ): Promise<ThreadCalls[V]['answer']> {
     // Both ends run this package, so the response matches `ThreadCalls`.
     const answer =
-      thread === 0 ? this.#handler.handle(method, input) : this.resident.station.call(thread, method, input)
+      thread === 0 ? this.#handler.handle(method, input) : this.rootHost.endpoint.call(thread, method, input)
     return (await answer) as ThreadCalls[V]['answer']
   }
 
@@ -217,28 +217,28 @@ export class ThreadCoordinator {
    * @throws {Fault} those of `ThreadMoves.move`
    */
   move(path: string, slot: number, deadlineMs: number = moveDeadlineMsDefault): Promise<MoveOutcome> {
-    return this.journeys.move(path, slot, { deadlineMs })
+    return this.threadMoves.move(path, slot, { deadlineMs })
   }
 
   /** Audits the message counters of all threads. */
   books(): Promise<NodeAudit> {
     const books = (thread: number): Promise<ThreadCounters> => this.call(thread, 'books', null)
     const slotOf = (thread: number): number => this.slotOf(thread)
-    return auditOf({ runtime: this.#deps.runtime, crew: this.crew, slotOf, books })
+    return auditOf({ runtime: this.#deps.runtime, workerPool: this.workerPool, slotOf, books })
   }
 
   /** Passivates the eligible entities of these shards on all threads. */
   async passivateShards(shards: readonly number[]): Promise<void> {
-    const threads = [0, ...this.crew.members.map(({ id }) => id)]
+    const threads = [0, ...this.workerPool.members.map(({ id }) => id)]
     // A lost thread has no active entities.
     await Promise.all(threads.map((thread) => this.call(thread, 'lull', shards).catch(() => null)))
   }
 
   /** Stops an entity between messages and forwards its mailbox to its new node. */
   handOffEntity(path: string): void {
-    const thread = this.office.homes.get(path)?.thread
-    if (thread === 0) this.resident.handleNotification('oust', path)
-    else if (thread !== undefined) this.resident.station.control(thread, 'oust', path)
+    const thread = this.directory.homes.get(path)?.thread
+    if (thread === 0) this.rootHost.handleNotification('oust', path)
+    else if (thread !== undefined) this.rootHost.endpoint.control(thread, 'oust', path)
   }
 
   /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */
@@ -248,8 +248,8 @@ export class ThreadCoordinator {
 
   /** Converts watches of local actors into remote watches. Call before `disown` if the process keeps running. */
   handWatchesOn(): void {
-    this.resident.handWatchesOn()
-    this.office.watches.handedOn()
+    this.rootHost.handWatchesOn()
+    this.directory.watches.handedOn()
   }
 
   /** Kills all roots silently, because other nodes now own them, and replaces the workers. */
@@ -257,21 +257,21 @@ export class ThreadCoordinator {
     this.#lease.extend(-Infinity)
     // Use a new lease, so that old workers cannot resume before they terminate.
     this.#lease = new SharedLease()
-    for (const entry of this.office.homes.entries()) this.office.homes.release(entry)
-    this.resident.disown()
-    this.office.lastExits.clear()
-    this.office.watches.disowned()
-    for (const { thread } of this.crew.members) void thread.terminate()
+    for (const entry of this.directory.homes.entries()) this.directory.homes.release(entry)
+    this.rootHost.disown()
+    this.directory.lastExits.clear()
+    this.directory.watches.disowned()
+    for (const { thread } of this.workerPool.members) void thread.terminate()
   }
 
   /** Ends all actors in all threads, and then the threads. */
   async stop(): Promise<void> {
     this.#isStopping = true
-    const members = this.crew.members
+    const members = this.workerPool.members
     const ends = members.map(({ id }) => this.call(id, 'stop', null).catch(() => null))
     await Promise.all(ends)
     await this.#deps.runtime.stop()
-    await this.crew.close()
+    await this.workerPool.close()
   }
 
   /**
@@ -283,13 +283,13 @@ export class ThreadCoordinator {
   }
 
   slotOf(thread: number): number {
-    return this.crew.slotOf(thread)
+    return this.workerPool.slotOf(thread)
   }
 
   /** Retires a dedicated thread once it is empty. */
   #emptied(thread: number): void {
-    const member = this.crew.member(thread)
-    if (member?.kind === 'dedicated' && !member.isLost) this.crew.retire(member)
+    const member = this.workerPool.member(thread)
+    if (member?.kind === 'dedicated' && !member.isLost) this.workerPool.retire(member)
   }
 
   #handleNotification(thread: number, method: string, input: unknown): void {
@@ -297,10 +297,30 @@ export class ThreadCoordinator {
       if (method === 'journal-release')
         this.#journal?.release(input as ThreadNotifications['journal-release'])
       else if (method === 'log') this.#deps.log?.write(input as LogRecord)
-      else this.office.handleNotification(method, input)
+      else this.directory.handleNotification(method, input)
       return
     }
     const { fault } = input as ThreadNotifications['ready']
-    this.crew.ready(thread, fault === null ? undefined : Fault.from(fault))
+    this.workerPool.ready(thread, fault === null ? undefined : Fault.from(fault))
+  }
+
+  /** @deprecated Use `directory`. */
+  get office(): NodeDirectory {
+    return this.directory
+  }
+
+  /** @deprecated Use `rootHost`. */
+  get resident(): RootHost {
+    return this.rootHost
+  }
+
+  /** @deprecated Use `workerPool`. */
+  get crew(): WorkerPool {
+    return this.workerPool
+  }
+
+  /** @deprecated Use `threadMoves`. */
+  get journeys(): ThreadMoves {
+    return this.threadMoves
   }
 }

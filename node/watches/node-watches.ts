@@ -15,9 +15,9 @@ export type WatchMethod = 'observe' | 'unobserve' | 'ended' | 'hear' | 'heard'
 
 export interface NodeWatchesDeps {
   readonly homes: HomeTable
-  readonly comings: PendingClaims
+  readonly pendingClaims: PendingClaims
   /** The cluster directory; undefined on a standalone node. */
-  beyond(): ClusterDirectory | undefined
+  clusterDirectory(): ClusterDirectory | undefined
   /** The entity activator, if any. */
   sleepers(): ThreadedActivator<Home> | undefined
   /** The exit of the last local root at this path, unless the name was reused here. */
@@ -67,7 +67,7 @@ export class NodeWatches {
   }
 
   #claimOf(path: string): number | undefined {
-    return this.#deps.beyond()?.claimOf(path)
+    return this.#deps.clusterDirectory()?.claimOf(path)
   }
 
   /**
@@ -78,7 +78,7 @@ export class NodeWatches {
     this.#broker.watch(path, { thread: node, id }, claim)
     if (this.#observing.get(path)?.thread !== node) return
     this.#observing.delete(path)
-    this.#deps.beyond()?.catchUp(() => {
+    this.#deps.clusterDirectory()?.catchUp(() => {
       if (this.#broker.has(path) && !this.#observing.has(path)) this.#observe(path)
     })
   }
@@ -156,8 +156,8 @@ export class NodeWatches {
   }
 
   #observeInCluster(path: string, last?: Exit): void {
-    const beyond = this.#deps.beyond()
-    if (beyond === undefined) {
+    const clusterDirectory = this.#deps.clusterDirectory()
+    if (clusterDirectory === undefined) {
       this.#observeInactive(path)
       return
     }
@@ -167,10 +167,10 @@ export class NodeWatches {
       const again = (): void => this.#observe(path, last)
       if (this.#deps.homes.under(path) !== undefined) again()
       else if (home !== undefined) this.#subscribe(path, home.thread)
-      else if (!this.#deps.comings.after(path, again))
-        this.#observeInactive(path, last, Math.max(claim, beyond.lastClaim()))
+      else if (!this.#deps.pendingClaims.after(path, again))
+        this.#observeInactive(path, last, Math.max(claim, clusterDirectory.lastClaim()))
     }
-    beyond.seek(path, found, claim)
+    clusterDirectory.seek(path, found, claim)
   }
 
   #subscribe(path: string, thread: number): void {
@@ -221,7 +221,7 @@ export class NodeWatches {
   /** Handles the loss of a reporter. */
   #seek(path: string, { claim }: Reporter): void {
     this.#observing.delete(path)
-    if (this.#deps.beyond()?.outlives(path) === true) this.#observeInCluster(path, NODE_LOST)
+    if (this.#deps.clusterDirectory()?.outlives(path) === true) this.#observeInCluster(path, NODE_LOST)
     else this.ended(path, NODE_LOST, claim)
   }
 

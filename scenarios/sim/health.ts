@@ -15,7 +15,7 @@ export function isConverged({ running }: TestCluster, nodeCount: number): boolea
 }
 
 function isUp(node: ClusterNode, nodeCount: number, view: number | undefined): boolean {
-  const { facts, mayAct, takingOver, agreement } = node.cluster
+  const { facts, mayAct, takingOver, councilClient } = node.cluster
   const members = [...facts.members()]
   return (
     mayAct &&
@@ -24,14 +24,14 @@ function isUp(node: ClusterNode, nodeCount: number, view: number | undefined): b
     facts.memberCount === nodeCount &&
     members.every(({ status }) => status === 'up') &&
     // A voter that is not a member reduces fault tolerance.
-    agreement.council.voters.every((seat) => members.some(({ peer }) => voterIdOf(peer) === seat)) &&
+    councilClient.council.voters.every((seat) => members.some(({ peer }) => voterIdOf(peer) === seat)) &&
     [...facts.homes()].every(({ member, isSettled }) => member !== 0 && isSettled)
   )
 }
 
 /** Roots whose route from this node is blocked on a flush. */
 function flushingRoutes({ node }: ClusterNode): string[] {
-  const roads = [...(node.fleet?.resident.station.roads.all() ?? [])]
+  const roads = [...(node.coordinator?.rootHost.endpoint.roads.all() ?? [])]
   return roads.flatMap(({ top, flushId }) => (flushId === undefined ? [] : [top]))
 }
 
@@ -40,8 +40,8 @@ export function describeCluster({ running }: TestCluster): string {
   return running
     .map((node) => {
       const { label, cluster } = node
-      const { member, mayAct, takingOver, agreement, facts } = cluster
-      const { role, leader, term, applied } = agreement.council
+      const { member, mayAct, takingOver, councilClient, facts } = cluster
+      const { role, leader, term, applied } = councilClient.council
       const members = [...facts.members()].map(({ name, status }) => `${name} ${status}`).join(', ')
       const unsettled = [...facts.homes()].filter((home) => home.member === 0 || !home.isSettled).length
       const lease = mayAct ? 'has a lease' : 'has no lease'

@@ -12,8 +12,8 @@ export class ReplicaChecker {
 
   /** @returns the divergences */
   compare({ running }: TestCluster): string[] {
-    return running.flatMap(({ label, cluster: { facts, agreement } }) => {
-      const { index } = agreement.directory
+    return running.flatMap(({ label, cluster: { facts, councilClient } }) => {
+      const { index } = councilClient.directory
       if (this.#seen.get(label) === index) return []
       this.#seen.set(label, index)
       const text = JSON.stringify([

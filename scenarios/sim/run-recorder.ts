@@ -106,7 +106,7 @@ export class RunRecorder {
   }
 
   /** Records a node's membership views. */
-  followViews(node: string, { agreement: { directory }, facts }: Cluster): void {
+  followViews(node: string, { councilClient: { directory }, facts }: Cluster): void {
     const write = (): void => {
       const members = [...facts.members()].map(({ number, name, status }) => [number, name, status] as const)
       this.add(node, { type: 'view', view: directory.index, members })
@@ -119,7 +119,7 @@ export class RunRecorder {
 
   /** Records home changes. Only the first node to apply a change logs it. */
   followHomes(node: string, cluster: Cluster): void {
-    const { directory } = cluster.agreement
+    const { directory } = cluster.councilClient
     this.#catchUp(node, cluster)
     directory.watch(
       (change) => {
@@ -136,7 +136,7 @@ export class RunRecorder {
   }
 
   /** Logs changes committed while all observed nodes were down. */
-  #catchUp(node: string, { agreement: { directory }, facts }: Cluster): void {
+  #catchUp(node: string, { councilClient: { directory }, facts }: Cluster): void {
     const { index } = directory
     if (index <= this.#lastHome[0]) return
     this.#lastHome = [index, node]

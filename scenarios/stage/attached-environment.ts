@@ -98,8 +98,8 @@ export class AttachedEnvironment implements Environment {
  */
 async function forgetEarlierRuns({ cluster, name }: Node): Promise<void> {
   if (cluster === undefined) return
-  await cluster.agreement.council.read()
-  const { facts, proposals } = cluster.agreement
+  await cluster.councilClient.council.read()
+  const { facts, proposals } = cluster.councilClient
   const waiting = [...facts.replicaSets()].filter(([, set]) => missingHolders(facts, set).includes(name))
   if (
     waiting.length > 0 &&

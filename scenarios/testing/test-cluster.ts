@@ -281,7 +281,7 @@ export class TestCluster implements AsyncDisposable {
     const label = `${name}.${this.#starts}`
     const own = (): ClusterNode | undefined => this.running.find((one) => one.label === label)
     const epochOf = (path: string): number =>
-      Math.floor((node.fleet?.office.homes.under(path)?.epoch ?? 0) / threadEpochs)
+      Math.floor((node.coordinator?.directory.homes.under(path)?.epoch ?? 0) / threadEpochs)
     const process = { label, cluster: () => own()?.cluster, epochOf }
     const { load = [], config = {}, strict = true, threads: count = 0 } = options
     const settings = { name, load, config, strict, threads: count, cluster: { folder: name } }
@@ -293,7 +293,7 @@ export class TestCluster implements AsyncDisposable {
           ...contracts,
           shuffle: contracts.random.fork('order'),
           definitions: node.definitions,
-          opened: ({ station }) => this.#options.opened?.(process, station.runtime),
+          opened: ({ endpoint }) => this.#options.opened?.(process, endpoint.runtime),
         }),
     })
     const shuffle = random.fork('order')
@@ -322,8 +322,8 @@ export class TestCluster implements AsyncDisposable {
     const hasApps = node.definitions.apps.size > 0
     if (hasApps) await node.apps.prepare()
     await node.openThreads()
-    const { fleet } = node
-    invariant(fleet !== undefined, 'A cluster node has no thread coordinator')
+    const { coordinator } = node
+    invariant(coordinator !== undefined, 'A cluster node has no thread coordinator')
     const seeds = options.seeds ?? [...this.#storage.keys()].filter((other) => other !== name)
     const kind = options.kind ?? (founds ? 'initial' : 'trusted')
     const cluster = await Cluster.open({
@@ -335,7 +335,7 @@ export class TestCluster implements AsyncDisposable {
       ...(options.usage === undefined ? {} : { usage: options.usage }),
       ...(options.failpoint === undefined ? {} : { failpoint: options.failpoint }),
       runtime: node.runtime,
-      fleet,
+      coordinator,
       definitions: node.definitions,
       clock,
       random: random.fork('cluster'),
@@ -344,7 +344,7 @@ export class TestCluster implements AsyncDisposable {
       book: new AddressBook(storage.files, 'peers'),
       seeds: seeds.map((seed) => ({ addresses: [`memory/${seed}`] })),
       founds,
-      keeper: node.entityKeeper,
+      entityManager: node.entityManager,
     })
     node.enter(cluster)
     serveAdminCommands(node, cluster)

@@ -30,7 +30,7 @@ export interface TestNodeOptions extends Omit<NodeOptions, 'journal'> {
   /** Called at each move step, on any thread. */
   readonly failpoint?: NodeContracts['failpoint']
   /** Called with each worker thread's root host before it receives anything. */
-  readonly opened?: (resident: RootHost) => void
+  readonly opened?: (rootHost: RootHost) => void
   /** Default: a new memory journal. Reusing another node's journal simulates a restart after a crash. */
   readonly journal?: Journal
 }
@@ -63,9 +63,9 @@ export class TestNode extends Node {
           shuffle: contracts.random.fork('order'),
           // Simulated threads share the node's loaded modules.
           definitions: this.definitions,
-          opened: (resident) => {
-            residents.set(inside.request.id, resident)
-            opened?.(resident)
+          opened: (rootHost) => {
+            residents.set(inside.request.id, rootHost)
+            opened?.(rootHost)
           },
         }),
     })
@@ -81,7 +81,7 @@ export class TestNode extends Node {
 
   /** Crashes a worker thread like an uncaught exception. Its roots restart on another thread. */
   killThread(slot: number): void {
-    const member = this.fleet?.crew.inSlot(slot)
+    const member = this.coordinator?.workerPool.inSlot(slot)
     invariant(member !== undefined, 'Cannot kill a thread that the node does not have')
     this.threads.kill(member.id)
   }
@@ -145,7 +145,7 @@ export class TestNode extends Node {
 
   /** The runtimes of the main thread and the live workers. */
   #runtimes(): Runtime[] {
-    const alive = this.threads.alive.flatMap((id) => this.residents.get(id)?.station.runtime ?? [])
+    const alive = this.threads.alive.flatMap((id) => this.residents.get(id)?.endpoint.runtime ?? [])
     return [this.runtime, ...alive]
   }
 

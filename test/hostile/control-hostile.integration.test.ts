@@ -60,7 +60,7 @@ test('a barrier from the future ends the session after a while, with a reason', 
   await cluster.advance(barrierMsMax - 1_000)
   expect(talk.isOver).toBe(false)
   await cluster.advance(2_000)
-  expect([talk.isOver, a!.cluster.company.peers.refused.get('barrier-late')]).toEqual([true, 1])
+  expect([talk.isOver, a!.cluster.peerNetwork.peers.refused.get('barrier-late')]).toEqual([true, 1])
 })
 
 test('bounds the memory of barriers queued behind a pending one', async () => {
@@ -159,13 +159,13 @@ test.each<[string, (term: number) => Message]>([
   const { nodes, ...rest } = await five('local')
   await using cluster = rest.cluster
   const m = nodes[4]!
-  const council = nodes[0]!.cluster.agreement.council
+  const council = nodes[0]!.cluster.councilClient.council
   const { term, leader } = council
   for (const node of nodes.slice(0, 4))
     for (let count = 0; count < 3; count++)
       talkOf(m, node).wire.sendControl('council', encodeMessage(message(term)))
   await cluster.advance(3_000)
-  const now = nodes.slice(0, 4).map(({ cluster: own }) => own.agreement.council)
+  const now = nodes.slice(0, 4).map(({ cluster: own }) => own.councilClient.council)
   expect(now.map((one) => [one.term, one.leader, one.role === 'stopped'])).toEqual(
     now.map(() => [term, leader, false]),
   )
@@ -212,7 +212,7 @@ test('rejects proposals on behalf of another node, and proposed removals', async
   await using cluster = rest.cluster
   const [a, b, , , m] = nodes as [ClusterNode, ClusterNode, ClusterNode, ClusterNode, ClusterNode]
   await cluster.through(b.node.spawn(counter, { name: 'clicks', place: { node: 'b' } }))
-  const { council } = a.cluster.agreement
+  const { council } = a.cluster.councilClient
   const led = nodes.find(
     ({ cluster: own }) => voterIdOf(own.facts.member(own.member)!.peer) === council.leader,
   )!
@@ -234,7 +234,7 @@ test('rejects proposals on behalf of another node, and proposed removals', async
     talkOf(m, led).wire.sendControl('council', encodeMessage({ type: 'propose', proposals: [proposal] }))
   }
   await cluster.advance(2_000)
-  expect(led.cluster.agreement.council.counts.messagesBad - before).toBe(all.length + 2)
+  expect(led.cluster.councilClient.council.counts.messagesBad - before).toBe(all.length + 2)
   const { facts } = a.cluster
   expect([facts.memberCount, facts.home('clicks')?.member, facts.home('taken')]).toEqual([
     5,

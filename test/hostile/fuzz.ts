@@ -67,7 +67,7 @@ export async function fuzzNode(seed: number, frames: number): Promise<NodeFuzzRe
       link = new HostileLink(a, 77)
     }
     if (random.integer(50) === 0) {
-      a.node.fleet!.resident.station.threadLost(-77)
+      a.node.coordinator!.rootHost.endpoint.threadLost(-77)
       link = new HostileLink(a, 77)
     }
     link.wire.heard.length = 0
@@ -102,8 +102,8 @@ class Words {
     const bytes = flipped(this.#word(random), random)
     const kind = random.integer(3)
     // From a non-voter, since voters are trusted more.
-    if (kind === 0) cluster.agreement.council.receive(voterIdOf('nobody'), bytes)
-    else if (kind === 1) cluster.vigil?.receive(2, bytes)
+    if (kind === 0) cluster.councilClient.council.receive(voterIdOf('nobody'), bytes)
+    else if (kind === 1) cluster.monitorDriver?.receive(2, bytes)
     else this.#groups.receive(2, bytes)
   }
 

@@ -88,7 +88,7 @@ export class HostileLink {
 
   /** Replaces the node's link to that member. */
   constructor(victim: ClusterNode, member: number) {
-    this.link = victim.node.fleet!.resident.station.link(-member, this.wire, this.bulk)
+    this.link = victim.node.coordinator!.rootHost.endpoint.link(-member, this.wire, this.bulk)
   }
 
   get isCut(): boolean {

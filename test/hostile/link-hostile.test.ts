@@ -66,7 +66,7 @@ test.each([
   for (const kind of [record.tell, record.ask, record.offer])
     on.link.say('messages', { kind, to: 'clicks', name: 'add', payload: 2, id: 1, timeoutMs: 1_000, from })
   expect(await clicks(on)).toBe(5)
-  expect(on.a.cluster.errands.refused.get('sender-forged')).toBe(3)
+  expect(on.a.cluster.peerRpc.refused.get('sender-forged')).toBe(3)
   expect(on.a.node.audit().deadLetters).toEqual({ 'sender-elsewhere': 3 })
 })
 
@@ -154,7 +154,7 @@ test.each(['far', 'clicks'])(
     on.link.say('signals', { kind: record.control, payload: ['tell-end', { ...input, watcher: 'far' }] })
     await on.cluster.advance(1_000)
     expect(exits).toEqual([])
-    expect(on.a.cluster.errands.refused.get('sender-forged')).toBe(2)
+    expect(on.a.cluster.peerRpc.refused.get('sender-forged')).toBe(2)
   },
 )
 
@@ -170,7 +170,7 @@ test.each([
 ])('rejects and counts a malformed "%s" message', async (verb, input) => {
   await using on = await stage()
   on.link.say('signals', { kind: record.control, payload: [verb, input] })
-  expect(on.a.cluster.errands.refused.get('call-refused')).toBe(1)
+  expect(on.a.cluster.peerRpc.refused.get('call-refused')).toBe(1)
   expect(await clicks(on)).toBe(5)
 })
 

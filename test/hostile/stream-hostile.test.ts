@@ -39,7 +39,7 @@ async function open({ cluster, x }: Stage, purpose: Purpose): Promise<Opened> {
 }
 
 function refused({ a }: Stage): ReadonlyMap<string, number> {
-  return a.cluster.company.peers.refused
+  return a.cluster.peerNetwork.peers.refused
 }
 
 function hello(session: string, end = '0123456789abcdef'): Uint8Array {
@@ -105,7 +105,7 @@ test('limits the incarnations that one node can connect', async () => {
     stream.write(hello(sessionName(processOfA(on), `x.${String(count).padStart(32, '0')}`)))
     await on.cluster.advance(10)
   }
-  expect([...on.a.cluster.company.peers.connections].length).toBeLessThanOrEqual(connectionsPerPeerMax)
+  expect([...on.a.cluster.peerNetwork.peers.connections].length).toBeLessThanOrEqual(connectionsPerPeerMax)
   expect(refused(on).get('talks-full')).toBe(52)
 })
 
@@ -150,7 +150,7 @@ test.each(['meet1 7\n', 'meet1 {}\n', `meet1 {"uid":"__proto__","name":"x","clus
     stream.write(new TextEncoder().encode(text))
     await on.cluster.advance(100)
     expect(ends).toHaveLength(1)
-    expect([...on.a.cluster.company.peers.connections]).toEqual([])
+    expect([...on.a.cluster.peerNetwork.peers.connections]).toEqual([])
   },
 )
 

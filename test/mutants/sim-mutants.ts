@@ -51,14 +51,14 @@ const standing: readonly Mutant[] = [
   {
     name: 'a node without a lease goes on',
     file: 'node/cluster/thread-bridge.ts',
-    find: 'fleet.mayActUntil(untilMs,',
-    plant: 'fleet.mayActUntil(1e15,',
+    find: 'coordinator.mayActUntil(untilMs,',
+    plant: 'coordinator.mayActUntil(1e15,',
   },
   {
     name: 'a node that was removed keeps its actors',
     file: 'node/cluster/thread-bridge.ts',
-    find: '    fleet.disown()\n    fleet.resident',
-    plant: '    fleet.resident',
+    find: '    coordinator.disown()\n    coordinator.rootHost',
+    plant: '    coordinator.rootHost',
   },
   {
     name: 'watchers of a root on a lost node get never-existed',
@@ -69,7 +69,7 @@ const standing: readonly Mutant[] = [
   {
     name: 'the program of a removed node hears that its roots were killed',
     file: 'node/cluster/thread-bridge.ts',
-    find: '    fleet.handWatchesOn()\n',
+    find: '    coordinator.handWatchesOn()\n',
     plant: '',
   },
   {

@@ -19,7 +19,7 @@ export function placeFrom(text: string): Place {
   if (text === 'auto' || text === 'main' || text === 'dedicated') return text
   if (/^\d+$/.test(text) && text.length <= digitsMax) return { thread: Number(text) }
   throw argumentInvalid(
-    { verb: 'spawn', name: 'place' },
+    { command: 'spawn', name: 'place' },
     text,
     'a place',
     'Use auto, main, dedicated or a thread number from "threads". For another node, use --node NAME.',
@@ -58,7 +58,7 @@ export function placeOf(
   const other = second?.[0] ?? (place === undefined ? undefined : 'place')
   if (first !== undefined && other !== undefined)
     throw argumentInvalid(
-      { verb: 'spawn', name: other },
+      { command: 'spawn', name: other },
       first[0],
       'one place',
       `Pass either --${first[0]} or --${other}.`,
@@ -72,9 +72,9 @@ export function placeOf(
 
 /** The node that hosts a newly spawned root. */
 export async function nodeOf(node: Node, path: string, signal: AbortSignal): Promise<Located> {
-  const { cluster, fleet, name } = node
-  if (cluster === undefined || fleet === undefined) return {}
-  const home = await homeOf(fleet, { path }, { signal })
+  const { cluster, coordinator, name } = node
+  if (cluster === undefined || coordinator === undefined) return {}
+  const home = await homeOf(coordinator, { path }, { signal })
   if (home === undefined || !isNode(home.thread)) return { node: name }
   return { node: cluster.facts.member(-home.thread)?.name ?? '' }
 }

@@ -91,9 +91,9 @@ export const spawn: MainThreadCommand<SpawnInput, Spawned> = {
     }
     const ref = await unlessAborted(signal, node.spawnRoot({ definition: found, options, args: input.arg }))
     const spawned = { path: ref.path, definition: found.name, ...(await nodeOf(node, ref.path, signal)) }
-    const { fleet } = node
-    const home = fleet?.office.homes.get(ref.path)
-    if (fleet === undefined || home === undefined) return spawned
-    return placedAt(spawned, threadOf(fleet, home))
+    const { coordinator } = node
+    const home = coordinator?.directory.homes.get(ref.path)
+    if (coordinator === undefined || home === undefined) return spawned
+    return placedAt(spawned, threadOf(coordinator, home))
   },
 }

@@ -43,9 +43,14 @@ export const nodeReplay: NodeQuery<ReplayStep[]> = {
   name: 'node-replay',
   async run(node, given, signal) {
     const input = inputOf(replay, { ...(given as object) }) as unknown as ReplayInput
-    const home = node.fleet?.office.homes.under(input.actor)
-    if (node.fleet === undefined || home === undefined) return await replayProbe.run(node, input)
-    return (await askThread(node, { spot: threadOf(node.fleet, home), question: replayProbe, input }, signal))
-      .data
+    const home = node.coordinator?.directory.homes.under(input.actor)
+    if (node.coordinator === undefined || home === undefined) return await replayProbe.run(node, input)
+    return (
+      await askThread(
+        node,
+        { location: threadOf(node.coordinator, home), question: replayProbe, input },
+        signal,
+      )
+    ).data
   },
 }

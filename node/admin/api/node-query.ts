@@ -30,7 +30,7 @@ export async function queryNodes<D>(
   input: unknown,
   only?: string,
 ): Promise<NodeAnswer<D>[]> {
-  const { fleet } = node
+  const { coordinator } = node
   const { clock } = node.runtime.host
   const { members = [], isOwn = true } =
     targetNodes(node, query.name, { input: { node: only }, unasked: 'all' }) ?? {}
@@ -40,9 +40,9 @@ export async function queryNodes<D>(
     const { signal } = controller
     const startMs = clock.now()
     const answer = (data?: D): NodeAnswer<D> => ({ node: name, data, tookMs: clock.now() - startMs })
-    if (member === undefined || fleet === undefined) return answer(await query.run(node, input, signal))
+    if (member === undefined || coordinator === undefined) return answer(await query.run(node, input, signal))
     try {
-      const response = runRemote({ fleet, thread: -member, name: query.name, input }, signal)
+      const response = runRemote({ coordinator, thread: -member, name: query.name, input }, signal)
       const data = await within(clock, { ms: 2 * threadTimeoutMs, signal }, response)
       if (data !== expired) return answer(data as D)
       controller.abort()

@@ -84,7 +84,7 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       deadLetters: sum('deadLetters'),
       threads,
       silentThreads: silent,
-      threadsReplaced: node.fleet?.crew.replaced ?? 0,
+      threadsReplaced: node.coordinator?.workerPool.replaced ?? 0,
       ...clusterStatistics(node),
     }
   },

@@ -32,17 +32,17 @@ export const acceptLoss: MainThreadCommand<AcceptLossInput, AcceptLossResult> = 
   examples: ['accept-loss berlin', 'accept-loss berlin --confirm'],
   where: () => inMain,
   async run(node, { holder, confirm }) {
-    const { agreement } = requireCluster(node, 'accept-loss')
+    const { councilClient } = requireCluster(node, 'accept-loss')
     const waiting = () =>
-      [...agreement.facts.replicaSets()].map(([key, set]) => ({
+      [...councilClient.facts.replicaSets()].map(([key, set]) => ({
         key,
-        nodes: missingHolders(agreement.facts, set),
+        nodes: missingHolders(councilClient.facts, set),
       }))
-    await agreement.council.read()
+    await councilClient.council.read()
     const affected = waiting().filter(({ nodes }) => nodes.includes(holder))
     const shards = affected.filter(({ key }) => shardIn(key) !== undefined).length
     const isAccepted = confirm && affected.length > 0
-    if (isAccepted) await agreement.proposals.order({ type: 'accept-loss', node: holder })
+    if (isAccepted) await councilClient.proposals.order({ type: 'accept-loss', node: holder })
     const waitingFor = [...new Set(waiting().flatMap(({ nodes }) => nodes))].toSorted()
     return { holder, roots: affected.length - shards, shards, isAccepted, waitingFor }
   },

@@ -77,7 +77,7 @@ export class CanaryMonitor implements Disposable {
       if (missing.length === 0) break
       // The root may just have moved: catch up with the council before retrying.
       if (attemptsLeft < attemptsMax)
-        await new Promise((resolve) => this.#cluster.agreement.applied.catchUp(resolve))
+        await new Promise((resolve) => this.#cluster.councilClient.applied.catchUp(resolve))
       const answers = await Promise.all([...this.#byMember(missing)].map((ask) => this.#ask(ask, signal)))
       for (const tally of answers.flat()) found.set(tally.path, tally)
     }
@@ -122,12 +122,12 @@ export class CanaryMonitor implements Disposable {
   }
 
   async #askOne(member: number, rootPaths: readonly string[], signal: AbortSignal): Promise<RootTally[]> {
-    const { fleet } = this.#node
-    if (member === this.#cluster.member || fleet === undefined)
+    const { coordinator } = this.#node
+    if (member === this.#cluster.member || coordinator === undefined)
       return await talliesOf(this.#node, rootPaths, signal)
     // The remote node runs the same probe.
     return (await runRemote(
-      { fleet, thread: -member, name: tallies.name, input: rootPaths },
+      { coordinator, thread: -member, name: tallies.name, input: rootPaths },
       signal,
     )) as RootTally[]
   }

@@ -65,7 +65,7 @@ export const drain: MainThreadCommand<DrainInput, DrainResult> = {
     const cluster = requireCluster(node, 'drain')
     const { number } = requireMember(cluster.facts, name, 'drain')
     if (dryRun) return await answerOf(cluster, name, nothingMoved)
-    const order = undo ? cluster.agreement.proposals.order({ type: 'up', number }) : cluster.drain(number)
+    const order = undo ? cluster.councilClient.proposals.order({ type: 'up', number }) : cluster.drain(number)
     await unlessAborted<unknown>(context.signal, order)
     if (undo || noMove) return await answerOf(cluster, name, nothingMoved)
     const away = await moveRootsOff(cluster, number, context)
@@ -79,7 +79,7 @@ const shardsMsMax = 10_000
 
 /** Waits until the member has no pending shard handoffs. */
 async function awaitShardHandoff(
-  { facts, agreement }: Cluster,
+  { facts, councilClient }: Cluster,
   number: number,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<void> {
@@ -92,7 +92,7 @@ async function awaitShardHandoff(
     )
       gone.resolve()
   }
-  const unwatch = agreement.directory.watch(look, look)
+  const unwatch = councilClient.directory.watch(look, look)
   try {
     look()
     await within(clock, { ms: shardsMsMax, signal }, gone.promise)

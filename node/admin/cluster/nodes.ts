@@ -85,14 +85,14 @@ interface PingResult {
 const nothing: PingResult = { pulse: undefined, rttMs: undefined }
 
 async function ping(node: Node, member: Member, signal: AbortSignal): Promise<PingResult> {
-  const { cluster, fleet, runtime } = node
+  const { cluster, coordinator, runtime } = node
   if (cluster?.member === member.number) return { pulse: await nodeStats(node, signal), rttMs: 0 }
-  invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
+  invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
   const { clock } = runtime.host
   const startMs = clock.now()
   const took = (): number => Math.round((clock.now() - startMs) * 1_000) / 1_000
   const cancellation = new AbortController()
-  const call = { fleet, thread: -member.number, name: nodeStatsName, input: null }
+  const call = { coordinator, thread: -member.number, name: nodeStatsName, input: null }
   try {
     const asked = runRemote(call, AbortSignal.any([signal, cancellation.signal]))
     const answer = await within(clock, { ms: pingTimeoutMs, signal }, asked)
@@ -121,16 +121,17 @@ function lineOf(cluster: Cluster, member: Member, { pulse: own, rttMs }: PingRes
     link: linkOf(cluster, number, rttMs),
     rttMs: rttMs ?? null,
     isFrozen: own?.isFrozen ?? null,
-    isSuspected: cluster.vigil?.sentinel.opinions.some((opinion) => opinion.member === number) ?? false,
+    isSuspected:
+      cluster.monitorDriver?.failureMonitor.opinions.some((opinion) => opinion.member === number) ?? false,
     labels,
     addresses,
   }
 }
 
-function councilMark({ agreement }: Cluster, { peer }: Member): NodeLine['council'] {
+function councilMark({ councilClient }: Cluster, { peer }: Member): NodeLine['council'] {
   const seat = voterIdOf(peer)
-  if (agreement.council.leader === seat) return 'leader'
-  return agreement.council.voters.includes(seat) ? 'voter' : ''
+  if (councilClient.council.leader === seat) return 'leader'
+  return councilClient.council.voters.includes(seat) ? 'voter' : ''
 }
 
 function linkOf(cluster: Cluster, number: number, rttMs: number | undefined): LinkState {

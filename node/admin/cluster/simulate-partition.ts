@@ -81,13 +81,13 @@ export const simulate: MainThreadCommand<SimulateInput, Simulated> = {
 
 /** @throws {Fault} `node-unknown` · `argument-invalid` if sides overlap or there is only one */
 function sidesFrom({ facts }: Cluster, written: string): number[][] {
-  const place = { verb: 'cluster simulate-partition', name: 'sides' }
+  const place = { command: 'cluster simulate-partition', name: 'sides' }
   const named = written.split('|').map((side) =>
     side
       .split(',')
       .map((name) => name.trim())
       .filter((name) => name !== '')
-      .map((name) => requireMember(facts, name, place.verb).number),
+      .map((name) => requireMember(facts, name, place.command).number),
   )
   const all = named.flat()
   if (new Set(all).size < all.length) throw argumentInvalid(place, written, 'sides that share no node')
@@ -103,8 +103,8 @@ function sidesFrom({ facts }: Cluster, written: string): number[][] {
 }
 
 function factsOf(cluster: Cluster, sides: readonly (readonly number[])[]): PartitionFacts {
-  const { facts, agreement } = cluster
-  const { voters, leader } = agreement.council
+  const { facts, councilClient } = cluster
+  const { voters, leader } = councilClient.council
   const members: PartitionMember[] = [...facts.members()].map((member) => ({
     member: member.number,
     name: member.name,

@@ -61,7 +61,7 @@ export const cluster: MainThreadCommand<ClusterInput, ClusterStatus> = {
   run(node) {
     const own = requireCluster(node, 'cluster')
     const { facts, member } = own
-    const { leader, role, term, voters, committed, applied } = own.agreement.council
+    const { leader, role, term, voters, committed, applied } = own.councilClient.council
     return {
       cluster: own.id,
       node: node.name,
@@ -92,8 +92,8 @@ function voterName({ facts }: Cluster, seat: number): string {
   return member?.name ?? `voter ${seat}`
 }
 
-function leaseLeftMs({ vigil, mayAct }: Cluster, nowMs: number): number {
-  const untilMs = vigil?.sentinel.lease.untilMs
+function leaseLeftMs({ monitorDriver, mayAct }: Cluster, nowMs: number): number {
+  const untilMs = monitorDriver?.failureMonitor.lease.untilMs
   return !mayAct || untilMs === undefined ? 0 : Math.max(0, Math.round(untilMs - nowMs))
 }
 

@@ -27,13 +27,13 @@ const homesLookedMax = 10_000
  * @throws {Fault} an activation fault, if `wakes` is set
  */
 export async function homeOf(
-  { office }: ThreadCoordinator,
+  { directory }: ThreadCoordinator,
   { path, wakes }: { readonly path: string; readonly wakes?: true },
   { signal }: CommandContext,
 ): Promise<Home | undefined> {
   const answer = new Promise<Home | DeadReason | undefined>((resolve) => {
-    if (wakes === true) office.awaken(path, 0, resolve)
-    else office.resolve(path, resolve)
+    if (wakes === true) directory.awaken(path, 0, resolve)
+    else directory.resolve(path, resolve)
   })
   const found = await unlessAborted(signal, answer)
   if (typeof found === 'string') throw deadLetterFault({ to: { path }, name: 'the message' }, found)
@@ -45,12 +45,12 @@ export async function homeOf(
  * @throws {Fault} `home-unsettled` and those of `homeOf`
  */
 export async function settledHome(
-  { fleet, cluster, runtime }: Node,
+  { coordinator, cluster, runtime }: Node,
   where: { readonly path: string; readonly wakes?: true },
   { signal }: Pick<CommandContext, 'signal'>,
 ): Promise<Home | undefined> {
-  if (fleet === undefined) return undefined
-  const home = homeOf(fleet, where, { signal })
+  if (coordinator === undefined) return undefined
+  const home = homeOf(coordinator, where, { signal })
   if (cluster === undefined) return await home
   const found = await within(runtime.host.clock, { ms: homeMsMax, signal }, home)
   if (found !== expired) return found
@@ -63,9 +63,9 @@ export async function settledHome(
   )
 }
 
-export function threadOf(fleet: ThreadCoordinator, { thread }: Home): ThreadLocation {
-  const location = { slot: fleet.slotOf(thread), id: thread }
-  return fleet.crew.serving.length === 0 ? { ...location, isOnly: true } : location
+export function threadOf(coordinator: ThreadCoordinator, { thread }: Home): ThreadLocation {
+  const location = { slot: coordinator.slotOf(thread), id: thread }
+  return coordinator.workerPool.serving.length === 0 ? { ...location, isOnly: true } : location
 }
 
 export function isUnknown(fault: unknown): boolean {

@@ -4,7 +4,7 @@ import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
 import type { RecordBatch, CommandRequest } from '../../rpc/command-protocol.ts'
 
 export interface RemoteCall {
-  readonly fleet: ThreadCoordinator
+  readonly coordinator: ThreadCoordinator
   readonly thread: number
   readonly name: string
   readonly input: unknown
@@ -84,6 +84,6 @@ function cancel(call: RemoteCall, id: number): void {
   send(call, { act: 'cancel', id }).catch(() => undefined)
 }
 
-function send({ fleet, thread }: RemoteCall, verb: CommandRequest): Promise<string> {
-  return fleet.call(thread, 'verb', verb)
+function send({ coordinator, thread }: RemoteCall, command: CommandRequest): Promise<string> {
+  return coordinator.call(thread, 'verb', command)
 }

@@ -108,15 +108,16 @@ export class CommandServer {
 function inThread(local: ThreadContext): CommandRunner {
   return {
     run(name, input, signal) {
-      const verb = [...adminCommands, ...probes].find((one) => one.name === name)
-      if (verb === undefined || ('answers' in verb && verb.answers !== 'once')) throw commandUnknown(name)
-      return (verb as RunnableHere).run(local, input, { signal })
+      const command = [...adminCommands, ...probes].find((one) => one.name === name)
+      if (command === undefined || ('answers' in command && command.answers !== 'once'))
+        throw commandUnknown(name)
+      return (command as RunnableHere).run(local, input, { signal })
     },
     open(name, input, signal) {
       const streams = adminCommands.filter(({ answers }) => answers === 'stream')
-      const verb = [...streams, ...streamProbes].find((one) => one.name === name)
-      if (verb === undefined) throw commandUnknown(name)
-      return (verb as StreamHere).run(local, input, { signal })
+      const command = [...streams, ...streamProbes].find((one) => one.name === name)
+      if (command === undefined) throw commandUnknown(name)
+      return (command as StreamHere).run(local, input, { signal })
     },
   }
 }

@@ -15,8 +15,8 @@ import type { AtHome, InAll, InThread } from './routing.ts'
 
 interface Execution<I, D> {
   readonly node: Node
-  readonly fleet: ThreadCoordinator
-  readonly verb: AdminCommand<I, D>
+  readonly coordinator: ThreadCoordinator
+  readonly command: AdminCommand<I, D>
   readonly input: I
   readonly context: CommandContext
 }
@@ -37,18 +37,18 @@ export interface Incomplete {
  */
 export function executeOnNode<I, D>(
   node: Node,
-  verb: AdminCommand<I, D> | MainThreadCommand<I, D>,
+  command: AdminCommand<I, D> | MainThreadCommand<I, D>,
   input: I,
   context: CommandContext,
 ): D | Promise<D> {
-  const { fleet } = node
-  if (fleet === undefined) return verb.run(node, input, context)
-  if (isMain(verb, input)) return inMain({ node, fleet, verb, input, context })
-  const where = verb.where(input)
-  const call = { node, fleet, verb, input, context }
+  const { coordinator } = node
+  if (coordinator === undefined) return command.run(node, input, context)
+  if (isMain(command, input)) return inMain({ node, coordinator, command, input, context })
+  const where = command.where(input)
+  const call = { node, coordinator, command, input, context }
   switch (where.in) {
     case 'main':
-      return verb.run(node, input, context)
+      return command.run(node, input, context)
     case 'home':
       return atHome(call, where)
     case 'thread':
@@ -60,29 +60,29 @@ export function executeOnNode<I, D>(
 
 /** A main-thread command returns `main` for every input. */
 function isMain<I, D>(
-  verb: AdminCommand<I, D> | MainThreadCommand<I, D>,
+  command: AdminCommand<I, D> | MainThreadCommand<I, D>,
   input: I,
-): verb is MainThreadCommand<I, D> {
-  return verb.where(input).in === 'main'
+): command is MainThreadCommand<I, D> {
+  return command.where(input).in === 'main'
 }
 
 /** Runs in the main thread of this node, or of the node that hosts the command's subject. */
 function inMain<I, D>(
-  call: Omit<Execution<I, D>, 'verb'> & { readonly verb: MainThreadCommand<I, D> },
+  call: Omit<Execution<I, D>, 'command'> & { readonly command: MainThreadCommand<I, D> },
 ): D | Promise<D> {
-  const { node, verb, input, context } = call
-  const subject = node.cluster === undefined ? undefined : verb.subject?.(input)
-  if (subject === undefined || context.isFar === true) return verb.run(node, input, context)
+  const { node, command, input, context } = call
+  const subject = node.cluster === undefined ? undefined : command.subject?.(input)
+  if (subject === undefined || context.isRemote === true) return command.run(node, input, context)
   return inMainOf(call, subject)
 }
 
 async function inMainOf<I, D>(
-  call: Omit<Execution<I, D>, 'verb'> & { readonly verb: MainThreadCommand<I, D> },
+  call: Omit<Execution<I, D>, 'command'> & { readonly command: MainThreadCommand<I, D> },
   path: string,
 ): Promise<D> {
-  const { node, verb, input, context } = call
+  const { node, command, input, context } = call
   const home = await settledHome(node, { path }, context)
-  if (home === undefined || !isNode(home.thread)) return await verb.run(node, input, context)
+  if (home === undefined || !isNode(home.thread)) return await command.run(node, input, context)
   return await inNode(call, home.thread)
 }
 
@@ -108,83 +108,83 @@ async function atHome<I, D>(call: Execution<I, D>, where: AtHome<D>): Promise<D>
 
 /** In a cluster, the result is tagged with its node. */
 async function askHome<I, D>(call: Execution<I, D>, where: AtHome<D>, home: Home): Promise<D> {
-  const { node, fleet, context } = call
+  const { node, coordinator, context } = call
   if (isNode(home.thread)) {
     // The actor has moved; the calling node retries the lookup.
-    if (context.isFar === true) throw actorUnknown(node, where.path)
+    if (context.isRemote === true) throw actorUnknown(node, where.path)
     return await inNode(call, home.thread)
   }
-  const part = await ask(call, threadOf(fleet, home))
+  const part = await ask(call, threadOf(coordinator, home))
   const data = where.placed?.(part) ?? part.data
-  return node.cluster === undefined || context.isFar === true ? data : locatedAt(data, node.name)
+  return node.cluster === undefined || context.isRemote === true ? data : locatedAt(data, node.name)
 }
 
 /** The remote node runs the same command, so the result has type D. */
 async function inNode<I, D>(
   {
     node,
-    fleet,
-    verb,
+    coordinator,
+    command,
     input,
     context,
-  }: Omit<Execution<I, D>, 'verb'> & { readonly verb: { readonly name: string } },
+  }: Omit<Execution<I, D>, 'command'> & { readonly command: { readonly name: string } },
   thread: number,
 ): Promise<D> {
   const name = node.cluster?.facts.member(-thread)?.name ?? String(-thread)
-  const data = await runRemote({ fleet, thread, name: verb.name, input }, context.signal)
+  const data = await runRemote({ coordinator, thread, name: command.name, input }, context.signal)
   return locatedAt(data as D, name)
 }
 
 async function inThread<I, D>(call: Execution<I, D>, where: InThread<D>): Promise<D> {
-  const { fleet } = call
-  if (where.id !== 0 && fleet.crew.member(where.id) === undefined) throw where.gone()
-  const location = { id: where.id, slot: fleet.slotOf(where.id) }
+  const { coordinator } = call
+  if (where.id !== 0 && coordinator.workerPool.member(where.id) === undefined) throw where.gone()
+  const location = { id: where.id, slot: coordinator.slotOf(where.id) }
   // `where` gives that thread the input that is meant for it.
   const part = await ask({ ...call, input: where.input as I }, location)
   return where.placed(part)
 }
 
 async function inAll<I, D>(call: Execution<I, D>, where: InAll<D>): Promise<D> {
-  const { node, verb, input, context } = call
-  const { parts, silent } = await gather(node, verb, { input, signal: context.signal })
+  const { node, command, input, context } = call
+  const { parts, silent } = await gather(node, command, { input, signal: context.signal })
   const merged = where.merge(parts)
   return silent.length === 0 ? merged : { ...merged, silent }
 }
 
 function ask<I, D>(
-  { node, verb, input, context }: Execution<I, D>,
+  { node, command, input, context }: Execution<I, D>,
   location: ThreadLocation,
 ): Promise<ThreadResult<D>> {
-  return askThread(node, { spot: location, question: verb, input }, context.signal)
+  return askThread(node, { location, question: command, input }, context.signal)
 }
 
 /** Retry if the actor has moved, or if its host was lost and the command is safe to repeat. */
 function shouldRetry<I, D>(
-  { node, fleet, verb, context }: Execution<I, D>,
+  { node, coordinator, command, context }: Execution<I, D>,
   fault: unknown,
   asked: Home,
 ): boolean {
   if (!Fault.is(fault)) return false
-  if (fault.code === 'thread-lost' || fault.code === 'node-lost') return verb.risk !== 'high'
+  if (fault.code === 'thread-lost' || fault.code === 'node-lost') return command.risk !== 'high'
   if (fault.code !== 'actor-unknown') return false
   const { cluster } = node
-  if (cluster !== undefined && context.isFar !== true)
+  if (cluster !== undefined && context.isRemote !== true)
     return (
       isNode(asked.thread) || (cluster.facts.home(asked.top)?.member ?? cluster.member) !== cluster.member
     )
-  const now = fleet.office.homes.get(asked.top)
+  const now = coordinator.directory.homes.get(asked.top)
   return now !== undefined && (now.state !== 'settled' || now.epoch !== asked.epoch)
 }
 
 /** Asks every thread for its record of a stopped actor. */
 async function queryFormerHosts<I, D>(
-  { node, fleet, verb, input, context }: Execution<I, D>,
+  { node, coordinator, command, input, context }: Execution<I, D>,
   where: AtHome<D>,
 ): Promise<ThreadResult<D>[]> {
   if (where.former === undefined) return []
   const answers = await Promise.all(
-    servingThreads(fleet).map((location) =>
-      askThread(node, { spot: location, question: verb, input }, context.signal).catch(() => undefined),
+    servingThreads(coordinator).map((location) =>
+      askThread(node, { location, question: command, input }, context.signal).catch(() => undefined),
     ),
   )
   return answers.filter((answer) => answer !== undefined)

@@ -23,19 +23,19 @@ import type { AtHome } from './routing.ts'
  */
 export function executeStream<I, R>(
   node: Node,
-  verb: StreamingAdminCommand<I, R>,
+  command: StreamingAdminCommand<I, R>,
   input: I,
   context: CommandContext,
 ): AsyncIterable<R> {
-  const { across } = verb
+  const { across } = command
   const ask = (): TargetNodes | undefined =>
-    across === undefined || context.isFar === true
+    across === undefined || context.isRemote === true
       ? undefined
-      : targetNodes(node, verb.name, { input, unasked: across.unasked(input) })
+      : targetNodes(node, command.name, { input, unasked: across.unasked(input) })
   const first = ask()
-  if (across === undefined || first === undefined) return executeStreamOnNode(node, verb, input, context)
-  const { fleet, runtime, name } = node
-  invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
+  if (across === undefined || first === undefined) return executeStreamOnNode(node, command, input, context)
+  const { coordinator, runtime, name } = node
+  invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
   const cancellation = new AbortController()
   const signal = AbortSignal.any([context.signal, cancellation.signal])
   const sources = new NodeSources<R>({
@@ -43,8 +43,8 @@ export function executeStream<I, R>(
     clock: runtime.host.clock,
     // Resolve a named node only once, so that polling does not throw after it leaves.
     asked: () => (first.isNamed ? first : (ask() ?? first)),
-    own: () => executeStreamOnNode(node, verb, input, { ...context, signal, isFar: true }),
-    far: ({ number }) => openRemote({ fleet, thread: -number, name: verb.name, input }, signal),
+    own: () => executeStreamOnNode(node, command, input, { ...context, signal, isRemote: true }),
+    remote: ({ number }) => openRemote({ coordinator, thread: -number, name: command.name, input }, signal),
   })
   return abortOnReturn(across.merge(sources, input), cancellation)
 }
@@ -52,48 +52,49 @@ export function executeStream<I, R>(
 /** Starts the command on this node, or on the node that hosts its actor. */
 export function executeStreamOnNode<I, R>(
   node: Node,
-  verb: StreamingAdminCommand<I, R>,
+  command: StreamingAdminCommand<I, R>,
   input: I,
   context: CommandContext,
 ): AsyncIterable<R> {
-  const { fleet } = node
-  const where = fleet === undefined ? undefined : verb.where(input)
-  if (fleet === undefined || where === undefined) return verb.run(node, input, context)
+  const { coordinator } = node
+  const where = coordinator === undefined ? undefined : command.where(input)
+  if (coordinator === undefined || where === undefined) return command.run(node, input, context)
   if (where.in === 'main') {
-    const subject = node.cluster === undefined || context.isFar === true ? undefined : verb.subject?.(input)
-    if (subject === undefined) return verb.run(node, input, context)
-    return inMainOf({ node, verb, input, context }, subject)
+    const subject =
+      node.cluster === undefined || context.isRemote === true ? undefined : command.subject?.(input)
+    if (subject === undefined) return command.run(node, input, context)
+    return inMainOf({ node, command, input, context }, subject)
   }
   const cancellation = new AbortController()
   const signal = AbortSignal.any([context.signal, cancellation.signal])
-  const request = { node, verb, input, signal, isFar: context.isFar === true }
+  const request = { node, command, input, signal, isRemote: context.isRemote === true }
   const records =
     where.in === 'all'
       ? where.merge(new ThreadSources(node, (location) => openSource(request, location)))
-      : streamAtHome(request, { fleet, where })
+      : streamAtHome(request, { coordinator, where })
   return abortOnReturn(records, cancellation)
 }
 
 interface MainRequest<I, R> {
   readonly node: Node
-  readonly verb: StreamingAdminCommand<I, R>
+  readonly command: StreamingAdminCommand<I, R>
   readonly input: I
   readonly context: CommandContext
 }
 
 /** Runs in the main thread of the node that hosts the actor. */
 async function* inMainOf<I, R>(
-  { node, verb, input, context }: MainRequest<I, R>,
+  { node, command, input, context }: MainRequest<I, R>,
   path: string,
 ): AsyncGenerator<R, void, void> {
-  const { fleet, cluster } = node
+  const { coordinator, cluster } = node
   const home = await settledHome(node, { path }, context)
-  if (home === undefined || fleet === undefined || !isNode(home.thread)) {
-    yield* verb.run(node, input, context)
+  if (home === undefined || coordinator === undefined || !isNode(home.thread)) {
+    yield* command.run(node, input, context)
     return
   }
   const name = cluster?.facts.member(-home.thread)?.name ?? ''
-  const batches = openRemote({ fleet, thread: home.thread, name: verb.name, input }, context.signal)
+  const batches = openRemote({ coordinator, thread: home.thread, name: command.name, input }, context.signal)
   // The remote node runs the same command, so the records have type R.
   for await (const { records } of batches)
     for (const record of records as readonly R[]) yield locatedAt(record, name)
@@ -112,13 +113,13 @@ async function* abortOnReturn<R>(
 }
 
 interface StreamHome<R> {
-  readonly fleet: ThreadCoordinator
+  readonly coordinator: ThreadCoordinator
   readonly where: Pick<AtHome<R>, 'path' | 'placed'>
 }
 
 interface HomeRequest<I, R> extends SourceRequest<I, R> {
   /** The request came from another node. */
-  readonly isFar: boolean
+  readonly isRemote: boolean
 }
 
 function streamAtHome<I, R>(request: HomeRequest<I, R>, at: StreamHome<R>): AsyncIterable<R> {
@@ -148,7 +149,7 @@ async function* followHome<I, R>(
 }
 
 async function* recordsOf<I, R>(
-  { node: { cluster, name }, isFar }: HomeRequest<I, R>,
+  { node: { cluster, name }, isRemote }: HomeRequest<I, R>,
   { where: { placed } }: StreamHome<R>,
   { batches, home }: HomeStream<R>,
 ): AsyncGenerator<R, void, void> {
@@ -156,7 +157,7 @@ async function* recordsOf<I, R>(
   for await (const { records, ...location } of batches)
     for (const data of records) {
       const record = other === undefined ? (placed?.({ ...location, data }) ?? data) : data
-      yield cluster === undefined || isFar ? record : locatedAt(record, other ?? name)
+      yield cluster === undefined || isRemote ? record : locatedAt(record, other ?? name)
     }
 }
 
@@ -167,11 +168,11 @@ interface HomeStream<R> {
 
 async function openAtHome<I, R>(
   request: HomeRequest<I, R>,
-  { fleet, where }: StreamHome<R>,
+  { coordinator, where }: StreamHome<R>,
 ): Promise<HomeStream<R> | undefined> {
   const home = await settledHome(request.node, where, request)
   if (home === undefined) return undefined
   // The actor has moved; the calling node retries the lookup.
-  if (isNode(home.thread) && request.isFar) throw actorUnknown(request.node, where.path)
-  return { home, batches: openSource(request, threadOf(fleet, home)) }
+  if (isNode(home.thread) && request.isRemote) throw actorUnknown(request.node, where.path)
+  return { home, batches: openSource(request, threadOf(coordinator, home)) }
 }

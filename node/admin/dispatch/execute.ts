@@ -17,7 +17,7 @@ export const nodesMsMax = 3_000
 
 interface Round<I, D> {
   readonly node: Node
-  readonly verb: AdminCommand<I, D> | MainThreadCommand<I, D>
+  readonly command: AdminCommand<I, D> | MainThreadCommand<I, D>
   readonly across: FanOut<I, D>
   readonly input: I
   readonly context: CommandContext
@@ -29,15 +29,15 @@ interface Round<I, D> {
  */
 export function execute<I, D>(
   node: Node,
-  verb: AdminCommand<I, D> | MainThreadCommand<I, D>,
+  command: AdminCommand<I, D> | MainThreadCommand<I, D>,
   input: I,
   context: CommandContext,
 ): D | Promise<D> {
-  const { across } = verb
-  if (across === undefined || context.isFar === true) return executeOnNode(node, verb, input, context)
-  const asked = targetNodes(node, verb.name, { input, unasked: across.unasked(input) })
-  if (asked === undefined) return executeOnNode(node, verb, input, context)
-  return inNodes({ node, verb, across, input, context }, asked)
+  const { across } = command
+  if (across === undefined || context.isRemote === true) return executeOnNode(node, command, input, context)
+  const asked = targetNodes(node, command.name, { input, unasked: across.unasked(input) })
+  if (asked === undefined) return executeOnNode(node, command, input, context)
+  return inNodes({ node, command, across, input, context }, asked)
 }
 
 type Answer<D> = NodeResult<D> | { readonly node: string; readonly silence: string }
@@ -61,24 +61,24 @@ async function inNodes<I, D>(round: Round<I, D>, { members, isOwn, isNamed }: Ta
 /** Marks a timeout; any other value is a fault code. */
 const timedOut = ''
 
-async function inOwn<I, D>({ node, verb, input, context }: Round<I, D>): Promise<Answer<D>> {
-  return { node: node.name, data: await executeOnNode(node, verb, input, { ...context, isFar: true }) }
+async function inOwn<I, D>({ node, command, input, context }: Round<I, D>): Promise<Answer<D>> {
+  return { node: node.name, data: await executeOnNode(node, command, input, { ...context, isRemote: true }) }
 }
 
 async function inMember<I, D>(round: Round<I, D>, member: Member, isNamed: boolean): Promise<Answer<D>> {
-  const { node, verb, input, context } = round
-  const { fleet, runtime } = node
-  invariant(fleet !== undefined, 'A cluster node must have a thread coordinator')
+  const { node, command, input, context } = round
+  const { coordinator, runtime } = node
+  invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
   const { signal } = context
   const cancellation = new AbortController()
-  const call = { fleet, thread: -member.number, name: verb.name, input }
+  const call = { coordinator, thread: -member.number, name: command.name, input }
   try {
     const answer = runRemote(call, AbortSignal.any([signal, cancellation.signal]))
     const data = await within(runtime.host.clock, { ms: nodesMsMax, signal }, answer)
     // The remote node runs the same command, so the result has type D.
     if (data !== expired) return { node: member.name, data: data as D }
     cancellation.abort()
-    if (isNamed) throw nodeTimedOut(member.name, verb.name, nodesMsMax)
+    if (isNamed) throw nodeTimedOut(member.name, command.name, nodesMsMax)
     return { node: member.name, silence: timedOut }
   } catch (error) {
     if (isNamed || signal.aborted || !Fault.is(error)) throw error

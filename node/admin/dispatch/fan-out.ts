@@ -42,14 +42,14 @@ export interface TargetNodes {
  */
 export function targetNodes(
   node: Node,
-  verb: string,
+  command: string,
   { input, unasked }: { readonly input: unknown; readonly unasked: DefaultTarget },
 ): TargetNodes | undefined {
   const { node: named } = Object(input) as { readonly node?: string }
   const { cluster } = node
   const wanted = named ?? (unasked === 'all' ? everyNode : node.name)
   if (cluster === undefined) {
-    if (wanted !== node.name && wanted !== everyNode) requireCluster(node, `${verb} --node ${named}`)
+    if (wanted !== node.name && wanted !== everyNode) requireCluster(node, `${command} --node ${named}`)
     return undefined
   }
   if (wanted === everyNode) {
@@ -58,11 +58,11 @@ export function targetNodes(
   }
   if (wanted === node.name)
     return named === undefined ? undefined : { members: [], isOwn: true, isNamed: true }
-  return { members: [requireMember(cluster.facts, wanted, `${verb} --node`)], isOwn: false, isNamed: true }
+  return { members: [requireMember(cluster.facts, wanted, `${command} --node`)], isOwn: false, isNamed: true }
 }
 
-export function nodeTimedOut(node: string, verb: string, ms: number): Fault {
-  return new Fault('node-silent', `Cannot run "${verb}" on node "${node}": timed out after ${ms} ms`, {
+export function nodeTimedOut(node: string, command: string, ms: number): Fault {
+  return new Fault('node-silent', `Cannot run "${command}" on node "${node}": timed out after ${ms} ms`, {
     hint: 'Check its connection with "nodes" and its status with "why NODE".',
     outcome: 'unknown',
   })

@@ -27,27 +27,27 @@ export interface Gathered<D> {
 const onlyThread: ThreadLocation = { slot: 0, id: 0, isOnly: true }
 
 /** The main thread and all workers that serve; the spare one has no actors. */
-export function servingThreads({ crew }: ThreadCoordinator): ThreadLocation[] {
-  if (crew.serving.length === 0) return [onlyThread]
-  return [{ slot: 0, id: 0 }, ...crew.serving.map(({ slot, id }) => ({ slot, id }))]
+export function servingThreads({ workerPool }: ThreadCoordinator): ThreadLocation[] {
+  if (workerPool.serving.length === 0) return [onlyThread]
+  return [{ slot: 0, id: 0 }, ...workerPool.serving.map(({ slot, id }) => ({ slot, id }))]
 }
 
 /** Queries one thread. @throws {Fault} the query's faults, `thread-lost`, `command-cancelled` */
 export async function askThread<I, D>(
   node: Node,
   {
-    spot: location,
+    location,
     question,
     input,
-  }: { readonly spot: ThreadLocation; readonly question: ThreadQuery<I, D>; readonly input: I },
+  }: { readonly location: ThreadLocation; readonly question: ThreadQuery<I, D>; readonly input: I },
   signal: AbortSignal,
 ): Promise<ThreadResult<D>> {
-  const { fleet } = node
+  const { coordinator } = node
   const data =
-    location.id === 0 || fleet === undefined
+    location.id === 0 || coordinator === undefined
       ? await question.run(node, input, { signal })
       : // The remote thread runs the same query, so the result has type D.
-        ((await runRemote({ fleet, thread: location.id, name: question.name, input }, signal)) as D)
+        ((await runRemote({ coordinator, thread: location.id, name: question.name, input }, signal)) as D)
   return { ...location, data }
 }
 
@@ -65,17 +65,13 @@ export async function gather<I, D>(
     ms = gatherMsMax,
   }: { readonly input: I; readonly signal: AbortSignal; readonly ms?: number },
 ): Promise<Gathered<D>> {
-  const { fleet } = node
+  const { coordinator } = node
   const { clock } = node.runtime.host
-  const locations = fleet === undefined ? [{ slot: 0, id: 0 }] : servingThreads(fleet)
+  const locations = coordinator === undefined ? [{ slot: 0, id: 0 }] : servingThreads(coordinator)
   const answers = await Promise.all(
     locations.map(async (location) => {
       try {
-        return await within(
-          clock,
-          { ms, signal },
-          askThread(node, { spot: location, question, input }, signal),
-        )
+        return await within(clock, { ms, signal }, askThread(node, { location, question, input }, signal))
       } catch (error) {
         if (Fault.is(error) && error.code === 'thread-lost') return expired
         throw error

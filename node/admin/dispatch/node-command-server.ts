@@ -22,8 +22,8 @@ import type { CommandRunner } from './command-server.ts'
 /** Starts serving. A member's commands are cancelled when its membership or this node's ends. */
 export function serveAdminCommands(node: Node, cluster: Cluster): void {
   const server = new NodeCommandServer(node)
-  cluster.errands.onCommand = (order, member) => server.handle(order, member)
-  const { directory } = cluster.agreement
+  cluster.peerRpc.onCommand = (order, member) => server.handle(order, member)
+  const { directory } = cluster.councilClient
   directory.watch(
     (change) => {
       if (change.type === 'member-ended') server.ended(change.member.number)
@@ -72,40 +72,44 @@ function onNode(node: Node): CommandRunner {
       if (query !== undefined) return query.run(node, input, signal)
       if (name === paths.name) return pathsOf(node, input, signal)
       if (name === tallies.name) return talliesOf(node, talliesInput(input), signal)
-      const verb = named(name, 'once')
-      const checked = checkedInput(verb, input)
+      const command = named(name, 'once')
+      const checked = checkedInput(command, input)
       // The registry erases types; `inputOf` has validated the input.
-      return executeOnNode(node, verb as unknown as MainThreadCommand<unknown, unknown>, checked, {
+      return executeOnNode(node, command as unknown as MainThreadCommand<unknown, unknown>, checked, {
         signal,
-        isFar: true,
+        isRemote: true,
       })
     },
     open(name, input, signal) {
       if (name === 'news') return nodeEvents(node, eventsProbeInput(input), signal)
-      const verb = named(name, 'stream')
-      const stream = verb as unknown as StreamingAdminCommand<unknown, unknown>
-      return executeStreamOnNode(node, stream, checkedInput(verb, input), { signal, isFar: true })
+      const command = named(name, 'stream')
+      const stream = command as unknown as StreamingAdminCommand<unknown, unknown>
+      return executeStreamOnNode(node, stream, checkedInput(command, input), { signal, isRemote: true })
     },
   }
 }
 
 function named(name: string, answers: AnyAdminCommand['answers']): AnyAdminCommand {
-  const verb = adminCommands.find((one) => one.name === name && one.answers === answers)
-  if (verb !== undefined) return verb
+  const command = adminCommands.find((one) => one.name === name && one.answers === answers)
+  if (command !== undefined) return command
   throw refused(name, 'unknown command')
 }
 
 /** @throws {Fault} `command-unknown` for local-only commands, and the faults of `inputOf` */
-function checkedInput(verb: AnyAdminCommand, given: unknown): unknown {
+function checkedInput(command: AnyAdminCommand, given: unknown): unknown {
   const known: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(Object(given) as Record<string, unknown>))
     if (value !== undefined) known[key] = value
-  const input = inputOf(verb, known)
+  const input = inputOf(command, known)
   // `inputOf` has validated the input.
   const own = input as never
-  if (verb.across !== undefined || verb.where(own).in === 'home' || verb.subject?.(own) !== undefined)
+  if (
+    command.across !== undefined ||
+    command.where(own).in === 'home' ||
+    command.subject?.(own) !== undefined
+  )
     return input
-  throw refused(verb.name, 'the command is local only')
+  throw refused(command.name, 'the command is local only')
 }
 
 async function pathsOf(node: Node, input: unknown, signal: AbortSignal): Promise<string[]> {

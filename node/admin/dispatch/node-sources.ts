@@ -13,7 +13,7 @@ export interface NodeSourceDeps<R> {
   /** The current targets. */
   asked(): TargetNodes
   own(): AsyncIterable<R>
-  far(member: Member): AsyncIterable<RemoteBatch>
+  remote(member: Member): AsyncIterable<RemoteBatch>
 }
 
 /** The local source has id 0; a remote source has its negated member number. */
@@ -30,14 +30,14 @@ export class NodeSources<R> implements Sources<R> {
   }
 
   fresh(): Source<R>[] {
-    const { name, own, far, asked } = this.#deps
+    const { name, own, remote, asked } = this.#deps
     const { isOwn, members, isNamed } = asked()
     const sources = isOwn && this.#isNew(0) ? [{ slot: 0, id: 0, batches: oneByOne(own(), name) }] : []
     const others = members.filter(({ number }) => this.#isNew(number))
     return [
       ...sources,
       ...others.map((member) => {
-        const batches = located<R>(far(member), member)
+        const batches = located<R>(remote(member), member)
         return { slot: 0, id: -member.number, batches: isNamed ? batches : untilLost(batches) }
       }),
     ]

@@ -16,7 +16,7 @@ export interface StreamQuery<I, R> {
 
 export interface SourceRequest<I, R> {
   readonly node: Node
-  readonly verb: StreamQuery<I, R>
+  readonly command: StreamQuery<I, R>
   readonly input: I
   readonly signal: AbortSignal
 }
@@ -26,12 +26,13 @@ export function openSource<I, R>(
   request: SourceRequest<I, R>,
   location: ThreadLocation,
 ): AsyncIterable<SourceBatch<R>> {
-  const { node, verb, input, signal } = request
-  const { fleet } = node
-  if (location.id === 0 || fleet === undefined) return oneByOne(verb.run(node, input, { signal }), location)
+  const { node, command, input, signal } = request
+  const { coordinator } = node
+  if (location.id === 0 || coordinator === undefined)
+    return oneByOne(command.run(node, input, { signal }), location)
   // The remote thread runs the same command, so the records have type R.
-  const far = openRemote({ fleet, thread: location.id, name: verb.name, input }, signal)
-  return placed(far as AsyncIterable<Omit<SourceBatch<R>, keyof ThreadLocation>>, location)
+  const remote = openRemote({ coordinator, thread: location.id, name: command.name, input }, signal)
+  return placed(remote as AsyncIterable<Omit<SourceBatch<R>, keyof ThreadLocation>>, location)
 }
 
 export class ThreadSources<R> implements Sources<R> {
@@ -49,8 +50,8 @@ export class ThreadSources<R> implements Sources<R> {
   }
 
   fresh(): Source<R>[] {
-    const { fleet } = this.#node
-    const locations = fleet === undefined ? [] : servingThreads(fleet)
+    const { coordinator } = this.#node
+    const locations = coordinator === undefined ? [] : servingThreads(coordinator)
     return locations.flatMap((location) => {
       if (this.#opened.has(location.id)) return []
       this.#opened.add(location.id)

@@ -35,7 +35,7 @@ export const audit: MainThreadCommand<AuditInput, AuditResult> = {
   where: () => inMain,
   across: { unasked: () => 'own', merge: auditOfNodes },
   async run(node) {
-    const counters = node.fleet === undefined ? node.audit() : await node.auditAll()
+    const counters = node.coordinator === undefined ? node.audit() : await node.auditAll()
     return { ...counters, differences: counters.differences.slice(0, differencesMax) }
   },
 }

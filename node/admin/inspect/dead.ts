@@ -129,7 +129,7 @@ async function send(local: ThreadContext, which: string, fits: readonly DeadLett
   if (which === 'all') return await sendAll(local, fits)
   const id = Number(which)
   if (!/^\d{1,15}$/.test(which))
-    throw argumentInvalid({ verb: 'dead', name: 'replay' }, which, 'an id from the list, or "all"')
+    throw argumentInvalid({ command: 'dead', name: 'replay' }, which, 'an id from the list, or "all"')
   const letter = fits.find((kept) => kept.id === id)
   if (letter === undefined) throw letterUnknown(which)
   if (!(await mayExist(local, letter.envelope.to.path))) throw actorUnknown(local, letter.envelope.to.path)

@@ -59,7 +59,7 @@ export const entities: MainThreadCommand<EntitiesInput, EntityList> = {
   where: () => inMain,
   across: { unasked: () => 'own', merge: entitiesOfNodes },
   async run(node) {
-    const { register, waiting } = node.entityKeeper
+    const { register, waiting } = node.entityManager
     const wards = await entityStats(node)
     const lines = [...register.kinds()].map((kind) => lineOf(kind, wards))
     return {
@@ -82,13 +82,17 @@ function entitiesOfNodes(parts: readonly NodeResult<EntityList>[]): EntityList {
   }
 }
 
-async function entityStats({ fleet, runtime, entityKeeper }: Node): Promise<readonly ActivationStats[]> {
-  if (fleet === undefined) return [...entityKeeper.residents.lrus()].map(activationStats)
-  const threads = [0, ...fleet.crew.serving.map(({ id }) => id)]
+async function entityStats({
+  coordinator,
+  runtime,
+  entityManager,
+}: Node): Promise<readonly ActivationStats[]> {
+  if (coordinator === undefined) return [...entityManager.activations.lrus()].map(activationStats)
+  const threads = [0, ...coordinator.workerPool.serving.map(({ id }) => id)]
   const answers = await Promise.all(
     threads.map(async (thread) => {
       try {
-        return await withTimeout(runtime.host, statsTimeoutMs, fleet.call(thread, 'wards', null))
+        return await withTimeout(runtime.host, statsTimeoutMs, coordinator.call(thread, 'wards', null))
       } catch (error) {
         if (Fault.is(error)) return []
         throw error

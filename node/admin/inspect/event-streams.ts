@@ -18,9 +18,9 @@ export function nodeEvents(
   input: EventsProbeInput,
   signal: AbortSignal,
 ): AsyncIterable<EventView> {
-  if (node.fleet === undefined) return eventsProbe.run(node, input, { signal })
+  if (node.coordinator === undefined) return eventsProbe.run(node, input, { signal })
   const sources = new ThreadSources<EventView>(node, (location) =>
-    openSource({ node, verb: eventsProbe, input, signal }, location),
+    openSource({ node, command: eventsProbe, input, signal }, location),
   )
   return interleaved(sources, { recordsOf, compare: byTime, count: Infinity })
 }
@@ -31,8 +31,8 @@ export function clusterEvents(
   input: EventsProbeInput,
   signal: AbortSignal,
 ): AsyncIterable<EventView> {
-  const { fleet, name, cluster, runtime } = node
-  if (cluster === undefined || fleet === undefined) return nodeEvents(node, input, signal)
+  const { coordinator, name, cluster, runtime } = node
+  if (cluster === undefined || coordinator === undefined) return nodeEvents(node, input, signal)
   const sources = new NodeSources<EventView>({
     name,
     clock: runtime.host.clock,
@@ -42,7 +42,8 @@ export function clusterEvents(
       isNamed: false,
     }),
     own: () => nodeEvents(node, input, signal),
-    far: ({ number }) => openRemote({ fleet, thread: -number, name: eventsProbe.name, input }, signal),
+    remote: ({ number }) =>
+      openRemote({ coordinator, thread: -number, name: eventsProbe.name, input }, signal),
   })
   return interleaved(sources, { recordsOf: recordsOfNode, compare: byTime, count: Infinity })
 }

@@ -10,11 +10,11 @@ export const listedMax = 10_000
 
 /** Counts visited actors and throws at the limit. */
 export class Scan {
-  readonly #verb: string
+  readonly #command: string
   #count = 0
 
-  constructor(verb: string) {
-    this.#verb = verb
+  constructor(command: string) {
+    this.#command = command
   }
 
   get count(): number {
@@ -27,7 +27,7 @@ export class Scan {
     if (this.#count <= scannedActorsMax) return
     throw new Fault(
       'scan-too-wide',
-      `Cannot run "${this.#verb}": it would scan more than ${scannedActorsMax} actors`,
+      `Cannot run "${this.#command}": it would scan more than ${scannedActorsMax} actors`,
       {
         hint: 'Narrow it with a path, or omit filtering and sorting.',
       },

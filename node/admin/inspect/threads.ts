@@ -65,29 +65,34 @@ export const threads: MainThreadCommand<ThreadsInput, ThreadList> = {
     }),
   },
   async run(node, _input, { signal }) {
-    const { fleet } = node
-    const asked = new Set(fleet?.crew.serving.flatMap(({ id, isReady }) => (isReady ? [id] : [])))
+    const { coordinator } = node
+    const asked = new Set(coordinator?.workerPool.serving.flatMap(({ id, isReady }) => (isReady ? [id] : [])))
     const { parts } = await gather(node, threadStatsProbe, { input: null, signal, ms: vitalsMsMax })
     const byId = new Map(parts.map(({ id, data }) => [id, data]))
     const main = mainLine(node, byId.get(0))
-    if (fleet === undefined) return { threads: [main], replaced: 0 }
-    const { members } = fleet.crew
+    if (coordinator === undefined) return { threads: [main], replaced: 0 }
+    const { members } = coordinator.workerPool
     const sorted = members.toSorted((a, b) => (a.slot || Infinity) - (b.slot || Infinity))
     const lines = sorted.map((member) => {
       const vital = byId.get(member.id)
-      return lineOf(member, { node, fleet, vital, isSilent: asked.has(member.id) && vital === undefined })
+      return lineOf(member, {
+        node,
+        coordinator,
+        vital,
+        isSilent: asked.has(member.id) && vital === undefined,
+      })
     })
-    return { threads: [main, ...lines], replaced: fleet.crew.replaced }
+    return { threads: [main, ...lines], replaced: coordinator.workerPool.replaced }
   },
 }
 
-function mainLine({ fleet, runtime }: Node, vital: ThreadStats | undefined): ThreadLine {
+function mainLine({ coordinator, runtime }: Node, vital: ThreadStats | undefined): ThreadLine {
   const { host, startedAtWallMs, guardian } = runtime
   return {
     slot: 0,
     id: 0,
     status: 'main',
-    roots: fleet?.office.homes.countOn(0) ?? guardian.childCount,
+    roots: coordinator?.directory.homes.countOn(0) ?? guardian.childCount,
     actors: vital?.actors ?? null,
     loadShare: null,
     cpuMs: null,
@@ -99,24 +104,24 @@ function mainLine({ fleet, runtime }: Node, vital: ThreadStats | undefined): Thr
 
 interface Known {
   readonly node: Node
-  readonly fleet: ThreadCoordinator
+  readonly coordinator: ThreadCoordinator
   readonly vital: ThreadStats | undefined
   /** The query timed out. */
   readonly isSilent: boolean
 }
 
-function lineOf(member: PoolWorker, { node, fleet, vital, isSilent }: Known): ThreadLine {
+function lineOf(member: PoolWorker, { node, coordinator, vital, isSilent }: Known): ThreadLine {
   const { slot, id, status, loadShare, readyMs, thread } = member
   return {
     slot: slot === 0 ? null : slot,
     id,
     status: isSilent ? 'silent' : status,
-    roots: fleet.office.homes.countOn(id),
+    roots: coordinator.directory.homes.countOn(id),
     actors: vital?.actors ?? null,
     loadShare: Math.round(loadShare * 1_000) / 1_000,
     cpuMs: Math.round(thread.usage().activeMs),
     heapMiB: vital?.heapMiB ?? null,
     readyMs: readyMs === undefined ? null : Math.round(node.runtime.host.clock.now() - readyMs),
-    replaced: fleet.crew.replacedIn.get(slot) ?? 0,
+    replaced: coordinator.workerPool.replacedIn.get(slot) ?? 0,
   }
 }

@@ -24,12 +24,12 @@ export interface WhyNode {
 /** Undefined for a name that no node has or had. */
 export function whyNode({ cluster }: Node, name: string): WhyNode | undefined {
   if (cluster === undefined) return undefined
-  const { facts, vigil } = cluster
+  const { facts, monitorDriver } = cluster
   const member = facts.memberByName(name)
   const ended = facts.ended().filter((one) => one.name === name)
   if (member === undefined && ended.length === 0) return undefined
-  const opinion = vigil?.sentinel.opinions.find((one) => one.member === member?.number)
-  const pending = vigil?.sentinel.decisions.find(({ subject }) => subject === member?.number)
+  const opinion = monitorDriver?.failureMonitor.opinions.find((one) => one.member === member?.number)
+  const pending = monitorDriver?.failureMonitor.decisions.find(({ subject }) => subject === member?.number)
   return {
     about: 'node',
     node: name,

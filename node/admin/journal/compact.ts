@@ -28,13 +28,16 @@ export async function compactJournal(
   archive: JournalAdminContext,
   { signal, progress }: CommandContext,
 ): Promise<CompactReport> {
-  const upkeep = requireMaintenance(archive, 'compact the journal')
-  return await upkeep.compact({ signal, ...(progress === undefined ? {} : { progress }) })
+  const maintenance = requireMaintenance(archive, 'compact the journal')
+  return await maintenance.compact({ signal, ...(progress === undefined ? {} : { progress }) })
 }
 
 /** @throws {Fault} `upkeep-missing` */
-export function requireMaintenance({ upkeep }: JournalAdminContext, attempt: string): JournalMaintenance {
-  if (upkeep !== undefined) return upkeep
+export function requireMaintenance(
+  { maintenance }: JournalAdminContext,
+  attempt: string,
+): JournalMaintenance {
+  if (maintenance !== undefined) return maintenance
   throw new Fault('upkeep-missing', `Cannot ${attempt}: not supported by an in-memory journal`, {
     hint: 'Start the node with --journal FOLDER to use a journal on disk.',
   })

@@ -16,7 +16,7 @@ export function journalAccess(local: JournalOwner, attempt: string): JournalAdmi
   return {
     journal: durability.journal,
     codec: durability.codec,
-    upkeep: local.journalUpkeep,
+    maintenance: local.journalUpkeep,
     clock: host.clock,
     node: local.name,
     cluster: undefined,

@@ -45,19 +45,19 @@ export async function balance(
   { over, limit, dryRun }: BalanceInput,
   signal: AbortSignal,
 ): Promise<BalanceResult> {
-  const { fleet } = node
-  if (fleet === undefined) throw noThreads(goal)
+  const { coordinator } = node
+  if (coordinator === undefined) throw noThreads(goal)
   const scanned = { input: null, signal }
   const before = await gather(node, rootLoadProbe, scanned)
   const { clock } = node.runtime.host
   await within(clock, { ms: over, signal }, new Promise<never>(() => {}))
   const after = await gather(node, rootLoadProbe, scanned)
-  const facts = factsOf(fleet, { before: before.parts, after: after.parts, nowMs: clock.now() })
+  const facts = factsOf(coordinator, { before: before.parts, after: after.parts, nowMs: clock.now() })
   const plan = planMoves(goal, facts, { movesMax: limit }).map(withReadableReason)
   const moves: BalanceMove[] = []
   for (const planned of plan) {
     // Sequential: each move pauses a root, and the command may be cancelled between moves.
-    moves.push(dryRun ? { ...planned, ...untried } : await tryMove(fleet, planned, signal))
+    moves.push(dryRun ? { ...planned, ...untried } : await tryMove(coordinator, planned, signal))
   }
   return {
     goal,
@@ -77,12 +77,12 @@ function withReadableReason(move: PlannedMove): PlannedMove {
 const untried = { outcome: 'planned', pausedMs: null, fault: null } as const
 
 async function tryMove(
-  fleet: ThreadCoordinator,
+  coordinator: ThreadCoordinator,
   planned: PlannedMove,
   signal: AbortSignal,
 ): Promise<BalanceMove> {
   try {
-    const { pausedMs } = await unlessAborted(signal, fleet.move(planned.path, planned.to))
+    const { pausedMs } = await unlessAborted(signal, coordinator.move(planned.path, planned.to))
     return { ...planned, outcome: 'moved', pausedMs: Math.round(pausedMs * 1_000) / 1_000, fault: null }
   } catch (error) {
     if (!Fault.is(error) || error.code === 'command-cancelled') throw error
@@ -104,12 +104,12 @@ interface Samples {
   readonly nowMs: number
 }
 
-function factsOf(fleet: ThreadCoordinator, { before, after, nowMs }: Samples): BalanceFacts {
-  const { homes } = fleet.office
+function factsOf(coordinator: ThreadCoordinator, { before, after, nowMs }: Samples): BalanceFacts {
+  const { homes } = coordinator.directory
   const roots = ratesOf(before, after).map((root) =>
     Object.assign({ movedMs: homes.get(root.path)?.movedMs }, root),
   )
-  const threads = fleet.crew.serving.map(({ slot, status }) => ({
+  const threads = coordinator.workerPool.serving.map(({ slot, status }) => ({
     slot,
     status: status === 'spare' ? ('up' as const) : status,
     otherShare: 0,

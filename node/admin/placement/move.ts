@@ -62,10 +62,10 @@ async function moveToThread(
   const plan = await planOf(node, { actor, thread }, signal)
   if (dryRun || plan.from === plan.to) return { ...plan, ...notMoved }
   if (plan.whyNot !== null) throw Fault.from(plan.whyNot)
-  const { fleet } = node
+  const { coordinator } = node
   // Narrows the type: `planOf` has already checked this.
-  if (fleet === undefined) throw noThreads(actor)
-  const { actors, pausedMs } = await unlessAborted(signal, fleet.move(actor, thread, timeout))
+  if (coordinator === undefined) throw noThreads(actor)
+  const { actors, pausedMs } = await unlessAborted(signal, coordinator.move(actor, thread, timeout))
   return { ...plan, ...notMoved, actors, hasMoved: true, pausedMs: Math.round(pausedMs * 1_000) / 1_000 }
 }
 
@@ -80,13 +80,13 @@ async function planOf(
   { actor, thread }: { readonly actor: string; readonly thread: number },
   signal: AbortSignal,
 ): Promise<Plan> {
-  const { fleet } = node
-  if (fleet === undefined) throw noThreads(actor)
-  const { entry } = fleet.journeys.plan(actor, thread)
-  const location = { id: entry.thread, slot: fleet.slotOf(entry.thread) }
+  const { coordinator } = node
+  if (coordinator === undefined) throw noThreads(actor)
+  const { entry } = coordinator.threadMoves.plan(actor, thread)
+  const location = { id: entry.thread, slot: coordinator.slotOf(entry.thread) }
   const { data } = await askThread(
     node,
-    { spot: location, question: preflightProbe, input: { path: actor } },
+    { location, question: preflightProbe, input: { path: actor } },
     signal,
   )
   const { flaw, ...weight } = data

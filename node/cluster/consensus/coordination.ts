@@ -4,7 +4,7 @@ import type { Lease } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { CouncilClient } from './council-client.ts'
 
 interface Membership {
-  readonly agreement: CouncilClient
+  readonly councilClient: CouncilClient
   readonly member: number
 }
 
@@ -31,25 +31,29 @@ export interface Settings {
 export function leasesOf(cluster: Membership): Leases {
   return {
     async acquire(name) {
-      const result = await cluster.agreement.proposals.order({ type: 'lease', name, member: cluster.member })
+      const result = await cluster.councilClient.proposals.order({
+        type: 'lease',
+        name,
+        member: cluster.member,
+      })
       invariant(result.type === 'leased', 'A lease command must return an epoch')
       return result.epoch
     },
     async release(name, epoch) {
-      await cluster.agreement.proposals.order({ type: 'unlease', name, member: cluster.member, epoch })
+      await cluster.councilClient.proposals.order({ type: 'unlease', name, member: cluster.member, epoch })
     },
-    get: (name) => cluster.agreement.facts.lease(name),
+    get: (name) => cluster.councilClient.facts.lease(name),
   }
 }
 
 export function settingsOf(cluster: Membership): Settings {
   return {
     async set(key, value) {
-      await cluster.agreement.proposals.order({ type: 'set', key, value })
+      await cluster.councilClient.proposals.order({ type: 'set', key, value })
     },
     async delete(key) {
-      await cluster.agreement.proposals.order({ type: 'set', key })
+      await cluster.councilClient.proposals.order({ type: 'set', key })
     },
-    get: (key) => cluster.agreement.facts.setting(key),
+    get: (key) => cluster.councilClient.facts.setting(key),
   }
 }

@@ -30,9 +30,9 @@ export class AdvertisedAddresses {
   }
 
   /** Saves the addresses whenever this node's member record changes. */
-  follow({ agreement }: Pick<Cluster, 'agreement'>, peer: PeerId): void {
-    const save = (): void => this.#save(agreement.facts.memberByPeer(peer)?.addresses ?? [])
-    agreement.directory.watch((change) => {
+  follow({ councilClient }: Pick<Cluster, 'councilClient'>, peer: PeerId): void {
+    const save = (): void => this.#save(councilClient.facts.memberByPeer(peer)?.addresses ?? [])
+    councilClient.directory.watch((change) => {
       const isOwn = change.type === 'member-joined' || change.type === 'member-changed'
       if (isOwn && change.member.peer === peer) this.#save(change.member.addresses)
     }, save)

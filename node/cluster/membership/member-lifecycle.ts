@@ -16,7 +16,7 @@ export interface MemberLifecycleDeps extends Pick<
   ClusterDeps,
   'clock' | 'random' | 'name' | 'kind' | 'labels' | 'transport' | 'definitions' | 'runtime'
 > {
-  readonly agreement: CouncilClient
+  readonly councilClient: CouncilClient
   /** Whether no peer is connected. */
   isAlone(): boolean
   /** Best-effort send of a failure-detector message. */
@@ -67,18 +67,18 @@ export class MemberLifecycle {
     return this.#deps.runtime.host.durability !== undefined
   }
 
-  get vigil(): MonitorDriver | undefined {
+  get monitorDriver(): MonitorDriver | undefined {
     return this.#monitorDriver
   }
 
   /** Whether this node holds a valid lease. */
   get mayAct(): boolean {
-    return this.#monitorDriver?.sentinel.lease.isValid === true
+    return this.#monitorDriver?.failureMonitor.lease.isValid === true
   }
 
   /** Lease expiry on the local clock; -Infinity without a valid lease. */
   get untilMs(): number {
-    return this.mayAct ? (this.#monitorDriver?.sentinel.lease.untilMs ?? -Infinity) : -Infinity
+    return this.mayAct ? (this.#monitorDriver?.failureMonitor.lease.untilMs ?? -Infinity) : -Infinity
   }
 
   /** While leaving, stopped roots keep their names so that other nodes take them over. */
@@ -159,10 +159,10 @@ export class MemberLifecycle {
   /** Publishes this node's addresses. @returns false if the update may be lost */
   async publishAddresses(): Promise<boolean> {
     if (this.#member === 0) return true
-    const { agreement, transport } = this.#deps
+    const { councilClient, transport } = this.#deps
     const command = { type: 'update', number: this.#member, addresses: transport.addresses } as const
     try {
-      await agreement.proposals.propose(command)
+      await councilClient.proposals.propose(command)
       return true
     } catch {
       // Peers use the old addresses until the next change.
@@ -172,14 +172,14 @@ export class MemberLifecycle {
 
   #become(number: number): void {
     if (this.#member === number) return
-    const { agreement, clock, random, say, note, became, leaseChanged } = this.#deps
+    const { councilClient, clock, random, say, note, became, leaseChanged } = this.#deps
     this.#member = number
     this.#monitorDriver = new MonitorDriver({
       clock,
       random: random.fork(`vigil ${number}`),
       member: number,
-      facts: () => agreement.facts,
-      council: () => agreement.council,
+      facts: () => councilClient.facts,
+      council: () => councilClient.council,
       send: say,
       leaseChanged,
       frozen: () => note('node-frozen'),
@@ -191,13 +191,13 @@ export class MemberLifecycle {
   }
 
   #makeMembership(deps: MemberLifecycleDeps): Membership {
-    const { agreement, clock, name, kind, labels, transport, isAlone } = deps
+    const { councilClient, clock, name, kind, labels, transport, isAlone } = deps
     return new Membership({
       clock,
       uid: () => this.#uid,
       isAlone,
-      numberOf: (uid) => agreement.facts.memberByUid(uid)?.number ?? 0,
-      propose: (command) => agreement.proposals.propose(command),
+      numberOf: (uid) => councilClient.facts.memberByUid(uid)?.number ?? 0,
+      propose: (command) => councilClient.proposals.propose(command),
       self: () => ({
         peer: transport.peer,
         name,
@@ -214,7 +214,7 @@ export class MemberLifecycle {
     const { subject: number } = failure
     try {
       const command = { type: 'remove', number, decision: decisionOf(failure) } as const
-      const answer = await this.#deps.agreement.proposals.propose(command)
+      const answer = await this.#deps.councilClient.proposals.propose(command)
       return answer.type === 'refused'
     } catch {
       // The removal may still commit; the next view or term will show.

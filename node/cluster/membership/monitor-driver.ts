@@ -29,7 +29,7 @@ export interface MonitorDriverDeps {
 }
 
 export class MonitorDriver {
-  readonly sentinel: FailureMonitor
+  readonly failureMonitor: FailureMonitor
   readonly #deps: MonitorDriverDeps
   readonly #codec = new FailureCodec()
   #alarm: Alarm | undefined = undefined
@@ -41,7 +41,7 @@ export class MonitorDriver {
     this.#deps = deps
     const { clock, random, member } = deps
     const leaseMs = deps.council().storeLease?.durationMs ?? leaseTimingDefault.leaseMs
-    this.sentinel = new FailureMonitor({
+    this.failureMonitor = new FailureMonitor({
       self: member,
       clock,
       random,
@@ -58,19 +58,19 @@ export class MonitorDriver {
       onDecision: (decision) => void this.#remove(decision),
     })
     this.updateView()
-    this.sentinel.start()
+    this.failureMonitor.start()
     this.#poll()
   }
 
   close(): void {
     this.#alarm?.cancel()
-    this.sentinel.close()
+    this.failureMonitor.close()
   }
 
   receive(from: number, bytes: Uint8Array): void {
     const message = this.#codec.decode(bytes)
     if (message === undefined) this.malformed++
-    else this.sentinel.receive(from, message)
+    else this.failureMonitor.receive(from, message)
     if (message?.type === 'grant') this.#deps.leaseChanged()
   }
 
@@ -83,7 +83,7 @@ export class MonitorDriver {
       name,
       isVoter: voters.has(voterIdOf(peer)),
     }))
-    this.sentinel.view({ view: facts.view, members })
+    this.failureMonitor.view({ view: facts.view, members })
   }
 
   /** Called when the leader, term or voters change. */
@@ -97,7 +97,7 @@ export class MonitorDriver {
     }
     this.#term = undefined
     const leader = [...this.#deps.facts().members()].find(({ peer }) => voterIdOf(peer) === council.leader)
-    this.sentinel.follows(leader?.number)
+    this.failureMonitor.follows(leader?.number)
   }
 
   /** A new leader makes removal decisions only after applying all earlier commits. */
@@ -112,24 +112,29 @@ export class MonitorDriver {
     }
     const council = this.#deps.council()
     if (this.#term !== term || council.role !== 'leader' || council.term !== term) return
-    this.sentinel.leads({ term, grantsBeforeMs })
+    this.failureMonitor.leads({ term, grantsBeforeMs })
   }
 
   #poll(): void {
     const { clock, council } = this.#deps
     const renewedMs = council().storeLease?.renewedMs(this.#deps.member)
     if (renewedMs !== undefined) {
-      if (renewedMs > -Infinity) this.sentinel.lease.confirmed(renewedMs)
+      if (renewedMs > -Infinity) this.failureMonitor.lease.confirmed(renewedMs)
       this.#deps.leaseChanged()
     } else if (council().role === 'leader') {
       if (this.#term === undefined) this.councilChanged()
-      this.sentinel.confirmed(Math.min(council().contactMs, clock.now()))
+      this.failureMonitor.confirmed(Math.min(council().contactMs, clock.now()))
       this.#deps.leaseChanged()
     }
     this.#alarm = clock.alarm(clock.now() + monitorPollMs, () => this.#poll())
   }
 
   async #remove(decision: FailureDecision): Promise<void> {
-    if (await this.#deps.remove(decision)) this.sentinel.refused(decision.subject)
+    if (await this.#deps.remove(decision)) this.failureMonitor.refused(decision.subject)
+  }
+
+  /** @deprecated Use `failureMonitor`. */
+  get sentinel(): FailureMonitor {
+    return this.failureMonitor
   }
 }

@@ -5,7 +5,7 @@ import type { ClusterDeps } from '../cluster-deps.ts'
 
 /** The subset of `Cluster` that load reporting needs. */
 export interface LoadReportContext {
-  readonly agreement: CouncilClient
+  readonly councilClient: CouncilClient
   /** This node's member number, or 0 if it is not a member. */
   readonly member: number
   onClosed(run: () => Promise<void>): void
@@ -14,18 +14,18 @@ export interface LoadReportContext {
 /** Reports until the cluster closes. Does nothing without `usage`. */
 export function startLoadReport(
   context: LoadReportContext,
-  { clock, fleet, usage }: Pick<ClusterDeps, 'clock' | 'fleet' | 'usage'>,
+  { clock, coordinator, usage }: Pick<ClusterDeps, 'clock' | 'coordinator' | 'usage'>,
   hosts: () => readonly string[],
 ): void {
   if (usage === undefined) return
-  const { agreement } = context
+  const { councilClient } = context
   const report = new LoadReporter({
     clock,
     usage,
-    threadShares: () => fleet.crew.serving.map(({ loadShare }) => loadShare),
+    threadShares: () => coordinator.workerPool.serving.map(({ loadShare }) => loadShare),
     hosts,
-    member: () => agreement.facts.member(context.member),
-    propose: (command) => agreement.proposals.propose(command),
+    member: () => councilClient.facts.member(context.member),
+    propose: (command) => councilClient.proposals.propose(command),
   })
   context.onClosed(async () => report.close())
 }

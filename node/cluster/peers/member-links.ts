@@ -18,8 +18,8 @@ export const frozenCallMsMax = 15_000
 
 export interface MemberLinksDeps {
   readonly clock: Clock
-  readonly station: Endpoint
-  readonly office: NodeDirectory
+  readonly endpoint: Endpoint
+  readonly directory: NodeDirectory
   facts(): ClusterFacts
   /** This node's member number, or 0 if it is not a member. */
   member(): number
@@ -59,26 +59,26 @@ export class MemberLinks {
     const living = new Map([...facts().members()].map((one) => [one.number, one]))
     for (const number of this.members) if (!living.has(number)) this.end(number)
     // Removals were missed while this node was not a member.
-    const { roads } = this.#deps.station
+    const { roads } = this.#deps.endpoint
     const led = new Set([...roads.all()].map(({ home }) => -home.thread))
     for (const number of led) if (number > 0 && number !== member() && !living.has(number)) this.end(number)
     for (const one of living.values()) this.begin(one)
   }
 
   begin(member: Member): void {
-    const { station, connectTo: talkTo } = this.#deps
+    const { endpoint, connectTo: talkTo } = this.#deps
     const own = this.#deps.member()
     if (own === 0 || member.number === own || this.#links.has(member.number)) return
     const connection = talkTo(member)
     this.#links.set(member.number, {
-      link: station.link(-member.number, connection.wire.wire, connection.bulk),
+      link: endpoint.link(-member.number, connection.wire.wire, connection.bulk),
       connection,
     })
   }
 
   /** Replaces a session that closed while both sides are alive (protocol violation or eviction). */
   lost(connection: PeerConnection): void {
-    const { clock, facts, office } = this.#deps
+    const { clock, facts, directory } = this.#deps
     const member = this.members.find((number) => this.#links.get(number)?.connection === connection)
     if (member === undefined) return
     // The old link stays registered until then, so a removal in the meantime is handled normally.
@@ -88,7 +88,7 @@ export class MemberLinks {
       this.#links.delete(member)
       this.begin(living)
       // Termination notices may have been lost with the session.
-      office.watches.observeAgain(-member)
+      directory.watches.observeAgain(-member)
     })
   }
 
@@ -102,10 +102,10 @@ export class MemberLinks {
    * here.
    */
   expireCalls(mayAct: boolean): void {
-    const { clock, station } = this.#deps
+    const { clock, endpoint } = this.#deps
     if (!mayAct && clock.now() - this.#actedMs < frozenCallMsMax) return
     this.#actedMs = clock.now()
-    if (!mayAct) for (const member of this.members) station.failPendingCalls(-member)
+    if (!mayAct) for (const member of this.members) endpoint.failPendingCalls(-member)
   }
 
   /** Drops all links after this node was removed: its member number is invalid and its view of the others is stale. */
@@ -113,7 +113,7 @@ export class MemberLinks {
     for (const [member, { connection }] of this.#links) {
       this.#links.delete(member)
       connection.end()
-      this.#deps.office.watches.parted(-member)
+      this.#deps.directory.watches.parted(-member)
     }
   }
 
@@ -123,14 +123,14 @@ export class MemberLinks {
    * @param hasLeft whether it left gracefully and is waiting for confirmation
    */
   end(member: number, hasLeft = false): void {
-    const { station, office, clock } = this.#deps
+    const { endpoint, directory, clock } = this.#deps
     const connection = this.#links.get(member)?.connection
     this.#links.delete(member)
     // Closes the link at once, so that no message released by this change follows a route to the former member.
     connection?.wire.detachLink()
-    station.threadLost(-member)
+    endpoint.threadLost(-member)
     if (hasLeft) clock.alarm(clock.now() + leaveLingerMs, () => connection?.end())
     else connection?.end()
-    office.watches.nodeLost(-member)
+    directory.watches.nodeLost(-member)
   }
 }

@@ -21,11 +21,11 @@ export interface PeerNetworkDeps extends Pick<
   ClusterDeps,
   'clock' | 'random' | 'transport' | 'cluster' | 'name' | 'guest' | 'book' | 'seeds' | 'refused'
 > {
-  readonly agreement: CouncilClient
+  readonly councilClient: CouncilClient
   uid(): string
   /** This node's member number, or 0 if it is not a member. */
   member(): number
-  vigil(): MonitorDriver | undefined
+  monitorDriver(): MonitorDriver | undefined
   groups(): GroupsApi
   /** Handles a journal replication message. */
   copies(from: number, bytes: Uint8Array): void
@@ -88,14 +88,14 @@ export class PeerNetwork {
 
   /** Sends the leader's address to connected peers that are not members yet. */
   sendLeaderHints(): void {
-    const { agreement, member } = this.#deps
-    const { leader } = agreement.council
+    const { councilClient, member } = this.#deps
+    const { leader } = councilClient.council
     if (member() === 0 || leader === undefined || leader === voterIdOf(this.#deps.transport.peer)) return
     const nonMembers = [...this.peers.connections].filter(
       (connection) => this.#numberOf(connection) === undefined,
     )
     if (nonMembers.length === 0) return
-    const leading = [...agreement.facts.members()].find(({ peer }) => voterIdOf(peer) === leader)
+    const leading = [...councilClient.facts.members()].find(({ peer }) => voterIdOf(peer) === leader)
     if (leading === undefined) return
     const hint = encodeLeaderHint(leading)
     for (const { line, wire } of nonMembers) if (line.isAttached) wire.sendControl('pointer', hint)
@@ -133,13 +133,13 @@ export class PeerNetwork {
     }
   }
 
-  #makePeers({ clock, random, transport, cluster, name, guest, uid, agreement }: PeerNetworkDeps): Peers {
+  #makePeers({ clock, random, transport, cluster, name, guest, uid, councilClient }: PeerNetworkDeps): Peers {
     return new Peers({
       clock,
       random: random.fork('peers'),
       transport,
       identity: () => ({ uid: uid(), name, cluster }),
-      admits: (peer) => !agreement.facts.isRevoked(peer),
+      admits: (peer) => !councilClient.facts.isRevoked(peer),
       handshakeCompleted: () => this.#onContact(),
       ...(guest === undefined ? {} : { guest }),
       readdressed: () => this.#deps.readdressed(),
@@ -149,7 +149,9 @@ export class PeerNetwork {
           this.#onContact()
           this.#refusers.delete(connection.peer)
           this.#relayUpgrade.attached(connection.line, stream)
-          this.#withNumber(connection, (number, vigil) => vigil.sentinel.connected(number))
+          this.#withNumber(connection, (number, monitorDriver) =>
+            monitorDriver.failureMonitor.connected(number),
+          )
         },
         detached: ({ line }) => this.#relayUpgrade.forget(line),
         dialFailed: (connection, why) => {
@@ -157,21 +159,23 @@ export class PeerNetwork {
           if (connection.line.isAttached) return
           if (why.code === 'peer-refused') this.#onRejected(connection, why)
           const how = isRefused(why) ? 'refused' : 'unreachable'
-          this.#withNumber(connection, (number, vigil) => vigil.sentinel.redialFailed(number, how))
+          this.#withNumber(connection, (number, monitorDriver) =>
+            monitorDriver.failureMonitor.redialFailed(number, how),
+          )
         },
         ended: (connection) => this.#deps.ended(connection),
         refused: (connection, code) => {
           if (code === 'peer-revoked') this.#onRejected(connection, revoked(name))
         },
         protocolViolation: (_connection, reason) => this.peers.count(reason),
-        whenApplied: (index, run) => agreement.applied.when(index, run),
+        whenApplied: (index, run) => councilClient.applied.when(index, run),
       },
     })
   }
 
   #onRejected({ peer }: PeerConnection, why: Fault): void {
-    const { agreement, transport, rejectedByMajority: outcast } = this.#deps
-    const others = [...agreement.facts.members()].filter((member) => member.peer !== transport.peer)
+    const { councilClient, transport, rejectedByMajority: outcast } = this.#deps
+    const others = [...councilClient.facts.members()].filter((member) => member.peer !== transport.peer)
     if (others.some((member) => member.peer === peer)) this.#refusers.add(peer)
     const refusers = others.filter((member) => this.#refusers.has(member.peer))
     if (refusers.length * 2 > others.length) outcast(why)
@@ -179,8 +183,9 @@ export class PeerNetwork {
 
   /** Known but unconnected nodes to dial while this node is not a member or has no leader. */
   #dialTargets(): DialTarget[] {
-    const { agreement, book, seeds, transport } = this.#deps
-    const isLost = this.#deps.member() === 0 || !agreement.isOpen || agreement.council.leader === undefined
+    const { councilClient, book, seeds, transport } = this.#deps
+    const isLost =
+      this.#deps.member() === 0 || !councilClient.isOpen || councilClient.council.leader === undefined
     if (!isLost) return []
     const connections = [...this.peers.connections].filter((connection) => connection.line.isAttached)
     const attached = new Set(connections.map(({ peer }) => peer))
@@ -193,7 +198,7 @@ export class PeerNetwork {
   }
 
   #silent(): Reconnector[] {
-    const suspected = new Set(this.#deps.vigil()?.sentinel.opinions.map(({ member }) => member))
+    const suspected = new Set(this.#deps.monitorDriver()?.failureMonitor.opinions.map(({ member }) => member))
     if (suspected.size === 0) return []
     const connections = [...this.peers.connections].filter((connection) =>
       suspected.has(this.#numberOf(connection) ?? 0),
@@ -202,9 +207,9 @@ export class PeerNetwork {
   }
 
   #dispatch(connection: PeerConnection, kind: ControlKind, bytes: Uint8Array): void {
-    const { agreement } = this.#deps
+    const { councilClient } = this.#deps
     if (kind === 'council') {
-      if (agreement.isOpen) agreement.council.receive(voterIdOf(connection.peer), bytes)
+      if (councilClient.isOpen) councilClient.council.receive(voterIdOf(connection.peer), bytes)
       return
     }
     if (kind === 'pointer') {
@@ -213,19 +218,19 @@ export class PeerNetwork {
     }
     const from = this.#numberOf(connection)
     if (from === undefined) this.peers.count('member-unknown')
-    else if (kind === 'failure') this.#deps.vigil()?.receive(from, bytes)
+    else if (kind === 'failure') this.#deps.monitorDriver()?.receive(from, bytes)
     else if (kind === 'copies') this.#deps.copies(from, bytes)
     else this.#deps.groups().receive(from, bytes)
   }
 
-  #withNumber(connection: PeerConnection, run: (number: number, vigil: MonitorDriver) => void): void {
+  #withNumber(connection: PeerConnection, run: (number: number, monitorDriver: MonitorDriver) => void): void {
     const number = this.#numberOf(connection)
-    const vigil = this.#deps.vigil()
-    if (number !== undefined && vigil !== undefined) run(number, vigil)
+    const monitorDriver = this.#deps.monitorDriver()
+    if (number !== undefined && monitorDriver !== undefined) run(number, monitorDriver)
   }
 
   #numberOf({ peer, uid }: PeerConnection): number | undefined {
-    const member = this.#deps.agreement.facts.memberByPeer(peer)
+    const member = this.#deps.councilClient.facts.memberByPeer(peer)
     return member?.uid === uid ? member.number : undefined
   }
 }

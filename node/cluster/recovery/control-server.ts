@@ -47,7 +47,7 @@ export class ControlServer {
   /** Until this is called, only the log position is served. */
   joined(cluster: Cluster): void {
     this.#cluster = cluster
-    const { directory } = cluster.agreement
+    const { directory } = cluster.councilClient
     const changed = (): void => {
       this.#placementVersion = directory.index
     }
@@ -81,7 +81,7 @@ export class ControlServer {
 
   #logPosition(): LogPosition {
     const { stored } = this.#deps
-    return { ...stored, committed: this.#cluster?.agreement.council.committed ?? stored.committed }
+    return { ...stored, committed: this.#cluster?.councilClient.council.committed ?? stored.committed }
   }
 
   #authority(cluster: Cluster, peer: string): Uint8Array {
@@ -91,9 +91,9 @@ export class ControlServer {
     return trust.authority.record()
   }
 
-  async #placement({ agreement }: Cluster): Promise<Placement> {
-    await agreement.council.read()
-    const { facts, council } = agreement
+  async #placement({ councilClient }: Cluster): Promise<Placement> {
+    await councilClient.council.read()
+    const { facts, council } = councilClient
     const members = [...facts.members()]
     const down = facts
       .ended()

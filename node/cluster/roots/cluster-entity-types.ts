@@ -6,7 +6,7 @@ import type { Definitions } from '../../definitions.ts'
 import type { EntityManager } from '../../entities/entity-manager.ts'
 
 export interface ClusterEntityTypesDeps {
-  readonly keeper: EntityManager
+  readonly entityManager: EntityManager
   readonly definitions: Definitions
   facts(): ClusterFacts
   propose(command: Command): Promise<unknown>
@@ -25,21 +25,21 @@ export class ClusterEntityTypes {
 
   /** Starts announcing local entity types, once this node is a member. */
   begin(): void {
-    const { keeper } = this.#deps
-    keeper.defined = (name) => void this.#announce(name)
-    for (const { definition } of keeper.register.kinds()) void this.#announce(definition.name)
+    const { entityManager } = this.#deps
+    entityManager.defined = (name) => void this.#announce(name)
+    for (const { definition } of entityManager.register.kinds()) void this.#announce(definition.name)
   }
 
   /** Whether the path belongs to an entity type registered on any node. */
   isEntity(path: string): boolean {
-    const { keeper, facts, definitions } = this.#deps
+    const { entityManager, facts, definitions } = this.#deps
     const [name = '', key, more] = path.split('/', 3)
     if (key === undefined || more !== undefined || path.includes('$')) return false
-    if (keeper.register.has(name)) return true
+    if (entityManager.register.has(name)) return true
     const setting = entityKey(name)
     if (setting === undefined || facts().setting(setting) === undefined) return false
     const definition = definitions.find(name)
-    if (definition !== undefined) keeper.define(definition, undefined)
+    if (definition !== undefined) entityManager.define(definition, undefined)
     return true
   }
 
@@ -52,7 +52,7 @@ export class ClusterEntityTypes {
 
   /** Whether this node can activate the entity. */
   isServed(path: string): boolean {
-    return this.isEntity(path) && this.#deps.keeper.register.find(path) !== undefined
+    return this.isEntity(path) && this.#deps.entityManager.register.find(path) !== undefined
   }
 
   async #announce(name: string): Promise<void> {

@@ -31,7 +31,7 @@ export interface ClusterSpawnRequest {
 }
 
 export interface ClusterSpawnDeps {
-  readonly fleet: ThreadCoordinator
+  readonly coordinator: ThreadCoordinator
   facts(): ClusterFacts
   member(): number
   isDraining(): boolean
@@ -58,27 +58,27 @@ export async function spawnInCluster(
 ): Promise<LocalRef> {
   const { name } = request.options
   if (request.isSingleton !== true || name === undefined) return await spawnOne(deps, request)
-  const { host } = deps.fleet.resident.station.runtime
+  const { host } = deps.coordinator.rootHost.endpoint.runtime
   return await spawnSingleton(name, { ...deps, host, spawn: () => spawnOne(deps, request) })
 }
 
 async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): Promise<LocalRef> {
-  const { fleet } = deps
+  const { coordinator } = deps
   const { definition, place, options, args, isSingleton, owner } = request
   const { name, ...rest } = options
   if (name !== undefined) checkPath(name)
   const placement = readClusterPlace(place)
   const target = placement === undefined ? deps.member() : memberFor(deps, placement, request)
-  const isJournalShared = fleet.resident.station.runtime.host.durability?.journal.isShared === true
+  const isJournalShared = coordinator.rootHost.endpoint.runtime.host.durability?.journal.isShared === true
   const onLoss = readOnLoss(request, deps.facts().member(target), isJournalShared)
   if (target !== deps.member()) {
     const { name: of, version } = definition
     const remoteRequest = { definition: of, version, name, args, options: rest, onLoss, isSingleton, owner }
-    return refAt(fleet.resident.station.runtime.host, await deps.spawnAt(target, remoteRequest))
+    return refAt(coordinator.rootHost.endpoint.runtime.host, await deps.spawnAt(target, remoteRequest))
   }
   if (deps.isDraining()) throw draining(name ?? definition.name)
   const threads = placement === undefined ? readPlace(place) : 'auto'
-  return await fleet.spawn({
+  return await coordinator.spawn({
     definition,
     name,
     wish: threads,

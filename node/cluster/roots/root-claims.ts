@@ -14,8 +14,8 @@ import type { RootSpawnRequest } from '../../threads/directory/spawn-request.ts'
 /** Maximum abandoned claims tracked. They commit within seconds or never. */
 export const claimsGivenUpMax = 10_000
 
-export interface RootClaimDeps extends Pick<ClusterDeps, 'clock' | 'random' | 'runtime' | 'fleet'> {
-  readonly agreement: CouncilClient
+export interface RootClaimDeps extends Pick<ClusterDeps, 'clock' | 'random' | 'runtime' | 'coordinator'> {
+  readonly councilClient: CouncilClient
   /** This node's member number, or 0 if it is not a member. */
   member(): number
   /** While leaving, stopped roots keep their names. */
@@ -33,22 +33,22 @@ export class RootClaims {
 
   constructor(deps: RootClaimDeps) {
     this.#deps = deps
-    const { clock, fleet, member, agreement } = deps
+    const { clock, coordinator, member, councilClient } = deps
     this.#registrar = new Registrar({
       clock,
       member,
-      propose: (command) => agreement.proposals.propose(command),
+      propose: (command) => councilClient.proposals.propose(command),
     })
     this.takeovers = new Takeovers({
       clock,
       member,
-      home: (rootPath) => agreement.facts.home(rootPath),
+      home: (rootPath) => councilClient.facts.home(rootPath),
       start: async (home) => {
         await deps.awaitRecords(home)
         // The root may have been reassigned, or this node removed, in the meantime.
-        const { epoch } = agreement.facts.home(home.top) ?? {}
+        const { epoch } = councilClient.facts.home(home.top) ?? {}
         if (epoch !== home.epoch || member() !== home.member) throw expelled(home.top)
-        return await fleet.takeOver(this.#orderOf(home))
+        return await coordinator.takeOver(this.#orderOf(home))
       },
       settled: ({ top: rootPath, epoch }) => this.#registrar.settle({ top: rootPath, epoch }),
       failed: (home, fault) => this.#takeoverFailed(home, fault),
@@ -96,14 +96,14 @@ export class RootClaims {
 
   /** The claim may have committed under this node's new member number. Release it, since the root is not started. */
   #disown({ top: rootPath, ticket, epoch }: Pick<Home, 'top' | 'ticket' | 'epoch'>): void {
-    const home = this.#deps.agreement.facts.home(rootPath)
+    const home = this.#deps.councilClient.facts.home(rootPath)
     if (home === undefined || home.epoch < epoch) this.#remember(ticket)
     else if (home.epoch === epoch && home.member === this.#deps.member())
       this.#registrar.release({ top: rootPath, epoch })
   }
 
   #abandon({ top: rootPath, ticket }: Claim): void {
-    const home = this.#deps.agreement.facts.home(rootPath)
+    const home = this.#deps.councilClient.facts.home(rootPath)
     if (home?.ticket === ticket) this.#registrar.release({ top: rootPath, epoch: home.epoch })
     else this.#remember(ticket)
   }

@@ -13,10 +13,10 @@ const backoffLimitMs = 60_000
 const failuresBeforeWarning = 5
 
 /** Voters hold the key. So does every trusted node of a cluster of up to three, which may have only one voter. */
-export function isKeyHolder({ facts, agreement }: Cluster, peer: PeerId): boolean {
+export function isKeyHolder({ facts, councilClient }: Cluster, peer: PeerId): boolean {
   const trusted = [...facts.members()].filter(isTrusted)
   if (!trusted.some((member) => member.peer === peer)) return false
-  return trusted.length <= 3 || agreement.council.voters.includes(voterIdOf(peer))
+  return trusted.length <= 3 || councilClient.council.voters.includes(voterIdOf(peer))
 }
 
 export interface AuthoritySyncDeps {

@@ -42,8 +42,8 @@ export class MessageFilters implements InboundFilter {
   }
 
   /** A node can host actors before its apps have started, so it denies untrusted nodes until their filters are set. */
-  install({ fleet, definitions }: Pick<ClusterDeps, 'fleet' | 'definitions'>): void {
-    fleet.resident.station.arrivals.filter = this
+  install({ coordinator, definitions }: Pick<ClusterDeps, 'coordinator' | 'definitions'>): void {
+    coordinator.rootHost.endpoint.arrivals.filter = this
     for (const { name, spec } of definitions.apps.values())
       if (spec.filtersMessages === true)
         this.set(name, ({ kind }) => kind === 'initial' || kind === 'trusted')

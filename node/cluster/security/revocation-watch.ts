@@ -18,7 +18,7 @@ export const revocationsEveryMs = 2_000
 export interface RevocationWatchDeps {
   readonly clock: Clock
   readonly trust: Trust
-  readonly cluster: Pick<Cluster, 'agreement' | 'member'>
+  readonly cluster: Pick<Cluster, 'councilClient' | 'member'>
   /** A failed proposal is retried at the next poll, a failed write at the next start. */
   failed(fault: unknown): void
 }
@@ -35,7 +35,7 @@ export class RevocationWatch {
   /** Starts polling immediately. */
   constructor(deps: RevocationWatchDeps) {
     this.#deps = deps
-    this.#end = deps.cluster.agreement.directory.watch(
+    this.#end = deps.cluster.councilClient.directory.watch(
       (change) => {
         if (change.type === 'peer-pardoned')
           this.#enqueue(() => deps.trust.unrevoke(ofAgreedName(change.peer)))
@@ -68,7 +68,7 @@ export class RevocationWatch {
   /** Applies pardons issued while this node was offline. */
   async #applyPardons(): Promise<void> {
     const { trust, cluster } = this.#deps
-    const { facts } = cluster.agreement
+    const { facts } = cluster.councilClient
     for (const one of (await readRevocations(trust.folder)).filter(isAgreed))
       if (!facts.isRevoked(agreedName(one))) await trust.unrevoke(one)
   }
@@ -90,7 +90,7 @@ export class RevocationWatch {
     const { reason, atMs } = revocation
     const peer = agreedName(revocation)
     const decision = { why: reason, atMs, by: cluster.member, facts: [] }
-    const answer = await cluster.agreement.proposals.propose({ type: 'revoke', peer, decision })
+    const answer = await cluster.councilClient.proposals.propose({ type: 'revoke', peer, decision })
     if (answer.type !== 'refused') await trust.agree(revocation)
   }
 }

@@ -56,7 +56,7 @@ export class TrustMaintenance {
   joined(cluster: Cluster): void {
     this.#cluster = cluster
     const { clock, trust, sharesAuthority, emit } = this.#deps
-    const { directory, proposals } = cluster.agreement
+    const { directory, proposals } = cluster.councilClient
     // A failed write leaves the previous trust state in place; the next start retries.
     const failed = (fault: unknown): void => emit('file-unkept', fault)
     const shared = new SharedTrust({
@@ -85,7 +85,7 @@ export class TrustMaintenance {
   /** Nodes that may have the authority's key, most likely first. */
   #issuers(): DialTarget[] {
     const { book, seeds, discovered } = this.#deps
-    const voters = this.#cluster?.agreement.council.voters ?? this.#deps.voters
+    const voters = this.#cluster?.councilClient.council.voters ?? this.#deps.voters
     const { voting = [], others = [] } = Object.groupBy(book.entries, ({ peer }) =>
       voters.includes(voterIdOf(peer)) ? 'voting' : 'others',
     )
@@ -94,11 +94,11 @@ export class TrustMaintenance {
 }
 
 /** Ignores changes to the trust lists. @returns a function that unsubscribes */
-function reconnectOnRenewal({ credentials }: Trust, { company }: Cluster): () => void {
+function reconnectOnRenewal({ credentials }: Trust, { peerNetwork }: Cluster): () => void {
   let last = credentials.current.certificate
   return credentials.watch(() => {
     const { certificate } = credentials.current
-    if (certificate !== last) company.certificateRenewed()
+    if (certificate !== last) peerNetwork.certificateRenewed()
     last = certificate
   })
 }

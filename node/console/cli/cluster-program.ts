@@ -9,20 +9,20 @@ import type { RenderContext } from '../shell/renderer.ts'
 import type { TrustContext } from './trust-context.ts'
 
 export interface ClusterProgramDeps extends Omit<GroupProgramDeps, 'clock'> {
-  readonly desk: TrustContext
+  readonly trustContext: TrustContext
 }
 
 export async function runClusterProgram(
   options: SessionOptions,
-  { desk, ...deps }: ClusterProgramDeps,
+  { trustContext, ...deps }: ClusterProgramDeps,
 ): Promise<ExitCode> {
-  const passphraseFile = options.input.passphraseFile ?? desk.passphraseFile
+  const passphraseFile = options.input.passphraseFile ?? trustContext.passphraseFile
   const group = {
     name: 'cluster',
     operands: 'DIR …',
     tasks: clusterTasks,
     perform: (task: ClusterTask, input: Readonly<Record<string, unknown>>, surface: RenderContext) =>
-      task.show({ ...desk, passphraseFile }, input, surface),
+      task.show({ ...trustContext, passphraseFile }, input, surface),
   }
-  return await new GroupProgram(group, options, { ...deps, clock: desk.clock }).run()
+  return await new GroupProgram(group, options, { ...deps, clock: trustContext.clock }).run()
 }

@@ -13,7 +13,11 @@ import type { RenderContext } from '../shell/renderer.ts'
 import type { TrustContext } from './trust-context.ts'
 
 export interface ClusterTask extends GroupTask {
-  show(desk: TrustContext, input: Readonly<Record<string, unknown>>, surface: RenderContext): Promise<Outcome>
+  show(
+    trustContext: TrustContext,
+    input: Readonly<Record<string, unknown>>,
+    surface: RenderContext,
+  ): Promise<Outcome>
 }
 
 export const clusterTasks: readonly ClusterTask[] = [
@@ -39,14 +43,14 @@ function bound<I extends FolderInput, D>(task: TrustTask<I, D>): ClusterTask {
     command: name,
     parameters: { ...folder, ...parameters },
     examples: examples.map((example) => `troupe ${example}`),
-    show: (desk, input, surface) => {
+    show: (trustContext, input, surface) => {
       const command = {
         name,
         print: (data: unknown, style: RenderContext['style']) => task.print(data as D, style),
         isNo: (data: unknown) => task.isNo?.(data as D) ?? false,
       }
       const given = { ...input, folder: resolve(String(input['folder'])) } as unknown as I
-      return renderResult({ command, run: () => task.run(desk, given) }, surface)
+      return renderResult({ command, run: () => task.run(trustContext, given) }, surface)
     },
   }
 }

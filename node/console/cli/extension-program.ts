@@ -29,24 +29,27 @@ export interface ExtensionCommand<I, D> extends Signature<I> {
 }
 
 /** Binds a task to its view. `--json` bypasses the view. */
-export function extensionTask<I, D>(verb: ExtensionCommand<I, D>, view: View<D>): ExtensionTask {
-  const { name, examples } = verb
+export function extensionTask<I, D>(command: ExtensionCommand<I, D>, view: View<D>): ExtensionTask {
+  const { name, examples } = command
   return {
-    ...verb,
+    ...command,
     name: `troupe ${name}`,
     command: name,
     examples: examples.map((example) => `troupe ${example}`),
     show: (input, surface) => {
       // The casts are safe: `run` receives validated input, and the view receives the result of `run`.
-      const command = {
+      const rendered = {
         name,
         print: (data: unknown, style: Style) => view.print(data as D, style),
         isNo: (data: unknown) => view.isNo?.(data as D) ?? false,
       }
-      const run = (context: CommandContext): Promise<D> => verb.run(input as I, context, surface)
+      const run = (context: CommandContext): Promise<D> => command.run(input as I, context, surface)
       // Wait for the task even after cancellation: it may have child processes to stop.
       const patient = { ...surface, signal: new AbortController().signal }
-      return renderResult({ command, run: (context) => run({ ...context, signal: surface.signal }) }, patient)
+      return renderResult(
+        { command: rendered, run: (context) => run({ ...context, signal: surface.signal }) },
+        patient,
+      )
     },
   }
 }

@@ -143,8 +143,8 @@ const acceptSignature: Signature<Readonly<Record<string, never>>> = {
 const accept: Task = answer(
   acceptSignature,
   async ({ archive }): Promise<Accepted> => {
-    const findings = archive.upkeep.findings.filter(({ isDamage }) => isDamage)
-    await archive.upkeep.acceptLoss()
+    const findings = archive.maintenance.findings.filter(({ isDamage }) => isDamage)
+    await archive.maintenance.acceptLoss()
     return { accepted: findings.length, findings }
   },
   {

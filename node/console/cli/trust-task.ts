@@ -10,5 +10,5 @@ export interface FolderInput extends KeyInput {
 
 /** Declares only the parameters beyond `FolderInput`. */
 export interface TrustTask<I, D> extends Signature<Omit<I, keyof FolderInput>>, View<D> {
-  run(desk: TrustContext, input: I): Promise<D>
+  run(trustContext: TrustContext, input: I): Promise<D>
 }

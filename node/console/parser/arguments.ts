@@ -147,7 +147,7 @@ class ArgumentParser implements ParsedArguments {
     else if (this.values[name] === undefined) this.values[name] = value
     else
       throw argumentInvalid(
-        { verb: this.#signature.name, name: `--${optionName(name)}` },
+        { command: this.#signature.name, name: `--${optionName(name)}` },
         'given twice',
         'given once',
         'Pass the option only once.',
@@ -186,7 +186,7 @@ class ArgumentParser implements ParsedArguments {
 }
 
 /** Reads one word. */
-async function valueOf(verb: string, [name, parameter]: Named, text: string): Promise<unknown> {
+async function valueOf(command: string, [name, parameter]: Named, text: string): Promise<unknown> {
   switch (parameter.kind) {
     case 'payload':
       return literal(text)
@@ -198,9 +198,9 @@ async function valueOf(verb: string, [name, parameter]: Named, text: string): Pr
       return text.trim() === '' || Number.isNaN(Number(text)) ? text : Number(text)
     case 'count':
       if (/^-?\d+$/.test(text)) return Number(text)
-      throw argumentInvalid({ verb, name }, text, 'a whole number')
+      throw argumentInvalid({ command, name }, text, 'a whole number')
     case 'duration':
-      return duration(verb, name, text)
+      return duration(command, name, text)
     case 'flag':
       return text === 'true' ? true : text === 'false' ? false : text
     default:
@@ -212,12 +212,12 @@ async function unquoted(text: string): Promise<string> {
   return /^["']/.test(text) ? String(await literal(text)) : text
 }
 
-function duration(verb: string, name: string, text: string): number {
+function duration(command: string, name: string, text: string): number {
   const ms = parseDuration(text)
   if (ms !== undefined) return ms
   const isNumber = /^\d+(?:\.\d+)?$/.test(text)
   throw argumentInvalid(
-    { verb, name },
+    { command, name },
     text,
     'a duration with a unit',
     isNumber

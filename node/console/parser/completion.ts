@@ -139,20 +139,20 @@ async function valuesFor(
 /** Paths of live actors, in whatever thread and node. */
 async function pathsFrom(node: Node, word: string): Promise<string[]> {
   const input = { start: word, limit: offeredMax }
-  if (node.fleet === undefined) return paths.run(node, input)
+  if (node.coordinator === undefined) return paths.run(node, input)
   const signal = new AbortController().signal
-  const [{ parts }, far] = await Promise.all([
+  const [{ parts }, remote] = await Promise.all([
     gather(node, paths, { input, signal, ms: offerMsMax }),
     remotePaths(node, word),
   ])
-  const found = [...parts.flatMap(({ data }) => data), ...far]
+  const found = [...parts.flatMap(({ data }) => data), ...remote]
   return [...new Set(found)].toSorted().slice(0, offeredMax)
 }
 
 async function messagesOf(node: Node, path: string): Promise<readonly string[]> {
   const here = node.runtime.cellAt(path)
-  if (here !== undefined || node.fleet === undefined) return here?.definition.messages() ?? []
-  const name = node.fleet.office.homes.get(path)?.order.definition
+  if (here !== undefined || node.coordinator === undefined) return here?.definition.messages() ?? []
+  const name = node.coordinator.directory.homes.get(path)?.order.definition
   // All threads share the same definitions, so a root needs no remote call.
   if (name !== undefined) return node.definitions.find(name)?.messages() ?? []
   const { clock } = node.runtime.host

@@ -46,13 +46,13 @@ function membersFor({ cluster }: Node, word: string): Member[] {
   return others.length > askedMax ? [] : others.filter((member) => member !== undefined)
 }
 
-async function pathsIn({ fleet, runtime }: Node, { number }: Member, word: string): Promise<string[]> {
-  if (fleet === undefined) return []
+async function pathsIn({ coordinator, runtime }: Node, { number }: Member, word: string): Promise<string[]> {
+  if (coordinator === undefined) return []
   const cancellation = new AbortController()
   const { signal } = cancellation
   const input = { start: word, limit: offersMax }
   try {
-    const asked = runRemote({ fleet, thread: -number, name: paths.name, input }, signal)
+    const asked = runRemote({ coordinator, thread: -number, name: paths.name, input }, signal)
     const answer = await within(runtime.host.clock, { ms: offerMsMax, signal }, asked)
     if (answer === expired) cancellation.abort()
     return Array.isArray(answer) ? answer.filter((path) => typeof path === 'string') : []

@@ -16,8 +16,8 @@ export function banner(node: Node, version: string, style: Style): string {
 }
 
 /** `, 2 threads`. */
-function threadsText({ fleet }: Node): string {
-  const count = fleet?.crew.serving.length ?? 0
+function threadsText({ coordinator }: Node): string {
+  const count = coordinator?.workerPool.serving.length ?? 0
   return count === 0 ? '' : `, ${count} thread${count === 1 ? '' : 's'}`
 }
 

@@ -8,7 +8,7 @@ export interface JournalAdminContext {
   readonly journal: Journal
   readonly codec: CommitCodec
   /** Undefined for journals without maintenance, such as the in-memory one. */
-  readonly upkeep: JournalMaintenance | undefined
+  readonly maintenance: JournalMaintenance | undefined
   readonly clock: Clock
   readonly node: string | undefined
   readonly cluster: string | undefined

@@ -31,7 +31,7 @@ export interface OfflineRequest {
 }
 
 export interface OfflineJournal extends JournalAdminContext {
-  readonly upkeep: DiskJournal
+  readonly maintenance: DiskJournal
   close(): Promise<void>
 }
 
@@ -51,7 +51,7 @@ export async function openOfflineJournal(
   return {
     journal,
     codec: new BodyCodec(toRef),
-    upkeep: journal,
+    maintenance: journal,
     clock,
     node: identity.node,
     cluster: identity.cluster,

@@ -30,8 +30,8 @@ export async function verifyJournal(
   { signal, progress }: ProgressOptions,
 ): Promise<Verified> {
   const { tip } = archive.journal
-  const all = archive.upkeep === undefined ? tip : tip * 2
-  const files = await archive.upkeep?.verify({
+  const all = archive.maintenance === undefined ? tip : tip * 2
+  const files = await archive.maintenance?.verify({
     signal,
     progress: (done, most) => progress?.(most === 0 ? 0 : (done / most) * tip, all),
   })

@@ -15,7 +15,7 @@ export interface CarriedAsk {
 }
 
 export class CarriedAsks {
-  readonly #station: Endpoint
+  readonly #endpoint: Endpoint
   readonly #border: IdTranslator
   /** The target node, as a negative number. */
   readonly #node: number
@@ -23,15 +23,15 @@ export class CarriedAsks {
   readonly #own: number[] = []
   readonly #proxied: number[] = []
 
-  constructor(station: Endpoint, border: IdTranslator, node: number) {
-    this.#station = station
+  constructor(endpoint: Endpoint, border: IdTranslator, node: number) {
+    this.#endpoint = endpoint
     this.#border = border
     this.#node = node
   }
 
   /** Registers the target as the expected responder and returns the wire form. */
   take(origin: Origin): CarriedAsk {
-    const { replies, thread, runtime } = this.#station
+    const { replies, thread, runtime } = this.#endpoint
     const nowMs = runtime.host.clock.now()
     if (!(origin instanceof RemoteOrigin)) {
       // Timers are handled separately, so a non-remote origin is a local ask.
@@ -56,7 +56,7 @@ export class CarriedAsks {
 
   /** Rolls back after an aborted move. */
   rollBack(): void {
-    const { replies, thread } = this.#station
+    const { replies, thread } = this.#endpoint
     for (const id of this.#own) replies.sentTo(id, thread)
     for (const id of this.#proxied) replies.delete(id)
   }

@@ -28,7 +28,7 @@ import type { Origin } from '../../../runtime/messaging/envelope.ts'
 export const moveReservationsMax = 4_096
 
 export interface InboundMovesDeps {
-  readonly fleet: ThreadCoordinator
+  readonly coordinator: ThreadCoordinator
   readonly definitions: Definitions
   facts(): ClusterFacts
   /** This node's member number. */
@@ -134,24 +134,24 @@ export class InboundMoves {
     { arrival, ownAsks }: NonNullable<Reservation['cargo']>,
     home: Home,
   ): void {
-    const { fleet, definitions, failpoint, landed } = this.#deps
-    const { resident, office } = fleet
+    const { coordinator, definitions, failpoint, landed } = this.#deps
+    const { rootHost, directory } = coordinator
     const { order, thread } = reservation.booking
     this.#remove(reservation)
     const epoch = home.epoch * threadEpochs
     // Respawns use the locally loaded version.
     const { version } = definitions.get(order.definition)
-    const entry = office.homes.claim({ ...order, version, epoch }, 0)
+    const entry = directory.homes.claim({ ...order, version, epoch }, 0)
     entry.restart = order.options.restart ?? entry.restart
     entry.hasStarted = true
-    for (const id of ownAsks) resident.station.replies.sentTo(id, 0)
+    for (const id of ownAsks) rootHost.endpoint.replies.sentTo(id, 0)
     const begin = (): void => {
       // This also delivers local messages that were waiting for a route.
       arrival.show()
-      resident.adopt(arrival.root, entry.home)
+      rootHost.adopt(arrival.root, entry.home)
       arrival.activate()
       entry.settle()
-      for (const path of capturedPaths(arrival.captured)) office.watches.reobserve(path)
+      for (const path of capturedPaths(arrival.captured)) directory.watches.reobserve(path)
       failpoint?.('activated', home.top)
       landed(entry, arrival.root, thread)
     }
@@ -161,8 +161,8 @@ export class InboundMoves {
 
   /** Lookups wait until the journal is claimed. If the claim fails, the root is respawned from the local records. */
   async #takeRecordsOver(entry: HomeEntry, arrival: RestoredSubtree, begin: () => void): Promise<void> {
-    const { office, resident } = this.#deps.fleet
-    const isOurs = (): boolean => office.homes.get(entry.top) === entry
+    const { directory, rootHost } = this.#deps.coordinator
+    const isOurs = (): boolean => directory.homes.get(entry.top) === entry
     try {
       await arrival.claimJournals()
       // This node may have been removed meanwhile.
@@ -172,10 +172,10 @@ export class InboundMoves {
       arrival.dispose()
       if (!isOurs()) return
       try {
-        await resident.spawn({ ...entry.order, epoch: entry.epoch })
+        await rootHost.spawn({ ...entry.order, epoch: entry.epoch })
       } catch (error) {
         const fault = Fault.wrap(error, 'start-failed', `Cannot restore "${entry.top}"`)
-        office.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
+        directory.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
       }
     }
   }
@@ -184,8 +184,8 @@ export class InboundMoves {
     reservation: Reservation,
     { epoch, crate: serialized }: { epoch: number; crate: Omit<TransferRequest, 'id' | 'epoch'> },
   ): void {
-    const { resident } = this.#deps.fleet
-    const { host, guardian } = resident.station.runtime
+    const { rootHost } = this.#deps.coordinator
+    const { host, guardian } = rootHost.endpoint.runtime
     const { path } = reservation.booking.order
     const captured = validateCapture(
       deserializeSubtree(serialized, (at) => refAt(host, at)),
@@ -201,25 +201,25 @@ export class InboundMoves {
     if (host.durability === undefined && captured.cells.some(({ durable }) => durable !== undefined))
       throw journalMissing(path)
     const ownAsks: number[] = []
-    const context = restoreContextOf(resident, (data) => this.#originOf(data, reservation.source, ownAsks))
+    const context = restoreContextOf(rootHost, (data) => this.#originOf(data, reservation.source, ownAsks))
     const arrival = restore(host, guardian, captured, context)
     arrival.hide()
     reservation.cargo = { epoch, arrival, ownAsks }
   }
 
   #originOf(data: unknown, source: number, ownAsks: number[]): Origin {
-    const { fleet } = this.#deps
-    const { station } = fleet.resident
+    const { coordinator } = this.#deps
+    const { endpoint } = coordinator.rootHost
     // Produced by `CarriedAsks` and checked by `validateCapture`.
     const { id, remainingMs, ...beside } = data as CarriedAsk
-    const { replyTo = -source, chain = [] } = fleet.border.extensionIn(beside, -source)
-    if (replyTo === station.thread) ownAsks.push(id)
-    const dueMs = station.runtime.host.clock.now() + remainingMs
-    return station.askers.originOf({ thread: replyTo, id, dueMs, chain })
+    const { replyTo = -source, chain = [] } = coordinator.border.extensionIn(beside, -source)
+    if (replyTo === endpoint.thread) ownAsks.push(id)
+    const dueMs = endpoint.runtime.host.clock.now() + remainingMs
+    return endpoint.askers.originOf({ thread: replyTo, id, dueMs, chain })
   }
 
   #validate({ order: { path }, actors, definitions }: ReserveRequest): Fault | undefined {
-    const { facts, member, isLeaving, definitions: loaded, fleet } = this.#deps
+    const { facts, member, isLeaving, definitions: loaded, coordinator } = this.#deps
     const own = facts().member(member())
     const attempt = `Cannot move "${path}" to node "${own?.name ?? ''}"`
     if (own?.status !== 'up' || isLeaving())
@@ -234,7 +234,7 @@ export class InboundMoves {
           hint: 'Wait for some to finish.',
         },
       )
-    const { totals } = fleet.resident.station.runtime.host
+    const { totals } = coordinator.rootHost.endpoint.runtime.host
     if (totals.actors + this.#actors + actors > actorsMax)
       return new Fault('actors-full', `${attempt}: ${totals.actors} of ${actorsMax} actors live there`, {
         hint: 'Move it to another node.',
@@ -243,7 +243,7 @@ export class InboundMoves {
     const missing = definitions.find((one) => !isHosted(one, hosts, loaded))
     if (missing !== undefined) return unhosted(attempt, missing)
     const isDurable = definitions.some((one) => loaded.find(definitionName(one))?.isDurable === true)
-    return isDurable && fleet.resident.station.runtime.host.durability === undefined
+    return isDurable && coordinator.rootHost.endpoint.runtime.host.durability === undefined
       ? journalMissing(path)
       : undefined
   }

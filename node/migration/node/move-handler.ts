@@ -22,12 +22,12 @@ import type { AnonymousRoot } from '../../../runtime/cluster/placement/drain-pla
 /** Maximum anonymous roots in one response. */
 export const namelessMax = 10_000
 
-export interface MoveHandlerDeps extends Pick<ClusterDeps, 'fleet' | 'definitions'> {
-  readonly agreement: CouncilClient
+export interface MoveHandlerDeps extends Pick<ClusterDeps, 'coordinator' | 'definitions'> {
+  readonly councilClient: CouncilClient
   readonly inbound: InboundMoves
   readonly requests: MoveRequests
   readonly handoff: ThreadHandoff
-  freight(): JournalTransfer | undefined
+  journalTransfer(): JournalTransfer | undefined
 }
 
 export class MoveHandler {
@@ -36,7 +36,7 @@ export class MoveHandler {
 
   constructor(deps: MoveHandlerDeps) {
     this.#deps = deps
-    const { inbound, requests, fleet, freight } = deps
+    const { inbound, requests, coordinator, journalTransfer } = deps
     this.methods = rpcTable({
       'move-book': rpcMethod('any', parseReserveRequest, (request, member) =>
         inbound.reserve(member, request),
@@ -50,9 +50,13 @@ export class MoveHandler {
       'move-return': rpcMethod('any', parseTexts, (definitions) => this.#checkDowngrade(definitions)),
       'move-landed': rpcMethod('any', textInput, (rootPath) => this.#awaitHandoff(rootPath)),
       // These concern roots that the caller does not own.
-      'move-talk': rpcMethod('trusted', parseSampleMs, (ms) => sampleTraffic(fleet, ms)),
+      'move-talk': rpcMethod('trusted', parseSampleMs, (ms) => sampleTraffic(coordinator, ms)),
       'move-nameless': rpcMethod('trusted', anyInput, () => this.nameless()),
-      'move-trace': rpcMethod('trusted', parseTexts, (rootPaths) => freight()?.traces(rootPaths) ?? []),
+      'move-trace': rpcMethod(
+        'trusted',
+        parseTexts,
+        (rootPaths) => journalTransfer()?.traces(rootPaths) ?? [],
+      ),
       'move-bequeath': rpcMethod(
         'trusted',
         (input) => parseTexts([input].flat()),
@@ -74,11 +78,11 @@ export class MoveHandler {
 
   /** Lists the local anonymous roots that are not registered with the council. */
   nameless(): AnonymousRoot[] {
-    const { fleet, agreement } = this.#deps
-    return [...fleet.office.homes.entries()]
+    const { coordinator, councilClient } = this.#deps
+    return [...coordinator.directory.homes.entries()]
       .filter(
         ({ top: rootPath, order }) =>
-          order.number !== undefined && agreement.facts.home(rootPath) === undefined,
+          order.number !== undefined && councilClient.facts.home(rootPath) === undefined,
       )
       .slice(0, namelessMax)
       .map(({ top: rootPath, order }) => ({
@@ -90,9 +94,9 @@ export class MoveHandler {
 
   /** Sends records only to their owner according to the council. */
   async #sendRecords(keys: readonly string[], member: number): Promise<null> {
-    const { agreement, freight } = this.#deps
-    const isCurrent = await new Promise<boolean>((resolve) => agreement.applied.catchUp(resolve))
-    const transfer = freight()
+    const { councilClient, journalTransfer } = this.#deps
+    const isCurrent = await new Promise<boolean>((resolve) => councilClient.applied.catchUp(resolve))
+    const transfer = journalTransfer()
     if (!isCurrent || transfer === undefined) throw notOwnerFault(keys.join(', '))
     await transfer.bequeath(keys, member)
     return null
@@ -107,7 +111,7 @@ export class MoveHandler {
 
   /** Resolves once an incoming root reaches its final thread, or with the fault that prevented it. */
   async #awaitHandoff(rootPath: string): Promise<FaultRecord | null> {
-    await new Promise<void>((resolve) => this.#deps.agreement.applied.catchUp(() => resolve()))
+    await new Promise<void>((resolve) => this.#deps.councilClient.applied.catchUp(() => resolve()))
     return (await this.#deps.handoff.ended(rootPath))?.toJSON() ?? null
   }
 }

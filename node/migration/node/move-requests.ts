@@ -47,7 +47,7 @@ export interface MoveRequestsDeps extends OutboundMovesDeps, Pick<ClusterDeps, '
   facts(): ClusterFacts
   /** This node's member number. */
   member(): number
-  freight(): JournalTransfer | undefined
+  journalTransfer(): JournalTransfer | undefined
   /** Resolves once the root reaches its final thread on the target, or with the fault that prevented it. */
   landed(member: number, rootPath: string): Promise<FaultRecord | null>
   /** Asks a member whether it could downgrade to these definitions. */
@@ -80,7 +80,7 @@ export class MoveRequests {
 
   /** @throws {Fault} `actor-unknown` `node-unknown` */
   async plan({ path, node, isWeighed }: MoveRequest): Promise<MovePlan> {
-    const entry = this.#deps.fleet.journeys.movable(path)
+    const entry = this.#deps.coordinator.threadMoves.movable(path)
     const target = this.#targetOf(path, node)
     const survey = await this.#preflight(entry, isWeighed)
     const { actors, messages, bytes, definitions } = survey
@@ -105,14 +105,14 @@ export class MoveRequests {
     { path, node, thread, deadlineMs }: MoveRequest,
     tracker: MoveTracker,
   ): Promise<NodeMoveResult> {
-    const { fleet, clock, landed } = this.#deps
-    const entry = fleet.journeys.movable(path)
+    const { coordinator, clock, landed } = this.#deps
+    const entry = coordinator.threadMoves.movable(path)
     const target = this.#targetOf(path, node)
     const own = this.#own
     const ends = { path, from: own?.name ?? '', to: target.name }
     if (target.number === own?.number) {
       const startMs = clock.now()
-      const { actors } = thread === null ? { actors: 0 } : await fleet.move(path, thread, deadlineMs)
+      const { actors } = thread === null ? { actors: 0 } : await coordinator.move(path, thread, deadlineMs)
       const pausedMs = actors === 0 ? 0 : clock.now() - startMs
       return { ...ends, actors, bytes: 0, pausedMs, stranded: null }
     }
@@ -125,11 +125,11 @@ export class MoveRequests {
   }
 
   #preflight(entry: HomeEntry, isWeighed: boolean): Promise<PreflightReport> {
-    return this.#deps.fleet.call(entry.thread, 'survey', { path: entry.top, isWeighed })
+    return this.#deps.coordinator.call(entry.thread, 'survey', { path: entry.top, isWeighed })
   }
 
   #validate(entry: HomeEntry, target: Member, survey: PreflightReport): Fault | undefined {
-    const hasFreight = this.#deps.freight() !== undefined
+    const hasFreight = this.#deps.journalTransfer() !== undefined
     const { top: path, isEntity } = entry
     const { definitions: loaded } = this.#deps
     return checkNodeMove({ path, isEntity, own: this.#own, target, survey, loaded, hasFreight })

@@ -29,9 +29,9 @@ export const movesAtOnceDefault = 16
 
 export interface NodeMovesDeps extends Pick<
   ClusterDeps,
-  'fleet' | 'definitions' | 'clock' | 'usage' | 'failpoint'
+  'coordinator' | 'definitions' | 'clock' | 'usage' | 'failpoint'
 > {
-  readonly agreement: CouncilClient
+  readonly councilClient: CouncilClient
   member(): number
   isLeaving(): boolean
 }
@@ -67,33 +67,33 @@ export type MoveEnd = { readonly path: string } & (
 
 export class NodeMoves {
   /** Transfers journal records. Durable actors cannot move while this is unset. */
-  freight: JournalTransfer | undefined = undefined
+  journalTransfer: JournalTransfer | undefined = undefined
   readonly #deps: NodeMovesDeps
   readonly #inbound: InboundMoves
   readonly #requests: MoveRequests
   readonly #handoff: ThreadHandoff
   /** Handles move RPCs from other nodes. */
-  readonly desk: MoveHandler
+  readonly handler: MoveHandler
   #lastRequestId = 0
   #isClosed = false
 
   constructor(deps: NodeMovesDeps) {
     this.#deps = deps
-    const { agreement, fleet } = deps
+    const { councilClient, coordinator } = deps
     this.#handoff = new ThreadHandoff(deps)
     this.#inbound = new InboundMoves({
       ...deps,
-      facts: () => agreement.facts,
+      facts: () => councilClient.facts,
       landed: (entry, root, thread) => this.#handoff.handOff(entry, root, thread),
     })
     this.#requests = new MoveRequests({
       ...deps,
-      facts: () => agreement.facts,
-      propose: (command) => agreement.proposals.propose(command),
+      facts: () => councilClient.facts,
+      propose: (command) => councilClient.proposals.propose(command),
       isClosed: () => this.#isClosed,
-      freight: () => this.freight,
+      journalTransfer: () => this.journalTransfer,
       claim: async (entry) => {
-        const epoch = await (fleet.office.beyond?.claim(entry.order) ?? 0)
+        const epoch = await (coordinator.directory.clusterDirectory?.claim(entry.order) ?? 0)
         entry.claimed = epoch / threadEpochs
         return entry.claimed
       },
@@ -110,15 +110,15 @@ export class NodeMoves {
             Fault.wrap(error, 'node-lost', 'Cannot check whether the move is reversible').toJSON(),
         ),
     })
-    this.desk = new MoveHandler({
+    this.handler = new MoveHandler({
       ...deps,
       inbound: this.#inbound,
       requests: this.#requests,
       handoff: this.#handoff,
-      freight: () => this.freight,
+      journalTransfer: () => this.journalTransfer,
     })
     // Must be the first listener, so that lookups triggered by the change find the root.
-    agreement.directory.watch(
+    councilClient.directory.watch(
       (change) => {
         if (change.type === 'home-changed') this.#inbound.homeChanged(change.top)
         else if (change.type === 'member-ended') this.#inbound.recheckAll()
@@ -196,12 +196,12 @@ export class NodeMoves {
 
   /** Samples message traffic on all trusted members, by member number. Unresponsive members are omitted. */
   async talks(overMs: number): Promise<Map<number, TrafficSample>> {
-    const { agreement, fleet, member } = this.#deps
-    const { host } = fleet.resident.station.runtime
-    const asked = [...agreement.facts.members()].filter(isOpen)
+    const { councilClient, coordinator, member } = this.#deps
+    const { host } = coordinator.rootHost.endpoint.runtime
+    const asked = [...councilClient.facts.members()].filter(isOpen)
     const answers = asked.map(async ({ number }) => {
       const sample =
-        number === member() ? sampleTraffic(fleet, overMs) : this.#call(number, 'move-talk', overMs)
+        number === member() ? sampleTraffic(coordinator, overMs) : this.#call(number, 'move-talk', overMs)
       // The response comes from `MoveHandler`.
       return [number, (await withTimeout(host, overMs + sampleGraceMs, sample)) as TrafficSample] as const
     })
@@ -211,7 +211,7 @@ export class NodeMoves {
 
   /** Lists a member's unregistered anonymous roots; empty if it does not respond. */
   async nameless(member: number): Promise<readonly AnonymousRoot[]> {
-    if (member === this.#deps.member()) return this.desk.nameless()
+    if (member === this.#deps.member()) return this.handler.nameless()
     // The response comes from `MoveHandler`.
     return await this.#call(member, 'move-nameless', null).then(
       (roots) => roots as readonly AnonymousRoot[],
@@ -221,7 +221,7 @@ export class NodeMoves {
 
   /** Lists the anonymous roots of all trusted members that are up, by member number. */
   async allNameless(): Promise<Map<number, readonly AnonymousRoot[]>> {
-    const { facts } = this.#deps.agreement
+    const { facts } = this.#deps.councilClient
     const asked = [...facts.members()].filter(isOpen)
     return new Map(
       await Promise.all(asked.map(async ({ number }) => [number, await this.nameless(number)] as const)),
@@ -241,7 +241,7 @@ export class NodeMoves {
 
   /** Runs a request on the root's owner, retrying if the owner has changed. */
   async #atOwner<T>(method: string, request: MoveRequest, own: () => Promise<T>): Promise<T> {
-    const { applied } = this.#deps.agreement
+    const { applied } = this.#deps.councilClient
     for (let tries = 1; ; tries++) {
       const owner = this.#ownerOf(request.path)
       try {
@@ -269,22 +269,24 @@ export class NodeMoves {
     const { member } = this.#deps
     const owner = this.#ownerOf(path)
     const answer =
-      owner === undefined ? this.desk.handle(method, order, member()) : this.#call(owner, method, order)
+      owner === undefined ? this.handler.handle(method, order, member()) : this.#call(owner, method, order)
     // The response comes from `MoveHandler`.
     return ((await Promise.resolve(answer).catch(() => null)) as TransferProgress | null) ?? undefined
   }
 
   /** The root's remote owner; undefined if it is local or unowned. */
   #ownerOf(path: string): number | undefined {
-    const { fleet, agreement, member } = this.#deps
-    if (fleet.office.homes.under(path) !== undefined) return undefined
-    const origin = path.includes('$') ? agreement.facts.memberByName(path.split('/', 1)[0] ?? '') : undefined
-    const owner = agreement.facts.under(path)?.member ?? origin?.number ?? 0
+    const { coordinator, councilClient, member } = this.#deps
+    if (coordinator.directory.homes.under(path) !== undefined) return undefined
+    const origin = path.includes('$')
+      ? councilClient.facts.memberByName(path.split('/', 1)[0] ?? '')
+      : undefined
+    const owner = councilClient.facts.under(path)?.member ?? origin?.number ?? 0
     return owner === 0 || owner === member() ? undefined : owner
   }
 
   #call(member: number, method: string, input: unknown): Promise<unknown> {
-    return this.#deps.fleet.resident.station.call(-member, method, input)
+    return this.#deps.coordinator.rootHost.endpoint.call(-member, method, input)
   }
 }
 

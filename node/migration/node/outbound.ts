@@ -35,9 +35,9 @@ export const loadMsMax = 10_000
 const loadMsPerMiB = 1_000
 
 export interface OutboundMovesDeps extends CommitMoveDeps {
-  readonly fleet: ThreadCoordinator
+  readonly coordinator: ThreadCoordinator
   readonly definitions: Definitions
-  freight(): JournalTransfer | undefined
+  journalTransfer(): JournalTransfer | undefined
   /** Registers an anonymous root with the council. @returns its home epoch */
   claim(entry: HomeEntry): Promise<number>
   failpoint?(step: MoveStep, rootPath: string): void
@@ -83,7 +83,7 @@ export class OutboundMoves {
 
   constructor(deps: OutboundMovesDeps) {
     this.#deps = deps
-    this.#detacher = new RootDetacher(deps.fleet.resident, (step, rootPath) =>
+    this.#detacher = new RootDetacher(deps.coordinator.rootHost, (step, rootPath) =>
       deps.failpoint?.(step, rootPath),
     )
   }
@@ -115,22 +115,25 @@ export class OutboundMoves {
    * the move, and stopped ones may restart on the target.
    */
   async #transferRecords({ entry, target, course: tracker }: OutboundMove): Promise<void> {
-    const { facts, freight } = this.#deps
+    const { facts, journalTransfer } = this.#deps
     const member = facts().member(target)
     // Such a target cannot host durable actors.
     if (member === undefined || !keepsJournal(member)) return
-    await tracker.unlessCancelled(Promise.resolve(freight()?.bring(entry.top, target)))
+    await tracker.unlessCancelled(Promise.resolve(journalTransfer()?.bring(entry.top, target)))
   }
 
   /** Only the main thread talks to other nodes, so the root first moves there, paused. */
   async #moveViaMainThread(id: number, move: OutboundMove): Promise<MoveStats> {
-    const { fleet } = this.#deps
+    const { coordinator } = this.#deps
     const { top: rootPath, thread } = move.entry
-    const slot = fleet.slotOf(thread)
+    const slot = coordinator.slotOf(thread)
     if (slot === 0) return await this.#transferAndCommit(id, move)
     // On failure, return it to its worker, or else leave it on the main thread.
-    const goBack = (): Promise<unknown> => fleet.move(rootPath, slot).catch(() => undefined)
-    const passing = fleet.journeys.move(rootPath, 0, { deadlineMs: move.deadlineMs, isPassing: true })
+    const goBack = (): Promise<unknown> => coordinator.move(rootPath, slot).catch(() => undefined)
+    const passing = coordinator.threadMoves.move(rootPath, 0, {
+      deadlineMs: move.deadlineMs,
+      isPassing: true,
+    })
     try {
       await move.course.unlessCancelled(passing)
     } catch (fault) {
@@ -148,7 +151,7 @@ export class OutboundMoves {
 
   async #transferAndCommit(id: number, move: OutboundMove): Promise<MoveStats> {
     const { entry, target } = move
-    if (this.#deps.fleet.journeys.movable(entry.top) !== entry) throw ended(entry.top)
+    if (this.#deps.coordinator.threadMoves.movable(entry.top) !== entry) throw ended(entry.top)
     entry.state = 'moving'
     const detached = await this.#captureAndTransfer(id, move)
     const decided = await commitMove(this.#deps, { top: entry.top, epoch: detached.epoch }, target)
@@ -185,8 +188,8 @@ export class OutboundMoves {
   #downgrade(move: OutboundMove, serialized: SerializedSubtree): SerializedSubtree {
     const lower = this.#lowerOf(move)
     if (lower.size === 0) return serialized
-    const { fleet, definitions } = this.#deps
-    const { host } = fleet.resident.station.runtime
+    const { coordinator, definitions } = this.#deps
+    const { host } = coordinator.rootHost.endpoint.runtime
     // Serialized locally, so no validation is needed.
     const copy = deserializeSubtree(serialized, (path) => refAt(host, path)) as Captured
     return serializeSubtree(downgraded(host, copy, { lower, definitionOf: (name) => definitions.find(name) }))
@@ -201,15 +204,15 @@ export class OutboundMoves {
     { entry, target, deadlineMs, course: tracker }: OutboundMove,
     epoch: number,
   ): Promise<DetachedRoot> {
-    const { fleet, clock } = this.#deps
-    const { resident, border } = fleet
+    const { coordinator, clock } = this.#deps
+    const { rootHost, border } = coordinator
     const order = { home: entry.home, deadlineMs, signal: tracker.signal }
     await this.#detacher.settled(order)
-    const root = rootAt(resident.station, order.home)
+    const root = rootAt(rootHost.endpoint, order.home)
     const problem = isSubtreeIdle(root) ? undefined : findUnmovableFault(root)
     if (problem !== undefined) throw problem
-    const asks = new CarriedAsks(resident.station, border, -target)
-    const context = captureContextOf(resident, (origin) => asks.take(origin))
+    const asks = new CarriedAsks(rootHost.endpoint, border, -target)
+    const context = captureContextOf(rootHost, (origin) => asks.take(origin))
     const startMs = clock.now()
     // The target registers the root's watches itself.
     const departure = await this.#detacher.detach(root, order, { ...context, watches: () => undefined })
@@ -221,17 +224,17 @@ export class OutboundMoves {
     move: OutboundMove,
     { crate: serialized, epoch, bytes }: Transfer,
   ): Promise<void> {
-    const { fleet, failpoint } = this.#deps
+    const { coordinator, failpoint } = this.#deps
     const { entry, target, course: tracker } = move
     tracker.check()
-    const { station } = fleet.resident
-    const { host } = station.runtime
+    const { endpoint } = coordinator.rootHost
+    const { host } = endpoint.runtime
     await this.#transferRecords(move)
     // The attachments are copies, so their ownership can be transferred.
     const loaded = this.#call(target, 'move-load', { id, epoch, ...serialized }, serialized.attachments)
     failpoint?.('sent', entry.top)
     const msMax = loadMsMax + (bytes / 2 ** 20) * loadMsPerMiB
-    const left = (): number => station.roads.links.get(-target)?.bulk?.counts('messages').bytesLeft ?? 0
+    const left = (): number => endpoint.roads.links.get(-target)?.bulk?.counts('messages').bytesLeft ?? 0
     tracker.startTransfer(bytes, left)
     await tracker.unlessCancelled(withTimeout(host, msMax, loaded))
     failpoint?.('loaded', entry.top)
@@ -242,28 +245,28 @@ export class OutboundMoves {
   /** After the commit: forwards buffered messages and turns local watches into remote ones. */
   #complete({ entry, target }: OutboundMove, detached: DetachedRoot, home: Home | undefined): MoveStats {
     const { departure, startMs, bytes } = detached
-    const { fleet, clock, failpoint } = this.#deps
-    const { office, resident } = fleet
-    const { durability } = resident.station.runtime.host
+    const { coordinator, clock, failpoint } = this.#deps
+    const { directory, rootHost } = coordinator
+    const { durability } = rootHost.endpoint.runtime.host
     const { top: rootPath } = entry
     const { captured } = departure
     const owner = home?.member ?? 0
     const thread = owner === 0 ? -target : -owner
     this.#detacher.commit({ top: rootPath, thread, epoch: (home?.epoch ?? 0) * threadEpochs }, departure)
-    office.movedAway(entry, captured)
+    directory.movedAway(entry, captured)
     for (const [index, path] of capturedPaths(captured).entries()) {
       const durable = captured.cells[index]?.durable
       if (durable !== undefined) durability?.journal.release(path, durable.epoch)
     }
-    resident.station.flush(thread)
+    rootHost.endpoint.flush(thread)
     failpoint?.('left', rootPath)
     return { actors: captured.cells.length, bytes, pausedMs: clock.now() - startMs }
   }
 
   #abort(entry: HomeEntry, detached: DetachedRoot | undefined): void {
-    const { office, resident } = this.#deps.fleet
-    const { homes } = office
-    const root = resident.station.runtime.cellAt(entry.top)
+    const { directory, rootHost } = this.#deps.coordinator
+    const { homes } = directory
+    const root = rootHost.endpoint.runtime.cellAt(entry.top)
     detached?.asks.rollBack()
     if (detached !== undefined) this.#detacher.abort(entry.home, detached.departure)
     // It was paused in transit from a worker.
@@ -272,7 +275,7 @@ export class OutboundMoves {
   }
 
   #call(target: number, verb: string, input: unknown, transfer?: readonly ArrayBuffer[]): Promise<unknown> {
-    return this.#deps.fleet.resident.station.callInBulk(-target, verb, input, transfer)
+    return this.#deps.coordinator.rootHost.endpoint.callInBulk(-target, verb, input, transfer)
   }
 }
 

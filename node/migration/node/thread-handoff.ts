@@ -9,14 +9,14 @@ import type { HomeEntry } from '../../threads/directory/home-table.ts'
 export const strandedKeptMax = 256
 
 export class ThreadHandoff {
-  readonly #deps: Pick<ClusterDeps, 'fleet' | 'definitions'>
+  readonly #deps: Pick<ClusterDeps, 'coordinator' | 'definitions'>
   /** In-flight handoffs, by root path. */
   readonly #byRoot = new Map<string, Promise<void>>()
   readonly #faults = new Map<string, Fault>()
   /** Number of failed handoffs. */
   stranded = 0
 
-  constructor(deps: Pick<ClusterDeps, 'fleet' | 'definitions'>) {
+  constructor(deps: Pick<ClusterDeps, 'coordinator' | 'definitions'>) {
     this.#deps = deps
   }
 
@@ -25,12 +25,12 @@ export class ThreadHandoff {
    * loaded thread
    */
   handOff({ top: rootPath, order }: HomeEntry, root: Cell, thread: number | null): void {
-    const { fleet, definitions } = this.#deps
+    const { coordinator, definitions } = this.#deps
     const definition = definitions.get(order.definition)
-    const slot = thread ?? fleet.slotOf(fleet.placeFor(rootPath, { definition, wish: 'auto' }))
+    const slot = thread ?? coordinator.slotOf(coordinator.placeFor(rootPath, { definition, wish: 'auto' }))
     if (slot === 0) return
     pauseSubtree(root)
-    const handoff = fleet.move(rootPath, slot).then(
+    const handoff = coordinator.move(rootPath, slot).then(
       () => undefined,
       (error: unknown) => this.#onFailure(rootPath, root, error),
     )

@@ -12,18 +12,21 @@ export const trafficRootsMax = 10_000
 const trafficRateMin = 10
 
 /** Walks all actors twice. @param overMs the sampling period */
-export async function sampleTraffic(fleet: ThreadCoordinator, overMs: number): Promise<TrafficSample> {
-  const before = await readCounters(fleet)
-  await pause(fleet.resident.station.runtime.host, overMs)
-  const after = await readCounters(fleet)
+export async function sampleTraffic(coordinator: ThreadCoordinator, overMs: number): Promise<TrafficSample> {
+  const before = await readCounters(coordinator)
+  await pause(coordinator.rootHost.endpoint.runtime.host, overMs)
+  const after = await readCounters(coordinator)
   const handled = ratesOf(before, after).map(({ path, rate }) => [path, rate] as const)
   return { sent: busiest(sentBetween(before, after)), handled: busiest(handled) }
 }
 
-function readCounters(fleet: ThreadCoordinator): Promise<ThreadLoadSample[]> {
-  const threads = [{ slot: 0, id: 0 }, ...fleet.crew.serving.map(({ slot, id }) => ({ slot, id }))]
+function readCounters(coordinator: ThreadCoordinator): Promise<ThreadLoadSample[]> {
+  const threads = [
+    { slot: 0, id: 0 },
+    ...coordinator.workerPool.serving.map(({ slot, id }) => ({ slot, id })),
+  ]
   return Promise.all(
-    threads.map(async ({ slot, id }) => ({ slot, id, data: await fleet.call(id, 'shares', null) })),
+    threads.map(async ({ slot, id }) => ({ slot, id, data: await coordinator.call(id, 'shares', null) })),
   )
 }
 

@@ -64,7 +64,7 @@ export class Mover {
    * @throws {Fault} `move-refused` `state-unmovable` `move-busy` `actor-unknown`, and what the target refuses with
    */
   async leave(order: ThreadMoveRequest): Promise<MoveOutcome> {
-    const { station: endpoint } = this.#rootHost
+    const { endpoint } = this.#rootHost
     await this.#detacher.settled(order)
     if (!endpoint.roads.links.has(order.target))
       await withTimeout(endpoint.runtime.host, arriveMsMax, endpoint.reach(order.target))
@@ -94,7 +94,7 @@ export class Mover {
 
   /** Restores a root and activates it only if setting the commit flag succeeds. */
   arrive(order: ThreadMoveRequest, captured: Captured): void {
-    const { station: endpoint } = this.#rootHost
+    const { endpoint } = this.#rootHost
     const { host, guardian } = endpoint.runtime
     const { top: rootPath, epoch } = order.home
     const context = restoreContextOf(this.#rootHost, (data) => this.#originOf(data))
@@ -128,7 +128,7 @@ export class Mover {
   }
 
   #askOf(origin: Origin): CapturedAsk {
-    const { station: endpoint } = this.#rootHost
+    const { endpoint } = this.#rootHost
     const nowMs = endpoint.runtime.host.clock.now()
     if (origin instanceof RemoteOrigin) {
       const { thread, id, dueMs, chain } = origin.ask
@@ -148,7 +148,7 @@ export class Mover {
   }
 
   #originOf(data: unknown): Origin {
-    const { station: endpoint } = this.#rootHost
+    const { endpoint } = this.#rootHost
     // Produced by `#askOf` on the source thread.
     const { remainingMs, ...ask } = data as CapturedAsk
     return endpoint.askers.originOf({ ...ask, dueMs: endpoint.runtime.host.clock.now() + remainingMs })

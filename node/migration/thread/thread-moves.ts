@@ -28,8 +28,8 @@ export type MoveTarget = { readonly deadlineMs?: number } & (
 )
 
 export interface ThreadMovesDeps {
-  readonly office: NodeDirectory
-  readonly crew: WorkerPool
+  readonly directory: NodeDirectory
+  readonly workerPool: WorkerPool
   readonly returns: Respawner
   nowMs(): number
   isHosted(definition: string): boolean
@@ -55,10 +55,10 @@ export class ThreadMoves {
    * @throws {Fault} `actor-unknown` `thread-unknown` `move-refused` `moves-full`, and those of the move itself
    */
   async move(path: string, slot: number, { deadlineMs, isPassing }: ThreadMoveOptions): Promise<MoveOutcome> {
-    const { office, leave, nowMs } = this.#deps
+    const { directory, leave, nowMs } = this.#deps
     const { entry, target } = this.plan(path, slot)
     if (target === entry.thread) return { actors: 0, pausedMs: 0 }
-    const decision = office.decisions.begin()
+    const decision = directory.decisions.begin()
     if (decision === undefined) throw movesFull(path)
     const { home } = entry
     const order = { home, target, deadlineMs, isPassing, idleMs: entry.order.idleMs, ...decision }
@@ -67,23 +67,24 @@ export class ThreadMoves {
     try {
       const outcome = await leave(entry.thread, order)
       entry.movedMs = nowMs()
-      office.homes.change(entry, order.home.epoch, target)
+      directory.homes.change(entry, order.home.epoch, target)
       return outcome
     } catch (error) {
       // After any error, only the commit flag determines the root's home.
-      if (office.decisions.abort(order) === 'committed') office.homes.change(entry, order.home.epoch, target)
+      if (directory.decisions.abort(order) === 'committed')
+        directory.homes.change(entry, order.home.epoch, target)
       throw error
     } finally {
-      office.decisions.end(decision)
+      directory.decisions.end(decision)
       this.#ended(entry)
     }
   }
 
   /** @throws {Fault} `actor-unknown` `thread-unknown` `move-refused` */
   plan(path: string, slot: number): ThreadMovePlan {
-    const { crew, isHosted } = this.#deps
+    const { workerPool, isHosted } = this.#deps
     const entry = this.movable(path)
-    const member = slot === 0 ? undefined : crew.inSlot(slot)
+    const member = slot === 0 ? undefined : workerPool.inSlot(slot)
     const target = slot === 0 ? 0 : member?.id
     if (target === undefined) throw threadUnknown(path, slot)
     if (member?.kind === 'dedicated' && target !== entry.thread) throw dedicatedTo(path, slot)
@@ -97,7 +98,7 @@ export class ThreadMoves {
    * @throws {Fault} `actor-unknown` `move-refused`
    */
   movable(path: string): HomeEntry {
-    const { homes } = this.#deps.office
+    const { homes } = this.#deps.directory
     const entry = homes.get(path)
     if (entry === undefined) {
       const under = homes.under(path)
@@ -111,11 +112,11 @@ export class ThreadMoves {
   }
 
   #ended(entry: HomeEntry): void {
-    const { office, crew, returns } = this.#deps
+    const { directory, workerPool, returns } = this.#deps
     entry.move = undefined
-    if (office.homes.get(entry.top) !== entry) return
-    if (entry.thread === 0 || crew.member(entry.thread) !== undefined) entry.settle()
-    else if (entry.isEntity) office.abandon(entry, NODE_LOST)
+    if (directory.homes.get(entry.top) !== entry) return
+    if (entry.thread === 0 || workerPool.member(entry.thread) !== undefined) entry.settle()
+    else if (entry.isEntity) directory.abandon(entry, NODE_LOST)
     else void returns.recover([entry], { kind: 'shared', slot: 0 }, threadLost(entry.thread, 'continue'))
   }
 }

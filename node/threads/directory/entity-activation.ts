@@ -17,7 +17,7 @@ import type { RootSpawnRequest } from './spawn-request.ts'
 export interface EntityActivationDeps {
   readonly host: Host
   readonly homes: HomeTable
-  readonly keeper: EntityManager
+  readonly entityManager: EntityManager
   /** Ids of all workers except the spare. */
   threads(): readonly number[]
   isStopping(): boolean
@@ -42,8 +42,8 @@ export interface EntityActivationDeps {
 }
 
 export function createActivator(deps: EntityActivationDeps): ThreadedActivator<Home> {
-  const { host, homes, keeper } = deps
-  const { register, cooldowns, waiting } = keeper
+  const { host, homes, entityManager } = deps
+  const { register, cooldowns, waiting } = entityManager
   const pins = new ThreadAffinity()
   // Round-robin cursor for eviction.
   let turn = 0

@@ -24,12 +24,12 @@ import type { RemoteWatcher } from '../../watches/watch-broker.ts'
 
 export class NodeDirectory implements DirectoryClient {
   readonly homes: HomeTable = new HomeTable()
-  readonly comings: PendingClaims = new PendingClaims()
+  readonly pendingClaims: PendingClaims = new PendingClaims()
   readonly decisions: CommitFlags = new CommitFlags()
   /** The entity activator, if any. */
   sleepers: ThreadedActivator<Home> | undefined = undefined
   /** The cluster directory; undefined on a standalone node. */
-  beyond: ClusterDirectory | undefined = undefined
+  clusterDirectory: ClusterDirectory | undefined = undefined
   readonly #rootHost: () => RootHost
   #activations = 0
   readonly watches: NodeWatches
@@ -40,8 +40,8 @@ export class NodeDirectory implements DirectoryClient {
     this.#rootHost = rootHost
     this.watches = new NodeWatches({
       homes: this.homes,
-      comings: this.comings,
-      beyond: () => this.beyond,
+      pendingClaims: this.pendingClaims,
+      clusterDirectory: () => this.clusterDirectory,
       sleepers: () => this.sleepers,
       endOf: (rootPath) => this.lastExits.at(rootPath),
       lastExitAt: (path) => this.lastExits.at(path) ?? rootHost().lastExitAt(path),
@@ -50,13 +50,13 @@ export class NodeDirectory implements DirectoryClient {
     })
     this.homes.begun = (entry) => {
       this.lastExits.forget(entry.top)
-      watchOwner(rootHost().station.runtime.host, entry)
+      watchOwner(rootHost().endpoint.runtime.host, entry)
       this.watches.began(entry)
     }
   }
 
   resolve(path: string, answer: (home: Home | undefined) => void): void {
-    if (this.beyond === undefined) this.homes.resolve(path, answer)
+    if (this.clusterDirectory === undefined) this.homes.resolve(path, answer)
     // The root may move to another node before the lookup completes.
     else if (this.homes.under(path) !== undefined)
       this.homes.resolve(path, (home) => {
@@ -67,7 +67,7 @@ export class NodeDirectory implements DirectoryClient {
   }
 
   #resolveInCluster(path: string, answer: (home: Home | undefined) => void): void {
-    this.beyond?.resolve(path, (home) => {
+    this.clusterDirectory?.resolve(path, (home) => {
       // The root may have moved here during the lookup.
       if (home === undefined) this.homes.resolve(path, answer)
       else answer(home)
@@ -78,10 +78,11 @@ export class NodeDirectory implements DirectoryClient {
     if (this.#canActivate(path))
       this.sleepers?.activate(path, waitMs, (found) => {
         // The shard may have moved while the activation waited for capacity.
-        if (found === undefined && this.beyond?.keeps(path) === false) this.awaken(path, waitMs, answer)
+        if (found === undefined && this.clusterDirectory?.keeps(path) === false)
+          this.awaken(path, waitMs, answer)
         else answer(found)
       })
-    else if (this.beyond?.lacks(path) === true) answer('entity-unhosted')
+    else if (this.clusterDirectory?.lacks(path) === true) answer('entity-unhosted')
     else
       this.resolve(path, (home) => {
         // This node may have acquired the shard, or learned of the entity type, during the lookup.
@@ -92,7 +93,7 @@ export class NodeDirectory implements DirectoryClient {
 
   /** True for a locally owned entity path that is not below another root. */
   #canActivate(path: string): boolean {
-    const isHere = this.beyond?.keeps(path) !== false
+    const isHere = this.clusterDirectory?.keeps(path) !== false
     return isHere && this.sleepers?.owns(path) === true && (this.homes.under(path)?.top ?? path) === path
   }
 
@@ -101,10 +102,10 @@ export class NodeDirectory implements DirectoryClient {
    * routes to previous nodes.
    */
   epochFor(path: string): number {
-    const { beyond, homes } = this
-    return beyond === undefined
+    const { clusterDirectory, homes } = this
+    return clusterDirectory === undefined
       ? homes.nextEpoch
-      : beyond.epochOf(path) + (++this.#activations % threadEpochs)
+      : clusterDirectory.epochOf(path) + (++this.#activations % threadEpochs)
   }
 
   watch(path: string, watcher: RemoteWatcher): void {
@@ -122,7 +123,7 @@ export class NodeDirectory implements DirectoryClient {
 
   tellEnd(watcher: string, path: string, exit: Exit): void {
     const entry = this.homes.under(watcher)
-    if (entry === undefined) this.beyond?.tellEnd(watcher, path, exit)
+    if (entry === undefined) this.clusterDirectory?.tellEnd(watcher, path, exit)
     // Wait for any move of the watcher, or the notification could reach its old home.
     entry?.whenSettled(() => {
       if (this.homes.under(watcher) === entry) this.#send(entry.thread, 'hear', { watcher, path, exit })
@@ -146,7 +147,7 @@ export class NodeDirectory implements DirectoryClient {
   placed(rootPath: string): void {
     const entry = this.homes.get(rootPath)
     if (entry === undefined || entry.state === 'moving') return
-    const { roads } = this.#rootHost().station
+    const { roads } = this.#rootHost().endpoint
     // Replace any cached route to a previous root of this name, because other threads follow it.
     roads.moved(entry.home)
     entry.settle()
@@ -216,7 +217,7 @@ export class NodeDirectory implements DirectoryClient {
 
   /** Ends a root without respawning it. Emits the failure here, since its thread is gone. */
   abandon(entry: HomeEntry, exit: Exit): void {
-    const { events } = this.#rootHost().station.runtime.host
+    const { events } = this.#rootHost().endpoint.runtime.host
     const { cause, fault } = exit
     if (cause === 'failed' && fault !== undefined)
       events.emit('failed', { path: entry.top }, Fault.from(fault))
@@ -235,7 +236,7 @@ export class NodeDirectory implements DirectoryClient {
   #leave(entry: HomeEntry, exit: Exit): void {
     const { home } = entry
     this.#release(entry, exit)
-    this.#rootHost().station.roads.endedAt(home)
+    this.#rootHost().endpoint.roads.endedAt(home)
   }
 
   #release(entry: HomeEntry, exit: Exit): void {
@@ -248,6 +249,6 @@ export class NodeDirectory implements DirectoryClient {
   #send<V extends WatchMethod>(thread: number, method: V, input: ThreadNotifications[V]): void {
     const rootHost = this.#rootHost()
     if (thread === 0) rootHost.handleNotification(method, input)
-    else rootHost.station.control(thread, method, input)
+    else rootHost.endpoint.control(thread, method, input)
   }
 }

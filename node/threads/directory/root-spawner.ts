@@ -17,7 +17,7 @@ import type { RootSpawnRequest } from './spawn-request.ts'
 import type { ThreadFacts } from '../placement/place.ts'
 
 export interface RootSpawnerDeps extends RespawnerDeps {
-  readonly resident: RootHost
+  readonly rootHost: RootHost
   readonly loading: ModuleLoader
 }
 
@@ -30,19 +30,19 @@ export class RootSpawner {
 
   /** Starts a new root. @throws {Fault} those of `node.spawn` */
   async spawn(request: RootRequest): Promise<LocalRef> {
-    const { host, office } = this.#deps
+    const { host, directory } = this.#deps
     const { definition, name, wish: _, ...rest } = request
-    const { homes, beyond, comings } = office
-    const isTaken = (path: string): boolean => beyond?.hasHome(path) === true
+    const { homes, clusterDirectory, pendingClaims } = directory
+    const isTaken = (path: string): boolean => clusterDirectory?.hasHome(path) === true
     const { path, number } = name === undefined ? newName(host, definition, isTaken) : { path: name }
     if (homes.get(path) !== undefined) throw nameTaken(path)
     const thread = this.placeFor(path, request)
     const order = { ...rest, path, number, definition }
     const begin = (epoch: number): HomeEntry => homes.claim(spawnRequestOf({ ...order, epoch }), thread)
-    const isClaimed = beyond !== undefined && name !== undefined
+    const isClaimed = clusterDirectory !== undefined && name !== undefined
     const entry = isClaimed
-      ? await comings.during(path, async () =>
-          begin(await beyond.claim(spawnRequestOf({ ...order, epoch: 0 }))),
+      ? await pendingClaims.during(path, async () =>
+          begin(await clusterDirectory.claim(spawnRequestOf({ ...order, epoch: 0 }))),
         )
       : begin(homes.nextEpoch)
     return await this.#begin(entry, definition)
@@ -53,26 +53,26 @@ export class RootSpawner {
    * @throws {Fault} those of a spawn
    */
   async takeOver(order: RootSpawnRequest): Promise<LocalRef> {
-    const { resident: rootHost, office } = this.#deps
+    const { rootHost, directory } = this.#deps
     const definition = rootHost.definitions.get(order.definition)
     const thread = this.placeFor(order.path, { definition, wish: 'auto' })
     // The lost node may have run another version of the definition.
-    const entry = office.homes.claim({ ...order, version: definition.version }, thread)
+    const entry = directory.homes.claim({ ...order, version: definition.version }, thread)
     entry.isInherited = true
     entry.respawnAttempt = { exit: undefined }
     try {
       const ref = await this.#begin(entry, definition)
       // If it ended with its thread before the start was acknowledged, its name still has to be released.
-      if (office.homes.get(order.path) !== entry) office.homes.ended(entry)
+      if (directory.homes.get(order.path) !== entry) directory.homes.ended(entry)
       return ref
     } finally {
       // If its thread was lost, a new respawn attempt owns the entry.
-      if (entry.epoch === order.epoch) office.finishRespawn(entry)
+      if (entry.epoch === order.epoch) directory.finishRespawn(entry)
     }
   }
 
   async #begin(entry: HomeEntry, definition: ActorDefinition): Promise<LocalRef> {
-    const { host, office, resident: rootHost, spawn, wasLost } = this.#deps
+    const { host, directory, rootHost, spawn, wasLost } = this.#deps
     const { order, thread } = entry
     const { path, options } = order
     entry.restart = options.restart ?? definition.spec.child?.restart ?? entry.restart
@@ -86,9 +86,9 @@ export class RootSpawner {
       const hasMoved = entry.move !== undefined || entry.thread !== thread
       // Ignore the fault if the root has moved, which implies it started, or is inherited and will be respawned.
       if (!hasMoved && !(entry.isInherited && (isLost || isAbandoned))) {
-        if (isLost) office.abandon(entry, NODE_LOST)
+        if (isLost) directory.abandon(entry, NODE_LOST)
         else if (isAbandoned) entry.hasStarted = true
-        else office.homes.release(entry)
+        else directory.homes.release(entry)
         throw fault
       }
     }
@@ -101,23 +101,23 @@ export class RootSpawner {
    * @throws {Fault} those of `place`
    */
   placeFor(path: string, { definition, wish }: Pick<RootRequest, 'definition' | 'wish'>): number {
-    const { crew, loading, office } = this.#deps
-    const { homes } = office
+    const { workerPool, loading, directory } = this.#deps
+    const { homes } = directory
     const near = typeof wish === 'object' && 'near' in wish ? homes.under(wish.near) : undefined
     const placement = place(wish, {
       path,
       isHosted: loading.isHosted(definition.name, definition),
-      threads: crew.serving.map((member) => this.#factsOf(member)),
-      kin: homes.colocatedWith(path).map((kin) => ({ path: kin.top, slot: crew.slotOf(kin.thread) })),
-      ...(near === undefined ? {} : { nearSlot: crew.slotOf(near.thread) }),
+      threads: workerPool.serving.map((member) => this.#factsOf(member)),
+      kin: homes.colocatedWith(path).map((kin) => ({ path: kin.top, slot: workerPool.slotOf(kin.thread) })),
+      ...(near === undefined ? {} : { nearSlot: workerPool.slotOf(near.thread) }),
     })
     if (Fault.is(placement)) throw placement
-    if ('slot' in placement) return placement.slot === 0 ? 0 : (crew.inSlot(placement.slot)?.id ?? 0)
-    return crew.add('dedicated').id
+    if ('slot' in placement) return placement.slot === 0 ? 0 : (workerPool.inSlot(placement.slot)?.id ?? 0)
+    return workerPool.add('dedicated').id
   }
 
   #factsOf({ slot, status, loadShare, id }: PoolWorker): ThreadFacts {
-    const roots = this.#deps.office.homes.countOn(id)
+    const roots = this.#deps.directory.homes.countOn(id)
     return { slot, status: status === 'spare' ? 'up' : status, loadShare, roots }
   }
 }

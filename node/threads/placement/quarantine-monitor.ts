@@ -16,7 +16,7 @@ const sampleMsMin = 250
 
 export interface QuarantineDeps {
   readonly host: Host
-  readonly crew: WorkerPool
+  readonly workerPool: WorkerPool
   readonly policy: QuarantinePolicy
   /**
    * Fetches a thread's load per root.
@@ -71,17 +71,17 @@ export class QuarantineMonitor {
 
   /** Samples shared threads only. */
   async #sharesOfAll(): Promise<ThreadLoadSample[]> {
-    const { crew, shares } = this.#deps
-    const asked = crew.serving.filter(({ kind, isReady }) => kind === 'shared' && isReady)
+    const { workerPool, shares } = this.#deps
+    const asked = workerPool.serving.filter(({ kind, isReady }) => kind === 'shared' && isReady)
     return await Promise.all(asked.map(async ({ slot, id }) => ({ slot, id, data: await shares(id) })))
   }
 
   async #quarantine({ path, why }: Hog): Promise<void> {
-    const { crew, move, host } = this.#deps
+    const { workerPool, move, host } = this.#deps
     const subject = { path }
     try {
-      const known = crew.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)
-      const { slot, ready } = known ?? crew.add('quarantine')
+      const known = workerPool.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)
+      const { slot, ready } = known ?? workerPool.add('quarantine')
       // A new thread has no wire to the source until it is ready.
       await ready.promise
       await move(path, slot)

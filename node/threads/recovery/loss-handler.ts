@@ -11,9 +11,9 @@ import type { Respawner } from './respawner.ts'
 
 export interface ThreadLossHandlerDeps {
   readonly host: Host
-  readonly office: NodeDirectory
-  readonly crew: WorkerPool
-  readonly resident: RootHost
+  readonly directory: NodeDirectory
+  readonly workerPool: WorkerPool
+  readonly rootHost: RootHost
   readonly returns: Respawner
   /** Undefined on a node without a journal. */
   readonly journal: JournalServer | undefined
@@ -30,27 +30,27 @@ export class ThreadLossHandler {
 
   /** Stops resolving roots to a dying thread. Its exit supplies the reason. */
   expect(thread: number): void {
-    const { crew, office } = this.#deps
-    for (const entry of office.homes.on(thread)) if (entry.state === 'settled') entry.state = 'returning'
-    const member = crew.member(thread)
-    if (member !== undefined) crew.expectEnd(member)
+    const { workerPool, directory } = this.#deps
+    for (const entry of directory.homes.on(thread)) if (entry.state === 'settled') entry.state = 'returning'
+    const member = workerPool.member(thread)
+    if (member !== undefined) workerPool.expectEnd(member)
   }
 
   /** Resolves once all roots of the lost thread have respawned or ended. */
   async handle(member: PoolWorker, why: Fault): Promise<void> {
-    const { host, office, crew, returns } = this.#deps
+    const { host, directory, workerPool, returns } = this.#deps
     host.events.emit('thread-lost', { path: `thread ${member.slot}` }, why)
     const entries = this.#lostRoots(member)
     this.#notifyLoss(member)
     // Moving roots are handled when their move finishes.
     const staying = entries.filter(({ move }) => move === undefined)
     if (this.#deps.isStopping()) {
-      for (const entry of entries) office.abandon(entry, NODE_LOST)
+      for (const entry of entries) directory.abandon(entry, NODE_LOST)
       return
     }
-    crew.replace(member)
+    workerPool.replace(member)
     // Entities are reactivated by their next message.
-    for (const entry of staying) if (entry.isEntity) office.abandon(entry, NODE_LOST)
+    for (const entry of staying) if (entry.isEntity) directory.abandon(entry, NODE_LOST)
     await returns.recover(
       staying.filter(({ isEntity }) => !isEntity),
       member,
@@ -60,7 +60,7 @@ export class ThreadLossHandler {
 
   /** The roots still hosted on the thread when it was lost. */
   #lostRoots(member: PoolWorker): HomeEntry[] {
-    const { homes, watches } = this.#deps.office
+    const { homes, watches } = this.#deps.directory
     const { placed = [], starting = [] } = Object.groupBy(homes.on(member.id), (entry) =>
       isRecoverable(entry) ? 'placed' : 'starting',
     )
@@ -74,15 +74,15 @@ export class ThreadLossHandler {
 
   /** Notifies everything that may be waiting for the thread. */
   #notifyLoss({ id }: PoolWorker): void {
-    const { crew, journal, office, resident: rootHost } = this.#deps
-    for (const other of crew.members) rootHost.station.control(other.id, 'lost', id)
-    rootHost.station.threadLost(id)
-    journal?.threadLost(id, (path) => office.homes.under(path)?.thread)
+    const { workerPool, journal, directory, rootHost } = this.#deps
+    for (const other of workerPool.members) rootHost.endpoint.control(other.id, 'lost', id)
+    rootHost.endpoint.threadLost(id)
+    journal?.threadLost(id, (path) => directory.homes.under(path)?.thread)
   }
 
   /** A move that committed before its source died stays committed. */
   #hasLeft(entry: HomeEntry): boolean {
-    const { decisions, homes } = this.#deps.office
+    const { decisions, homes } = this.#deps.directory
     const { move } = entry
     if (move === undefined || decisions.abort(move) === 'aborted') return false
     homes.change(entry, move.home.epoch, move.target)

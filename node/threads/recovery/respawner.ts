@@ -16,8 +16,8 @@ export const returnRetryMs = 250
 
 export interface RespawnerDeps {
   readonly host: Host
-  readonly crew: WorkerPool
-  readonly office: NodeDirectory
+  readonly workerPool: WorkerPool
+  readonly directory: NodeDirectory
   spawn(thread: number, order: RootSpawnRequest): Promise<unknown>
   /** Whether that fault of a spawn says that the thread itself was lost. */
   wasLost(thread: number, fault: unknown): boolean
@@ -63,28 +63,28 @@ export class Respawner {
   ): Promise<void> {
     entry.losses = decision.record
     if (decision.act === 'end') {
-      this.#deps.office.abandon(entry, decision.exit)
+      this.#deps.directory.abandon(entry, decision.exit)
       return
     }
     const member = decision.act === 'quarantine' ? this.#quarantine() : this.#successor(slot)
-    if (member === undefined) this.#deps.office.abandon(entry, { cause: 'node-lost', fault: why.toJSON() })
+    if (member === undefined) this.#deps.directory.abandon(entry, { cause: 'node-lost', fault: why.toJSON() })
     else await this.#respawn(entry, member)
   }
 
   /** The lost thread's replacement, or else any shared thread. */
   #successor(slot: number): PoolWorker | undefined {
-    const { crew } = this.#deps
-    const successor = slot === 0 ? undefined : crew.inSlot(slot)
-    return successor ?? crew.serving.find(({ kind, isLost }) => kind === 'shared' && !isLost)
+    const { workerPool } = this.#deps
+    const successor = slot === 0 ? undefined : workerPool.inSlot(slot)
+    return successor ?? workerPool.serving.find(({ kind, isLost }) => kind === 'shared' && !isLost)
   }
 
   /** The quarantine thread, or a shared thread if the pool is full. */
   #quarantine(): PoolWorker | undefined {
-    const { crew } = this.#deps
-    const known = crew.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)
+    const { workerPool } = this.#deps
+    const known = workerPool.serving.find(({ kind, isLost }) => kind === 'quarantine' && !isLost)
     if (known !== undefined) return known
     try {
-      return crew.add('quarantine')
+      return workerPool.add('quarantine')
     } catch (fault) {
       if (!Fault.is(fault)) throw fault
       return this.#successor(0)
@@ -92,10 +92,10 @@ export class Respawner {
   }
 
   async #respawn(entry: HomeEntry, member: PoolWorker): Promise<void> {
-    const { host, office, spawn, wasLost } = this.#deps
-    office.homes.rehome(entry, member.id)
+    const { host, directory, spawn, wasLost } = this.#deps
+    directory.homes.rehome(entry, member.id)
     const { epoch, top: rootPath } = entry
-    const isOurs = (): boolean => office.homes.get(rootPath) === entry && entry.epoch === epoch
+    const isOurs = (): boolean => directory.homes.get(rootPath) === entry && entry.epoch === epoch
     for (let tries = 1; isOurs(); tries++) {
       entry.state = 'returning'
       entry.respawnAttempt = { exit: undefined }
@@ -107,12 +107,12 @@ export class Respawner {
       if (!isOurs() || wasLost(member.id, fault)) return
       // If the root was stopped meanwhile, its supervisor decides whether it restarts.
       if (fault === undefined || fault.code === 'start-abandoned') {
-        office.finishRespawn(entry)
+        directory.finishRespawn(entry)
         return
       }
       // The thread may have reported it as placed before the start failed.
       entry.state = 'returning'
-      if (tries === returnTriesMax) office.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
+      if (tries === returnTriesMax) directory.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
       else await pause(host, returnRetryMs * 2 ** (tries - 1))
     }
   }

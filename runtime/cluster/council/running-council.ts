@@ -34,7 +34,7 @@ export interface CouncilDeps {
   readonly replica: Replica
   readonly store: CouncilStore | undefined
   /** The incarnation number, from 1. */
-  readonly life: number
+  readonly incarnation: number
 }
 
 export class RunningCouncil implements Council {
@@ -55,7 +55,7 @@ export class RunningCouncil implements Council {
   #isStopped = false
   #cause: Error | undefined
 
-  constructor({ options, raft, replica, store, life: incarnation }: CouncilDeps) {
+  constructor({ options, raft, replica, store, incarnation }: CouncilDeps) {
     this.#options = options
     this.#raft = raft
     this.#replica = replica

@@ -51,7 +51,7 @@ export async function openCouncil(options: CouncilOptions): Promise<CouncilDeps>
     contacts: options.contacts ?? (() => []),
     now: clock.now(),
   })
-  return { options, raft, replica, store: opened?.store, life: stored.lives }
+  return { options, raft, replica, store: opened?.store, incarnation: stored.lives }
 }
 
 /** The bootstrap entry, with the founder as sole voter. */

@@ -104,14 +104,14 @@ async function setUpTrust(): Promise<void> {
 
 /** Logs membership changes and reports the status periodically. */
 function watch({ runtime }: Node, here: Cluster): void {
-  const { agreement } = here
+  const { councilClient } = here
   // With worker threads, only some incarnations would have an epoch.
   if (plan.threads === undefined) setEpochSource((root) => here.facts.home(root)?.epoch)
   const view = (): void => {
     const members = [...here.facts.members()].map(({ number, name, status }) => [number, name, status])
-    logEvent({ type: 'view', view: agreement.directory.index, members })
+    logEvent({ type: 'view', view: councilClient.directory.index, members })
   }
-  agreement.directory.watch((change) => {
+  councilClient.directory.watch((change) => {
     if (change.type.startsWith('member-')) view()
   }, view)
   runtime.host.events.follow(({ kind, subject, detail }) => {
@@ -124,10 +124,10 @@ function watch({ runtime }: Node, here: Cluster): void {
   })
   const status = (): void => {
     const members = [...here.facts.members()]
-    const leader = members.find(({ peer }) => voterIdOf(peer) === agreement.council.leader)?.name
+    const leader = members.find(({ peer }) => voterIdOf(peer) === councilClient.council.leader)?.name
     const up = members.filter((one) => one.status === 'up').map(({ name }) => name)
     const homes = [...here.facts.homes()].map(({ top, member }) => [top, here.facts.member(member)?.name])
-    const ways = [...here.company.peers.connections].map(({ peer, line: { session } }) => [
+    const ways = [...here.peerNetwork.peers.connections].map(({ peer, line: { session } }) => [
       peer,
       session.stream?.way,
       session.stream?.address,

@@ -147,7 +147,7 @@ export class VolatileClients {
 
   #watch({ recorder }: Arena, by: ClusterNode, ref: LocalRef): void {
     const watch = ++this.#last
-    const { index: view } = by.cluster.agreement.directory
+    const { index: view } = by.cluster.councilClient.directory
     recorder.add(by.label, { type: 'watched', watch, watcher: by.label, target: ref.path, view })
     ref.watch(({ cause }) => recorder.add(by.label, { type: 'down', watch, cause }))
   }

@@ -66,10 +66,10 @@ test('a lease has one holder until that is lost, and a setting is known to all',
   await cluster.until(() => nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === 3))
   const [a, b, c] = nodes.map(({ cluster: own }) => own)
   const take = (own: Cluster): Promise<unknown> =>
-    cluster.through(own.agreement.proposals.order({ type: 'lease', name: 'nightly', member: own.member }))
+    cluster.through(own.councilClient.proposals.order({ type: 'lease', name: 'nightly', member: own.member }))
   await take(c!)
   await expect(take(a!)).rejects.toMatchObject({ code: 'lease-taken' })
-  await cluster.through(b!.agreement.proposals.order({ type: 'set', key: 'colour', value: 'red' }))
+  await cluster.through(b!.councilClient.proposals.order({ type: 'set', key: 'colour', value: 'red' }))
   await cluster.advance(100)
   expect([a, b, c].map((own) => own!.facts.setting('colour'))).toEqual(['red', 'red', 'red'])
   cluster.kill('c')

@@ -11,7 +11,7 @@ function deskOf(kind: Member['kind']): { desk: PeerRpcHandler; refused: string[]
   const refused: string[] = []
   const spawned: unknown[] = []
   const desk = new PeerRpcHandler({
-    office: {} as NodeDirectory,
+    directory: {} as NodeDirectory,
     member: () => ({ number: 3, kind }) as Member,
     mayTell: () => false,
     spawn: (wish) => {

@@ -4,8 +4,8 @@ import { rejectionCounts } from '../../../node/cluster/rejection-counts.ts'
 
 test('sums all sources by reason and omits zero counts', () => {
   const counts = rejectionCounts({
-    errands: { refused: new Map([['call-refused', 2]]) },
-    company: {
+    peerRpc: { refused: new Map([['call-refused', 2]]) },
+    peerNetwork: {
       refused: [
         new Map([['peer-revoked', 1]]),
         new Map([
@@ -15,8 +15,8 @@ test('sums all sources by reason and omits zero counts', () => {
       ],
     },
     groups: { refused: 5 },
-    agreement: { council: { counts: { messagesBad: 6 } } },
-    vigil: { malformed: 7 },
+    councilClient: { council: { counts: { messagesBad: 6 } } },
+    monitorDriver: { malformed: 7 },
     mirrors: { malformed: 0 },
   })
   expect(counts).toEqual({

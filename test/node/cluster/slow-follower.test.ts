@@ -22,7 +22,7 @@ test('holds a message until the receiver knows the root it refers to', async () 
   await cluster.until(() =>
     [a, b, c].every((one) => one!.cluster.facts.memberCount === 3 && one!.cluster.mayAct),
   )
-  expect(a!.cluster.agreement.council.role).toBe('leader')
+  expect(a!.cluster.councilClient.council.role).toBe('leader')
   const near = await cluster.through(b!.node.spawn(relay, 'near'))
   await cluster.until(() => c!.cluster.knows('near'))
   const far = c!.node.find('near')!

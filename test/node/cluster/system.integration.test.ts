@@ -55,7 +55,7 @@ test('a node of another cluster is refused, and so is its token', async () => {
   const x = await other.start('x', { seeds: addressesOf(a!) })
   const address = addressesOf(a!)
   const peer = address[0]!.split('/p2p/')[1]!
-  await expect(clusterOf(x).company.peers.handshake({ peer, addresses: address })).rejects.toMatchObject({
+  await expect(clusterOf(x).peerNetwork.peers.handshake({ peer, addresses: address })).rejects.toMatchObject({
     code: 'peer-refused',
   })
   expect(clusterOf(a!).facts.memberCount).toBe(1)
@@ -76,7 +76,7 @@ test('a revoked node is removed, detects it, and cannot rejoin', async () => {
   await isTold
   expect([clusterOf(c!).mayAct, clusterOf(c!).member]).toEqual([false, 0])
   const target = { peer: clusterOf(b!).facts.memberByName('b')!.peer, addresses: addressesOf(b!) }
-  await expect(clusterOf(c!).company.peers.handshake(target)).rejects.toMatchObject({
+  await expect(clusterOf(c!).peerNetwork.peers.handshake(target)).rejects.toMatchObject({
     code: expect.stringMatching(/^peer-/),
   })
 })
@@ -89,7 +89,9 @@ test('a certificate that is revoked in the folder of one node is refused by all'
   await room.revoke('a', serial, 'serial')
   await isOut
   const target = { peer: clusterOf(b!).facts.memberByName('b')!.peer, addresses: addressesOf(b!) }
-  await expect(clusterOf(c!).company.peers.handshake(target)).rejects.toMatchObject({ code: 'peer-refused' })
+  await expect(clusterOf(c!).peerNetwork.peers.handshake(target)).rejects.toMatchObject({
+    code: 'peer-refused',
+  })
 })
 
 test('renews an expiring certificate under traffic without stalling messages', async () => {

@@ -222,8 +222,8 @@ test('replay fails on an event unknown to the current code', async () => {
 
 test('journal verify prints findings with their locations', async () => {
   await using harness = await openLedger()
-  const upkeep = giveUpkeep(harness.node)
-  upkeep.findings.push(
+  const maintenance = giveUpkeep(harness.node)
+  maintenance.findings.push(
     { kind: 'tail-cut', isDamage: false, file: '3.log', bytes: 12, text: '12 bytes were torn' },
     {
       kind: 'hole',
@@ -255,12 +255,12 @@ test('journal compact reports the reclaimed space', async () => {
 test('shows progress as a bar on a terminal, as lines on a pipe, and not in JSON', async () => {
   const told = async (options: Parameters<typeof openConsole>[0], line: string): Promise<TestConsole> => {
     await using harness = await openLedger(options)
-    const upkeep = giveUpkeep(harness.node)
-    upkeep.isHeld = true
+    const maintenance = giveUpkeep(harness.node)
+    maintenance.isHeld = true
     const running = await harness.begin(line)
-    upkeep.progress?.(25, 100)
+    maintenance.progress?.(25, 100)
     await harness.node.advance(5_500)
-    upkeep.letGo()
+    maintenance.letGo()
     expect(await running.ended).toEqual({ code: 0 })
     return harness
   }

@@ -121,7 +121,7 @@ test('chained activations do not overflow the stack', async () => {
   await using node = await startTestNode()
   expect(await node.entity(chain, '0').ask('go')).toBe(0)
   await node.settle()
-  expect(node.entityKeeper.register.resident).toBe(20_001)
+  expect(node.entityManager.register.resident).toBe(20_001)
 })
 
 test('two definitions of one name do not share their entities', async () => {

@@ -105,7 +105,7 @@ async function flawsOf(program: Program, counts: Map<string, number>): Promise<s
   const flaws = [...judge(node, scene), ...leftovers(node)]
   const isPeaceful = !program.steps.some(({ act }) => act === 'lose' || act === 'stop')
   if (isPeaceful) flaws.push(...lost(scene).map((id) => `message ${id} is lost`))
-  const { tally } = node.entityKeeper.register.get('scribe')!
+  const { tally } = node.entityManager.register.get('scribe')!
   for (const [what, count] of Object.entries(tally)) counts.set(what, (counts.get(what) ?? 0) + count)
   try {
     await node[Symbol.asyncDispose]()
@@ -116,7 +116,7 @@ async function flawsOf(program: Program, counts: Map<string, number>): Promise<s
 }
 
 function living(node: TestNode): Runtime[] {
-  const alive = node.threads.alive.flatMap((id) => node.residents.get(id)?.station.runtime ?? [])
+  const alive = node.threads.alive.flatMap((id) => node.residents.get(id)?.endpoint.runtime ?? [])
   return [node.runtime, ...alive]
 }
 
@@ -129,7 +129,8 @@ async function take(node: TestNode, scene: Scene, step: Step, open: Promise<void
   const ref = scene.refs.get(step.to)!
   if (step.act === 'stop') return ref.stop()
   if (step.act === 'move') {
-    if (node.fleet !== undefined) open.push(node.move(ref, { thread: step.slot }).catch(() => undefined))
+    if (node.coordinator !== undefined)
+      open.push(node.move(ref, { thread: step.slot }).catch(() => undefined))
     return undefined
   }
   const id = scene.sent(step.act === 'offer' ? 'main offering' : 'main', step.to)
@@ -172,10 +173,10 @@ function lost({ history }: Scene): number[] {
 
 function leftovers(node: TestNode): string[] {
   const flaws: string[] = []
-  const { register, waiting } = node.entityKeeper
+  const { register, waiting } = node.entityManager
   if (register.resident !== 0) flaws.push(`${register.resident} are said to be awake`)
   if (waiting.count !== 0) flaws.push(`${waiting.count} wait for room`)
-  for (const { top, state } of node.fleet?.office.homes.entries() ?? [])
+  for (const { top, state } of node.coordinator?.directory.homes.entries() ?? [])
     flaws.push(`"${top}" is ${state} for ever`)
   for (const [index, runtime] of living(node).entries()) {
     for (const cell of runtime.cells()) {

@@ -12,7 +12,7 @@ test.each([0, 2])('recovers persisted state with %i worker threads', async (thre
   for (let round = 1; round <= 4; round++) {
     expect(await ada.ask('fill', 5)).toBe(5 * round)
     await node.advance(2_000)
-    expect(node.entityKeeper.register.resident).toBe(0)
+    expect(node.entityManager.register.resident).toBe(0)
   }
   expect(await ada.ask('coins')).toEqual({ owner: 'ada', coins: 20 })
 })
@@ -48,9 +48,9 @@ test.each([0, 2])('a due reminder activates its entity with %i worker threads', 
   const ada = node.entity(bell, 'ada', { idleMs: 1_000 })
   await ada.ask('set', 600_000)
   await node.advance(5_000)
-  expect(node.entityKeeper.register.resident).toBe(0)
+  expect(node.entityManager.register.resident).toBe(0)
   await node.advance(600_000)
-  expect(node.entityKeeper.register.get('bell')?.tally).toMatchObject({ activated: 2, passivated: 2 })
+  expect(node.entityManager.register.get('bell')?.tally).toMatchObject({ activated: 2, passivated: 2 })
   expect(await ada.ask('rung')).toBe(1)
 })
 

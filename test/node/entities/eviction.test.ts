@@ -28,7 +28,7 @@ test('serves thousands of keys with 100 activations by LRU eviction', async () =
     }
   }
   expect(most).toBe(100)
-  expect(node.entityKeeper.register.get('clerk')).toMatchObject({
+  expect(node.entityManager.register.get('clerk')).toMatchObject({
     resident: 100,
     tally: { activated: 6_000, passivated: 5_900, evicted: 5_900, refusedFull: 0 },
   })
@@ -62,7 +62,7 @@ test('the node limit spans all entity types', async () => {
   const other = defineActor('other', { on: { hello: () => 'hello' } })
   for (const key of ['a', 'b', 'c']) await node.entity(clerk, key).ask('count')
   expect(await node.entity(other, 'a').ask('hello')).toBe('hello')
-  expect(node.entityKeeper.register.resident).toBe(3)
+  expect(node.entityManager.register.resident).toBe(3)
   expect(node.find('clerk/a')).toBeUndefined()
 })
 
@@ -85,7 +85,7 @@ test('with no idle entity a tell is dead-lettered, an ask fails with entities-fu
   await node.advance(100)
   await Promise.all(offers)
   expect(taken).toEqual(['e0', 'e1', 'f2'])
-  expect(node.entityKeeper.register.get('porter')?.tally.refusedFull).toBe(2)
+  expect(node.entityManager.register.get('porter')?.tally.refusedFull).toBe(2)
 })
 
 test('an offer times out with entities-full and is cleaned up', async () => {
@@ -97,13 +97,13 @@ test('an offer times out with entities-full and is cleaned up', async () => {
   const ended = late.catch((error: unknown) => error)
   await node.advance(500)
   expect(await ended).toMatchObject({ code: 'entities-full' })
-  expect(node.entityKeeper.waiting.count).toBe(0)
+  expect(node.entityManager.waiting.count).toBe(0)
   gate.open()
 })
 
 test('passivating entities do not count towards the limit', async () => {
   await using node = await startTestNode()
-  node.entityKeeper.residents.hooks = { isQuiet: () => true, beforePassivate: () => Promise.resolve() }
+  node.entityManager.residents.hooks = { isQuiet: () => true, beforePassivate: () => Promise.resolve() }
   node.entities(clerk, { residentMax: 10 })
   for (let key = 0; key < 500; key++) expect(await node.entity(clerk, `k${key}`).ask('note', 1)).toBe(1)
   await node.settle()

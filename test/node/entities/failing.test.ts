@@ -27,7 +27,7 @@ test('restarts up to the limit, then cools down for a second', async () => {
   await expect(ada.offer('hello')).rejects.toMatchObject({ code: 'entity-cooling' })
   await node.advance(1_000)
   expect(await ada.ask('hello')).toBe('hello')
-  expect(node.entityKeeper.register.get('brittle')).toMatchObject({
+  expect(node.entityManager.register.get('brittle')).toMatchObject({
     resident: 1,
     tally: { activated: 2, failed: 1, refusedCooling: 2 },
   })

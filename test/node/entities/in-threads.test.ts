@@ -15,7 +15,7 @@ async function start(options: TestNodeOptions = {}): Promise<TestNode> {
 
 /** The threads in which entities live, by their paths. */
 function homes(node: TestNode): Record<string, number> {
-  const entries = [...(node.fleet?.office.homes.entries() ?? [])]
+  const entries = [...(node.coordinator?.directory.homes.entries() ?? [])]
   return Object.fromEntries(entries.map(({ top, thread }) => [top, thread]))
 }
 
@@ -28,10 +28,10 @@ test('activates and reactivates an entity in a worker from the main thread', asy
   expect(homes(node)['clerk/ada']).toBeGreaterThan(0)
   await node.advance(1_500)
   expect(homes(node)).toEqual({})
-  expect(node.entityKeeper.register).toMatchObject({ resident: 0 })
+  expect(node.entityManager.register).toMatchObject({ resident: 0 })
   await ada.offer('note', 3)
   expect(await ada.ask('count')).toBe(1)
-  expect(node.entityKeeper.register.get('clerk')?.tally).toMatchObject({ activated: 2, passivated: 1 })
+  expect(node.entityManager.register.get('clerk')?.tally).toMatchObject({ activated: 2, passivated: 1 })
   expect((await node.auditAll()).isBalanced).toBe(true)
 })
 
@@ -58,7 +58,7 @@ test('an in-flight message reactivates a passivated entity', async () => {
   await node.advance(20_000)
   const values = diary.filter(({ what }) => what === 'noted').map(({ value }) => value)
   expect(values).toEqual([...Array(21).keys()])
-  expect(node.entityKeeper.register.get('clerk')?.tally.activated).toBeGreaterThan(3)
+  expect(node.entityManager.register.get('clerk')?.tally.activated).toBeGreaterThan(3)
   expect(node.audit().deadLetters).toEqual({})
 })
 
@@ -122,7 +122,7 @@ test('reactivates only on demand after a thread loss', async () => {
   node.killThread(1)
   await node.advance(5_000)
   expect(homes(node)).toEqual({})
-  expect(node.entityKeeper.register.resident).toBe(0)
+  expect(node.entityManager.register.resident).toBe(0)
   expect(exits.map(({ cause }) => cause)).toEqual(['node-lost'])
   expect(await ada.ask('note', 1)).toBe(1)
   expect(Object.keys(homes(node))).toEqual(['clerk/ada'])
@@ -134,7 +134,7 @@ test('serves thousands of keys with 100 activations across threads', async () =>
   for (let key = 0; key < 1_000; key++) expect(await node.entity(clerk, `k${key}`).ask('note', key)).toBe(1)
   const threads = new Set(Object.values(homes(node)))
   expect(threads.size).toBe(2)
-  expect(node.entityKeeper.register).toMatchObject({ resident: 100 })
+  expect(node.entityManager.register).toMatchObject({ resident: 100 })
   expect(await node.auditAll()).toMatchObject({
     actors: 100,
     handled: 1_000,

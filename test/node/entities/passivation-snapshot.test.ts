@@ -41,7 +41,7 @@ async function slept(journal: MemoryJournal, events: number): Promise<readonly J
   const ada = node.entity(counter([]), 'ada', { idleMs })
   for (let by = 1; by <= events; by++) await ada.ask('add', by)
   await node.advance(2 * idleMs)
-  expect(node.entityKeeper.register.resident).toBe(0)
+  expect(node.entityManager.register.resident).toBe(0)
   return journal.read('counter/ada', 1, 1_000)
 }
 

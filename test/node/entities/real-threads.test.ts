@@ -27,7 +27,7 @@ test('serves thousands of keys in order with few activations', async () => {
   await ear.ask('note', -1)
   expect(heard).toEqual([...heard.slice(0, -1).toSorted((a, b) => a - b), -1])
   expect(heard).toHaveLength(rounds * 20 + 1)
-  const { tally, resident } = node.entityKeeper.register.get('clerk')!
+  const { tally, resident } = node.entityManager.register.get('clerk')!
   expect(resident).toBeLessThanOrEqual(64)
   expect(tally.activated).toBeGreaterThan(2_000)
   expect(await node.auditAll()).toMatchObject({ isBalanced: true, deadLetters: {} })

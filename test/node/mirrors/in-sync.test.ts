@@ -142,7 +142,7 @@ test('a replica serves a lost shard before any other node has a copy', async () 
   const { cluster: own } = cluster.node('a')
   const before = own.facts.shards().map(({ shard }) => own.facts.replicas(shardKey(shard)).inSync)
   const owners = []
-  own.agreement.directory.watch(
+  own.councilClient.directory.watch(
     (change) =>
       change.type === 'shard-changed' && (owners[change.shard] ??= own.facts.member(change.to).name),
     () => undefined,

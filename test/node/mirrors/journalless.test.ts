@@ -77,7 +77,7 @@ test('durable entities stay on nodes with journals even if no node hosts all ent
   const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
   for (const key of keys) await cluster.through(a!.node.entity(account, key).ask('deposit', 7))
   const ghost = { type: 'set', key: 'entity.ghost', value: 'yes' } as const
-  await cluster.through(a!.cluster.agreement.proposals.propose(ghost))
+  await cluster.through(a!.cluster.councilClient.proposals.propose(ghost))
   const c = await cluster.start('c', { load, hasJournal: false })
   await cluster.advance(10_000)
   for (const key of keys) expect(await cluster.through(c.node.entity(account, key).ask('deposit', 1))).toBe(8)

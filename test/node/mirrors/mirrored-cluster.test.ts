@@ -155,7 +155,7 @@ test('a root whose new node loses its journal recovers from the previous node on
   cluster.remainsOf('b')?.loseJournal()
   await cluster.start('b', { load })
   expect(a!.cluster.facts.home('bank/ada')?.member).toBe(0)
-  await cluster.through(a!.cluster.agreement.proposals.order({ type: 'accept-loss', node: 'b' }))
+  await cluster.through(a!.cluster.councilClient.proposals.order({ type: 'accept-loss', node: 'b' }))
   const balance = a!.node.find('bank/ada')!.ask('balance', undefined, { timeoutMs: 60_000 })
   expect(await cluster.through(balance)).toBe(50)
 })

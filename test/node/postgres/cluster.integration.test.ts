@@ -94,7 +94,7 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     ).toHaveLength(1)
 
     await database.query(`update ${log} set created = now() - interval '2 hours'`)
-    await compactCouncil(database, a.cluster!.agreement.directory, 1)
+    await compactCouncil(database, a.cluster!.councilClient.directory, 1)
     expect(await database.query(`select from ${log} where index = 1`)).toEqual([])
     await using b = await start(url, 'b')
     expect(await b.lookup(rootList, 'only-once').ask('items', undefined, patient)).toEqual(['x'])
@@ -107,7 +107,7 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     await database.query(
       `update ${database.schema}.council set last_index = 1; delete from ${database.schema}.council_log where index > 1`,
     )
-    await eventually(() => node.cluster!.agreement.council.role === 'stopped')
+    await eventually(() => node.cluster!.councilClient.council.role === 'stopped')
     expect(node.cluster!.mayAct).toBe(false)
   })
 

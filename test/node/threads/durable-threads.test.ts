@@ -103,7 +103,7 @@ describe('an actor', () => {
           )
           await node.advance(random.integer(4))
         }
-        const thread = node.fleet!.office.homes.get('bank/ada')!.thread
+        const thread = node.coordinator!.directory.homes.get('bank/ada')!.thread
         if (thread > 0) node.threads.kill(thread)
         // A root involved in too many losses would be ended.
         await node.advance(61_000)
@@ -133,7 +133,7 @@ test('terminating real threads under load loses no acknowledged write and fences
     ),
   )
   await deposits[40]
-  await node.fleet!.crew.inSlot(1)!.thread.terminate()
+  await node.coordinator!.workerPool.inSlot(1)!.thread.terminate()
   await Promise.all(deposits)
   const balance = await balanceOf(ada)
   expect(balance).toBeGreaterThanOrEqual(answered)

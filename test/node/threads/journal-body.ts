@@ -13,7 +13,7 @@ export async function runThread(inside: ThreadInside, { clock, random }: ThreadC
   const { id, name } = inside.request
   const runtime = new Runtime({ name, clock, random, thread: id, supervision: new SupervisionTree() })
   let desk = newDesk(clock)
-  const station = new Endpoint({
+  const endpoint = new Endpoint({
     thread: id,
     runtime,
     guide: {
@@ -30,7 +30,7 @@ export async function runThread(inside: ThreadInside, { clock, random }: ThreadC
       },
     },
   })
-  station.link(0, inside.wire)
+  endpoint.link(0, inside.wire)
 }
 
 function newDesk(clock: ThreadContracts['clock']): JournalServer {

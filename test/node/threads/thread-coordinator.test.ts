@@ -34,14 +34,14 @@ function start(options: TestNodeOptions = {}): Promise<TestNode> {
   return startTestNode({ threads: 2, load: [file], ...options })
 }
 
-function fleetOf(node: TestNode): ThreadCoordinator {
-  return node.fleet!
+function coordinatorOf(node: TestNode): ThreadCoordinator {
+  return node.coordinator!
 }
 
 function homeOf(node: TestNode, path: string): number | undefined {
-  const fleet = fleetOf(node)
-  const entry = fleet.office.homes.get(path)
-  return entry === undefined ? undefined : fleet.slotOf(entry.thread)
+  const coordinator = coordinatorOf(node)
+  const entry = coordinator.directory.homes.get(path)
+  return entry === undefined ? undefined : coordinator.slotOf(entry.thread)
 }
 
 function code(expected: string): unknown {
@@ -121,7 +121,7 @@ describe('a spawn', () => {
 
   test('of an inherited root survives the loss of its thread', async () => {
     await using node = await start()
-    const fleet = fleetOf(node)
+    const coordinator = coordinatorOf(node)
     const definition = compiled(tenant)
     const order = spawnRequestOf({
       path: 'a',
@@ -131,7 +131,7 @@ describe('a spawn', () => {
       options: {},
       epoch: 7,
     })
-    const begun = fleet.takeOver(order)
+    const begun = coordinator.takeOver(order)
     const thread = homeOf(node, 'a')
     expect(thread).toBeGreaterThan(0)
     node.killThread(thread ?? 0)
@@ -141,7 +141,7 @@ describe('a spawn', () => {
 
   test('of an inherited root respawns without notifying watchers if the wire closes before the thread exits', async () => {
     await using node = await start()
-    const fleet = fleetOf(node)
+    const coordinator = coordinatorOf(node)
     const definition = compiled(tenant)
     const order = spawnRequestOf({
       path: 'a',
@@ -151,10 +151,10 @@ describe('a spawn', () => {
       options: {},
       epoch: 7,
     })
-    const begun = fleet.takeOver(order)
+    const begun = coordinator.takeOver(order)
     const heard: unknown[] = []
     refAt(node.runtime.host, 'a').watch((exit) => void heard.push(exit))
-    fleet.crew.member(fleet.office.homes.get('a')!.thread)!.thread.wire.cut()
+    coordinator.workerPool.member(coordinator.directory.homes.get('a')!.thread)!.thread.wire.cut()
     await node.advance(endMsMax)
     await begun
     expect([await node.find('a')?.ask('notes'), heard]).toEqual([[], []])
@@ -162,10 +162,13 @@ describe('a spawn', () => {
 
   test('of an inherited root can fail without notifying watchers', async () => {
     await using node = await start()
-    const fleet = fleetOf(node)
+    const coordinator = coordinatorOf(node)
     const asked: (() => void)[] = []
     // The cluster reports its home once it has started.
-    fleet.office.beyond = { ...homeless, seek: (_path, answer) => void asked.push(() => answer(undefined)) }
+    coordinator.directory.clusterDirectory = {
+      ...homeless,
+      seek: (_path, answer) => void asked.push(() => answer(undefined)),
+    }
     const definition = compiled(hesitant)
     const order = spawnRequestOf({
       path: 'a',
@@ -176,12 +179,12 @@ describe('a spawn', () => {
       epoch: 7,
     })
     moods.push('the disk is full')
-    const begun = fleet.takeOver(order)
+    const begun = coordinator.takeOver(order)
     const heard: unknown[] = []
     refAt(node.runtime.host, 'a').watch(({ cause }) => void heard.push(cause))
     await expect(begun).rejects.toEqual(code('start-failed'))
     await node.settle()
-    const ref = await fleet.takeOver(order)
+    const ref = await coordinator.takeOver(order)
     for (const answer of asked) answer()
     await node.settle()
     expect([asked.length > 0, heard]).toEqual([true, []])
@@ -250,7 +253,7 @@ describe('a move', () => {
     await using node = await start()
     const ref = await node.spawn(settler, { name: 'a', place: { thread: 1 } })
     await node.move(ref, { thread: 1 })
-    expect(fleetOf(node).office.homes.get('a')?.epoch).toBe(1)
+    expect(coordinatorOf(node).directory.homes.get('a')?.epoch).toBe(1)
   })
 
   describe('is refused, and changes nothing,', () => {
@@ -331,7 +334,7 @@ describe('a move', () => {
     test('at the limit of concurrent moves', async () => {
       await using node = await start()
       const ref = await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
-      const { decisions } = fleetOf(node).office
+      const { decisions } = coordinatorOf(node).directory
       const others = Array.from({ length: movesMax }, () => decisions.begin()!)
       await expect(node.move(ref, { thread: 2 })).rejects.toEqual(code('moves-full'))
       decisions.end(others[0]!)
@@ -381,8 +384,8 @@ describe('a move', () => {
   test('aborted before it reaches the target has no effect', async () => {
     await using node: TestNode = await start({
       failpoint: (_thread, step, top) => {
-        const { office } = fleetOf(node)
-        if (step === 'restored') office.decisions.abort(office.homes.get(top)!.move!)
+        const { directory } = coordinatorOf(node)
+        if (step === 'restored') directory.decisions.abort(directory.homes.get(top)!.move!)
       },
     })
     const ref = await node.spawn(tenant, { name: 'a', place: { thread: 1 } })
@@ -392,7 +395,7 @@ describe('a move', () => {
     expect(await ref.ask('notes')).toEqual([1, 2])
     expect(homeOf(node, 'a')).toBe(1)
     await node.settle()
-    expect(node.residents.get(2)?.station.runtime.cellAt('a')).toBeUndefined()
+    expect(node.residents.get(2)?.endpoint.runtime.cellAt('a')).toBeUndefined()
   })
 
   test('aborts when the target times out', async () => {
@@ -529,7 +532,7 @@ describe('a node', () => {
 
   test('with automatic threads has one fewer than the core count', async () => {
     await using node = await start({ threads: 'auto' })
-    expect(fleetOf(node).crew.serving).toHaveLength(node.threads.cores - 1)
+    expect(coordinatorOf(node).workerPool.serving).toHaveLength(node.threads.cores - 1)
   })
 
   test('finds roots and their descendants on any thread', async () => {
@@ -547,6 +550,6 @@ describe('a node', () => {
     await using node = await start()
     const dance = 'dance' as 'ping'
     for (const id of [0, 1])
-      await expect(fleetOf(node).call(id, dance, null)).rejects.toEqual(code('call-unknown'))
+      await expect(coordinatorOf(node).call(id, dance, null)).rejects.toEqual(code('call-unknown'))
   })
 })

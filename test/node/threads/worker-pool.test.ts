@@ -16,7 +16,7 @@ const failed = new Fault('file-unloadable', 'Cannot load: no', { hint: 'Mend it.
 class Camp {
   readonly clock: ManualClock = new ManualClock()
   readonly threads: MemoryThreads
-  readonly crew: WorkerPool
+  readonly workerPool: WorkerPool
   readonly runtime: Runtime
   readonly started: number[] = []
   readonly lost: (readonly [id: number, slot: number, code: string])[] = []
@@ -45,11 +45,11 @@ class Camp {
       decisions: new CommitFlags().words,
       load: () => [],
     }
-    this.crew = new WorkerPool(this.threads, this.runtime.host, options, {
+    this.workerPool = new WorkerPool(this.threads, this.runtime.host, options, {
       started: ({ id }) => void this.started.push(id),
       lost: (member, why) => {
         this.lost.push([member.id, member.slot, why.code])
-        this.crew.replace(member)
+        this.workerPool.replace(member)
       },
       ping: async (id) => {
         this.pinged.push(id)
@@ -60,15 +60,15 @@ class Camp {
 
   /** Starts a pool of ready workers. */
   async open(count: number): Promise<void> {
-    const opened = this.crew.open(count)
-    for (const { id } of this.crew.members) this.crew.ready(id, undefined)
+    const opened = this.workerPool.open(count)
+    for (const { id } of this.workerPool.members) this.workerPool.ready(id, undefined)
     await opened
-    for (const { id } of this.crew.members) this.crew.ready(id, undefined)
+    for (const { id } of this.workerPool.members) this.workerPool.ready(id, undefined)
     await this.clock.settle()
   }
 
   get slots(): (readonly [id: number, slot: number])[] {
-    return this.crew.members.map(({ id, slot }) => [id, slot])
+    return this.workerPool.members.map(({ id, slot }) => [id, slot])
   }
 }
 
@@ -80,7 +80,7 @@ test('starts the requested workers and a spare, fully connected', async () => {
     [2, 2],
     [3, 0],
   ])
-  expect(camp.crew.serving.map(({ id }) => id)).toEqual([1, 2])
+  expect(camp.workerPool.serving.map(({ id }) => id)).toEqual([1, 2])
   expect(camp.started).toEqual([1, 2, 3])
   expect(camp.wired.toSorted()).toEqual(['1-2', '1-3', '2-1', '2-3', '3-1', '3-2'])
 })
@@ -97,9 +97,9 @@ describe('the successor of a lost thread', () => {
       [3, 1],
       [4, 0],
     ])
-    expect(camp.crew.inSlot(1)?.isReady).toBe(true)
+    expect(camp.workerPool.inSlot(1)?.isReady).toBe(true)
     expect(camp.wired).toContain('4-3')
-    expect([camp.crew.replaced, [...camp.crew.replacedIn]]).toEqual([1, [[1, 1]]])
+    expect([camp.workerPool.replaced, [...camp.workerPool.replacedIn]]).toEqual([1, [[1, 1]]])
   })
 
   test('is a new one where the spare one is lost as well', async () => {
@@ -108,19 +108,19 @@ describe('the successor of a lost thread', () => {
     camp.threads.kill(2)
     camp.threads.kill(1)
     await camp.clock.settle()
-    expect(camp.crew.serving.map(({ slot }) => slot)).toEqual([1])
-    expect(camp.crew.members).toHaveLength(2)
+    expect(camp.workerPool.serving.map(({ slot }) => slot)).toEqual([1])
+    expect(camp.workerPool.members).toHaveLength(2)
   })
 
   test('has the same kind', async () => {
     const camp = new Camp()
     await camp.open(1)
-    const alone = camp.crew.add('dedicated')
+    const alone = camp.workerPool.add('dedicated')
     expect([alone.slot, alone.kind]).toEqual([2, 'dedicated'])
     camp.threads.kill(alone.id)
     await camp.clock.settle()
-    expect(camp.crew.inSlot(2)?.kind).toBe('dedicated')
-    expect(camp.crew.inSlot(1)?.kind).toBe('shared')
+    expect(camp.workerPool.inSlot(2)?.kind).toBe('dedicated')
+    expect(camp.workerPool.inSlot(1)?.kind).toBe('shared')
   })
 
   test('of a spare one is a spare one, unless that was never ready', async () => {
@@ -175,7 +175,7 @@ describe('an unresponsive thread', () => {
 
   test('gets a longer timeout before its first turn', async () => {
     const camp = new Camp(async () => undefined)
-    camp.crew.open(1).catch(() => undefined)
+    camp.workerPool.open(1).catch(() => undefined)
     camp.threads.freeze(1)
     await camp.clock.advance(threadStartMsMax - 1_000)
     expect(camp.lost).toEqual([])
@@ -186,9 +186,9 @@ describe('an unresponsive thread', () => {
 
 test('reports a startup failure to callers awaiting readiness', async () => {
   const camp = new Camp()
-  camp.crew.open(2).catch(() => undefined)
-  const [one, two] = camp.crew.serving.map(({ ready }) => ready.promise)
-  camp.crew.ready(1, failed)
+  camp.workerPool.open(2).catch(() => undefined)
+  const [one, two] = camp.workerPool.serving.map(({ ready }) => ready.promise)
+  camp.workerPool.ready(1, failed)
   camp.threads.kill(2)
   await expect(one).rejects.toBe(failed)
   await expect(two).rejects.toMatchObject({ code: 'thread-crashed' })
@@ -200,14 +200,14 @@ test('a thread that fails to load modules is neither used nor restarted in a loo
   camp.threads.kill(1)
   await camp.clock.settle()
   // The new spare one, and whatever comes after it.
-  camp.crew.ready(3, failed)
+  camp.workerPool.ready(3, failed)
   await camp.clock.advance(60_000)
   expect(camp.slots).toEqual([[2, 1]])
   camp.threads.kill(2)
   await camp.clock.settle()
-  const last = camp.crew.inSlot(1)!
+  const last = camp.workerPool.inSlot(1)!
   expect(last.id).toBe(4)
-  camp.crew.ready(4, failed)
+  camp.workerPool.ready(4, failed)
   await camp.clock.advance(60_000)
   expect(camp.started).toEqual([1, 2, 3, 4])
 })
@@ -215,15 +215,15 @@ test('a thread that fails to load modules is neither used nor restarted in a loo
 test('enforces the thread limit', async () => {
   const camp = new Camp()
   await camp.open(threadsMax - 1)
-  expect(() => camp.crew.add('dedicated')).toThrow(expect.objectContaining({ code: 'threads-full' }))
-  expect(camp.crew.members).toHaveLength(threadsMax)
+  expect(() => camp.workerPool.add('dedicated')).toThrow(expect.objectContaining({ code: 'threads-full' }))
+  expect(camp.workerPool.members).toHaveLength(threadsMax)
 })
 
 describe('a thread whose wire is closed', () => {
   test('has a grace period to exit', async () => {
     const camp = new Camp()
     await camp.open(1)
-    camp.crew.expectEnd(camp.crew.inSlot(1)!)
+    camp.workerPool.expectEnd(camp.workerPool.inSlot(1)!)
     await camp.clock.advance(endMsMax / 2)
     camp.threads.kill(1)
     await camp.clock.advance(endMsMax)
@@ -233,7 +233,7 @@ describe('a thread whose wire is closed', () => {
   test('is ended if it does not', async () => {
     const camp = new Camp()
     await camp.open(1)
-    camp.crew.expectEnd(camp.crew.inSlot(1)!)
+    camp.workerPool.expectEnd(camp.workerPool.inSlot(1)!)
     await camp.clock.advance(endMsMax)
     expect(camp.lost).toEqual([[1, 1, 'thread-lost']])
     expect(camp.threads.alive).toEqual([2, 3])
@@ -243,8 +243,8 @@ describe('a thread whose wire is closed', () => {
 test('reports a terminated thread as lost once', async () => {
   const camp = new Camp()
   await camp.open(1)
-  const member = camp.crew.inSlot(1)!
-  const ends = [camp.crew.terminate(member, failed), camp.crew.terminate(member, failed)]
+  const member = camp.workerPool.inSlot(1)!
+  const ends = [camp.workerPool.terminate(member, failed), camp.workerPool.terminate(member, failed)]
   camp.threads.kill(1)
   await Promise.all(ends)
   await camp.clock.settle()
@@ -254,8 +254,8 @@ test('reports a terminated thread as lost once', async () => {
 test('closing the pool reports no losses and leaks nothing', async () => {
   const camp = new Camp()
   await camp.open(3)
-  await camp.crew.close()
+  await camp.workerPool.close()
   await camp.clock.advance(10_000)
-  expect([camp.lost, camp.crew.members, camp.threads.alive]).toEqual([[], [], []])
+  expect([camp.lost, camp.workerPool.members, camp.threads.alive]).toEqual([[], [], []])
   expect(camp.clock.pendingAlarms).toBe(0)
 })

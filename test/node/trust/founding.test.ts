@@ -55,7 +55,7 @@ test('a node that missed a rotation joins again under its identity', async () =>
 test('only voters get the key, only if it is shared, and only key holders take backups', async () => {
   const { fixture, founder } = await setUp()
   const members = ['voter', 'learner', 'third', 'fourth'].map((peer) => ({ peer, kind: 'trusted' }))
-  const agreement = { council: { voters: [voterIdOf('voter')] }, directory: { watch() {} } }
+  const councilClient = { council: { voters: [voterIdOf('voter')] }, directory: { watch() {} } }
   const isServed = async (type: string, caller: object, sharesAuthority = true) => {
     const server = new ControlServer({
       clock: fixture.clock,
@@ -63,7 +63,7 @@ test('only voters get the key, only if it is shared, and only key holders take b
       folders: {},
       sharesAuthority,
     } as never)
-    server.joined({ facts: { members: () => members }, agreement } as never)
+    server.joined({ facts: { members: () => members }, councilClient } as never)
     const [status] = await server.handle(caller as never, Buffer.from(`troupe control 1\n{"type":"${type}"}`))
     return status === 1
   }

@@ -21,7 +21,7 @@ export function isHealthy(running: readonly ClusterNode[]): boolean {
 /** The expected and actual owners. */
 export function describeOwners(running: readonly ClusterNode[], path: string): string {
   const homes = running.map(({ name, node, cluster: own }) => {
-    const entry = node.fleet?.office.homes.under(path)
+    const entry = node.coordinator?.directory.homes.under(path)
     const { owner, from } = own.facts.shards()[shardOf(path)] ?? {}
     const home = own.facts.under(path)
     const said = path.startsWith('sprite')
@@ -39,11 +39,11 @@ export function describeCluster(running: readonly ClusterNode[]): string {
       member: own.member,
       mayAct: own.mayAct,
       takingOver: own.takingOver,
-      role: own.agreement.council.role,
-      leader: own.agreement.council.leader,
-      term: own.agreement.council.term,
-      applied: own.agreement.council.applied,
-      voters: own.agreement.council.voters,
+      role: own.councilClient.council.role,
+      leader: own.councilClient.council.leader,
+      term: own.councilClient.council.term,
+      applied: own.councilClient.council.applied,
+      voters: own.councilClient.council.voters,
       members: [...own.facts.members()].map(({ number, name: of, status }) => `${number} ${of} ${status}`),
       homes: [...own.facts.homes()].map(({ top, member, isSettled }) => `${top} ${member} ${isSettled}`),
     })),

@@ -143,8 +143,8 @@ export class Nemesis {
 
   #leader(): string | undefined {
     const { cluster, names } = this.#deps
-    const leads = cluster.running.find(({ cluster: own }) => own.agreement.council.role === 'leader')
-    const seat = leads?.cluster.agreement.council.leader
+    const leads = cluster.running.find(({ cluster: own }) => own.councilClient.council.role === 'leader')
+    const seat = leads?.cluster.councilClient.council.leader
     return names.find((name) => voterIdOf(name) === seat)
   }
 }

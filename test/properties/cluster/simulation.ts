@@ -277,8 +277,8 @@ export class ClusterSimulation {
 
   #look(): void {
     for (const { name, cluster: own } of this.cluster.running) {
-      const { facts, agreement } = own
-      const { index } = agreement.directory
+      const { facts, councilClient } = own
+      const { index } = councilClient.directory
       const text = JSON.stringify([
         facts.view,
         [...facts.members()].map(({ number, status, uid }) => [number, status, uid]),

@@ -122,20 +122,21 @@ function leftovers({ stage, node, moving }: ThreadSimulation): string[] {
   for (const [id, thread] of stage.waiting)
     if (stage.runtimes().some(([alive]) => alive === thread))
       violations.push(`ask or offer ${id} never ended`)
-  const words = node.fleet?.office.decisions.inFlight ?? 0
+  const words = node.coordinator?.directory.decisions.inFlight ?? 0
   if (words > 0) violations.push(`${words} moves are said to be under way`)
   for (const [thread, runtime] of stage.runtimes()) {
-    const station = thread === 0 ? node.fleet?.resident.station : node.residents.get(thread)?.station
-    if (station === undefined) continue
-    if (station.replies.count > 0)
-      violations.push(`${station.replies.count} replies are open in thread ${thread}`)
-    if (station.roads.held > 0) violations.push(`${station.roads.held} messages are held in thread ${thread}`)
-    if (station.roads.flushing > 0)
-      violations.push(`${station.roads.flushing} flushes are open in thread ${thread}`)
+    const endpoint = thread === 0 ? node.coordinator?.rootHost.endpoint : node.residents.get(thread)?.endpoint
+    if (endpoint === undefined) continue
+    if (endpoint.replies.count > 0)
+      violations.push(`${endpoint.replies.count} replies are open in thread ${thread}`)
+    if (endpoint.roads.held > 0)
+      violations.push(`${endpoint.roads.held} messages are held in thread ${thread}`)
+    if (endpoint.roads.flushing > 0)
+      violations.push(`${endpoint.roads.flushing} flushes are open in thread ${thread}`)
     if (runtime.host.quiescence !== undefined) violations.push(`somebody is paused in thread ${thread}`)
     for (const difference of runtime.audit().differences) violations.push(`thread ${thread}: ${difference}`)
   }
-  for (const entry of node.fleet?.office.homes.entries() ?? []) {
+  for (const entry of node.coordinator?.directory.homes.entries() ?? []) {
     const homes = stage.living(entry.top)
     if (entry.state !== 'settled') violations.push(`"${entry.top}" is ${entry.state} for ever`)
     else if (homes.length !== 1 || homes[0]?.[0] !== entry.thread)

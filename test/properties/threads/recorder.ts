@@ -70,7 +70,7 @@ export class Recorder {
     const node = this.#node
     if (node === undefined) return []
     const alive = node.threads.alive.flatMap((id) => {
-      const runtime = node.residents.get(id)?.station.runtime
+      const runtime = node.residents.get(id)?.endpoint.runtime
       return runtime === undefined ? [] : [[id, runtime] as const]
     })
     return [[0, node.runtime], ...alive]

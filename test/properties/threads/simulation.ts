@@ -51,7 +51,7 @@ export class ThreadSimulation {
       threads,
       load: [file],
       ...(hasDelays ? { delayMs: () => delaysMs[this.#delays++ % delaysMs.length] ?? 0 } : {}),
-      opened: ({ station }) => this.stage.follow(station.runtime),
+      opened: ({ endpoint }) => this.stage.follow(endpoint.runtime),
       failpoint: (thread, step, top) => this.#reached(thread, step, top),
     })
     this.stage.open(this.node)
@@ -81,7 +81,7 @@ export class ThreadSimulation {
 
   #look(): void {
     this.stage.checkSingle(paths)
-    for (const { top, thread } of this.node.fleet?.office.homes.entries() ?? []) {
+    for (const { top, thread } of this.node.coordinator?.directory.homes.entries() ?? []) {
       const homes = this.#homes.get(top)
       if (homes === undefined) this.#homes.set(top, new Set([thread]))
       else homes.add(thread)
@@ -157,7 +157,7 @@ export class ThreadSimulation {
   }
 
   #idIn(slot: number): number | undefined {
-    return this.node.fleet?.crew.inSlot(slot)?.id
+    return this.node.coordinator?.workerPool.inSlot(slot)?.id
   }
 
   #lose(id: number | undefined): void {
@@ -188,13 +188,13 @@ export class ThreadSimulation {
   #reached(thread: number, step: MoveStep, top: string): void {
     this.stage.count(`step ${step}`)
     this.#look()
-    const move = this.node.fleet?.office.homes.get(top)?.move
+    const move = this.node.coordinator?.directory.homes.get(top)?.move
     // Committed, but not yet in the home table.
     if (move !== undefined && moveSteps.indexOf(step) >= moveSteps.indexOf('committed'))
       this.#homes.get(top)?.add(move.target)
     const doom = this.#dooms.find((one) => one.step === step && one.left-- === 0)
     if (doom === undefined) return
-    const entry = this.node.fleet?.office.homes.get(top)
+    const entry = this.node.coordinator?.directory.homes.get(top)
     const source = entry?.move?.home.thread
     const target = entry?.move?.target
     const victims = [doom.whom === 'target' ? undefined : source, doom.whom === 'source' ? undefined : target]

@@ -57,7 +57,7 @@ test('disposal audits the counters of all threads', async () => {
   const node = await startTestNode({ threads: 1, load })
   const ref = await node.spawn(traveller, { name: 'a', place: { thread: 1 } })
   await ref.ask('count')
-  const runtime = [...node.residents.values()].find(({ station }) => station.runtime.cellAt('a'))?.station
+  const runtime = [...node.residents.values()].find(({ endpoint }) => endpoint.runtime.cellAt('a'))?.endpoint
     .runtime
   const cell = runtime?.cellAt('a')
   if (cell !== undefined) cell.accepted++

@@ -82,7 +82,7 @@ test('fails an offer that was mutated while awaiting a route', async () => {
   changed.push(changed)
   mesh.giveAnswers()
   await expect(offered).rejects.toMatchObject({ code: 'payload-unencodable' })
-  expect(mesh.station(0).replies.count).toBe(0)
+  expect(mesh.endpoint(0).replies.count).toBe(0)
 })
 
 test('reports an unserializable reply to the caller', async () => {
@@ -99,7 +99,7 @@ describe('when the link is full', () => {
     const log = await mesh.root(1, 'a')
     mesh.ref(0, 'a').tell('note', -1)
     await mesh.settle()
-    const link = mesh.station(0).roads.links.get(1)!
+    const link = mesh.endpoint(0).roads.links.get(1)!
     const ref = mesh.ref(0, 'a')
     let told = 0
     while (!link.isFull) ref.tell('note', told++)
@@ -136,7 +136,7 @@ describe('when the link is full', () => {
     mesh.homes.delete('a')
     mesh.wire(1, 0).cut()
     await expect(offered).rejects.toMatchObject({ code: 'actor-unknown' })
-    expect(mesh.station(0).replies.count).toBe(0)
+    expect(mesh.endpoint(0).replies.count).toBe(0)
   })
 })
 
@@ -153,8 +153,8 @@ describe('a frame that is malformed', () => {
     const all = Int32Array.from([...words, 0, 0, 0, 0, 0, 0].slice(0, recordWords))
     mesh.wire(0, 1).write('messages', { words: all, count: 1, body: bytes, attachments: [] })
     await mesh.settle()
-    expect(mesh.station(0).roads.links.has(1)).toBe(false)
-    expect(mesh.station(1).roads.links.has(0)).toBe(false)
+    expect(mesh.endpoint(0).roads.links.has(1)).toBe(false)
+    expect(mesh.endpoint(1).roads.links.has(0)).toBe(false)
     mesh.ref(0, 'b').tell('note', 'still')
     mesh.ref(1, 'b').tell('note', 'there')
     expect(await asked).toBe(0)
@@ -171,7 +171,7 @@ describe('a frame that is malformed', () => {
       attachments: [],
     })
     await mesh.settle()
-    expect(mesh.station(1).roads.links.size).toBe(0)
+    expect(mesh.endpoint(1).roads.links.size).toBe(0)
   })
 })
 
@@ -181,15 +181,15 @@ describe('when the other side is lost', () => {
     await mesh.root(1, 'a')
     const asked = mesh.ref(0, 'a').ask('count')
     const offered = mesh.ref(0, 'a').offer('note', 1)
-    const called = mesh.station(0).call(1, 'echo', 1)
+    const called = mesh.endpoint(0).call(1, 'echo', 1)
     await mesh.settle()
     mesh.wire(1, 0).cut()
     const lost = expect.objectContaining({ code: 'thread-lost', outcome: 'unknown' })
     const ends = [asked, offered, called].map((one) => expect(one).rejects.toEqual(lost))
     await mesh.settle()
     await Promise.all(ends)
-    expect(mesh.station(0).replies.count).toBe(0)
-    await expect(mesh.station(0).call(1, 'echo', 1)).rejects.toEqual(lost)
+    expect(mesh.endpoint(0).replies.count).toBe(0)
+    await expect(mesh.endpoint(0).call(1, 'echo', 1)).rejects.toEqual(lost)
   })
 
   test('counts messages that were sent but not read', async () => {
@@ -202,18 +202,18 @@ describe('when the other side is lost', () => {
     mesh.wire(1, 0).cut()
     await mesh.settle()
     expect(log).toHaveLength(5)
-    expect(mesh.station(0).lostRecords).toBe(3)
+    expect(mesh.endpoint(0).lostRecords).toBe(3)
   })
 })
 
 test('an RPC call returns the result or error of its handler', async () => {
   const mesh = new RuntimeMesh(2)
-  const { stations } = mesh
-  expect(await stations[0]!.call(1, 'echo', { a: [1] })).toEqual({ a: [1] })
-  await expect(stations[0]!.call(1, 'dance', null)).rejects.toMatchObject({
+  const { endpoints } = mesh
+  expect(await endpoints[0]!.call(1, 'echo', { a: [1] })).toEqual({ a: [1] })
+  await expect(endpoints[0]!.call(1, 'dance', null)).rejects.toMatchObject({
     code: 'call-failed',
     message: expect.stringContaining('cannot dance'),
   })
-  await expect(stations[0]!.call(1, 'echo', () => 1)).rejects.toMatchObject({ code: 'payload-unencodable' })
-  expect(stations[0]!.replies.count).toBe(0)
+  await expect(endpoints[0]!.call(1, 'echo', () => 1)).rejects.toMatchObject({ code: 'payload-unencodable' })
+  expect(endpoints[0]!.replies.count).toBe(0)
 })

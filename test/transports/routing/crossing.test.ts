@@ -10,7 +10,7 @@ import type { RoutedMessage } from '../../../transports/routing/routed-message.t
 function ring(mesh: RuntimeMesh, size: number): void {
   for (let here = 0; here < size; here++) {
     const thread = (here + 1) % size
-    const { roads } = mesh.station(here)
+    const { roads } = mesh.endpoint(here)
     const road = new Route({ top: 'a', thread, epoch: 0 })
     const link = roads.links.get(thread)!
     roads.map.add(road)
@@ -31,7 +31,7 @@ test.each([
     for (const payload of [1, 2]) mesh.ref(0, 'a').tell('note', payload)
     for (const payload of [-1, -2]) mesh.ref(1, 'a').tell('note', payload)
     await mesh.settle()
-    expect(mesh.station(0).roads.held + mesh.station(1).roads.held).toBe(6)
+    expect(mesh.endpoint(0).roads.held + mesh.endpoint(1).roads.held).toBe(6)
     const log = await mesh.root(thread, 'a')
     await mesh.clock.advance(5_000)
     expect(log.filter((one) => Number(one) > 0)).toEqual([1, 2])
@@ -44,14 +44,14 @@ test.each([0, 1])(
   async (late) => {
     const mesh = new RuntimeMesh(3)
     ring(mesh, 2)
-    const [here, there] = [mesh.station(0).roads, mesh.station(1).roads]
+    const [here, there] = [mesh.endpoint(0).roads, mesh.endpoint(1).roads]
     const [road, other] = [here.map.get('a')!, there.map.get('a')!]
     for (const payload of ['first', 'second']) mesh.ref(0, 'a').tell('note', payload)
     const [first, second] = here.map.release(road) as Extract<RoutedMessage, { type: 'message' }>[]
     here.map.hold(road, { ...first!, via: [0, 1, 0] })
     there.map.hold(other, { ...second!, via: [0, 1] })
     await mesh.clock.advance(100)
-    const { roads } = mesh.station(late)
+    const { roads } = mesh.endpoint(late)
     const [begun] = roads.all()
     roads.flushes.begin(begun!, begun!.link!)
     const log = await mesh.root(2, 'a')
@@ -62,7 +62,7 @@ test.each([0, 1])(
 
 test('nothing is given back for a marker that came by way of a third one: its owner may send here at once', () => {
   const mesh = new RuntimeMesh(3)
-  const { roads } = mesh.station(0)
+  const { roads } = mesh.endpoint(0)
   const road = new Route({ top: 'a', thread: 1, epoch: 0 })
   roads.map.add(road)
   road.open(roads.links.get(1)!)
@@ -93,7 +93,7 @@ test('three that wait for each other in a ring find the root in a fourth one, an
       `${thread} first`,
       `${thread} second`,
     ])
-  expect(mesh.stations.map(({ roads }) => roads.flushing)).toEqual([0, 0, 0, 0])
+  expect(mesh.endpoints.map(({ roads }) => roads.flushing)).toEqual([0, 0, 0, 0])
 })
 
 test('two that wait for each other by way of a third one, after much has gone round, find the root too', async () => {
@@ -103,7 +103,7 @@ test('two that wait for each other by way of a third one, after much has gone ro
     [1, 0, undefined],
     [2, 1, 0],
   ] as const) {
-    const { roads } = mesh.station(here)
+    const { roads } = mesh.endpoint(here)
     const road = new Route({ top: 'a', thread: there, epoch: 0 })
     const link = roads.links.get(there)!
     roads.map.add(road)
@@ -126,7 +126,7 @@ test('what two that wait for each other have for a root that is nowhere becomes 
   await mesh.settle()
   for (const thread of [0, 1]) mesh.ref(thread, 'a').tell('note', thread)
   await mesh.clock.advance(5_000)
-  expect(mesh.stations.map(({ roads }) => roads.flushing + roads.held)).toEqual([0, 0])
+  expect(mesh.endpoints.map(({ roads }) => roads.flushing + roads.held)).toEqual([0, 0])
   expect([0, 1].flatMap((thread) => mesh.dead(thread).map(({ reason }) => reason))).toEqual([
     'actor-unknown',
     'actor-unknown',
@@ -137,9 +137,9 @@ test('a marker that comes to where its owner is sent back to goes there at once,
   const mesh = new RuntimeMesh(2)
   ring(mesh, 2)
   await mesh.settle()
-  for (const { roads } of mesh.stations) for (const road of roads.all()) road.open(road.link!)
+  for (const { roads } of mesh.endpoints) for (const road of roads.all()) road.open(road.link!)
   mesh.holdAnswers()
-  const { roads } = mesh.station(0)
+  const { roads } = mesh.endpoint(0)
   const [road] = roads.all()
   roads.flushes.begin(road!, road!.link!)
   await mesh.settle()

@@ -35,7 +35,7 @@ describe('what was sent on by a node', () => {
 
   test('and waits here for its way is a dead letter once that node is lost; what is from the node itself waits on', async () => {
     const mesh = new RuntimeMesh(1)
-    const { roads, runtime } = mesh.station(0)
+    const { roads, runtime } = mesh.endpoint(0)
     mesh.holdAnswers()
     roads.route(message('sent on', [-4, -3, 0]))
     roads.route(message('its own', [-3, 0]))
@@ -47,12 +47,12 @@ describe('what was sent on by a node', () => {
 
   test('and waits here is a dead letter as soon as the wire to that node closes: it may be long until the cluster says that it is lost', async () => {
     const mesh = new RuntimeMesh(1)
-    const station = mesh.station(0)
+    const endpoint = mesh.endpoint(0)
     const [own, other] = memoryWires(mesh.clock)
-    station.link(-3, own)
+    endpoint.link(-3, own)
     mesh.holdAnswers()
-    station.roads.route(message('sent on', [-4, -3, 0]))
-    station.roads.route(message('its own', [-3, 0]))
+    endpoint.roads.route(message('sent on', [-4, -3, 0]))
+    endpoint.roads.route(message('its own', [-3, 0]))
     other.cut()
     await mesh.settle()
     expect(mesh.dead(0)).toEqual([{ reason: 'node-lost', name: 'sent on' }])
@@ -62,7 +62,7 @@ describe('what was sent on by a node', () => {
     const mesh = new RuntimeMesh(2)
     const log = await mesh.root(0, 'r')
     mesh.leave(0, 'r')
-    const { roads } = mesh.station(0)
+    const { roads } = mesh.endpoint(0)
     roads.route(message('sent on', [-4, -3, 0]))
     mesh.ref(0, 'r').tell('note', 1)
     mesh.ref(0, 'r').tell('note', 2)
@@ -74,7 +74,7 @@ describe('what was sent on by a node', () => {
   })
 
   test('that is lost already is not taken in any more, nor is what others bring from it; what waits in a thread is', () => {
-    const { roads } = new RuntimeMesh(1).station(0)
+    const { roads } = new RuntimeMesh(1).endpoint(0)
     const ways = new LostWays(roads, undefined)
     expect(ways.leadsTo([-4, -3], -3)).toBe(false)
     roads.links.lose(-3)
@@ -86,7 +86,7 @@ describe('what was sent on by a node', () => {
 
 test('a node that was removed lets go of all that came from others, and takes in no more of it until it is a member again', () => {
   const mesh = new RuntimeMesh(1)
-  const { roads } = mesh.station(0)
+  const { roads } = mesh.endpoint(0)
   const border = new IdTranslator()
   const ways = new LostWays(roads, border)
   mesh.holdAnswers()
@@ -104,7 +104,7 @@ test('a node that was removed lets go of all that came from others, and takes in
 
 test('what comes from the mailbox of one who has left is known by the way that it came there', () => {
   const mesh = new RuntimeMesh(1)
-  const { roads, runtime } = mesh.station(0)
+  const { roads, runtime } = mesh.endpoint(0)
   mesh.holdAnswers()
   for (const via of [[-4], undefined]) {
     const to = new RemoteAddress('r')
@@ -128,7 +128,7 @@ test('two that wait behind each other for their markers to come back let go what
   const log = await mesh.root(2, 'r')
   const home = { top: 'r', thread: 2, epoch: 9 }
   for (const thread of [0, 1]) mesh.ref(thread, 'r').tell('note', `first of ${thread}`)
-  for (const thread of [0, 1]) mesh.station(thread).roads.moved(home)
+  for (const thread of [0, 1]) mesh.endpoint(thread).roads.moved(home)
   for (const thread of [0, 1]) mesh.ref(thread, 'r').tell('note', `second of ${thread}`)
   await mesh.settle()
   expect(log).toEqual([])
@@ -139,7 +139,7 @@ test('two that wait behind each other for their markers to come back let go what
       `first of ${thread}`,
       `second of ${thread}`,
     ])
-  expect(mesh.station(0).roads.flushing + mesh.station(1).roads.flushing).toBe(0)
+  expect(mesh.endpoint(0).roads.flushing + mesh.endpoint(1).roads.flushing).toBe(0)
 })
 
 /** The second runtime is one of another node, as the first one sees it. */
@@ -153,9 +153,9 @@ test('what another node has sent itself, and waits here for a root that is just 
   const mesh = new Across(2)
   await mesh.root(0, 'r')
   const [here, there] = memoryWires(mesh.clock)
-  const { roads, runtime } = mesh.station(0)
-  mesh.station(0).link(-4, here)
-  mesh.station(1).link(-9, there)
+  const { roads, runtime } = mesh.endpoint(0)
+  mesh.endpoint(0).link(-4, here)
+  mesh.endpoint(1).link(-9, there)
   runtime.cellAt('r')!.flags |= settling
   roads.local.moveStarted({ top: 'r', thread: 0, epoch: 1 })
   mesh.ref(1, 'r').tell('note', 'late')

@@ -36,18 +36,18 @@ describe('while a lookup is pending', () => {
     const asked = mesh.ref(0, 'a').ask('count')
     // Another ref of the same actor is the same actor.
     tellAll(mesh.ref(0, 'a'), [3])
-    expect(mesh.station(0).roads.held).toBe(4)
+    expect(mesh.endpoint(0).roads.held).toBe(4)
     mesh.giveAnswers()
     expect(await asked).toBe(2)
     expect(log).toEqual([1, 2, 3])
     expect(mesh.questions).toEqual(['a'])
-    expect(mesh.station(0).roads.held).toBe(0)
+    expect(mesh.endpoint(0).roads.held).toBe(0)
   })
 
   test('queues a marker from another node and answers it at the node boundary', async () => {
     const mesh = new RuntimeMesh(2)
     await mesh.root(1, 'a')
-    const { roads } = mesh.station(0)
+    const { roads } = mesh.endpoint(0)
     const answers: unknown[] = []
     // Omitted members are unused.
     const answering = { thread: -2, flushed: (id: number, { thread }: Home) => answers.push([id, thread]) }
@@ -71,7 +71,7 @@ describe('while a lookup is pending', () => {
     }
     const mesh = new Late(2)
     const log = await mesh.root(1, 'a')
-    const { roads } = mesh.station(0)
+    const { roads } = mesh.endpoint(0)
     const answers: unknown[] = []
     const other = { thread: -2, flushed: (_id: number, home: Home | null) => answers.push(home?.thread) }
     roads.links.set(other as unknown as Link)
@@ -88,7 +88,7 @@ describe('while a lookup is pending', () => {
 
   test('returns a marker instead of passing it to a thread when the route is being removed', async () => {
     const mesh = new RuntimeMesh(2)
-    const { roads } = mesh.station(0)
+    const { roads } = mesh.endpoint(0)
     const sent: unknown[] = []
     const isClosed = false
     const other = {
@@ -116,7 +116,7 @@ describe('while a lookup is pending', () => {
     mesh.holdAnswers()
     const ref = mesh.ref(0, 'a')
     tellAll(ref, upTo(heldMax + 2))
-    expect(mesh.station(0).runtime.host.deadLetters.counts()).toEqual({ 'wire-full': 2 })
+    expect(mesh.endpoint(0).runtime.host.deadLetters.counts()).toEqual({ 'wire-full': 2 })
     mesh.giveAnswers()
     await mesh.settle()
     expect(log).toEqual(upTo(heldMax))
@@ -126,8 +126,8 @@ describe('while a lookup is pending', () => {
     const mesh = new RuntimeMesh(2)
     mesh.holdAnswers()
     for (const index of upTo(10)) tellAll(mesh.ref(0, `a${index}`), upTo(heldMax / 10 + 1))
-    expect(mesh.station(0).roads.held).toBe(heldMax)
-    expect(mesh.station(0).runtime.host.deadLetters.counts()).toEqual({ 'wire-full': 10 })
+    expect(mesh.endpoint(0).roads.held).toBe(heldMax)
+    expect(mesh.endpoint(0).runtime.host.deadLetters.counts()).toEqual({ 'wire-full': 10 })
   })
 
   test('queued asks and offers time out', async () => {
@@ -142,7 +142,7 @@ describe('while a lookup is pending', () => {
     mesh.giveAnswers()
     await mesh.clock.advance(5_000)
     expect(log).toEqual([])
-    expect(mesh.station(0).replies.count).toBe(0)
+    expect(mesh.endpoint(0).replies.count).toBe(0)
   })
 })
 
@@ -208,7 +208,7 @@ describe('a root that has moved', () => {
 
   async function come(mesh: RuntimeMesh, log: unknown[], to = 2, from = 1): Promise<void> {
     const home = await mesh.come(to, 'a', log)
-    mesh.station(from).roads.local.movedOut(home)
+    mesh.endpoint(from).roads.local.movedOut(home)
   }
 
   test('has its messages queued in order during the move', async () => {
@@ -218,7 +218,7 @@ describe('a root that has moved', () => {
     tellAll(ref, [3])
     tellAll(mesh.ref(1, 'a'), ['there'])
     await mesh.settle()
-    expect([log, mesh.station(1).roads.held]).toEqual([['before'], 4])
+    expect([log, mesh.endpoint(1).roads.held]).toEqual([['before'], 4])
     await come(mesh, log)
     await mesh.settle()
     expect(log.filter((entry) => typeof entry === 'number')).toEqual([1, 2, 3])
@@ -228,33 +228,33 @@ describe('a root that has moved', () => {
   test('has retransmitted markers deduplicated', async () => {
     const { yard: mesh, log, ref } = await moved()
     tellAll(ref, [1])
-    mesh.station(0).roads.moved({ top: 'a', thread: 2, epoch: 2 })
+    mesh.endpoint(0).roads.moved({ top: 'a', thread: 2, epoch: 2 })
     await mesh.clock.advance(20_000)
-    expect([mesh.station(0).roads.flushing, mesh.station(1).roads.held]).toEqual([1, 2])
+    expect([mesh.endpoint(0).roads.flushing, mesh.endpoint(1).roads.held]).toEqual([1, 2])
     await come(mesh, log)
     await mesh.settle()
-    expect([mesh.station(0).roads.flushing, log]).toEqual([0, ['before', 1]])
+    expect([mesh.endpoint(0).roads.flushing, log]).toEqual([0, ['before', 1]])
   })
 
   test('has one marker per route queued while its home is unknown', async () => {
     const { yard: mesh, log, ref } = await moved()
     tellAll(ref, [1])
-    mesh.station(1).roads.local.moveAborted('a', 0)
-    mesh.station(1).roads.local.stopped('a')
+    mesh.endpoint(1).roads.local.moveAborted('a', 0)
+    mesh.endpoint(1).roads.local.stopped('a')
     mesh.holdAnswers()
-    mesh.station(0).roads.moved({ top: 'a', thread: 2, epoch: 2 })
+    mesh.endpoint(0).roads.moved({ top: 'a', thread: 2, epoch: 2 })
     await mesh.clock.advance(20_000)
-    expect([mesh.station(0).roads.flushing, mesh.station(1).roads.held]).toEqual([1, 2])
+    expect([mesh.endpoint(0).roads.flushing, mesh.endpoint(1).roads.held]).toEqual([1, 2])
     await mesh.come(2, 'a', log)
     mesh.giveAnswers()
     await mesh.settle()
-    expect([mesh.station(0).roads.flushing, log]).toEqual([0, ['before', 1]])
+    expect([mesh.endpoint(0).roads.flushing, log]).toEqual([0, ['before', 1]])
   })
 
   test('gets a new route only after bypassing messages have arrived', async () => {
     const { yard: mesh } = await moved()
     mesh.homes.clear()
-    const { roads } = mesh.station(0)
+    const { roads } = mesh.endpoint(0)
     const road = roads.map.get('a')!
     roads.flushes.begin(road, road.link!)
     const past = roads.links.get(2)!
@@ -270,12 +270,12 @@ describe('a root that has moved', () => {
     await come(mesh, log)
     tellAll(ref, [1])
     await mesh.settle()
-    const forwarded = mesh.station(1).roads.links.get(2)!
+    const forwarded = mesh.endpoint(1).roads.links.get(2)!
     expect(forwarded.messagesSent).toBe(1)
     tellAll(ref, [2, 3])
     await mesh.settle()
     expect(forwarded.messagesSent).toBe(1)
-    expect(mesh.station(0).roads.links.get(2)!.messagesSent).toBe(2)
+    expect(mesh.endpoint(0).roads.links.get(2)!.messagesSent).toBe(2)
     expect(log).toEqual(['before', 1, 2, 3])
     // Only the initial lookup was made.
     expect(mesh.questions).toEqual(['a'])
@@ -286,7 +286,7 @@ describe('a root that has moved', () => {
     tellAll(ref, [1, 2])
     await mesh.settle()
     const cell = await mesh.root(1, 'a', log)
-    mesh.station(1).roads.local.moveAborted('a', 1)
+    mesh.endpoint(1).roads.local.moveAborted('a', 1)
     tellAll(ref, [3])
     await mesh.settle()
     expect(cell).toEqual(['before', 1, 2, 3])
@@ -301,7 +301,7 @@ describe('a root that has moved', () => {
     expect(await asked).toBe(1)
     await offered
     expect(log).toEqual(['before', 'offered'])
-    for (const station of mesh.stations) expect(station.replies.count).toBe(0)
+    for (const endpoint of mesh.endpoints) expect(endpoint.replies.count).toBe(0)
   })
 
   test('keeps its latest home despite stale hints', async () => {
@@ -310,12 +310,12 @@ describe('a root that has moved', () => {
     tellAll(ref, [1])
     await mesh.settle()
     const old: Home = { top: 'a', thread: 1, epoch: 1 }
-    mesh.station(0).roads.moved(old)
-    mesh.station(0).roads.moved({ top: 'never heard of', thread: 1, epoch: 7 })
+    mesh.endpoint(0).roads.moved(old)
+    mesh.endpoint(0).roads.moved({ top: 'never heard of', thread: 1, epoch: 7 })
     tellAll(ref, [2])
     await mesh.settle()
     expect(log).toEqual(['before', 1, 2])
-    expect(mesh.station(1).roads.links.get(2)!.messagesSent).toBe(1)
+    expect(mesh.endpoint(1).roads.links.get(2)!.messagesSent).toBe(1)
   })
 
   test('keeps per-sender order for any frame delay', async () => {
@@ -357,7 +357,7 @@ test('messages returned by an old home precede newer ones', async () => {
   await mesh.clock.advance(100)
   mesh.leave(1, 'a')
   mesh.homes.set('a', { top: 'a', thread: 0, epoch: 2 })
-  mesh.station(1).roads.local.movedOut(mesh.homes.get('a')!)
+  mesh.endpoint(1).roads.local.movedOut(mesh.homes.get('a')!)
   // Send the third after the first has returned but before the second.
   for (const [payload, thenMs] of [
     [1, 15],
@@ -367,7 +367,7 @@ test('messages returned by an old home precede newer ones', async () => {
     tellAll(ref, [payload])
     await mesh.clock.advance(thenMs)
   }
-  expect(mesh.station(0).roads.held).toBe(3)
+  expect(mesh.endpoint(0).roads.held).toBe(3)
   await mesh.root(0, 'a', log)
   await mesh.clock.advance(100)
   expect(log).toEqual([0, 1, 2, 3])
@@ -383,13 +383,13 @@ test('a marker stays behind a message to a child that had a separate lookup', as
   await mesh.settle()
   mesh.ref(1, 'a').stop()
   await mesh.settle()
-  mesh.station(1).roads.local.stopped('a')
+  mesh.endpoint(1).roads.local.stopped('a')
   mesh.holdAnswers()
   tellAll(mesh.ref(0, 'a/child'), [1])
   await mesh.settle()
   await mesh.spawn(0, 'a', parent)
-  expect(mesh.station(0).roads.local.movedIn(mesh.homes.get('a')!)).toBe(true)
-  for (const path of ['a', 'a/child']) mesh.station(0).runtime.cellAt(path)!.flags |= settling
+  expect(mesh.endpoint(0).roads.local.movedIn(mesh.homes.get('a')!)).toBe(true)
+  for (const path of ['a', 'a/child']) mesh.endpoint(0).runtime.cellAt(path)!.flags |= settling
   tellAll(mesh.ref(0, 'a/child'), [2])
   await mesh.settle()
   expect([log, mesh.questions.slice(-2)]).toEqual([[], ['a/child', 'a']])
@@ -403,7 +403,7 @@ test('removes the route to a root that stopped before its move was confirmed', a
   const log = await mesh.root(0, 'a')
   mesh.leave(0, 'a')
   tellAll(mesh.ref(0, 'a'), [1])
-  const { roads } = mesh.station(0)
+  const { roads } = mesh.endpoint(0)
   const home = await mesh.come(1, 'a', log)
   roads.endedAt(home)
   roads.local.movedOut(home)
@@ -416,7 +416,7 @@ test('removes the route to a root that stopped after an unobserved move', async 
   const log = await mesh.root(1, 'a')
   tellAll(mesh.ref(0, 'a'), [1])
   await mesh.settle()
-  const { roads } = mesh.station(0)
+  const { roads } = mesh.endpoint(0)
   roads.endedAt({ top: 'a', thread: 2, epoch: mesh.homes.get('a')!.epoch + 1 })
   await mesh.settle()
   expect([log, roads.map.get('a')]).toEqual([[1], undefined])
@@ -441,7 +441,7 @@ describe('a message in a forwarding loop', () => {
     await expect(ref.offer('note')).rejects.toEqual(unknown)
     await mesh.settle()
     expect([...mesh.dead(0), ...mesh.dead(1)].map(({ name }) => name).toSorted()).toEqual(['count', 'note'])
-    const sent = mesh.stations.map(({ roads }) => roads.links.values().next().value!.messagesSent)
+    const sent = mesh.endpoints.map(({ roads }) => roads.links.values().next().value!.messagesSent)
     expect(sent[0]! + sent[1]!).toBe(3 * (hopsMax + 1))
   })
 })
@@ -462,7 +462,7 @@ describe('when a wire is lost', () => {
     tellAll(ref, [501])
     await mesh.settle()
     expect(log).toEqual([-1, ...upTo(502).slice(64)])
-    expect(mesh.station(0).lostRecords).toBe(64)
+    expect(mesh.endpoint(0).lostRecords).toBe(64)
   })
 
   test('keeps the order of messages around an unsent flush', async () => {
@@ -475,9 +475,9 @@ describe('when a wire is lost', () => {
     const home = await mesh.come(2, 'a', log)
     tellAll(ref, upTo(200))
     // The home update overtakes the messages, so new ones wait for a flush that is also queued.
-    mesh.station(0).roads.moved(home)
+    mesh.endpoint(0).roads.moved(home)
     tellAll(ref, [200, 201])
-    expect(mesh.station(0).roads.held).toBe(2)
+    expect(mesh.endpoint(0).roads.held).toBe(2)
     mesh.wire(1, 0).cut()
     await mesh.settle()
     expect(log).toEqual([-1, ...upTo(202).slice(64)])
@@ -496,7 +496,7 @@ describe('when a wire is lost', () => {
     mesh.wire(1, 0).cut()
     expect(await asked).toBeGreaterThan(100)
     await offered
-    expect(mesh.station(0).replies.count).toBe(0)
+    expect(mesh.endpoint(0).replies.count).toBe(0)
     expect(log.at(-1)).toBe('offered')
   })
 
@@ -511,7 +511,7 @@ describe('when a wire is lost', () => {
     await mesh.settle()
     tellAll(ref, [1, 2])
     await mesh.settle()
-    expect(mesh.station(0).roads.held).toBe(2)
+    expect(mesh.endpoint(0).roads.held).toBe(2)
     expect(mesh.dead(0)).toEqual([])
   })
 
@@ -544,13 +544,13 @@ test(`evicts the oldest of more than ${routesMax} routes without losing or reord
     if (index % 10_000 === 0) await mesh.settle()
   }
   await mesh.settle()
-  expect([...mesh.station(0).roads.all()]).toHaveLength(routesMax)
+  expect([...mesh.endpoint(0).roads.all()]).toHaveLength(routesMax)
   mesh.homes.set('new', { top: 'new', thread: 1, epoch: 1 })
   oldest.tell('note', 1)
   mesh.ref(0, 'new').stop()
   oldest.tell('note', 2)
   await mesh.settle()
-  expect([...mesh.station(0).roads.all()]).toHaveLength(routesMax)
+  expect([...mesh.endpoint(0).roads.all()]).toHaveLength(routesMax)
   oldest.tell('note', 3)
   await mesh.settle()
   expect(log).toEqual([0, 1, 2, 3])

@@ -29,7 +29,7 @@ export const recorder: object = defineActor('recorder', {
 
 export class RuntimeMesh {
   readonly clock: ManualClock = new ManualClock()
-  readonly stations: Endpoint[] = []
+  readonly endpoints: Endpoint[] = []
   /** The home of each root. */
   readonly homes: Map<string, Home> = new Map()
   /** Paths that were looked up. */
@@ -47,8 +47,8 @@ export class RuntimeMesh {
     return findInAncestors(path, (top) => this.homes.get(top))
   }
 
-  station(thread: number): Endpoint {
-    return this.stations[thread]!
+  endpoint(thread: number): Endpoint {
+    return this.endpoints[thread]!
   }
 
   /** The first runtime's end of the wire. */
@@ -70,18 +70,18 @@ export class RuntimeMesh {
   ): Promise<LocalRef> {
     const home = { top: path, thread, epoch: (this.homes.get(path)?.epoch ?? 0) + 1 }
     this.homes.set(path, home)
-    const ref = await this.station(thread).runtime.spawn({ definition, options: path, args })
-    this.station(thread).roads.local.movedIn(home)
+    const ref = await this.endpoint(thread).runtime.spawn({ definition, options: path, args })
+    this.endpoint(thread).roads.local.movedIn(home)
     return ref
   }
 
   ref(thread: number, path: string): LocalRef {
-    return refAt(this.station(thread).runtime.host, path)
+    return refAt(this.endpoint(thread).runtime.host, path)
   }
 
   /** Reasons and payloads of the dead letters of a runtime. */
   dead(thread: number): { readonly reason: string; readonly name: string }[] {
-    const letters = this.station(thread).runtime.host.deadLetters.list()
+    const letters = this.endpoint(thread).runtime.host.deadLetters.list()
     return letters.map(({ reason, envelope }) => ({ reason, name: envelope.name }))
   }
 
@@ -98,7 +98,7 @@ export class RuntimeMesh {
 
   /** Detaches a root as a move does, so that its messages are queued. */
   leave(from: number, path: string): void {
-    const { runtime, roads } = this.station(from)
+    const { runtime, roads } = this.endpoint(from)
     const cell = runtime.cellAt(path)!
     roads.local.moveStarted(this.homes.get(path)!)
     cell.flags |= detached
@@ -110,7 +110,7 @@ export class RuntimeMesh {
   async come(to: number, path: string, log: unknown[]): Promise<Home> {
     await this.root(to, path, log)
     const home = this.homes.get(path)!
-    this.station(to).roads.local.movedIn(home)
+    this.endpoint(to).roads.local.movedIn(home)
     return home
   }
 
@@ -127,7 +127,7 @@ export class RuntimeMesh {
       supervision: new SupervisionTree(),
       thread,
     })
-    const station = new Endpoint({
+    const endpoint = new Endpoint({
       thread,
       runtime,
       guide: {
@@ -143,14 +143,14 @@ export class RuntimeMesh {
         control: () => undefined,
       },
     })
-    for (const other of this.stations) {
+    for (const other of this.endpoints) {
       const [one, two] = memoryWires(this.clock, options)
       this.#wires.set(`${other.thread} ${thread}`, one)
       this.#wires.set(`${thread} ${other.thread}`, two)
       other.link(thread, one)
-      station.link(other.thread, two)
+      endpoint.link(other.thread, two)
     }
-    this.stations.push(station)
+    this.endpoints.push(endpoint)
   }
 
   #resolve(thread: number, path: string, answer: (home: Home | undefined) => void): void {

@@ -35,7 +35,7 @@ async function walk(homes: readonly number[], steps: string): Promise<unknown> {
   )
   await mesh.settle()
   await mesh.clock.advance(5_000)
-  for (const station of mesh.stations) expect(station.replies.count).toBe(0)
+  for (const endpoint of mesh.endpoints) expect(endpoint.replies.count).toBe(0)
   return await end
 }
 

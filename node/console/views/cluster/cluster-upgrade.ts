@@ -1,6 +1,6 @@
 // Console output for `cluster upgrade`, with a confirmation for irreversible moves.
 import { cancelledFault } from '../../../../runtime/scheduling/timeout.ts'
-import { clusterUpgrade as verb } from '../../../admin/cluster/cluster-upgrade.ts'
+import { clusterUpgrade as command } from '../../../admin/cluster/cluster-upgrade.ts'
 import { flag } from '../../../admin/parameter.ts'
 import { hasRefused, moveColumns, movesText } from '../placement/node-moves.ts'
 import { builtin, table } from '../../command.ts'
@@ -22,15 +22,18 @@ interface Input extends UpgradeInput {
 }
 
 const asking: Builtin<Input, UpgradeResult> = {
-  ...verb,
-  parameters: { ...verb.parameters, yes: flag('do not ask before moving roots that cannot be rolled back') },
+  ...command,
+  parameters: {
+    ...command.parameters,
+    yes: flag('do not ask before moving roots that cannot be rolled back'),
+  },
   async run({ node, confirm, style }, { yes, ...input }, context) {
     if (confirm !== undefined && !yes && !input.dryRun) {
-      const { oneWay } = await execute(node, verb, { ...input, dryRun: true }, context)
+      const { oneWay } = await execute(node, command, { ...input, dryRun: true }, context)
       const question = `${oneWayLines(oneWay, style).join('\n')}\nMove anyway?`
       if (oneWay.length > 0 && !(await confirm(question, context.signal))) throw cancelledFault()
     }
-    return await execute(node, verb, input, context)
+    return await execute(node, command, input, context)
   },
 }
 

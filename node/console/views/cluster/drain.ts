@@ -1,12 +1,12 @@
 // Console output for `drain`.
 import { withView } from '../../command.ts'
-import { drain as verb } from '../../../admin/cluster/drain.ts'
+import { drain as command } from '../../../admin/cluster/drain.ts'
 import { timeText } from '../../format/units.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { DrainResult, RemainingRoot } from '../../../admin/cluster/drain.ts'
 import type { Style } from '../../format/style.ts'
 
-export const drain: AnyCommand = withView(verb, {
+export const drain: AnyCommand = withView(command, {
   isNo: ({ staying }) => staying.some(({ fault }) => fault !== null),
   print(data, style) {
     const { status, roots, staying } = data

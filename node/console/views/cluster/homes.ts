@@ -1,6 +1,6 @@
 // Console output for `homes`.
 import { withView, table } from '../../command.ts'
-import { homes as verb } from '../../../admin/cluster/homes.ts'
+import { homes as command } from '../../../admin/cluster/homes.ts'
 import { tableLines } from '../../format/columns.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { Column } from '../../format/columns.ts'
@@ -14,7 +14,7 @@ const columns: readonly Column<HomeLine>[] = [
   { title: 'DEFINITION', field: 'definition' },
 ]
 
-export const homes: AnyCommand = withView(verb, {
+export const homes: AnyCommand = withView(command, {
   table: table((data) => data.homes, columns),
   print({ homes: all, total }, style) {
     if (all.length === 0) return style.paint('faint', 'No homes. Only named roots have one.')

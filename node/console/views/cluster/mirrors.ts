@@ -1,6 +1,6 @@
 // Console output for `mirrors`.
 import { withView, table } from '../../command.ts'
-import { mirrors as verb } from '../../../admin/cluster/mirrors.ts'
+import { mirrors as command } from '../../../admin/cluster/mirrors.ts'
 import { tableLines } from '../../format/columns.ts'
 import { timeText } from '../../format/units.ts'
 import type { AnyCommand } from '../../command.ts'
@@ -34,7 +34,7 @@ const copyColumns: readonly Column<ReplicaRow>[] = [
   { title: 'TAKES OVER', field: 'isHeir', text: ({ isHeir }) => (isHeir ? 'yes' : '') },
 ]
 
-export const mirrors: AnyCommand = withView(verb, {
+export const mirrors: AnyCommand = withView(command, {
   table: table((data) => data.mirrors, columns),
   print({ mirrors: all, copies }, style) {
     if (copies.length > 0) return tableLines(copies, copyColumns, style).join('\n')

@@ -1,6 +1,6 @@
 // Console output for `nodes`.
 import { withView, table } from '../../command.ts'
-import { nodes as verb } from '../../../admin/cluster/nodes.ts'
+import { nodes as command } from '../../../admin/cluster/nodes.ts'
 import { tableLines } from '../../format/columns.ts'
 import { timeText } from '../../format/units.ts'
 import type { AnyCommand } from '../../command.ts'
@@ -34,7 +34,7 @@ const columns: readonly Column<NodeLine>[] = [
   { title: 'ADDRESS', field: 'addresses', text: ({ addresses }) => addresses[0] ?? '' },
 ]
 
-export const nodes: AnyCommand = withView(verb, {
+export const nodes: AnyCommand = withView(command, {
   table: table((data) => data.nodes, columns),
   print: ({ cluster, view, nodes: all }, style) =>
     [

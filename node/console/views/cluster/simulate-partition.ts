@@ -1,6 +1,6 @@
 // Console output for `cluster simulate-partition`.
 import { withView, table } from '../../command.ts'
-import { simulate as verb } from '../../../admin/cluster/simulate-partition.ts'
+import { simulate as command } from '../../../admin/cluster/simulate-partition.ts'
 import { tableLines } from '../../format/columns.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { Column } from '../../format/columns.ts'
@@ -13,7 +13,7 @@ const columns: readonly Column<SimulatedNode>[] = [
   { title: 'GAINS', field: 'gains', align: 'right' },
 ]
 
-export const simulate: AnyCommand = withView(verb, {
+export const simulate: AnyCommand = withView(command, {
   table: table((data) => data.nodes, columns),
   print: ({ nodes, lines }, style) =>
     [

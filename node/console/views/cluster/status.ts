@@ -1,13 +1,13 @@
 // Console output for `cluster`.
 import { withView } from '../../command.ts'
-import { cluster as verb } from '../../../admin/cluster/status.ts'
+import { cluster as command } from '../../../admin/cluster/status.ts'
 import { pairLines } from '../../format/pairs.ts'
 import { timeText } from '../../format/units.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { ClusterStatus } from '../../../admin/cluster/status.ts'
 import type { Style } from '../../format/style.ts'
 
-export const cluster: AnyCommand = withView(verb, {
+export const cluster: AnyCommand = withView(command, {
   print(data, style) {
     const { term, view, committed, applied, voters, homes, homeless, unsettled } = data
     const lacking = [

@@ -4,7 +4,7 @@ import { dayTime } from '../../format/units.ts'
 import { eventText } from '../../format/event-text.ts'
 import { rootsText } from '../inspect/why-node.ts'
 import { tableLines } from '../../format/columns.ts'
-import { views as verb } from '../../../admin/cluster/views.ts'
+import { views as command } from '../../../admin/cluster/views.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { Column } from '../../format/columns.ts'
 import type { DepartureView } from '../../../admin/cluster/departure-view.ts'
@@ -20,7 +20,7 @@ const columns: readonly Column<DepartureView>[] = [
   { title: 'WHY', field: 'why' },
 ]
 
-export const views: AnyCommand = withView(verb, {
+export const views: AnyCommand = withView(command, {
   table: table((data) => data.ended, columns),
   print({ view, ended, events }, style) {
     const ends =

@@ -1,5 +1,5 @@
 // Console output for `audit`.
-import { audit as verb } from '../../../admin/inspect/audit.ts'
+import { audit as command } from '../../../admin/inspect/audit.ts'
 import { withView } from '../../command.ts'
 import { pairLines } from '../../format/pairs.ts'
 import type { AuditResult } from '../../../admin/inspect/audit.ts'
@@ -15,7 +15,7 @@ function threadPairs({ onTheWay, threads, lostThreads, silent = [] }: AuditResul
   ]
 }
 
-export const audit: AnyCommand = withView(verb, {
+export const audit: AnyCommand = withView(command, {
   isNo: ({ isBalanced }) => !isBalanced,
   print(counters, style) {
     const { accepted, handled, waiting, stashed, inHand, dead, refused, actors, deadLetters, differences } =

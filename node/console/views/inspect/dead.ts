@@ -1,5 +1,5 @@
 // Console output for `dead`.
-import { dead as verb } from '../../../admin/inspect/dead.ts'
+import { dead as command } from '../../../admin/inspect/dead.ts'
 import { tableLines } from '../../format/columns.ts'
 import { withNode } from '../../format/actor-columns.ts'
 import { withView, table } from '../../command.ts'
@@ -27,7 +27,7 @@ export const letterColumns: readonly Column<DeadLetterView>[] = [
   { title: 'FAULT', field: 'fault' },
 ]
 
-export const dead: AnyCommand = withView(verb, {
+export const dead: AnyCommand = withView(command, {
   table: table(({ letters }) => letters, letterColumns),
   print(data, style) {
     const { letters, replayed, kept } = data

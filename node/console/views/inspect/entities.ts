@@ -1,5 +1,5 @@
 // Console output for `entities`.
-import { entities as verb } from '../../../admin/inspect/entities.ts'
+import { entities as command } from '../../../admin/inspect/entities.ts'
 import { tableLines } from '../../format/columns.ts'
 import { withNode } from '../../format/actor-columns.ts'
 import { withView, table } from '../../command.ts'
@@ -29,7 +29,7 @@ const columns: readonly Column<EntityLine>[] = [
   },
 ]
 
-export const entities: AnyCommand = withView(verb, {
+export const entities: AnyCommand = withView(command, {
   table: table((data) => data.entities, columns),
   print: (data, style) => {
     if (data.entities.length === 0)

@@ -1,5 +1,5 @@
 // Console output for `info`.
-import { info as verb } from '../../../admin/inspect/info.ts'
+import { info as command } from '../../../admin/inspect/info.ts'
 import { remarks } from '../../format/actor-columns.ts'
 import { withView } from '../../command.ts'
 import { pairLines } from '../../format/pairs.ts'
@@ -8,7 +8,7 @@ import type { Info } from '../../../admin/inspect/info.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { Style } from '../../format/style.ts'
 
-export const info: AnyCommand = withView(verb, {
+export const info: AnyCommand = withView(command, {
   print: (actor, style) =>
     pairLines([...identityPairs(actor, style), ...activityPairs(actor)], style).join('\n'),
 })

@@ -1,11 +1,11 @@
 // Console output for `ls`.
-import { ls as verb } from '../../../admin/inspect/ls.ts'
+import { ls as command } from '../../../admin/inspect/ls.ts'
 import { actorColumns, withPlace } from '../../format/actor-columns.ts'
 import { tableLines } from '../../format/columns.ts'
 import { withView, table } from '../../command.ts'
 import type { AnyCommand } from '../../command.ts'
 
-export const ls: AnyCommand = withView(verb, {
+export const ls: AnyCommand = withView(command, {
   table: table(({ actors }) => actors, actorColumns),
   print({ actors, total }, style) {
     if (actors.length === 0) return style.paint('faint', 'No actors. Start one with "spawn DEFINITION PATH".')

@@ -1,5 +1,5 @@
 // Console output for `mailbox`.
-import { mailbox as verb } from '../../../admin/inspect/mailbox.ts'
+import { mailbox as command } from '../../../admin/inspect/mailbox.ts'
 import { tableLines } from '../../format/columns.ts'
 import { withView, table } from '../../command.ts'
 import { valueLine } from '../../format/value.ts'
@@ -19,7 +19,7 @@ const columns: readonly Column<QueuedMessage>[] = [
   { title: 'FROM', field: 'from' },
 ]
 
-export const mailbox: AnyCommand = withView(verb, {
+export const mailbox: AnyCommand = withView(command, {
   table: table(({ messages }) => messages, columns),
   print({ waiting, stashed, messagesMax, offers, messages }, style) {
     const aside = `${stashed === 0 ? '' : `, ${stashed} stashed`}${offers === 0 ? '' : `, ${offers} senders blocked`}`

@@ -1,5 +1,5 @@
 // Console output for `threads`.
-import { threads as verb } from '../../../admin/inspect/threads.ts'
+import { threads as command } from '../../../admin/inspect/threads.ts'
 import { tableLines } from '../../format/columns.ts'
 import { withNode } from '../../format/actor-columns.ts'
 import { withView, table } from '../../command.ts'
@@ -41,7 +41,7 @@ const columns: readonly Column<ThreadLine>[] = [
   { title: 'REPLACED', field: 'replaced', align: 'right' },
 ]
 
-export const threads: AnyCommand = withView(verb, {
+export const threads: AnyCommand = withView(command, {
   table: table((data) => data.threads, columns),
   print: (data, style) => {
     const lines = tableLines(data.threads, withNode(columns, data.threads), style)

@@ -1,5 +1,5 @@
 // Console output for `top`.
-import { top as verb } from '../../../admin/inspect/top.ts'
+import { top as command } from '../../../admin/inspect/top.ts'
 import { actorColumns, withPlace } from '../../format/actor-columns.ts'
 import { tableLines } from '../../format/columns.ts'
 import { streaming, table } from '../../command.ts'
@@ -31,7 +31,7 @@ const columns: readonly Column<Row>[] = [
   ...(actorColumns.slice(4, 6) as readonly Column<Row>[]),
 ]
 
-export const top: AnyCommand = streaming(verb, {
+export const top: AnyCommand = streaming(command, {
   table: table(({ rows }) => rows, columns),
   record: frameText,
   screen: (frame, style) => `${frameText(frame, style)}\n\n${style.paint('faint', 'q quits')}`,

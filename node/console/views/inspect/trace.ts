@@ -1,12 +1,12 @@
 // Console output for `trace`.
-import { trace as verb } from '../../../admin/inspect/trace.ts'
+import { trace as command } from '../../../admin/inspect/trace.ts'
 import { streaming } from '../../command.ts'
 import { dayTime } from '../../format/units.ts'
 import type { Step, TraceInput } from '../../../admin/inspect/trace.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { Style } from '../../format/style.ts'
 
-export const trace: AnyCommand = streaming(verb, {
+export const trace: AnyCommand = streaming(command, {
   head: (input, style) => (style.isTerminal ? lanes(input, style) : ''),
   record: (step, style) => (style.isTerminal ? arrow(step, style) : line(step, style)),
 })

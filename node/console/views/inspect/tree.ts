@@ -1,12 +1,12 @@
 // Console output for `tree`.
-import { tree as verb } from '../../../admin/inspect/tree.ts'
+import { tree as command } from '../../../admin/inspect/tree.ts'
 import { remarks } from '../../format/actor-columns.ts'
 import { withView } from '../../command.ts'
 import type { Branch, NodeCount } from '../../../admin/inspect/tree.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { Style } from '../../format/style.ts'
 
-export const tree: AnyCommand = withView(verb, {
+export const tree: AnyCommand = withView(command, {
   print({ node, nodes, path, branches, left, total }, style) {
     if (path !== null) return branches.flatMap((branch) => subtree(branch, style)).join('\n')
     if (nodes !== undefined) return nodes.map((one) => ofNode(one, branches, style)).join('\n')

@@ -1,5 +1,5 @@
 // Console output for `why`.
-import { isOfNode, why as verb } from '../../../admin/inspect/why.ts'
+import { isOfNode, why as command } from '../../../admin/inspect/why.ts'
 import { whyNodeText } from './why-node.ts'
 import { remarks } from '../../format/actor-columns.ts'
 import { tableLines } from '../../format/columns.ts'
@@ -13,7 +13,7 @@ import type { SupervisionView, LastFault, Why } from '../../../admin/inspect/why
 import type { AnyCommand } from '../../command.ts'
 import type { Style } from '../../format/style.ts'
 
-export const why: AnyCommand = withView(verb, {
+export const why: AnyCommand = withView(command, {
   print: (data, style) => (isOfNode(data) ? whyNodeText(data, style) : whyText(data, style)),
 })
 

@@ -1,5 +1,5 @@
 // Console output for `journal compact`.
-import { journalCompact as verb } from '../../../admin/journal/compact.ts'
+import { journalCompact as command } from '../../../admin/journal/compact.ts'
 import { withView } from '../../command.ts'
 import { countText, sizeText } from '../../format/units.ts'
 import type { CompactReport } from '../../../journal/maintenance/maintenance.ts'
@@ -16,4 +16,4 @@ export const journalCompactView: View<CompactReport> = {
   },
 }
 
-export const journalCompact: AnyCommand = withView(verb, journalCompactView)
+export const journalCompact: AnyCommand = withView(command, journalCompactView)

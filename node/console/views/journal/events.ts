@@ -1,7 +1,7 @@
 // Console output for `events`.
 import { dayTime } from '../../format/units.ts'
 import { escapeText } from '../../../../runtime/escape.ts'
-import { events as verb } from '../../../admin/journal/events.ts'
+import { events as command } from '../../../admin/journal/events.ts'
 import { streaming } from '../../command.ts'
 import { valueLine } from '../../format/value.ts'
 import type { AnyCommand } from '../../command.ts'
@@ -11,7 +11,7 @@ import type { Style } from '../../format/style.ts'
 /** Length limit for names and tags, which are untrusted. */
 const nameMax = 120
 
-export const events: AnyCommand = streaming(verb, { record: lineText })
+export const events: AnyCommand = streaming(command, { record: lineText })
 
 /** `17  12:31:07.204  bank/ada  deposited  5  [money]`. */
 function lineText({ position, at, actor, event, payload, tags }: EventLine, style: Style): string {

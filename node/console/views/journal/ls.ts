@@ -1,5 +1,5 @@
 // Console output for `journal ls`.
-import { journalLs as verb } from '../../../admin/journal/ls.ts'
+import { journalLs as command } from '../../../admin/journal/ls.ts'
 import { tableLines } from '../../format/columns.ts'
 import { withView, table } from '../../command.ts'
 import type { JournalActor, JournalActorList } from '../../../admin/journal/ls.ts'
@@ -34,4 +34,4 @@ export const journalLsView: View<JournalActorList> = {
   },
 }
 
-export const journalLs: AnyCommand = withView(verb, journalLsView)
+export const journalLs: AnyCommand = withView(command, journalLsView)

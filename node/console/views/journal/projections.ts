@@ -1,6 +1,6 @@
 // Console output for `projections`.
 import { withView, table } from '../../command.ts'
-import { projections as verb } from '../../../admin/journal/projections.ts'
+import { projections as command } from '../../../admin/journal/projections.ts'
 import { tableLines } from '../../format/columns.ts'
 import { valueText } from '../../format/value.ts'
 import type { AnyCommand } from '../../command.ts'
@@ -17,7 +17,7 @@ const columns: readonly Column<ProjectionLine>[] = [
   { title: 'FAULT', field: 'fault', tint: 'bad' },
 ]
 
-export const projections: AnyCommand = withView(verb, {
+export const projections: AnyCommand = withView(command, {
   table: table((data) => data.projections, columns),
   print: ({ projections: rows, state }, style) => {
     if (rows.length === 0)

@@ -1,5 +1,5 @@
 // Console output for `replay`.
-import { replay as verb } from '../../../admin/journal/replay.ts'
+import { replay as command } from '../../../admin/journal/replay.ts'
 import { streaming } from '../../command.ts'
 import { valueLine } from '../../format/value.ts'
 import type { ReplayStep } from '../../../admin/journal/replay.ts'
@@ -9,7 +9,7 @@ import type { Style } from '../../format/style.ts'
 /** Characters of a payload or a state in a line. */
 const valueMax = 300
 
-export const replay: AnyCommand = streaming(verb, { record: stepText })
+export const replay: AnyCommand = streaming(command, { record: stepText })
 
 /** `12  2026-01-01T00:00:00.000Z  deposited  5`, and below it the state. */
 function stepText({ seq, at, event, payload, state }: ReplayStep, style: Style): string {

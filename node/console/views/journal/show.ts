@@ -1,5 +1,5 @@
 // Console output for `journal show`.
-import { journalShow as verb } from '../../../admin/journal/show.ts'
+import { journalShow as command } from '../../../admin/journal/show.ts'
 import { streaming } from '../../command.ts'
 import { timeText } from '../../format/units.ts'
 import { valueLine } from '../../format/value.ts'
@@ -16,7 +16,7 @@ const whatWidth = 8
 
 export const journalShowView: StreamView<JournalShowInput, ShownRecord> = { record: recordText }
 
-export const journalShow: AnyCommand = streaming(verb, journalShowView)
+export const journalShow: AnyCommand = streaming(command, journalShowView)
 
 /** `12  2026-01-01T00:00:00.000Z  commit  epoch 1  [money]`, then one line per entry. */
 function recordText({ seq, at, kind, epoch, tags, says }: ShownRecord, style: Style): string {

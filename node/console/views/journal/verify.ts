@@ -1,5 +1,5 @@
 // Console output for `journal verify`.
-import { journalVerify as verb } from '../../../admin/journal/verify.ts'
+import { journalVerify as command } from '../../../admin/journal/verify.ts'
 import { withView } from '../../command.ts'
 import { countText, sizeText } from '../../format/units.ts'
 import { findingText } from '../../format/finding-text.ts'
@@ -37,4 +37,4 @@ export const journalVerifyView: View<Verified> = {
   },
 }
 
-export const journalVerify: AnyCommand = withView(verb, journalVerifyView)
+export const journalVerify: AnyCommand = withView(command, journalVerifyView)

@@ -1,7 +1,7 @@
 // Console output for `move`, with a confirmation for disruptive moves.
 import { cancelledFault } from '../../../../runtime/scheduling/timeout.ts'
 import { flag } from '../../../admin/parameter.ts'
-import { move as verb } from '../../../admin/placement/move.ts'
+import { move as command } from '../../../admin/placement/move.ts'
 import { builtin } from '../../command.ts'
 import { execute } from '../../../admin/dispatch/execute.ts'
 import { sizeText, timeText } from '../../format/units.ts'
@@ -18,16 +18,16 @@ interface Input extends MoveInput {
 }
 
 const asking: Builtin<Input, Moved> = {
-  ...verb,
-  parameters: { ...verb.parameters, yes: flag('skip the confirmation') },
+  ...command,
+  parameters: { ...command.parameters, yes: flag('skip the confirmation') },
   async run({ node, confirm, style }, { yes, ...input }, context) {
     if (confirm !== undefined && !yes && !input.dryRun) {
-      const plan = await execute(node, verb, { ...input, dryRun: true }, context)
+      const plan = await execute(node, command, { ...input, dryRun: true }, context)
       const isAgreed =
         !needsConfirmation(plan) || (await confirm(`${planText(plan, style)}. Move?`, context.signal))
       if (!isAgreed) throw cancelledFault()
     }
-    return await execute(node, verb, input, context)
+    return await execute(node, command, input, context)
   },
 }
 

@@ -90,7 +90,7 @@ test("propagates a stream's fault", async () => {
 
 test('rejects an unknown request', async () => {
   await using node = await startTestNode({ threads: 1 })
-  const refused = await node.fleet
+  const refused = await node.coordinator
     ?.call(1, 'nonsense' as never, null as never)
     .catch((fault: unknown) => fault)
   expect(refused).toMatchObject({ code: 'call-unknown' })

@@ -103,7 +103,7 @@ const lost: readonly (readonly [line: string, data: object])[] = [
 
 test.each(lost)('"%s" is retried after a thread loss', async (line, data) => {
   await using harness = await openSet()
-  const thread = harness.node.fleet?.crew.inSlot(1)?.id ?? 0
+  const thread = harness.node.coordinator?.workerPool.inSlot(1)?.id ?? 0
   harness.node.threads.freeze(thread)
   const { answers } = await during(harness, line, () => harness.node.threads.kill(thread), 'late')
   expect(answers[0]).toMatchObject({ status: 'ok', data })
@@ -118,7 +118,7 @@ test.each([
   'suspend clicks',
 ])('"%s" is not retried after a thread loss and has an unknown outcome', async (line) => {
   await using harness = await openSet()
-  const thread = harness.node.fleet?.crew.inSlot(1)?.id ?? 0
+  const thread = harness.node.coordinator?.workerPool.inSlot(1)?.id ?? 0
   harness.node.threads.freeze(thread)
   const { outcome, answers } = await during(harness, line, () => harness.node.threads.kill(thread), 'late')
   expect(answers[0]?.error).toMatchObject({ code: 'thread-lost', outcome: 'unknown' })
@@ -139,7 +139,7 @@ test.each(['ls', 'tree', 'dead', 'audit', 'threads'])(
   async (line) => {
     await using harness = await openConsole({ threads: 2 })
     await harness.run('spawn counter a --place 1', 'spawn counter b --place 2')
-    harness.node.threads.freeze(harness.node.fleet?.crew.inSlot(1)?.id ?? 0)
+    harness.node.threads.freeze(harness.node.coordinator?.workerPool.inSlot(1)?.id ?? 0)
     const running = harness.console.execute(line)
     await harness.node.advance(3_000)
     await running
@@ -153,7 +153,7 @@ test.each(['ls', 'tree', 'dead', 'audit', 'threads'])(
 test('a partial result names the missing threads', async () => {
   await using harness = await openConsole({ threads: 2 })
   await harness.run('spawn counter a --place 1', 'spawn counter b --place 2')
-  const thread = harness.node.fleet?.crew.inSlot(1)?.id ?? 0
+  const thread = harness.node.coordinator?.workerPool.inSlot(1)?.id ?? 0
   harness.node.threads.freeze(thread)
   const running = harness.console.execute('ls --json')
   await harness.node.settle()
@@ -171,7 +171,7 @@ test('tail goes on through the loss of a thread and follows its replacement', as
   await harness.node.settle()
   harness.node.killThread(1)
   await harness.node.advance(1_000)
-  await harness.node.fleet?.call(harness.node.fleet.crew.inSlot(1)?.id ?? 0, 'ping', null)
+  await harness.node.coordinator?.call(harness.node.coordinator.workerPool.inSlot(1)?.id ?? 0, 'ping', null)
   harness.node.find('clicks')?.tell('crash')
   await harness.node.advance(30_000)
   await tailing
@@ -198,7 +198,7 @@ test('a stream that is cancelled ends in the thread too', async () => {
   await using harness = await openSet()
   const tracing = harness.console.execute('trace clicks --for 10m')
   await harness.node.settle()
-  const runtime = harness.node.residents.get(1)?.station.runtime
+  const runtime = harness.node.residents.get(1)?.endpoint.runtime
   expect(runtime?.traces.count).toBe(1)
   harness.console.cancel()
   await harness.node.settle()

@@ -35,7 +35,7 @@ test('single-actor commands work before and after a move', async () => {
     expect(await harness.data('top clicks --once --every 100ms')).toMatchObject({ rows: [{ path, thread }] })
     expect(await harness.data('watch clicks --for 5ms')).toMatchObject({ code: 'watch-expired' })
     const tracing = harness.run('trace clicks --count 1 --for 1m')
-    await harness.node.fleet?.call(thread, 'ping', null)
+    await harness.node.coordinator?.call(thread, 'ping', null)
     harness.node.find('clicks')?.tell('increment', 0)
     expect((await tracing).at(-1)?.end).toEqual({ records: 1, reason: 'complete' })
   }
@@ -97,7 +97,7 @@ test('killing a thread fails its command, and the next one finds the respawned a
   await harness.run('ask s wake')
   const asking = harness.run('ask s forever --timeout 1m')
   await harness.run('info s')
-  await harness.node.fleet?.crew.inSlot(1)?.thread.terminate()
+  await harness.node.coordinator?.workerPool.inSlot(1)?.thread.terminate()
   expect((await asking).at(-1)?.error).toMatchObject({ code: 'thread-lost', outcome: 'unknown' })
   expect(await harness.data('ask s wake')).toMatchObject({ reply: 'awake' })
   expect(await harness.data('info s')).toMatchObject({ thread: 1 })
@@ -118,7 +118,7 @@ test('a module is loaded in every thread, and not at all where one of them canno
   expect(await harness.data(`load ${fileBeside('late.ts')}`)).toMatchObject({ definitions: ['late'] })
   expect(await harness.data('spawn late l --place 2')).toMatchObject({ thread: 2 })
   expect(await harness.data('ask l hello')).toMatchObject({ reply: 'here' })
-  await harness.node.fleet?.crew.inSlot(2)?.thread.terminate()
+  await harness.node.coordinator?.workerPool.inSlot(2)?.thread.terminate()
   expect(await harness.data('ask l hello')).toMatchObject({ reply: 'here' })
 })
 

@@ -11,7 +11,7 @@ import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 test('keeps dialling seeds after reaching only a non-voter', async () => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'b'])
-  expect(a!.cluster.agreement.council.voters).toHaveLength(1)
+  expect(a!.cluster.councilClient.council.voters).toHaveLength(1)
   const heal = cluster.network.partition({ from: ['c'], to: ['a'], flavour: 'reset' })
   cluster.clock.alarm(cluster.clock.now() + 2_000, heal)
   const c = await cluster.start('c')
@@ -47,7 +47,7 @@ test('two new nodes that know only each other join once a member discovers one',
 test('a node with a new disk joins after its predecessor is removed, and replaces it as voter', async () => {
   await using cluster = new TestCluster({ journal: 'disk' })
   const [a] = await cluster.startAll(['a', 'b', 'c'])
-  const { council } = a!.cluster.agreement
+  const { council } = a!.cluster.councilClient
   await cluster.until(() => council.voters.length === 3)
   cluster.kill('c')
   cluster.reformat('c')

@@ -31,9 +31,9 @@ test('a stopped node closes all connections, including unflushed ones', async ()
   const { node, cluster: own } = cluster.node('a')
   cluster.freeze('b')
   await cluster.through(node.stop())
-  expect([...own.company.peers.connections]).toEqual([])
+  expect([...own.peerNetwork.peers.connections]).toEqual([])
   await cluster.advance(2 * rebindMs)
-  expect([...own.company.peers.connections]).toEqual([])
+  expect([...own.peerNetwork.peers.connections]).toEqual([])
 })
 
 test('settles remote asks in time while a partitioned node stops', async () => {

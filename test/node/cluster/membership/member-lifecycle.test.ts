@@ -32,7 +32,7 @@ class Bench {
       transport: { peer: 'a', addresses: [] },
       definitions: { list: () => [] },
       runtime: { host: {} },
-      agreement: { facts: { memberByUid: () => undefined }, proposals: { propose } },
+      councilClient: { facts: { memberByUid: () => undefined }, proposals: { propose } },
       note: (kind: string) => this.heard.push(kind),
       expelled: () => this.heard.push('disown'),
       returned: () => Promise.resolve(),

@@ -15,12 +15,12 @@ class Switchboard {
   constructor() {
     // Omitted members are unused.
     const parts = {
-      station: {
+      endpoint: {
         link: (thread: number) => this.heard.push(`link ${thread}`),
         threadLost: (thread: number) => this.heard.push(`lost ${thread}`),
         roads: { all: () => this.roads },
       },
-      office: {
+      directory: {
         watches: {
           nodeLost: (thread: number) => this.heard.push(`gone ${thread}`),
           parted: (thread: number) => this.heard.push(`parted ${thread}`),

@@ -52,7 +52,7 @@ test('a revoked node detects its exclusion and fails pending calls', async () =>
   const call = c.cluster.spawn(wishFor('b')).catch(codeOf)
   await cluster.advance(100)
   const decision = { why: 'stolen', atMs: 1, by: 0, facts: [] }
-  await cluster.through(a.cluster.agreement.proposals.propose({ type: 'revoke', peer: 'c', decision }))
+  await cluster.through(a.cluster.councilClient.proposals.propose({ type: 'revoke', peer: 'c', decision }))
   await cluster.advance(3_000)
   expect([heard[0], c.cluster.member]).toEqual(['member-revoked', 0])
   expect(await Promise.all([ask, call])).toEqual(['node-lost', 'node-lost'])

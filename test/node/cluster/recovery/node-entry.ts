@@ -17,10 +17,10 @@ async function handle(method: string, [path, message, payload]: any[]) {
       return (await node.spawn(rootList, { name: path, ...(node.cluster && { place: { node: node.name } }) }))
         .path
     case 'accept-loss':
-      return await node.cluster!.agreement.proposals.order({ type: 'accept-loss', node: path })
+      return await node.cluster!.councilClient.proposals.order({ type: 'accept-loss', node: path })
     case 'status':
       return {
-        voters: node.cluster!.agreement.council.voters.length,
+        voters: node.cluster!.councilClient.council.voters.length,
         members: [...node.cluster!.facts.members()].map(({ name }) => name).toSorted(),
         isMirrored: [...node.cluster!.facts.members()].every(
           ({ mirrors }) => mirrors.length === options.cluster.mirrors,

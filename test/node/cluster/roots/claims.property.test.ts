@@ -72,7 +72,7 @@ class Story {
       const lost = { client: 'council', key: top, call, invoked: -1, outcome: 'info' } as const
       this.homes.set(`${top} ${member} ${epoch}`, lost)
     }
-    cluster.agreement.directory.watch(
+    cluster.councilClient.directory.watch(
       (change) => {
         if (change.type === 'home-changed') seen(change.top, change.home.member, change.home.epoch)
       },
@@ -99,7 +99,7 @@ class Story {
   #stop({ name, node, cluster }: ClusterNode, top: string, epoch: number): void {
     const by = `${cluster.member}`
     const open = this.log.invoke(`${name} ${by} stops`, top, { type: 'release', by, epoch })
-    const end = cluster.agreement.directory.watch(
+    const end = cluster.councilClient.directory.watch(
       (change) => {
         if (change.type !== 'home-changed' || change.top !== top || change.epoch < epoch) return
         end()
@@ -114,7 +114,7 @@ class Story {
   async #look({ name, cluster }: ClusterNode, top: string): Promise<void> {
     const open = this.log.invoke(`${name} ${cluster.member}`, top, { type: 'look' })
     try {
-      await cluster.agreement.council.read()
+      await cluster.councilClient.council.read()
       const home = cluster.facts.home(top)
       open.ok({ isDone: true, owner: home === undefined ? null : `${home.member}`, epoch: home?.epoch ?? 0 })
     } catch {
@@ -124,7 +124,7 @@ class Story {
 }
 
 function leaderOf({ cluster }: Story): string {
-  const leader = cluster.running.find(({ cluster: own }) => own.agreement.council.role === 'leader')
+  const leader = cluster.running.find(({ cluster: own }) => own.councilClient.council.role === 'leader')
   return leader?.name ?? 'a'
 }
 

@@ -45,7 +45,7 @@ test('fails with "entity-unhosted" until the shard owner loads the definition', 
   const a = await cluster.start('a')
   const laptop = await cluster.start('laptop', { load: [counterFile], kind: 'local' })
   await cluster.until(() => a.cluster.mayAct && laptop.cluster.mayAct)
-  a.node.entityKeeper.defined('counter')
+  a.node.entityManager.defined('counter')
   await cluster.advance(50)
   const ref = laptop.node.entity(counter, 'ada')
   await expect(cluster.through(ref.ask('value'))).rejects.toMatchObject({ code: 'entity-unhosted' })

@@ -18,9 +18,9 @@ class Bench {
   async spawn(place: unknown, more: Partial<ClusterSpawnRequest> = {}): Promise<void> {
     // Omitted members are unused.
     const parts = {
-      fleet: {
+      coordinator: {
         spawn: (order: Record<string, unknown>) => Promise.resolve(this.here.push(order)),
-        resident: { station: { runtime: { host: { registry: new Map() } } } },
+        rootHost: { endpoint: { runtime: { host: { registry: new Map() } } } },
       },
       facts: () => this.town.state,
       member: () => 1,

@@ -10,7 +10,7 @@ test('updates the routes on all nodes when a name gets a new home', async () => 
   await cluster.until(() => c!.cluster.facts.home('clicks') !== undefined)
   expect(await cluster.through(c!.node.find('clicks')!.ask('value'))).toBe(0)
   const wayOfC = (): number | undefined =>
-    c!.node.fleet!.resident.station.roads.map.get('clicks')?.home.thread
+    c!.node.coordinator!.rootHost.endpoint.roads.map.get('clicks')?.home.thread
   expect(wayOfC()).toBe(-b!.cluster.member)
   first.stop()
   await cluster.until(() => a!.cluster.facts.home('clicks') === undefined)

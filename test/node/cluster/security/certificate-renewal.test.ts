@@ -13,7 +13,7 @@ test('replaces all connections without losing messages', async () => {
   const { line } = a!.cluster.talk(b!.cluster.member)!
   const before = line.session.stream
   for (let count = 0; count < 50; count++) ref.tell('increment', 1)
-  a!.cluster.company.certificateRenewed()
+  a!.cluster.peerNetwork.certificateRenewed()
   for (let count = 0; count < 50; count++) ref.tell('increment', 1)
   await cluster.until(() => line.isAttached && line.session.stream !== before)
   expect(await cluster.through(ref.ask('value'))).toBe(100)

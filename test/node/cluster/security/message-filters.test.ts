@@ -37,7 +37,7 @@ test('unwraps reliable messages, and denies malformed ones', () => {
 test('denies untrusted senders until a declared filter is set', () => {
   const filters = create()
   const apps = [{ name: 'guard', spec: { filtersMessages: true } }]
-  filters.install({ fleet: { resident: { station: { arrivals: {} } } }, definitions: { apps } })
+  filters.install({ coordinator: { rootHost: { endpoint: { arrivals: {} } } }, definitions: { apps } })
   const allowed = () => [core, edge].map((node) => filters.allows(node, node, 'a', read))
   expect(allowed()).toEqual([true, false])
   filters.set('guard', () => true)

@@ -7,15 +7,15 @@ test('a local node cannot declare itself trusted or initial', async () => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'b', 'c'])
   const { cluster: laptop } = await cluster.start('laptop', { kind: 'local' })
-  const { proposals, council } = laptop.agreement
+  const { proposals, council } = laptop.councilClient
   const self = { peer: 'laptop', name: 'laptop', addresses: [], labels: [], hosts: [], atMs: 1 }
   for (const [index, kind] of (['trusted', 'initial', 'proxy'] satisfies NodeKind[]).entries()) {
     const uid = String(index).repeat(32)
     const lie = proposals.propose({ type: 'join', ...self, uid, kind })
     await expect(cluster.through(lie)).rejects.toMatchObject({ code: 'proposal-forbidden' })
   }
-  const { facts, agreement } = a!.cluster
+  const { facts, councilClient } = a!.cluster
   expect(facts.memberByPeer('laptop')).toMatchObject({ number: laptop.member, kind: 'local' })
-  expect(agreement.council.counts.messagesBad).toBeGreaterThanOrEqual(3)
+  expect(councilClient.council.counts.messagesBad).toBeGreaterThanOrEqual(3)
   expect(council.voters).not.toContain(council.self)
 })

@@ -28,13 +28,13 @@ test.each([
     proposed.push(command)
     return Promise.resolve(facts.apply(command).answer)
   }
-  const agreement = { facts, directory: { watch: () => () => undefined }, proposals: { propose } }
+  const councilClient = { facts, directory: { watch: () => () => undefined }, proposals: { propose } }
   const faults: unknown[] = []
   const watch = new RevocationWatch({
     clock: room.clock,
     trust,
     // Omitted members are unused.
-    cluster: { agreement, member: 2 } as unknown as Cluster,
+    cluster: { councilClient, member: 2 } as unknown as Cluster,
     failed: (fault) => faults.push(fault),
   })
   await watch.stop()

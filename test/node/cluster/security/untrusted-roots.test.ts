@@ -23,7 +23,7 @@ test('spawns on a trusted node only if unrestricted', async () => {
   await expect(cluster.through(laptop.node.spawn(counter, { name: 'clicks', place }))).rejects.toMatchObject({
     code: 'call-forbidden',
   })
-  expect(home.cluster.errands.refused.get('call-refused')).toBe(1)
+  expect(home.cluster.peerRpc.refused.get('call-refused')).toBe(1)
   const ada = await cluster.through(laptop.node.spawn(avatar, { name: 'ada', place }))
   expect(home.cluster.facts.home(ada.path)?.member).toBe(home.cluster.member)
 })
@@ -41,7 +41,7 @@ test('fails over to a trusted node only if unrestricted, whatever the claim says
     onLoss: 'rehome',
     isSingleton: false,
   } as const
-  const { proposals } = laptop.cluster.agreement
+  const { proposals } = laptop.cluster.councilClient
   const claimed = proposals.propose({ type: 'claim', member: laptop.cluster.member, claims: [lie] })
   await expect(cluster.through(claimed)).rejects.toMatchObject({ code: 'proposal-forbidden' })
   cluster.kill('laptop')

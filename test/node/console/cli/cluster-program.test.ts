@@ -53,7 +53,7 @@ class Shelter {
     const options = { input: plainInput, isJson: false, words: tokensFrom(['cluster', ...words.split(' ')]) }
     const signal = new AbortController().signal
     const env = { LANG: 'C.UTF-8' }
-    const code = await runClusterProgram(options, { stdout, stderr, env, desk: harness, signal })
+    const code = await runClusterProgram(options, { stdout, stderr, env, trustContext: harness, signal })
     return { code, out: stdout.text, err: stderr.text }
   }
 }

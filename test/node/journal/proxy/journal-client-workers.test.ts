@@ -22,7 +22,7 @@ function startIn(id: number): { readonly far: () => JournalClient; readonly end:
     random: new SystemRandom(),
     supervision: new SupervisionTree(),
   })
-  const station = new Endpoint({
+  const endpoint = new Endpoint({
     thread: 0,
     runtime,
     guide: {
@@ -40,19 +40,19 @@ function startIn(id: number): { readonly far: () => JournalClient; readonly end:
   const lost = Promise.withResolvers<void>()
   const thread = threads.start(requestOf(id, { heapMiBMax: 512 }), {
     lost: () => {
-      station.threadLost(id)
+      endpoint.threadLost(id)
       lost.resolve()
     },
   })
-  station.link(id, thread.wire)
+  endpoint.link(id, thread.wire)
   return {
     far: () => {
-      station.control(id, 'journal-new', null)
+      endpoint.control(id, 'journal-new', null)
       return new JournalClient({
         thread: 0,
         clock,
-        call: (verb, input) => station.call(id, verb, input) as Promise<ThreadCalls[typeof verb]['answer']>,
-        tell: (verb, input) => station.control(id, verb, input),
+        call: (verb, input) => endpoint.call(id, verb, input) as Promise<ThreadCalls[typeof verb]['answer']>,
+        tell: (verb, input) => endpoint.control(id, verb, input),
       })
     },
     end: async () => {

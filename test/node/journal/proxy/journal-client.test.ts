@@ -25,8 +25,8 @@ import type { TestNode } from 'troupe/testing'
 
 /** The journal as one thread of a node has it. */
 function journalIn(node: TestNode, slot: number): Journal {
-  const id = node.fleet!.crew.inSlot(slot)!.id
-  return node.residents.get(id)!.station.runtime.host.durability!.journal
+  const id = node.coordinator!.workerPool.inSlot(slot)!.id
+  return node.residents.get(id)!.endpoint.runtime.host.durability!.journal
 }
 
 testJournal(
@@ -47,7 +47,8 @@ test('a node gives all its threads the same journal, and one without has none', 
   expect((await node.runtime.host.durability!.journal.read('ada', 1, 10)).map(({ seq }) => seq)).toEqual([
     1, 2, 3,
   ])
-  const codec = node.residents.get(node.fleet!.crew.inSlot(1)!.id)!.station.runtime.host.durability!.codec
+  const codec = node.residents.get(node.coordinator!.workerPool.inSlot(1)!.id)!.endpoint.runtime.host
+    .durability!.codec
   expect(codec.decode(codec.encode({ sender: 'me' }, 'persist'))).toEqual({ sender: 'me' })
 })
 
@@ -243,7 +244,7 @@ describe('a thread', () => {
     const frozen = new JournalRecorder(journalIn(node, 1))
     const old = await Writer.open(frozen, 'ada')
     await old.commits(2)
-    const frozenId = node.fleet!.crew.inSlot(1)!.id
+    const frozenId = node.coordinator!.workerPool.inSlot(1)!.id
     const faults = Array.from({ length: 3 }, () => old.commit())
     node.threads.freeze(frozenId)
     const other = new JournalRecorder(journalIn(node, 2), frozen.history)

@@ -51,7 +51,7 @@ test('answers asks sent while the target claims the journal', async () => {
   const answer = Promise.withResolvers<unknown>()
   const ask = (): void => answer.resolve(refAt(b.node.runtime.host, 'bank/ada').ask('balance'))
   // Node b owns it but has not activated it yet.
-  const unwatch = b.cluster.agreement.directory.watch(({ type }) => type === 'home-changed' && ask(), ask)
+  const unwatch = b.cluster.councilClient.directory.watch(({ type }) => type === 'home-changed' && ask(), ask)
   await cluster.through(a.node.move(ada, { node: 'b' }))
   unwatch()
   expect(await cluster.through(answer.promise)).toBe(10)

@@ -43,7 +43,9 @@ const troubles = {
 function homesOf(cluster: TestCluster): ClusterNode[] {
   return cluster.running.filter(({ node, cluster: own }) => {
     const cell = node.runtime.cellAt('ada')
-    return own.mayAct && cell !== undefined && node.fleet?.office.homes.get('ada')?.state === 'settled'
+    return (
+      own.mayAct && cell !== undefined && node.coordinator?.directory.homes.get('ada')?.state === 'settled'
+    )
   })
 }
 

@@ -23,7 +23,7 @@ async function trio(
 /** The nodes in which an actor lives. */
 function homesOf(cluster: TestCluster, path: string): string[] {
   return cluster.running
-    .filter(({ node }) => node.fleet?.office.homes.get(path) !== undefined)
+    .filter(({ node }) => node.coordinator?.directory.homes.get(path) !== undefined)
     .map(({ name }) => name)
 }
 
@@ -87,8 +87,8 @@ test('moves between worker threads of two nodes', async () => {
   const clicks = await cluster.through(a.node.spawn(counter, { name: 'clicks', place: { thread: 1 } }))
   clicks.tell('increment', 1)
   await cluster.through(a.node.move(clicks, { node: 'b', thread: 2 }))
-  const entry = b.node.fleet!.office.homes.get('clicks')!
-  expect(b.node.fleet!.slotOf(entry.thread)).toBe(2)
+  const entry = b.node.coordinator!.directory.homes.get('clicks')!
+  expect(b.node.coordinator!.slotOf(entry.thread)).toBe(2)
   expect(await cluster.through(clicks.ask('value'))).toBe(1)
 })
 
@@ -176,7 +176,9 @@ describe('preconditions are checked before pausing:', () => {
     for (const { node } of cluster.running) node.entities(counter)
     const entity = refAt(a.node.runtime.host, 'counter/k')
     await cluster.through(entity.ask('value'))
-    const home = cluster.running.find(({ node }) => node.fleet?.office.homes.get('counter/k') !== undefined)
+    const home = cluster.running.find(
+      ({ node }) => node.coordinator?.directory.homes.get('counter/k') !== undefined,
+    )
     const code = await cluster.through(
       codeOf(home!.node.move(entity, { node: home!.name === 'b' ? 'c' : 'b' })),
     )

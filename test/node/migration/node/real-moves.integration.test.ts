@@ -22,5 +22,5 @@ test('loses no messages while a counter moves back and forth', async () => {
   isOver = true
   const told = (await Promise.all(telling)).reduce((sum, one) => sum + one, 0)
   expect(await here.ask('value')).toBe(told)
-  expect(b!.fleet?.office.homes.get('clicks')).toBeDefined()
+  expect(b!.coordinator?.directory.homes.get('clicks')).toBeDefined()
 })

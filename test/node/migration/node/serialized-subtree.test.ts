@@ -26,7 +26,7 @@ async function captured(node: TestNode): Promise<Captured> {
   ada.tell('watch', ada)
   await ada.ask('count')
   const root = node.runtime.cellAt('ada')!
-  const context = captureContextOf(node.fleet!.resident, () => ({
+  const context = captureContextOf(node.coordinator!.rootHost, () => ({
     replyTo: 0,
     id: 1,
     remainingMs: 1,
@@ -61,7 +61,7 @@ test('accepts a capture from an older node with fewer counters', async () => {
     for (const name of ['faults', 'goodBelow', 'failedBelow'])
       expect(Reflect.deleteProperty(counts, name)).toBe(true)
   const { host, guardian } = node.runtime
-  const context = restoreContextOf(node.fleet!.resident, () => ({}) as never)
+  const context = restoreContextOf(node.coordinator!.rootHost, () => ({}) as never)
   const { handled } = value.cells[0]!.counts
   const arrival = restore(host, guardian, validateCapture(value, 'ada'), context)
   arrival.activate()
@@ -80,7 +80,7 @@ test('a mutated capture is either rejected or can be restored and disposed', asy
   await using node = await startTestNode({ threads: 1, load })
   const crate = serializeSubtree(await captured(node))
   const { host, guardian } = node.runtime
-  const context = restoreContextOf(node.fleet!.resident, () => ({}) as never)
+  const context = restoreContextOf(node.coordinator!.rootHost, () => ({}) as never)
   const random = seededRandom('crates')
   let restored = 0
   for (let round = 0; round < 3_000; round++) {

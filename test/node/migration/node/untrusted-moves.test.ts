@@ -65,7 +65,7 @@ test('rejects moving a restricted actor to or from an untrusted node', async () 
   // An untrusted source that skips its own check.
   const order = { path: 'clicks', definition: 'counter', version: 1, args: [], options: {} }
   const booking = { id: 7, order, actors: 1, definitions: ['counter@1'], thread: null }
-  const { station } = laptop.node.fleet!.resident
-  const booked = station.call(-home.cluster.member, 'move-book', booking)
+  const { endpoint } = laptop.node.coordinator!.rootHost
+  const booked = endpoint.call(-home.cluster.member, 'move-book', booking)
   await expect(cluster.through(booked)).rejects.toMatchObject({ code: 'move-refused' })
 })

@@ -41,7 +41,7 @@ test('respawns an upgraded root after a thread loss', async () => {
   await cluster.through(one.ask('add'))
   await cluster.through(a.node.move(one, { node: 'b', thread: 1 }))
   expect(await cluster.through(one.ask('add'))).toBe(2)
-  b.threads.kill(b.node.fleet!.crew.inSlot(1)!.id)
+  b.threads.kill(b.node.coordinator!.workerPool.inSlot(1)!.id)
   await cluster.advance(1_000)
   expect(await cluster.through(one.ask('add'))).toBe(1)
 })

@@ -26,7 +26,7 @@ test('roots respawn and every ask settles when a thread exits under load', async
   const receiver = await node.spawn(sink, { name: 'receiver', restart: 'permanent', place: { thread: 1 } })
   const bystander = await node.spawn(sink, { name: 'bystander', place: { thread: 2 } })
   const sender = await node.spawn(source, { name: 'sender', place: { thread: 2 } })
-  const before = node.fleet!.crew.inSlot(1)!.id
+  const before = node.coordinator!.workerPool.inSlot(1)!.id
   const asking = sender.ask('ask', [receiver, 1_000], { timeoutMs: 60_000 })
   const asks = Array.from({ length: 100 }, () =>
     receiver.ask('report').then(
@@ -41,7 +41,7 @@ test('roots respawn and every ask settles when a thread exits under load', async
   expect(await bystander.ask('report')).toEqual({ counts: {}, flaws: [] })
   expect(await asking).toBeLessThanOrEqual(1)
   expect(await receiver.ask('report')).toEqual({ counts: {}, flaws: [] })
-  expect(node.fleet!.crew.inSlot(1)!.id).not.toBe(before)
+  expect(node.coordinator!.workerPool.inSlot(1)!.id).not.toBe(before)
 })
 
 test('a thread whose handler never returns is replaced, while the other threads answer', async () => {

@@ -24,7 +24,7 @@ interface Outcome {
 
 /** The runnable instances of the path on a thread. */
 function homesOf(node: TestNode, path: string): number[] {
-  const alive = node.threads.alive.map((id) => [id, node.residents.get(id)?.station.runtime] as const)
+  const alive = node.threads.alive.map((id) => [id, node.residents.get(id)?.endpoint.runtime] as const)
   return [[0, node.runtime] as const, ...alive]
     .filter(([, runtime]) => runtime?.cellAt(path) !== undefined)
     .map(([id]) => id)
@@ -59,8 +59,8 @@ async function run(step: MoveStep, whom: Victims, restart: 'permanent' | 'tempor
   await node.advance(5_000)
   await moved
   const replies = (await Promise.all(asks)).reduce<number>((sum, one) => sum + one, 0)
-  expect(node.fleet?.resident.station.replies.count).toBe(0)
-  expect(node.fleet?.resident.station.roads.held).toBe(0)
+  expect(node.coordinator?.rootHost.endpoint.replies.count).toBe(0)
+  expect(node.coordinator?.rootHost.endpoint.roads.held).toBe(0)
   const isThere = homesOf(node, 'a').length > 0
   const count = isThere ? await (refAt(node.runtime.host, 'a') as unknown as Ref).ask('count') : undefined
   return { node, count: count as number | undefined, replies, downs, move }
@@ -79,7 +79,7 @@ describe.each(moveSteps.map((step) => [step] as const))('a thread dies at the st
     async (whom) => {
       const { node, count, downs, replies } = await run(step, whom, 'permanent')
       expect(homesOf(node, 'a')).toHaveLength(1)
-      expect(homesOf(node, 'a')).toEqual([node.fleet?.office.homes.get('a')?.thread])
+      expect(homesOf(node, 'a')).toEqual([node.coordinator?.directory.homes.get('a')?.thread])
       // The source died after sending, so both commit and abort are valid.
       if ((step === 'sent' || step === 'restored') && whom === 'source') expect([0, 3]).toContain(count)
       else expect(count).toBe(survives(step, whom) ? 3 : 0)
@@ -100,7 +100,7 @@ describe.each(moveSteps.map((step) => [step] as const))('a thread dies at the st
       expect(homes.length).toBeLessThanOrEqual(1)
       expect(downs.map(({ cause }) => cause)).toEqual(homes.length === 1 ? [] : ['node-lost'])
       if (survives(step, whom)) expect(homes).toHaveLength(1)
-      expect(node.fleet?.office.watches.count).toBe(homes.length)
+      expect(node.coordinator?.directory.watches.count).toBe(homes.length)
       await node[Symbol.asyncDispose]()
     },
   )
@@ -126,12 +126,12 @@ test('a root whose thread is lost before its start has ended is not started agai
 
 test('a move does not apply to a later root with the same name', async () => {
   await using node = await startTestNode({ threads: 1, load })
-  const { office, resident } = node.fleet!
+  const { directory, rootHost } = node.coordinator!
   const former = await node.spawn(narrow, { name: 'a', restart: 'temporary', place: { thread: 0 } })
-  const { home } = office.homes.get('a')!
+  const { home } = directory.homes.get('a')!
   former.stop()
   await node.settle()
   await node.spawn(narrow, { name: 'a', place: { thread: 0 } })
-  expect(() => rootAt(resident.station, home)).toThrow('it has ended')
-  expect(rootAt(resident.station, office.homes.get('a')!.home).path).toBe('a')
+  expect(() => rootAt(rootHost.endpoint, home)).toThrow('it has ended')
+  expect(rootAt(rootHost.endpoint, directory.homes.get('a')!.home).path).toBe('a')
 })

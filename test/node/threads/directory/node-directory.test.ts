@@ -135,18 +135,18 @@ test('notifies watchers of a child if the source thread is lost during a move', 
   const notes = ref.ask('notes')
   await node.advance(10)
   expect(await notes).toEqual([])
-  expect(node.fleet!.slotOf(node.fleet!.office.homes.get('a')!.thread)).toBe(1)
+  expect(node.coordinator!.slotOf(node.coordinator!.directory.homes.get('a')!.thread)).toBe(1)
 })
 
 test('observes an actor locally if it starts here while watched through a peer', async () => {
   await using node = await start()
-  const { office } = node.fleet!
+  const { directory } = node.coordinator!
   const elsewhere = { top: 'target', thread: -5, epoch: 1 }
-  office.beyond = { ...homeless, seek: (_path, answer) => answer(elsewhere) }
+  directory.clusterDirectory = { ...homeless, seek: (_path, answer) => answer(elsewhere) }
   const heard = hearing(refAt(node.runtime.host, 'target'))
   await node.settle()
   // The peer may forward the request back here, so neither node would respond.
-  office.beyond = undefined
+  directory.clusterDirectory = undefined
   const target = await node.spawn(tenant, { name: 'target', place: { thread: 1 } })
   await node.settle()
   expect(heard).toEqual([])
@@ -157,8 +157,8 @@ test('observes an actor locally if it starts here while watched through a peer',
 
 test('delivers messages awaiting a cluster lookup to a root that starts here', async () => {
   await using node = await start()
-  const { office } = node.fleet!
-  office.beyond = { ...homeless, resolve: () => undefined }
+  const { directory } = node.coordinator!
+  directory.clusterDirectory = { ...homeless, resolve: () => undefined }
   const replies: unknown[] = []
   void refAt(node.runtime.host, 'target')
     .ask('notes')
@@ -166,18 +166,18 @@ test('delivers messages awaiting a cluster lookup to a root that starts here', a
   await node.settle()
   await node.spawn(tenant, { name: 'target', place: { thread: 1 } })
   await node.settle()
-  office.beyond = undefined
+  directory.clusterDirectory = undefined
   expect(replies).toEqual([[]])
 })
 
 test('a watch during a pending claim observes the new incarnation', async () => {
   await using node = await start()
-  const { office } = node.fleet!
+  const { directory } = node.coordinator!
   const former = await node.spawn(tenant, { name: 'target', restart: 'temporary', place: { thread: 1 } })
   former.kill()
   await node.settle()
   const { promise, resolve } = Promise.withResolvers<number>()
-  office.beyond = { ...homeless, claim: () => promise }
+  directory.clusterDirectory = { ...homeless, claim: () => promise }
   const spawned = node.spawn(tenant, { name: 'target', place: { thread: 1 } })
   const heard = [hearing(former), hearing(refAt(node.runtime.host, 'target/nobody'))]
   await node.settle()
@@ -193,12 +193,12 @@ test('a watch during a pending claim observes the new incarnation', async () => 
 
 test('a watch during a failed claim receives the previous exit', async () => {
   await using node = await start()
-  const { office } = node.fleet!
+  const { directory } = node.coordinator!
   const former = await node.spawn(tenant, { name: 'target', restart: 'temporary', place: { thread: 1 } })
   former.kill()
   await node.settle()
   const { promise, reject } = Promise.withResolvers<number>()
-  office.beyond = { ...homeless, claim: () => promise }
+  directory.clusterDirectory = { ...homeless, claim: () => promise }
   const spawned = node.spawn(tenant, { name: 'target', place: { thread: 1 } })
   const heard = hearing(former)
   await node.settle()
@@ -211,23 +211,23 @@ test('a watch during a failed claim receives the previous exit', async () => {
 
 test('a peer watching a newer claim does not receive the previous exit', async () => {
   await using node = await start()
-  const { office, resident } = node.fleet!
+  const { directory, rootHost } = node.coordinator!
   const former = await node.spawn(tenant, { name: 'target', restart: 'temporary', place: { thread: 1 } })
   former.kill()
   await node.settle()
   const answers: (() => void)[] = []
-  office.beyond = {
+  directory.clusterDirectory = {
     ...homeless,
     seek: (_path, answer) => void answers.push(() => answer(undefined)),
     claimOf: () => 1,
     lastClaim: () => 1,
   }
   const told: string[] = []
-  resident.station.control = (thread: number, verb: string) => void told.push(`${thread} ${verb}`)
+  rootHost.endpoint.control = (thread: number, verb: string) => void told.push(`${thread} ${verb}`)
   const heard = hearing(former)
   await node.settle()
-  office.watches.watchFor(-5, { path: 'target', id: 1, claim: 1 })
-  office.watches.watchFor(-6, { path: 'target', id: 1, claim: 2 })
+  directory.watches.watchFor(-5, { path: 'target', id: 1, claim: 1 })
+  directory.watches.watchFor(-6, { path: 'target', id: 1, claim: 2 })
   answers.shift()?.()
   await node.settle()
   expect([heard, told, answers.length]).toEqual([['killed'], ['-5 ended'], 1])
@@ -235,8 +235,8 @@ test('a peer watching a newer claim does not receive the previous exit', async (
 
 test('reports an actor that starts and ends here during a cluster lookup', async () => {
   await using node = await start()
-  const { office } = node.fleet!
-  office.beyond = { ...homeless, seek: () => undefined }
+  const { directory } = node.coordinator!
+  directory.clusterDirectory = { ...homeless, seek: () => undefined }
   const heard = hearing(refAt(node.runtime.host, 'target'))
   await node.settle()
   const target = await node.spawn(tenant, { name: 'target', place: { thread: 1 } })
@@ -248,12 +248,15 @@ test('reports an actor that starts and ends here during a cluster lookup', async
 
 test('reports the exit of a root that ends during a move, not that of its successor', async () => {
   await using node = await start()
-  const { office } = node.fleet!
+  const { directory } = node.coordinator!
   const target = await node.spawn(tenant, { name: 'target', place: { thread: 1 } })
-  office.homes.get('target')!.state = 'moving'
+  directory.homes.get('target')!.state = 'moving'
   const heard = hearing(target)
   await node.settle()
-  office.beyond = { ...homeless, seek: (path, answer) => answer({ top: path, thread: -5, epoch: 9 }) }
+  directory.clusterDirectory = {
+    ...homeless,
+    seek: (path, answer) => answer({ top: path, thread: -5, epoch: 9 }),
+  }
   target.stop()
   await node.settle()
   expect(heard).toEqual(['stopped'])

@@ -33,7 +33,7 @@ test('emits an event with the reason when a root is not respawned', async () => 
   await node.settle()
   expect(reasons).toEqual([])
   // It was the only root on the lost thread and is now quarantined.
-  const home = node.fleet!.office.homes.get('clicks')!
+  const home = node.coordinator!.directory.homes.get('clicks')!
   node.threads.kill(home.thread)
   await node.settle()
   expect(reasons).toEqual([['clicks', 'thread-killer']])

@@ -27,7 +27,7 @@ function stage(voters: readonly number[], members: readonly number[] = voters) {
     })
   view(1, members)
   monitor.start()
-  return { clock, sent, decisions, lives, sentinel: monitor, view }
+  return { clock, sent, decisions, lives, failureMonitor: monitor, view }
 }
 
 const beat = (member: number, sequence: number, over: Partial<Heartbeat> = {}): Heartbeat => ({
@@ -44,7 +44,7 @@ const beat = (member: number, sequence: number, over: Partial<Heartbeat> = {}): 
 })
 
 test('a sole voter holds a lease for as long as it leads', async () => {
-  const { clock, lives, sentinel: monitor } = stage([1])
+  const { clock, lives, failureMonitor: monitor } = stage([1])
   await clock.advance(1_000)
   expect(monitor.lease.isValid).toBe(false)
   monitor.leads({ term: 1, grantsBeforeMs: clock.now() })
@@ -58,7 +58,7 @@ test('a sole voter holds a lease for as long as it leads', async () => {
 })
 
 test('sends each peer a heartbeat every 200 ms with the last one received from it', async () => {
-  const { clock, sent, sentinel: monitor } = stage([1, 2, 3])
+  const { clock, sent, failureMonitor: monitor } = stage([1, 2, 3])
   await clock.advance(150)
   monitor.receive(2, beat(2, 41))
   await clock.advance(800)
@@ -70,7 +70,7 @@ test('sends each peer a heartbeat every 200 ms with the last one received from i
 })
 
 test('the leader grants heartbeats received before a confirmed round', async () => {
-  const { clock, sent, lives, sentinel: monitor } = stage([1, 2, 3])
+  const { clock, sent, lives, failureMonitor: monitor } = stage([1, 2, 3])
   monitor.leads({ term: 1, grantsBeforeMs: 0 })
   await clock.advance(100)
   monitor.receive(2, beat(2, 7))
@@ -89,7 +89,7 @@ test('the leader grants heartbeats received before a confirmed round', async () 
 })
 
 test('a removal is decided once, and again only when it was refused or the member is gone', async () => {
-  const { clock, decisions, sentinel: monitor, view } = stage([1], [1, 2, 3])
+  const { clock, decisions, failureMonitor: monitor, view } = stage([1], [1, 2, 3])
   monitor.leads({ term: 1, grantsBeforeMs: 0 })
   monitor.connected(2)
   monitor.connected(3)
@@ -112,7 +112,7 @@ test('a removal is decided once, and again only when it was refused or the membe
 })
 
 test('the leader waits exactly until the lease of a crashed member expires', async () => {
-  const { clock, decisions, sentinel: monitor } = stage([1], [1, 2])
+  const { clock, decisions, failureMonitor: monitor } = stage([1], [1, 2])
   monitor.leads({ term: 1, grantsBeforeMs: 0 })
   await clock.advance(1_990)
   monitor.receive(2, beat(2, 9))
@@ -130,7 +130,7 @@ test('the leader waits exactly until the lease of a crashed member expires', asy
 })
 
 test('answers pings and ignores probes for non-members', () => {
-  const { sent, sentinel: monitor } = stage([1, 2, 3])
+  const { sent, failureMonitor: monitor } = stage([1, 2, 3])
   monitor.receive(2, { type: 'ping', nonce: 5 })
   monitor.receive(2, { type: 'probe', subject: 3, nonce: 6 })
   monitor.receive(2, { type: 'probe', subject: 8, nonce: 7 })

@@ -110,11 +110,11 @@ test('no member acts after its removal under partitions, pauses and crashes', ()
 test('a stalled node suspects no peer, and is suspected but not removed', () => {
   const { cluster, leader } = grown({ ...lan, count: 5, seed: 'stalled' })
   const member = (leader % 5) + 1
-  const { sentinel: monitor } = cluster.nodes.get(member)!
+  const { failureMonitor: monitor } = cluster.nodes.get(member)!
   cluster.stop(member, 1_500)
   cluster.run(1_400)
-  const others = [...cluster.nodes.values()].filter((one) => one.sentinel !== monitor)
-  expect(others.map((one) => one.sentinel.opinions.map((said) => [said.member, said.says]))).toEqual(
+  const others = [...cluster.nodes.values()].filter((one) => one.failureMonitor !== monitor)
+  expect(others.map((one) => one.failureMonitor.opinions.map((said) => [said.member, said.says]))).toEqual(
     others.map(() => [[member, 'suspects']]),
   )
   expect(monitor.lease.isValid).toBe(false)
@@ -123,7 +123,7 @@ test('a stalled node suspects no peer, and is suspected but not removed', () => 
     expect(monitor.opinions).toEqual([])
   }
   cluster.run(1_000)
-  expect(others.flatMap((one) => one.sentinel.opinions)).toEqual([])
+  expect(others.flatMap((one) => one.failureMonitor.opinions)).toEqual([])
   expect(monitor.lease.isValid).toBe(true)
   expect(cluster.removals.size).toBe(0)
 })
@@ -147,7 +147,7 @@ test('removes the newer of two followers after their link is broken for 10 s', (
   const [a, b] = [1, 2, 3, 4].filter((member) => member !== leader) as [number, number]
   cluster.cut(a, b)
   cluster.run(5_000)
-  expect(cluster.nodes.get(b)!.sentinel.opinions).toMatchObject([{ member: a, says: 'link-broken' }])
+  expect(cluster.nodes.get(b)!.failureMonitor.opinions).toMatchObject([{ member: a, says: 'link-broken' }])
   cluster.run(4_000)
   expect(cluster.removals.size).toBe(0)
   expect(cluster.untilRemoved(Math.max(a, b))).toBeLessThan(5_000)
@@ -181,12 +181,16 @@ test('a side without a quorum freezes and never removes a member', () => {
   }
   cluster.run(60_000)
   expect(cluster.removals.size).toBe(0)
-  expect([...cluster.nodes.values()].filter(({ sentinel: monitor }) => monitor.lease.isValid)).toEqual([])
+  expect([...cluster.nodes.values()].filter(({ failureMonitor: monitor }) => monitor.lease.isValid)).toEqual(
+    [],
+  )
   cluster.heal()
   cluster.run(15_000)
   // Silence during the partition causes no removal after it heals.
   expect(cluster.removals.size).toBe(0)
-  expect([...cluster.nodes.values()].filter(({ sentinel: monitor }) => !monitor.lease.isValid)).toEqual([])
+  expect([...cluster.nodes.values()].filter(({ failureMonitor: monitor }) => !monitor.lease.isValid)).toEqual(
+    [],
+  )
 })
 
 test('removes two simultaneously crashed members one at a time', () => {

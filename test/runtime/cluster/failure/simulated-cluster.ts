@@ -29,7 +29,7 @@ const retransmitMs = 200
 
 interface Node {
   readonly process: SimulatedProcess
-  readonly sentinel: FailureMonitor
+  readonly failureMonitor: FailureMonitor
   readonly council: SmallCouncil
 }
 
@@ -54,7 +54,7 @@ export class SimulatedCluster {
     const voters = members.slice(0, options.voters ?? options.count)
     const roll: MemberList = { view: 1, members, voters }
     for (const member of members) this.#add(member, roll)
-    for (const { sentinel: monitor, council } of this.nodes.values()) {
+    for (const { failureMonitor: monitor, council } of this.nodes.values()) {
       monitor.start()
       council.start()
     }
@@ -80,7 +80,7 @@ export class SimulatedCluster {
 
   kill(member: number): void {
     this.nodes.get(member)!.process.kill()
-    for (const [other, { process, sentinel: monitor }] of this.nodes) {
+    for (const [other, { process, failureMonitor: monitor }] of this.nodes) {
       // The disconnect and the refused reconnect each add network delay.
       if (other === member || this.isCut(member, other) || this.isCut(other, member)) continue
       const atMs = this.loop.nowMs + this.#delayMs() + 2 * this.#delayMs()
@@ -144,7 +144,7 @@ export class SimulatedCluster {
         if (!council.remove(decision.subject)) monitor.refused(decision.subject)
       },
     })
-    this.nodes.set(member, { process, council, sentinel: monitor })
+    this.nodes.set(member, { process, council, failureMonitor: monitor })
     this.#applied(member, roll)
   }
 
@@ -155,7 +155,7 @@ export class SimulatedCluster {
       this.#inspect(removed)
     }
     const watched = members.map((one) => ({ member: one, name: `n${one}`, isVoter: voters.includes(one) }))
-    this.nodes.get(member)!.sentinel.view({ view, members: watched })
+    this.nodes.get(member)!.failureMonitor.view({ view, members: watched })
   }
 
   #carry(from: number, to: number, what: { council?: CouncilMessage; failure?: FailureMessage }): void {
@@ -168,7 +168,7 @@ export class SimulatedCluster {
     this.loop.at(atMs, () => {
       if (this.isCut(from, to)) return
       receiver.process.arrive(() => {
-        if (what.failure !== undefined) receiver.sentinel.receive(from, what.failure)
+        if (what.failure !== undefined) receiver.failureMonitor.receive(from, what.failure)
         if (what.council !== undefined) receiver.council.receive(from, what.council)
         this.#inspect(to)
       })
@@ -186,7 +186,7 @@ export class SimulatedCluster {
   #inspect(member: number): void {
     if (!this.removals.has(member)) return
     const node = this.nodes.get(member)!
-    if (node.sentinel.lease.isValid && !node.process.isDead)
+    if (node.failureMonitor.lease.isValid && !node.process.isDead)
       this.trespasses.push(`${member} may act at ${this.loop.nowMs}`)
   }
 }

@@ -27,7 +27,7 @@ test("nodes lists each member's number, council role and connectivity", async ()
 test('cluster shows the council, lease, homes and shards', async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
-  await cluster.until(() => cluster.node('b').cluster.agreement.council.voters.length === 3)
+  await cluster.until(() => cluster.node('b').cluster.councilClient.council.voters.length === 3)
   await desks.desk('a').run('spawn counter clicks --node c')
   const told = await desks.desk('b').data('cluster')
   expect(told).toMatchObject({
@@ -147,7 +147,7 @@ test('drain moves roots away and blocks placement until undone', async () => {
   )
   // Run on a follower: the leader must accept its proposal about another node.
   const c = desks.desk('c')
-  expect(c.node.cluster!.agreement.council.role).not.toBe('leader')
+  expect(c.node.cluster!.councilClient.council.role).not.toBe('leader')
   expect(await c.run('drain b --undo')).toMatch(/^✔ up {2}b accepts roots/)
   const nameless = (await b.run('spawn counter')).split(' ', 1)[0]
   await b.run(`tell ${nameless} increment 5`)
@@ -166,7 +166,7 @@ test('drain moves roots away and blocks placement until undone', async () => {
 test('simulates a partition without cutting links', async () => {
   await using desks = await openDesks(three)
   const { cluster } = desks
-  await cluster.until(() => cluster.node('a').cluster.agreement.council.voters.length === 3)
+  await cluster.until(() => cluster.node('a').cluster.councilClient.council.voters.length === 3)
   const a = desks.desk('a')
   await a.run('spawn counter clicks --node c')
   const outcome = await a.data(`cluster simulate-partition --sides 'a,b|c'`)
