@@ -3,7 +3,8 @@ import { capture } from '../../runtime/migration/capture.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { quiesce } from '../../runtime/migration/quiesce.ts'
 import { settling } from '../../runtime/cell-flags.ts'
-import { pause, withTimeout } from '../threads/timeout.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
+import { withTimeout } from '../../runtime/scheduling/timeout.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { CaptureContext } from '../../runtime/migration/capture.ts'
 import type { Cell } from '../../runtime/cell.ts'
@@ -75,7 +76,7 @@ export class RootDetacher {
       }
       this.abort(order.home, departure)
       if (tries === clearTriesMax) throw undeliveredMessages(rootPath)
-      await pause(root.host, clearPauseMs)
+      await pause(root.host.timers, clearPauseMs)
     }
   }
 

@@ -6,6 +6,9 @@ export interface Alarm {
   cancel(): void
 }
 
+/** The part of a clock that timeouts need. A runtime's timer queue provides it too, until the runtime stops. */
+export type Timers = Pick<Clock, 'now' | 'alarm'>
+
 export interface Clock {
   /** Monotonic, fractional milliseconds from an arbitrary origin. */
   now(): number

@@ -1,9 +1,9 @@
 // A clock-based sleep for polling and retry loops.
-import type { Clock } from '../contracts/clock.ts'
+import type { Timers } from '../contracts/clock.ts'
 
 /** Resolves after `ms`; cannot be cancelled. */
-export function pause(clock: Clock, ms: number): Promise<void> {
+export function pause(timers: Timers, ms: number): Promise<void> {
   return new Promise((resolve) => {
-    clock.alarm(clock.now() + ms, resolve)
+    timers.alarm(timers.now() + ms, resolve)
   })
 }

@@ -1,28 +1,46 @@
 // Timeout and cancellation helpers for promises.
 import { Fault } from '../fault.ts'
 import type { CancelSignal } from '../contracts/cancel-signal.ts'
-import type { Clock } from '../contracts/clock.ts'
+import type { Timers } from '../contracts/clock.ts'
 
 /** Returned on timeout. */
 export const expired: unique symbol = Symbol('expired')
 
 /**
  * Waits for a promise for at most `ms`.
- * @returns what the promise brought, or `expired`
+ * @returns the result, or `expired`
  * @throws {Fault} `command-cancelled` the signal was aborted first
  */
 export async function within<T>(
-  clock: Clock,
-  wait: { readonly ms: number; readonly signal: AbortSignal },
+  timers: Timers,
+  wait: { readonly ms: number; readonly signal?: AbortSignal },
   promise: Promise<T>,
 ): Promise<T | typeof expired> {
   const { promise: over, resolve } = Promise.withResolvers<typeof expired>()
-  const alarm = clock.alarm(clock.now() + wait.ms, () => resolve(expired))
+  const alarm = timers.alarm(timers.now() + wait.ms, () => resolve(expired))
   try {
-    return await unlessAborted(wait.signal, Promise.race([promise, over]))
+    const first = Promise.race([promise, over])
+    return await (wait.signal === undefined ? first : unlessAborted(wait.signal, first))
   } finally {
     alarm.cancel()
   }
+}
+
+/**
+ * Waits for a call to another thread, on the runtime's timer queue.
+ * @throws {Fault} `thread-silent` on timeout
+ */
+export async function withTimeout<T>(
+  host: { readonly timers: Timers },
+  ms: number,
+  call: Promise<T>,
+): Promise<T> {
+  const result = await within(host.timers, { ms }, call)
+  if (result !== expired) return result
+  throw new Fault('thread-silent', `Cannot call another thread: timed out after ${ms} ms`, {
+    hint: 'Run "threads" to check whether it is blocked.',
+    outcome: 'unknown',
+  })
 }
 
 /**

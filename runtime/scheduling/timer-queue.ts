@@ -1,6 +1,6 @@
 // Keeps a runtime's timers in one heap, with a single alarm for the earliest.
 import { invariant } from '../invariant.ts'
-import type { Alarm, Clock } from '../contracts/clock.ts'
+import type { Alarm, Clock, Timers } from '../contracts/clock.ts'
 
 /** Timers fired before yielding to I/O. Expiring 512 asks takes well under a millisecond. */
 export const timerBatchMax = 512
@@ -26,7 +26,7 @@ export interface TimerEntry {
  * Removal leaves the alarm set; it rearms when it finds nothing due. Asks answered in time therefore cost no
  * alarms.
  */
-export class TimerQueue {
+export class TimerQueue implements Timers {
   readonly #clock: Clock
   readonly #entries: TimerEntry[] = []
   /** Due times parallel to the entries, so comparisons read an entry only on ties. */
@@ -44,6 +44,17 @@ export class TimerQueue {
 
   get count(): number {
     return this.#entries.length
+  }
+
+  now(): number {
+    return this.#clock.now()
+  }
+
+  /** Like {@link Clock.alarm}, but never fires after {@link close}. */
+  alarm(atMs: number, run: () => void): Alarm {
+    const deadline = new Deadline(run)
+    this.add(deadline, atMs)
+    return { cancel: () => void this.remove(deadline) }
   }
 
   /** An overdue entry fires asynchronously, never within this call. */

@@ -1,7 +1,7 @@
 // entities: lists entity types with their activation statistics.
 import { Fault } from '../../../runtime/fault.ts'
 import { sumCounts } from '../../threads/message-counters.ts'
-import { withTimeout } from '../../threads/timeout.ts'
+import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
 import { activationStats } from '../../entities/entity-view.ts'
 import { acrossNodes } from '../parameter.ts'
 import { inMain } from '../dispatch/routing.ts'

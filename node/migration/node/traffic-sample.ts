@@ -1,5 +1,5 @@
 // Samples the rates of messages sent to remote roots and handled by local ones.
-import { pause } from '../../threads/timeout.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
 import { ratesOf } from '../../threads/placement/root-rates.ts'
 import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
 import type { Rates, TrafficSample } from '../../../runtime/cluster/placement/affinity-plan.ts'
@@ -14,7 +14,7 @@ const trafficRateMin = 10
 /** Walks all actors twice. @param overMs the sampling period */
 export async function sampleTraffic(coordinator: ThreadCoordinator, overMs: number): Promise<TrafficSample> {
   const before = await readCounters(coordinator)
-  await pause(coordinator.rootHost.endpoint.runtime.host, overMs)
+  await pause(coordinator.rootHost.endpoint.runtime.host.timers, overMs)
   const after = await readCounters(coordinator)
   const handled = ratesOf(before, after).map(({ path, rate }) => [path, rate] as const)
   return { sent: busiest(sentBetween(before, after)), handled: busiest(handled) }

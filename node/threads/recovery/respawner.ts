@@ -1,7 +1,7 @@
 // Respawns or ends the roots of a lost thread, as the loss policy decides.
 import { decideAfterLoss } from './loss-policy.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { pause } from '../timeout.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
 import type { LossDecision } from './loss-policy.ts'
 import type { WorkerPool, PoolWorker } from '../worker-pool.ts'
 import type { Host } from '../../../runtime/cell.ts'
@@ -113,7 +113,7 @@ export class Respawner {
       // The thread may have reported it as placed before the start failed.
       entry.state = 'returning'
       if (tries === returnTriesMax) directory.abandon(entry, { cause: 'failed', fault: fault.toJSON() })
-      else await pause(host, returnRetryMs * 2 ** (tries - 1))
+      else await pause(host.timers, returnRetryMs * 2 ** (tries - 1))
     }
   }
 }

@@ -103,7 +103,7 @@ test('an offer times out with entities-full and is cleaned up', async () => {
 
 test('passivating entities do not count towards the limit', async () => {
   await using node = await startTestNode()
-  node.entityManager.residents.hooks = { isQuiet: () => true, beforePassivate: () => Promise.resolve() }
+  node.entityManager.activations.hooks = { isQuiet: () => true, beforePassivate: () => Promise.resolve() }
   node.entities(clerk, { residentMax: 10 })
   for (let key = 0; key < 500; key++) expect(await node.entity(clerk, `k${key}`).ask('note', 1)).toBe(1)
   await node.settle()

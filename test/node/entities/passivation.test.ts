@@ -73,7 +73,7 @@ test.each(reasons)('an entity with %s stays active, and the reason is counted', 
   make(ada, node)
   await node.advance(10_000)
   expect(isAwake(node, 'ada')).toBe(true)
-  const [ward] = node.entityManager.residents.lrus()
+  const [ward] = node.entityManager.activations.lrus()
   expect(ward?.kept.get(reason as never)).toBeGreaterThan(0)
   node.runtime.cellAt('clerk/ada')?.ref?.kill()
   ada.stop()
@@ -101,7 +101,7 @@ test('the next incarnation handles messages received during passivation in order
   await using node = await startTestNode()
   let end: () => void = () => undefined
   const ada = node.entity(clerk, 'ada', { idleMs: 1_000 })
-  node.entityManager.residents.hooks = {
+  node.entityManager.activations.hooks = {
     isQuiet: () => true,
     beforePassivate: () => new Promise<void>((resolve) => (end = resolve)),
   }
@@ -121,7 +121,7 @@ test('the next incarnation handles messages received during passivation in order
 
 test('stays active if persisting fails', async () => {
   await using node = await startTestNode()
-  node.entityManager.residents.hooks = {
+  node.entityManager.activations.hooks = {
     isQuiet: () => true,
     beforePassivate: () => Promise.reject(new Error('the disk is full')),
   }
@@ -129,7 +129,7 @@ test('stays active if persisting fails', async () => {
   await ada.ask('note', 1)
   await node.advance(5_000)
   expect(await ada.ask('count')).toBe(1)
-  const [ward] = node.entityManager.residents.lrus()
+  const [ward] = node.entityManager.activations.lrus()
   expect(ward?.kept.get('unsaved')).toBeGreaterThan(0)
 })
 

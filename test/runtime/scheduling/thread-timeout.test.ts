@@ -4,7 +4,7 @@ import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { Runtime } from '../../../runtime/runtime.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { SupervisionTree } from '../../../supervisors/tree.ts'
-import { withTimeout } from '../../../node/threads/timeout.ts'
+import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
 import type { Host } from '../../../runtime/cell.ts'
 
 function make(): { clock: ManualClock; host: Host } {
