@@ -10,6 +10,7 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['troupe-source'] } },
   test: {
     env: { TROUPE_LOG: process.env['TROUPE_LOG'] ?? 'silent' },
+    setupFiles: ['test/support/setup.ts'],
     pool: 'threads',
     maxWorkers: 2,
     fsModuleCache: true,

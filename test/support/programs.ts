@@ -4,6 +4,7 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { DatabaseSync } from 'node:sqlite'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import type { AddressInfo } from 'node:net'
@@ -30,8 +31,15 @@ export function findProgram(name: string): string | undefined {
 /** The path of a program, installed from Debian's packages if it is missing and the tests run as root. */
 export function debianProgram(name: string, packages: readonly string[] = [name]): string | undefined {
   if (findProgram(name) === undefined && process.getuid?.() === 0 && findProgram('apt-get') !== undefined) {
-    run('apt-get', ['update'])
-    run('apt-get', ['-o', 'DPkg::Lock::Timeout=300', 'install', '-y', '--no-install-recommends', ...packages])
+    using _ = lock('apt')
+    const install = ['-o', 'DPkg::Lock::Timeout=300', 'install', '-y', '--no-install-recommends', ...packages]
+    try {
+      run('apt-get', install)
+    } catch {
+      // The package lists are missing or outdated.
+      run('apt-get', ['update'])
+      run('apt-get', install)
+    }
   }
   return findProgram(name)
 }
@@ -61,14 +69,23 @@ export async function freePort(): Promise<number> {
 function installOnce(name: string, installer: string, install: (folder: string) => void): string | undefined {
   const folder = join(toolsFolder, name)
   const marker = join(folder, '.installed')
+  if (existsSync(marker)) return join(folder, 'bin')
+  if (findProgram(installer) === undefined) return undefined
+  using _ = lock(name)
   if (!existsSync(marker)) {
-    if (findProgram(installer) === undefined) return undefined
-    mkdirSync(toolsFolder, { recursive: true })
     rmSync(folder, { recursive: true, force: true })
     install(folder)
     writeFileSync(marker, '')
   }
   return join(folder, 'bin')
+}
+
+/** Blocks while another test file holds the lock. SQLite provides the file lock, which ends with its process. */
+function lock(name: string): Disposable {
+  mkdirSync(toolsFolder, { recursive: true })
+  const database = new DatabaseSync(join(toolsFolder, `${name}.lock`), { timeout: 900_000 })
+  database.exec('PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE')
+  return database
 }
 
 function run(program: string, args: readonly string[]): void {

@@ -12,7 +12,6 @@ import type { AckLog } from './notebook.ts'
 import type { TestNode } from '../../../scenarios/testing/index.ts'
 
 const runs = Number(process.env['TROUPE_RUNS'] ?? 100)
-const seed = process.env['TROUPE_SEED']
 /** Disk states checked per crash. */
 const statesPerFall = 6
 const names = ['a', 'b', 'c'] as const
@@ -143,7 +142,7 @@ test('every post-crash disk state recovers acknowledged records in order, and no
         }
       }
     }),
-    { numRuns: runs, ...(seed === undefined ? {} : { seed: Number(seed) }) },
+    { numRuns: runs },
   )
   expect(states).toBeGreaterThan(runs)
 }, 120_000)

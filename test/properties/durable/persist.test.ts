@@ -10,7 +10,6 @@ import type { AckLog } from './notebook.ts'
 import type { TestNode } from '../../../scenarios/testing/index.ts'
 
 const runs = Number(process.env['TROUPE_RUNS'] ?? 400)
-const seed = process.env['TROUPE_SEED']
 
 const ways = ['note', 'noteAll', 'noteLater', 'noteAndThrow', 'throwWithNote'] as const
 type Step =
@@ -132,6 +131,6 @@ test('recovers all acknowledged writes in order, and only attempted writes', asy
       expect(isSubsequence(attempted, numbers), `${numbers.join()} of ${attempted.join()}`).toBe(true)
       await stage.close()
     }),
-    { numRuns: runs, ...(seed === undefined ? {} : { seed: Number(seed) }) },
+    { numRuns: runs },
   )
 })
