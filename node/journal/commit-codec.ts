@@ -1,5 +1,5 @@
 // Encodes commits as record bodies and decodes untrusted bodies.
-import { parseCommit } from './commit-schema.ts'
+import { parseCommit, sharedObjectsFormat } from './commit-schema.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -66,7 +66,7 @@ export class BodyCodec implements CommitCodec {
   #state(state: NonNullable<Commit['state']>, attempt: string): unknown[] {
     const row = [state.version, this.#admit(state.data, attempt)]
     const shared = state.shared ?? findSharedObjects(state.data)
-    return shared === undefined ? row : [...row, shared]
+    return shared === undefined ? row : [...row, shared, sharedObjectsFormat]
   }
 
   /** Avoids copying when all events are plain data, the common case. */

@@ -8,6 +8,8 @@ import type {
 } from '../../runtime/contracts/commit.ts'
 
 const fieldCount = 8
+/** The version of the list that follows a state with shared objects. It fixes how the objects are numbered. */
+export const sharedObjectsFormat = 1
 
 type Row = readonly unknown[]
 
@@ -33,7 +35,12 @@ function eventOf(row: Row): JournalEvent {
 }
 
 function stateOf(row: Row): NonNullable<Commit['state']> {
-  check(row.length === 2 || row.length === 3, 'a state has a version and its data')
+  check(row.length >= 2 && row.length <= 4, 'a state has a version and its data')
+  const format = countOf(row[3] ?? sharedObjectsFormat, 'the format of shared objects')
+  check(
+    format === sharedObjectsFormat,
+    `its shared objects have format ${format}, and this version of Troupe reads format ${sharedObjectsFormat}`,
+  )
   const state = { version: countOf(row[0], 'the version of the state'), data: row[1] }
   return row.length === 2 ? state : { ...state, shared: rowsOf(row[2], 'shared objects').map(sharedOf) }
 }

@@ -228,3 +228,16 @@ test('fifty thousand mutated bodies are malformed or commits, and leave no trace
   expect(Object.keys(Object.prototype)).toEqual([])
   expect(codec.decode(sound)).toEqual(commit)
 })
+
+test('stores shared objects with a format number, and rejects an unknown format', () => {
+  const item = { count: 1 }
+  const data = [item, item]
+  const bodyOf = (...rest: unknown[]) =>
+    new Encoder({ isWhole: true }).encode([null, [0, data, [[2, 1]], ...rest]], 2).bytes.slice()
+  expect([...codec.encode({ state: { version: 0, data } }, attempt)]).toEqual([...bodyOf(1)])
+  for (const body of [bodyOf(1), bodyOf()]) {
+    const [first, second] = codec.decode(body).state!.data as unknown[]
+    expect(first).toBe(second)
+  }
+  expect(() => codec.decode(bodyOf(2))).toThrow('shared objects have format 2')
+})
