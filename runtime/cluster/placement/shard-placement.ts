@@ -1,6 +1,6 @@
 // Decides who owns each shard now, given where its records are, and where it should go for balance.
 import { allocateShards } from './shard-allocation.ts'
-import { inSyncMembers, shardKey, writerOf } from '../state/replica-set.ts'
+import { shardKey, writerOf } from '../state/replica-set.ts'
 import { isTrusted } from '../state/member.ts'
 import type { ReplicaFacts } from '../state/replica-set.ts'
 import type { Shard } from '../state/cluster-facts.ts'
@@ -41,8 +41,16 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
 /** The live in-sync replicas: eligible members first, and among equals the current owner. */
 function rankReplicas({ shard, owner }: Shard, { eligible, replicas }: ShardPlacementFacts): number[] {
   const rank = (member: number): number => (eligible.includes(member) ? 0 : 2) + (member === owner ? 0 : 1)
-  return inSyncMembers(replicas, replicas.replicas(shardKey(shard)))
-    .filter((member) => member.status !== 'joining' && isTrusted(member))
-    .map(({ number }) => number)
-    .toSorted((a, b) => rank(a) - rank(b))
+  const ranked: number[] = []
+  // Runs for every shard after each change of a replica set, so it avoids intermediate arrays and `sort`.
+  for (const node of replicas.replicas(shardKey(shard)).inSync) {
+    const member = replicas.replicaMember(node)
+    if (member === undefined || member.status === 'joining' || !isTrusted(member)) continue
+    const { number } = member
+    let place = ranked.length
+    for (; place > 0 && rank(ranked[place - 1] ?? 0) > rank(number); place--)
+      ranked[place] = ranked[place - 1] ?? 0
+    ranked[place] = number
+  }
+  return ranked
 }

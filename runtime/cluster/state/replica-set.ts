@@ -46,9 +46,12 @@ export interface ReplicaFacts {
 /** Nothing is stored on any node, so placement is unconstrained. With a shared store, all sets stay like this. */
 export const noReplicas: ReplicaSet = { version: 0, inSync: [], unverified: [], lost: [] }
 
+/** Cached, because a new string must be hashed again for each lookup. */
+const shardKeys: string[] = []
+
 /** No path starts with `#`. */
 export function shardKey(shard: number): string {
-  return `#${shard}`
+  return (shardKeys[shard] ??= `#${shard}`)
 }
 
 /** @returns undefined for the key of a root */
@@ -66,7 +69,7 @@ export function holdersOf({ inSync, unverified, lost }: ReplicaSet): string[] {
 }
 
 export function inSyncMembers(facts: ReplicaFacts, { inSync }: ReplicaSet): Member[] {
-  return inSync.flatMap((node) => facts.replicaMember(node) ?? [])
+  return inSync.map((node) => facts.replicaMember(node)).filter((member) => member !== undefined)
 }
 
 /** The nodes that the records are waiting for; empty if all acknowledged records can be read now. */
