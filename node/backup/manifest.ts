@@ -38,7 +38,7 @@ export const subfolders: Readonly<Record<FolderKind, readonly string[]>> = {
 
 /** Leaves out locks, the rebuildable index, and join tokens, which a restore would make usable again. */
 const patterns: Readonly<Record<FolderKind, readonly RegExp[]>> = {
-  journal: [/^identity\.json$/, /^accepted-loss$/, /^log\/\d+\.log$/],
+  journal: [/^identity\.json$/, /^(?:accepted-loss|dismissed-damage)$/, /^log\/\d+\.log$/],
   cluster: [
     /^(?:peers|addresses)\.json$/,
     /^council\/council-\d+\.log$/,

@@ -8,6 +8,8 @@ import type { DurableDisk } from '../../runtime/contracts/disk.ts'
 
 /** The file below the journal's folder that says which loss was accepted. */
 const acceptedFile = 'accepted-loss'
+/** The file that says up to where a cluster has taken responsibility for lost records. Same format. */
+const dismissedFile = 'dismissed-damage'
 const acceptedBytes = checksumBytes + 8
 
 export class DamageTracker {
@@ -15,13 +17,17 @@ export class DamageTracker {
   readonly #folder: string
   /** Loss up to this position is accepted. */
   acceptedUntil: number
+  /** Damage up to this position blocks only the actors with a gap in their sequence. */
+  #dismissedUntil = 0
   /** Actors whose last record is at or before this position may have lost later ones. */
   suspectUntil = 0
   /** Description of the damaged location. */
   where = ''
 
   static async open(disk: DurableDisk, folder: string): Promise<DamageTracker> {
-    return new DamageTracker(disk, folder, await readAccepted(disk, `${folder}/${acceptedFile}`))
+    const tracker = new DamageTracker(disk, folder, await readPosition(disk, `${folder}/${acceptedFile}`))
+    tracker.#dismissedUntil = await readPosition(disk, `${folder}/${dismissedFile}`)
+    return tracker
   }
 
   private constructor(disk: DurableDisk, folder: string, acceptedUntil: number) {
@@ -30,9 +36,14 @@ export class DamageTracker {
     this.acceptedUntil = acceptedUntil
   }
 
+  /** Damage up to this position raises no suspicion. */
+  get resolvedUntil(): number {
+    return Math.max(this.acceptedUntil, this.#dismissedUntil)
+  }
+
   /** Records that any actor may have lost records up to a position. */
   suspect(until: number, where: string): void {
-    if (until <= this.acceptedUntil || until <= this.suspectUntil) return
+    if (until <= this.resolvedUntil || until <= this.suspectUntil) return
     this.suspectUntil = until
     this.where = where
   }
@@ -66,7 +77,22 @@ export class DamageTracker {
 
   /** Durably accepts all loss up to a position. */
   async accept(until: number): Promise<void> {
-    const temporaryPath = `${this.#folder}/${acceptedFile}.new`
+    await this.#writePosition(acceptedFile, until)
+    this.acceptedUntil = Math.max(this.acceptedUntil, until)
+    if (this.suspectUntil <= this.acceptedUntil) this.clearSuspicion()
+  }
+
+  /** Durably clears the suspicion. Unlike `accept`, it leaves actors with a gap in their sequence blocked. */
+  async dismiss(): Promise<void> {
+    const until = this.suspectUntil
+    if (until === 0) return
+    await this.#writePosition(dismissedFile, until)
+    this.#dismissedUntil = until
+    this.clearSuspicion()
+  }
+
+  async #writePosition(name: string, until: number): Promise<void> {
+    const temporaryPath = `${this.#folder}/${name}.new`
     const value = Buffer.alloc(acceptedBytes)
     value.writeDoubleBE(until, checksumBytes)
     await this.#disk.remove(temporaryPath).catch(ignoreMissing)
@@ -77,10 +103,8 @@ export class DamageTracker {
     } finally {
       await file.close()
     }
-    await this.#disk.rename(temporaryPath, `${this.#folder}/${acceptedFile}`)
+    await this.#disk.rename(temporaryPath, `${this.#folder}/${name}`)
     await this.#disk.syncFolder(this.#folder)
-    this.acceptedUntil = Math.max(this.acceptedUntil, until)
-    if (this.suspectUntil <= this.acceptedUntil) this.clearSuspicion()
   }
 }
 
@@ -97,8 +121,8 @@ export function ignoreMissing(error: unknown): void {
   if (troubleOf(error) !== 'missing') throw error
 }
 
-/** A missing or corrupt file means that no loss was accepted. */
-async function readAccepted(disk: DurableDisk, path: string): Promise<number> {
+/** A missing or corrupt file reads as 0. */
+async function readPosition(disk: DurableDisk, path: string): Promise<number> {
   try {
     const file = await disk.open(path, 'read')
     try {

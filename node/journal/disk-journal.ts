@@ -12,6 +12,7 @@ import type {
   FeedOptions,
   FeedPage,
   Journal,
+  JournalDamage,
   JournalHead,
   JournalRecord,
   WakeTime,
@@ -99,6 +100,12 @@ export class DiskJournal implements Journal, JournalMaintenance {
   get mayLack(): boolean {
     const { damaged, isCut } = this.#deps.findings
     return damaged > 0 || isCut
+  }
+
+  get damage(): JournalDamage | undefined {
+    const { damage, gate } = this.#deps
+    if (damage.suspectUntil === 0) return undefined
+    return { where: damage.where, dismiss: () => gate.run(() => damage.dismiss()) }
   }
 
   get findings(): readonly JournalFinding[] {

@@ -214,7 +214,7 @@ class JournalOpener {
     const isWhole = log.segments.every(
       ({ isCompacted, endPosition }) => !isCompacted || endPosition - 1 <= known.position,
     )
-    const isNew = known.suspectUntil <= damage.acceptedUntil
+    const isNew = known.suspectUntil <= damage.resolvedUntil
     if (isNew && isWhole && !isCut && this.#missing >= lostPositions(holes, known.position))
       damage.clearSuspicion()
     await checkpointing.saveMetadata()

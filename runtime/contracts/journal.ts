@@ -158,6 +158,8 @@ export interface Journal {
    * Omitted if unknown.
    */
   readonly mayLack?: boolean
+  /** Set while any actor may have lost its newest records, so that recovery fails with `journal-damaged`. */
+  readonly damage?: JournalDamage | undefined
   /** Subscribes to batched advances of `tip`. Returns an unsubscribe function. */
   onTip(listener: () => void): () => void
 
@@ -183,4 +185,12 @@ export interface FeedOptions {
 export interface FeedPage {
   readonly records: readonly JournalRecord[]
   readonly next: number
+}
+
+/** A corrupt part of a journal whose records cannot be attributed to actors. */
+export interface JournalDamage {
+  /** The file and offset. */
+  readonly where: string
+  /** Unblocks actors without a gap in their records. Call only once this journal no longer counts as a replica. */
+  dismiss(): Promise<void>
 }

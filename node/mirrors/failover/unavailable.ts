@@ -8,7 +8,7 @@ export function recordsUnavailable(facts: ClusterFacts, key: string, path: strin
   const set = facts.replicas(key)
   const holders = missingHolders(facts, set)
   if (holders.length === 0) return undefined
-  const state = holders === set.lost ? 'journal now empty or outdated' : 'down'
+  const state = holders === set.lost ? 'journal now empty, damaged or outdated' : 'down'
   return new Fault(
     'records-unavailable',
     `Cannot run "${path}": its records are held by ${holders.join(', ')} (${state})`,

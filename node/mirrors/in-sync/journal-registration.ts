@@ -6,7 +6,8 @@ import { pause } from '../../../runtime/scheduling/pause.ts'
 import { importedTypesMax, replicaSetsVersion } from '../../../runtime/cluster/state/replica-set.ts'
 import type { ReplicationContext } from '../replication-context.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
-import type { RegisterJournal } from '../../../runtime/cluster/commands/command.ts'
+import type { Journal } from '../../../runtime/contracts/journal.ts'
+import type { JournalCondition, RegisterJournal } from '../../../runtime/cluster/commands/command.ts'
 
 /** Minimum interval between position reports. A copy of the journal that is older than this is recognized as outdated. */
 export const positionReportMsMin = 5_000
@@ -27,8 +28,7 @@ export class JournalRegistration {
   constructor(context: ReplicationContext) {
     this.#context = context
     const { journal, isRestored } = context
-    const found = journal.tip === 1 || journal.mayLack === true ? 'suspect' : 'intact'
-    this.#opened = { position: journal.tip, condition: isRestored === true ? 'restored' : found }
+    this.#opened = { position: journal.tip, condition: conditionOf(journal, isRestored === true) }
     this.#unsubscribe = journal.onTip(() => this.#scheduleReport())
   }
 
@@ -48,7 +48,8 @@ export class JournalRegistration {
   async #register(member: number): Promise<void> {
     const { clock, facts, journal, propose } = this.#context
     const name = facts().member(member)?.name ?? ''
-    const importedTypes = facts().journalOf(name) === undefined ? await this.#storedTypes() : []
+    const isFirstJoin = facts().journalOf(name) === undefined
+    const importedTypes = isFirstJoin ? await this.#storedTypes() : []
     while (this.#context.member() === member) {
       const state = this.#opened ?? { position: journal.tip, condition: 'intact' }
       const result = await propose({ type: 'journal', member, importedTypes, ...state }).catch(
@@ -56,6 +57,7 @@ export class JournalRegistration {
       )
       if (result?.type === 'done') {
         this.#opened = undefined
+        if (state.condition === 'damaged' && !isFirstJoin) await this.#dismissDamage()
         return
       }
       if (result?.type === 'refused' && result.code !== 'member-unknown') {
@@ -65,6 +67,15 @@ export class JournalRegistration {
       }
       await pause(clock, retryMs)
     }
+  }
+
+  /** The council now counts this copy as lost, so its actors run again only after a new copy or `accept-loss`. */
+  async #dismissDamage(): Promise<void> {
+    const { journal, warn } = this.#context
+    const { damage } = journal
+    if (damage === undefined) return
+    warn(`The journal is damaged (${damage.where}): its records are copied again from other replicas`)
+    await damage.dismiss()
   }
 
   /** The first path segments that could name an entity type. */
@@ -98,4 +109,10 @@ export class JournalRegistration {
       importedTypes: [],
     }).catch(() => this.#scheduleReport())
   }
+}
+
+function conditionOf({ tip, mayLack, damage }: Journal, isRestored: boolean): JournalCondition {
+  if (damage !== undefined) return 'damaged'
+  if (isRestored) return 'restored'
+  return tip === 1 || mayLack === true ? 'suspect' : 'intact'
 }

@@ -98,7 +98,7 @@ export const commandSchema: BinarySchema<commands.Command> = variants<commands.C
       type: constant('journal'),
       member: uint(),
       position: uint(),
-      condition: enumOf('intact', 'suspect', 'restored'),
+      condition: enumOf('intact', 'suspect', 'restored', 'damaged'),
       importedTypes: field.importedTypes,
     }),
   ],

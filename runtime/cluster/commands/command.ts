@@ -154,8 +154,11 @@ export interface SetSetting {
   readonly value?: string
 }
 
-/** `suspect`: empty, or repaired when it was opened · `restored`: deliberately reset to a backup of the whole cluster. */
-export type JournalCondition = 'intact' | 'suspect' | 'restored'
+/**
+ * `suspect`: empty, or repaired when it was opened · `restored`: deliberately reset to a backup of the whole cluster ·
+ * `damaged`: any actor may have lost records.
+ */
+export type JournalCondition = 'intact' | 'suspect' | 'restored' | 'damaged'
 
 /** Registers a member's journal as a replica. Later commands of the same member only advance the position. */
 export interface RegisterJournal {

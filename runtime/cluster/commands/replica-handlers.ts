@@ -61,7 +61,7 @@ function admitJournal(
     position,
     lostPosition,
   })
-  if (isShorter) demote(tables, node, 'lost')
+  if (isShorter || condition === 'damaged') demote(tables, node, 'lost')
   else if (condition !== 'intact' || mayBeOriginal) demote(tables, node, 'unverified')
   tables.emit({ type: 'journal-registered', node })
   assignWaitingRoots(tables)

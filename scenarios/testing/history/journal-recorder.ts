@@ -40,6 +40,10 @@ export class JournalRecorder implements Journal {
     return this.#journal.tip
   }
 
+  get damage(): Journal['damage'] {
+    return this.#journal.damage
+  }
+
   get mayLack(): boolean {
     return this.#journal.mayLack === true
   }

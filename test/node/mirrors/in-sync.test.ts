@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { account } from './account.ts'
 import { ClusterDesks } from '../console/fixtures/cluster-console.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { teller } from './teller.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -19,8 +20,8 @@ function deposit(cluster, via = 'a') {
   return cluster.through(Promise.all(asks.map((ask) => ask.catch((fault) => fault))))
 }
 
-async function open(members = names, options = {}) {
-  const cluster = new TestCluster()
+async function open(members = names, options = {}, clusterOptions = {}) {
+  const cluster = new TestCluster(clusterOptions)
   await cluster.startAll(members, { load, ...options })
   await cluster.advance(3_000)
   expect(await deposit(cluster)).toEqual(all(1))
@@ -80,7 +81,26 @@ test.each([0, 1])('a wiped journal does not count as a replica, with %s mirrors'
   await restart(cluster, names, { mirrors })
   const faults = await readFaults(cluster)
   expect(faults.length > 0).toBe(mirrors === 0)
-  for (const { message } of faults) expect(message).toContain('held by c (journal now empty or outdated)')
+  for (const { message } of faults)
+    expect(message).toContain('held by c (journal now empty, damaged or outdated)')
+})
+
+test.each([0, 1])('a corrupt journal does not count as a replica, with %s mirrors', async (mirrors) => {
+  await using cluster = await open(names, { mirrors }, { journal: 'disk' })
+  const later = Array.from({ length: 24 }, (_, index) =>
+    cluster.node('a').node.entity(account, `later-${index}`),
+  )
+  for (const entity of later) await cluster.through(entity.ask('deposit', 1))
+  cluster.kill('c')
+  // The damaged record is an actor's only one, so the journal cannot tell which actor lost it.
+  cluster.remainsOf('c').corruptJournal(seededRandom(1))
+  await restart(cluster, ['c'], { mirrors })
+  const faults = await readFaults(cluster)
+  expect(faults.length > 0).toBe(mirrors === 0)
+  for (const { message } of faults) expect(message).toContain('held by c (journal now empty, damaged')
+  if (mirrors === 0) return
+  const asks = keys.map((key) => cluster.node('a').node.entity(account, `new-${key}`).ask('deposit', 1))
+  expect(await cluster.through(Promise.all(asks))).toEqual(all(1))
 })
 
 test('accept-loss resumes the entities, and the old records are set aside if their node returns', async () => {
