@@ -69,6 +69,11 @@ export class ByteReader {
     return 0
   }
 
+  uint16(): number {
+    if (!this.#has(2)) return 0
+    return this.byte() | (this.byte() << 8)
+  }
+
   uint32(): number {
     if (!this.#has(4)) return 0
     const value = this.#view.getUint32(this.#at, true)

@@ -32,6 +32,10 @@ export class ByteWriter {
     return this
   }
 
+  uint16(value: number): this {
+    return this.byte(value).byte(value >> 8)
+  }
+
   uint32(value: number): this {
     this.#reserve(4)
     this.#view.setUint32(this.#length, value % twoTo32, true)

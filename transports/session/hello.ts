@@ -1,4 +1,6 @@
 // The first packet on a stream, which lets a session resume where its previous stream broke.
+import { ByteReader } from '../../runtime/bytes/byte-reader.ts'
+import { ByteWriter } from '../../runtime/bytes/byte-writer.ts'
 import { kinds, controlPacket, controlPacketBytesMax } from './packet.ts'
 
 /** Size limit of the application's greeting. */
@@ -32,15 +34,16 @@ const tags = { session: 1, end: 2, otherEnd: 3, generation: 4, room: 5, greeting
 /** Encodes a hello packet. */
 export function encodeHello(hello: Hello): Uint8Array {
   const room = [hello.room.signals, hello.room.messages].flatMap(({ records, bytes }) => [records, bytes])
-  const fields = [
-    field(tags.session, new TextEncoder().encode(hello.session)),
-    field(tags.end, bytesOf(hello.end)),
-    ...(hello.otherEnd === undefined ? [] : [field(tags.otherEnd, bytesOf(hello.otherEnd))]),
-    field(tags.generation, words([hello.generation])),
-    field(tags.room, words(room)),
-    field(tags.greeting, hello.greeting),
-  ]
-  return controlPacket(kinds.hello, joined(fields))
+  const writer = new ByteWriter()
+  const field = (tag: number, bytes: Uint8Array): void =>
+    void writer.uint16(tag).uint16(bytes.length).raw(bytes)
+  field(tags.session, Buffer.from(hello.session))
+  field(tags.end, Buffer.from(hello.end, 'hex'))
+  if (hello.otherEnd !== undefined) field(tags.otherEnd, Buffer.from(hello.otherEnd, 'hex'))
+  field(tags.generation, words([hello.generation]))
+  field(tags.room, words(room))
+  field(tags.greeting, hello.greeting)
+  return controlPacket(kinds.hello, writer.done())
 }
 
 /** Returns undefined if malformed. Ignores fields with unknown tags. */
@@ -74,44 +77,23 @@ export function decodeHello(payload: Uint8Array): Hello | undefined {
 function fieldsOf(payload: Uint8Array): Map<number, Uint8Array> | undefined {
   const fields = new Map<number, Uint8Array>()
   if (payload.byteLength > controlPacketBytesMax) return undefined
-  const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength)
-  let at = 0
-  while (at + 4 <= payload.byteLength) {
-    const tag = view.getUint16(at, true)
-    const length = view.getUint16(at + 2, true)
-    if (at + 4 + length > payload.byteLength || fields.has(tag)) return undefined
-    fields.set(tag, payload.subarray(at + 4, at + 4 + length))
-    at += 4 + length
+  const reader = new ByteReader(payload)
+  while (reader.left > 0) {
+    const tag = reader.uint16()
+    const bytes = reader.raw(reader.uint16())
+    if (!reader.isGood || fields.has(tag)) return undefined
+    fields.set(tag, bytes)
   }
-  return at === payload.byteLength ? fields : undefined
-}
-
-function field(tag: number, bytes: Uint8Array): Uint8Array {
-  const head = new Uint8Array(4)
-  const view = new DataView(head.buffer)
-  view.setUint16(0, tag, true)
-  view.setUint16(2, bytes.byteLength, true)
-  return joined([head, bytes])
+  return fields
 }
 
 function words(numbers: readonly number[]): Uint8Array {
-  const bytes = new Uint8Array(numbers.length * 4)
-  const view = new DataView(bytes.buffer)
-  for (const [index, number] of numbers.entries()) view.setUint32(index * 4, number, true)
-  return bytes
+  return numbers.reduce((writer, number) => writer.uint32(number), new ByteWriter()).done()
 }
 
 /** Ignores extra words from later versions. */
 function wordsOf(bytes: Uint8Array | undefined, count: number): number[] | undefined {
   if (bytes === undefined || bytes.byteLength < count * 4) return undefined
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-  return Array.from({ length: count }, (_, index) => view.getUint32(index * 4, true))
-}
-
-function bytesOf(hex: string): Uint8Array {
-  return Buffer.from(hex, 'hex')
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  return new Uint8Array(Buffer.concat(parts))
+  const reader = new ByteReader(bytes)
+  return Array.from({ length: count }, () => reader.uint32())
 }

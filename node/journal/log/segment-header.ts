@@ -1,5 +1,7 @@
 // The segment header: the log's identity, the segment's range and the previous segment's length.
 import { crc32 } from 'node:zlib'
+import { ByteReader } from '../../../runtime/bytes/byte-reader.ts'
+import { ByteWriter } from '../../../runtime/bytes/byte-writer.ts'
 import { formatVersion, segmentHeaderBytes, segmentMagic } from './layout.ts'
 
 export interface LogIdentity {
@@ -23,7 +25,8 @@ export interface SegmentHeader {
   readonly nodeMark: number
 }
 
-const crcOffset = 60
+/** The CRC is the last field. */
+const crcOffset = segmentHeaderBytes - 4
 
 /** CRCs of both names. They detect misplaced files, not forgery. */
 export function identityMarks({
@@ -34,35 +37,37 @@ export function identityMarks({
 }
 
 export function encodeSegmentHeader(header: SegmentHeader): Buffer {
-  const bytes = Buffer.alloc(segmentHeaderBytes)
-  segmentMagic.copy(bytes)
-  bytes.writeUInt32LE(header.version, 8)
-  bytes.writeUInt32LE(header.clusterMark, 12)
-  bytes.writeUInt32LE(header.nodeMark, 16)
-  bytes.writeUInt32LE(header.previousBytes, 20)
-  bytes.writeDoubleLE(header.number, 24)
-  bytes.writeDoubleLE(header.lastNumber, 32)
-  bytes.writeDoubleLE(header.firstPosition, 40)
-  bytes.writeDoubleLE(header.endPosition, 48)
-  bytes.writeUInt32LE(header.bytes, 56)
-  bytes.writeUInt32LE(crc32(bytes.subarray(0, crcOffset)), crcOffset)
-  return bytes
+  const fields = new ByteWriter()
+    .raw(segmentMagic)
+    .uint32(header.version)
+    .uint32(header.clusterMark)
+    .uint32(header.nodeMark)
+    .uint32(header.previousBytes)
+    .float(header.number)
+    .float(header.lastNumber)
+    .float(header.firstPosition)
+    .float(header.endPosition)
+    .uint32(header.bytes)
+    .done()
+  return Buffer.from(new ByteWriter().raw(fields).uint32(crc32(fields)).done())
 }
 
 /** @returns undefined if invalid; for a newer format only `version` is reliable */
 export function decodeSegmentHeader(bytes: Buffer): SegmentHeader | undefined {
-  if (bytes.length < segmentHeaderBytes || !bytes.subarray(0, 8).equals(segmentMagic)) return undefined
+  const reader = new ByteReader(bytes)
+  if (bytes.length < segmentHeaderBytes || !segmentMagic.equals(reader.raw(segmentMagic.length)))
+    return undefined
   if (crc32(bytes.subarray(0, crcOffset)) !== bytes.readUInt32LE(crcOffset)) return undefined
   return {
-    version: bytes.readUInt32LE(8),
-    clusterMark: bytes.readUInt32LE(12),
-    nodeMark: bytes.readUInt32LE(16),
-    previousBytes: bytes.readUInt32LE(20),
-    number: bytes.readDoubleLE(24),
-    lastNumber: bytes.readDoubleLE(32),
-    firstPosition: bytes.readDoubleLE(40),
-    endPosition: bytes.readDoubleLE(48),
-    bytes: bytes.readUInt32LE(56),
+    version: reader.uint32(),
+    clusterMark: reader.uint32(),
+    nodeMark: reader.uint32(),
+    previousBytes: reader.uint32(),
+    number: reader.float(),
+    lastNumber: reader.float(),
+    firstPosition: reader.float(),
+    endPosition: reader.float(),
+    bytes: reader.uint32(),
   }
 }
 
