@@ -33,11 +33,11 @@ const programs: readonly ExtensionProgram[] = [
   },
 ]
 
-const nodeMajorMin = 24
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 
-if (Number.parseInt(process.versions.node) < nodeMajorMin) {
+if (major < 24 || (major === 24 && minor < 7)) {
   process.stderr.write(
-    `Cannot run on Node.js ${process.versions.node}: Troupe needs ${nodeMajorMin} or newer.\n→ Install it from nodejs.org, or run "npx -p node@${nodeMajorMin} troupe".\n`,
+    `Cannot run on Node.js ${process.versions.node}: Troupe needs 24.7 or newer.\n→ Install it from nodejs.org, or run "npx -p node@24 troupe".\n`,
   )
   process.exitCode = 2
 } else {

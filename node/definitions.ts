@@ -252,10 +252,10 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
 function emptyFault(file: string, exported: Record<string, unknown>): Fault {
   const isForeign = Object.values(exported).some(isForeignDefinition)
   const names = Object.keys(exported)
-  const what = names.length === 0 ? 'nothing' : names.slice(0, shownMax).join(', ')
+  const others = names.length === 0 ? '' : `, only ${names.slice(0, shownMax).join(', ')}`
   return new Fault(
     'file-empty',
-    `Cannot load "${escapeText(file, 300)}": it exports no definition but ${escapeText(what, 300)}`,
+    `Cannot load "${escapeText(file, 300)}": it exports no definition${escapeText(others, 300)}`,
     {
       hint: isForeign
         ? 'Its definitions come from another copy of this package: import them from "troupe".'

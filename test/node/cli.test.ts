@@ -169,7 +169,7 @@ const broken: readonly (readonly [name: string, text: string, told: RegExp])[] =
     `import { defineActor } from 'troupe'\n\nexport const x = defineActor('1x', { on: {} })\n`,
     /^file-unloadable: .*refused\.ts:3\)/,
   ],
-  ['nothing.ts', `export const one = 1\n`, /^file-empty: .*nothing\.ts": it exports no definition but one/],
+  ['nothing.ts', `export const one = 1\n`, /^file-empty: .*nothing\.ts": it exports no definition, only one/],
   [
     'taken.ts',
     `import { defineActor } from 'troupe'\nexport const counter = defineActor('counter', { on: {} })\n`,
@@ -193,16 +193,16 @@ test('reports file and line of a broken module and keeps running', async () => {
 })
 
 test('loads a fixed file on retry', async () => {
-  const path = await file('mended.ts', 'export const x: number = )\n')
+  const path = await file('fixed.ts', 'export const x: number = )\n')
   const run = new ProgramRun([])
   run.child.stdin.write(`load ${path}\n`)
-  await run.until(/mended\.ts:1/, 'err')
+  await run.until(/fixed\.ts:1/, 'err')
   await file(
-    'mended.ts',
-    `import { defineActor } from 'troupe'\nexport const mended = defineActor('mended', { on: {} })\n`,
+    'fixed.ts',
+    `import { defineActor } from 'troupe'\nexport const fixed = defineActor('fixed', { on: {} })\n`,
   )
-  run.child.stdin.end(`load ${path}\nspawn mended m\n`)
-  expect(await run.ended).toMatchObject({ code: 1, out: 'mended\nm\n' })
+  run.child.stdin.end(`load ${path}\nspawn fixed m\n`)
+  expect(await run.ended).toMatchObject({ code: 1, out: 'fixed\nm\n' })
 })
 
 test('reports an unhandled rejection with its location and keeps running', async () => {
@@ -211,7 +211,7 @@ test('reports an unhandled rejection with its location and keeps running', async
     `import { defineActor } from 'troupe'
 export const stray = defineActor('stray', {
   on: {
-    lose() { void Promise.reject(new Error('nobody waited')) },
+    lose() { void Promise.reject(new Error('not awaited')) },
     hold() { setInterval(() => {}, 1_000) },
   },
 })
@@ -219,7 +219,7 @@ export const stray = defineActor('stray', {
   )
   const ended = await runProgram(['--load', path], 'spawn stray s\nask s lose\nask s hold\nls\n')
   expect(ended.code).toBe(0)
-  expect(ended.err).toMatch(/^uncaught: Error: nobody waited\n {2}at .*stray\.ts:4:\d+.*\n→ .*\(1 so far\)/)
+  expect(ended.err).toMatch(/^uncaught: Error: not awaited\n {2}at .*stray\.ts:4:\d+.*\n→ .*\(1 so far\)/)
   expect(ended.out).toContain('stray')
 })
 

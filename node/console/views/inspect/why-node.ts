@@ -29,7 +29,10 @@ export function whyNodeText(data: WhyNode, style: Style): string {
 /** A departure's reason, root outcomes and evidence. */
 function endedLines(ended: DepartureView, style: Style): string[] {
   const { number, end, view, at, lines, by } = ended
-  const [why = '', ...facts] = lines
+  const [why = '', ...all] = lines
+  // The decision's raw fields, from `subject` on, repeat the lines before them. Only --json shows them.
+  const raw = ended.facts.findIndex(({ name }) => name === 'subject')
+  const facts = raw === -1 ? all : all.slice(0, raw)
   return [
     `${style.paint('faint', dayTime(at))}  ${style.paint('strong', `member ${number} ${end}`)} in view ${view}${by === '' ? '' : `, proposed by ${style.safe(by, 120)}`}`,
     `  ${style.safe(why, 500)}`,

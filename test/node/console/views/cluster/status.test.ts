@@ -8,8 +8,8 @@ import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
 const three = ['a', 'b', 'c'] as const
 
 test("nodes lists each member's number, council role and connectivity", async () => {
-  await using desks = await openDesks(three)
-  const { nodes, node, cluster } = (await desks.desk('b').data('nodes')) as {
+  await using consoles = await openDesks(three)
+  const { nodes, node, cluster } = (await consoles.desk('b').data('nodes')) as {
     nodes: Record<string, unknown>[]
     node: string
     cluster: string
@@ -21,15 +21,15 @@ test("nodes lists each member's number, council role and connectivity", async ()
     { name: 'c', number: 3, kind: 'trusted', status: 'up', link: 'up', actors: 0 },
   ])
   expect(nodes[2]?.['rttMs']).toBeGreaterThan(0)
-  expect(await desks.desk('a').run('nodes')).toMatch(/^test {2}3 nodes, view \d+\nNODE +MEMBER +KIND/)
+  expect(await consoles.desk('a').run('nodes')).toMatch(/^test {2}3 nodes, view \d+\nNODE +MEMBER +KIND/)
 })
 
 test('cluster shows the council, lease, homes and shards', async () => {
-  await using desks = await openDesks(three)
-  const { cluster } = desks
+  await using consoles = await openDesks(three)
+  const { cluster } = consoles
   await cluster.until(() => cluster.node('b').cluster.councilClient.council.voters.length === 3)
-  await desks.desk('a').run('spawn counter clicks --node c')
-  const told = await desks.desk('b').data('cluster')
+  await consoles.desk('a').run('spawn counter clicks --node c')
+  const told = await consoles.desk('b').data('cluster')
   expect(told).toMatchObject({
     cluster: 'test',
     node: 'b',
@@ -43,18 +43,18 @@ test('cluster shows the council, lease, homes and shards', async () => {
     homeless: 0,
     shards: { a: expect.any(Number), b: expect.any(Number), c: expect.any(Number) },
   })
-  const text = await desks.desk('b').run('cluster')
+  const text = await consoles.desk('b').run('cluster')
   expect(text).toMatch(/^leader +a$/m)
   expect(text).toMatch(/^lease +valid for at least \d+/m)
   expect(text).toMatch(/^homes +1$/m)
 })
 
 test('a node without a quorum reports that it is frozen and has no leader', async () => {
-  await using desks = await openDesks(three)
-  const { cluster } = desks
+  await using consoles = await openDesks(three)
+  const { cluster } = consoles
   const heal = cluster.cutOff(['c'])
   await cluster.until(() => !cluster.node('c').cluster.mayAct)
-  expect(await desks.desk('c').run('cluster')).toMatch(/^lease +✖ expired: the node is frozen$/m)
+  expect(await consoles.desk('c').run('cluster')).toMatch(/^lease +✖ expired: the node is frozen$/m)
   heal()
   await cluster.until(() => cluster.node('c').cluster.mayAct)
 })
@@ -70,14 +70,14 @@ test('a node that has just joined waits for its lease, and is not called frozen'
 })
 
 test("homes shows each root's node and applies filters", async () => {
-  await using desks = await openDesks(three)
-  const a = desks.desk('a')
+  await using consoles = await openDesks(three)
+  const a = consoles.desk('a')
   await a.run(
     'spawn counter clicks --node b',
     'spawn counter bank/ada --on-node-loss wait',
     'spawn counter bank/bob --node c --on-node-loss stop',
   )
-  expect(await desks.desk('b').data('homes')).toMatchObject({
+  expect(await consoles.desk('b').data('homes')).toMatchObject({
     total: 3,
     homes: [
       { path: 'bank/ada', node: 'a', onLoss: 'wait', isSettled: true, definition: 'counter@1' },
@@ -93,11 +93,11 @@ test("homes shows each root's node and applies filters", async () => {
 })
 
 test('why and views show the evidence for a removal', async () => {
-  await using desks = await openDesks(three)
-  const { cluster } = desks
-  await desks.desk('a').run('spawn counter clicks --node c')
+  await using consoles = await openDesks(three)
+  const { cluster } = consoles
+  await consoles.desk('a').run('spawn counter clicks --node c')
   cluster.kill('c')
-  const b = desks.desk('b')
+  const b = consoles.desk('b')
   await cluster.until(() => b.node.cluster?.facts.memberCount === 2)
   const text = await b.run('why c')
   expect(text).toMatch(
@@ -105,7 +105,8 @@ test('why and views show the evidence for a removal', async () => {
   )
   expect(text).toMatch(/^ {2}roots: 1 rehomed$/m)
   expect(text).toMatch(/^ {4}against it +2 of 2$/m)
-  expect(text).toMatch(/^ {4}term +\d+$/m)
+  expect(text).toMatch(/^ {4}decided by +1 in term \d+/m)
+  expect(text).not.toContain('timing.leaseMs')
   expect(await b.data('why c')).toMatchObject({
     about: 'node',
     number: null,
@@ -120,8 +121,8 @@ test('why and views show the evidence for a removal', async () => {
 })
 
 test('moves an actor to another node and back with its state', async () => {
-  await using desks = await openDesks(three)
-  const [a, c] = [desks.desk('a'), desks.desk('c')]
+  await using consoles = await openDesks(three)
+  const [a, c] = [consoles.desk('a'), consoles.desk('c')]
   await a.run('spawn counter clicks --node b', 'tell clicks increment 3')
   expect(await c.run('move clicks a --dry-run')).toMatch(
     /^would move clicks from node b to node a: 1 actor, about \d+ bytes, with a pause of about 2ms$/,
@@ -135,9 +136,9 @@ test('moves an actor to another node and back with its state', async () => {
 })
 
 test('drain moves roots away and blocks placement until undone', async () => {
-  await using desks = await openDesks(three)
-  const a = desks.desk('a')
-  const b = desks.desk('b')
+  await using consoles = await openDesks(three)
+  const a = consoles.desk('a')
+  const b = consoles.desk('b')
   await a.run('spawn counter clicks --node b', 'tell clicks increment 3')
   expect(await a.run('drain b --dry-run')).toMatch(
     /^✔ up {2}b accepts roots; 1 root.*\n {2}clicks {2}→ [ac]$/,
@@ -146,7 +147,7 @@ test('drain moves roots away and blocks placement until undone', async () => {
     /^▽ draining {2}b accepts no new roots; 1 root and \d+ shards? there\n {2}clicks {2}→ [ac]$/,
   )
   // Run on a follower: the leader must accept its proposal about another node.
-  const c = desks.desk('c')
+  const c = consoles.desk('c')
   expect(c.node.cluster!.councilClient.council.role).not.toBe('leader')
   expect(await c.run('drain b --undo')).toMatch(/^✔ up {2}b accepts roots/)
   const nameless = (await b.run('spawn counter')).split(' ', 1)[0]
@@ -164,10 +165,10 @@ test('drain moves roots away and blocks placement until undone', async () => {
 })
 
 test('simulates a partition without cutting links', async () => {
-  await using desks = await openDesks(three)
-  const { cluster } = desks
+  await using consoles = await openDesks(three)
+  const { cluster } = consoles
   await cluster.until(() => cluster.node('a').cluster.councilClient.council.voters.length === 3)
-  const a = desks.desk('a')
+  const a = consoles.desk('a')
   await a.run('spawn counter clicks --node c')
   const outcome = await a.data(`cluster simulate-partition --sides 'a,b|c'`)
   expect(outcome).toMatchObject({
@@ -212,9 +213,9 @@ test('cluster commands fail with the same fault on a standalone node', async () 
 })
 
 test("each cluster command returns one envelope with its table's fields", async () => {
-  await using desks = await openDesks(three)
-  const { cluster } = desks
-  const a = desks.desk('a')
+  await using consoles = await openDesks(three)
+  const { cluster } = consoles
+  const a = consoles.desk('a')
   await a.run('spawn counter clicks --node b')
   cluster.kill('c')
   await cluster.until(() => a.node.cluster?.facts.memberCount === 2)
