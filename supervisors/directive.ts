@@ -76,12 +76,7 @@ function directiveRule(given: unknown, field: string): DirectiveRule {
     )
   }
   if (!keys.includes('directive')) {
-    throw invalidField(
-      `${field}.directive`,
-      undefined,
-      directives.join(' | '),
-      `Say in ${field}.directive what to do.`,
-    )
+    throw invalidField(`${field}.directive`, undefined, directives.join(' | '), `Set ${field}.directive.`)
   }
   return Object.freeze({
     ...(rule['code'] === undefined ? {} : { code: faultCode(`${field}.code`, rule['code']) }),

@@ -117,7 +117,7 @@ export class Client {
     onError?: (fault: Fault) => void,
   ): Subscription {
     const { promise: ready, resolve, reject } = Promise.withResolvers<void>()
-    // Without `onError`, a refusal that nobody awaits is reported as an unhandled rejection.
+    // Without `onError`, a refusal that is not awaited is reported as an unhandled rejection.
     if (onError !== undefined) ready.catch(() => undefined)
     const id = this.#connection.start(
       { type: 'subscribe', topic },

@@ -117,7 +117,7 @@ export class PeerRpcHandler implements LinkRpcHandler {
   #checked<T>(node: number, method: string, input: T | undefined): T {
     if (input !== undefined) return input
     this.#deps.refused(node, method)
-    throw new Fault('call-invalid', `Cannot do "${method}" for another node: what it sent is malformed`, {
+    throw new Fault('call-invalid', `Cannot do "${method}" for another node: the request is malformed`, {
       hint: 'Run the same version on all nodes of the cluster.',
     })
   }

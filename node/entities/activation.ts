@@ -48,6 +48,6 @@ export class ActivationLru {
 }
 
 /** A counter that increases with any activity. */
-export function activityCount({ accepted, handled, incarnation: life }: Cell): number {
-  return accepted + handled + life
+export function activityCount({ accepted, handled, incarnation }: Cell): number {
+  return accepted + handled + incarnation
 }

@@ -1,4 +1,4 @@
-// Samples the cluster while somebody is watching, and keeps a short history for the charts.
+// Samples the cluster while a client is subscribed, and keeps a short history for the charts.
 import { cluster as clusterStatus } from '../admin/cluster/status.ts'
 import { shared } from './feed.ts'
 import type { Node } from '../node.ts'
@@ -44,7 +44,7 @@ export function monitorCluster(node: Node): () => Promise<ClusterView> {
     const readings = nodes.flatMap(({ statistics }) => statistics ?? [])
     const nowMs = Date.now()
     const lastMs = Date.parse([...history.keys()].at(-1) ?? '')
-    // An empty sample breaks the lines where nobody was watching.
+    // An empty sample breaks the lines for the time without subscribers.
     if (nowMs - lastMs > gapMs) history.set(new Date(lastMs + 1).toISOString(), {})
     history.set(
       new Date(nowMs).toISOString(),

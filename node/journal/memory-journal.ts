@@ -293,9 +293,9 @@ export class MemoryJournal implements Journal {
   #schedule(): void {
     if (this.#isHeld || this.#isDue || this.#queue.length === 0) return
     this.#isDue = true
-    const life = this.#generation
+    const incarnation = this.#generation
     this.#clock.later(() => {
-      if (life === this.#generation) this.#runAll()
+      if (incarnation === this.#generation) this.#runAll()
     })
   }
 

@@ -29,7 +29,7 @@ export function checkPosition(position: unknown, attempt: string): asserts posit
 export function beyondTip(position: number, tip: number, attempt: string): Fault {
   return new Fault(
     'position-invalid',
-    `Cannot ${attempt}: position ${position} lies beyond the end of this journal, whose next one is ${tip}`,
+    `Cannot ${attempt}: position ${position} is beyond the end of this journal, whose next position is ${tip}`,
     {
       hint: 'Check whether the position is from another journal, or this journal is an older copy.',
       details: { position, tip },

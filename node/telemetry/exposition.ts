@@ -26,7 +26,7 @@ function convert({ name, help, type, values }: AppMetric): Counter | Gauge {
   const series = values.slice(0, metricSeriesMax)
   const labelNames = [...new Set(series.flatMap(({ labels = {} }) => Object.keys(labels)))]
   const metric = new (type === 'counter' ? Counter : Gauge)({ name, help, labelNames, registers: [] })
-  // Without labels prom-client would report a zero that nobody measured.
+  // Without labels prom-client would report a zero that was never measured.
   if (series.length === 0) metric.remove({})
   for (const { labels = {}, value } of series) metric.inc(labels, value)
   return metric

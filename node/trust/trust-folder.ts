@@ -246,7 +246,7 @@ function wrongPassphrase(path: string): Fault {
     'passphrase-wrong',
     `Cannot open the trust folder "${escapeText(path, 300)}": wrong passphrase`,
     {
-      hint: 'Give the passphrase it was made with; nothing can be read without it.',
+      hint: 'Use the passphrase that the folder was created with; its keys cannot be read without it.',
       details: { path },
     },
   )

@@ -80,7 +80,7 @@ export function appliedTo(state: unknown, of: ReplayOf, seq: number, event: Jour
     throw new Fault(
       'event-unknown',
       `Cannot recover "${id}": record ${seq} has an event "${escapeText(name, 64)}" that "${definition.name}" does not have`,
-      { hint: 'Load the version that has written it, or give the definition an upcast that knows it.' },
+      { hint: 'Load the version that wrote it, or add an upcast for it to the definition.' },
     )
   }
   try {

@@ -175,11 +175,11 @@ function checkCapacity(parent: Cell, name: string): void {
   if ((parent.flags & (ended | down | halting | closed | detached)) !== 0) {
     const where = parent.parent === undefined ? `on node "${parent.host.name}"` : `under "${parent.path}"`
     throw new Fault('actor-stopped', `Cannot spawn "${name}" ${where}: it is stopping`, {
-      hint: 'Spawn children before the actor is told to stop.',
+      hint: 'Spawn children before the actor starts stopping.',
     })
   }
   if (actors >= actorsMax) {
-    throw new Fault('actors-full', `Cannot spawn "${name}": ${actors} of ${actorsMax} actors live`, {
+    throw new Fault('actors-full', `Cannot spawn "${name}": ${actors} of ${actorsMax} actors are running`, {
       hint: 'Stop actors that are not needed, or spread them over more nodes.',
     })
   }

@@ -105,7 +105,7 @@ const tooMany = `too big: a payload has at most ${payloadNodesMax} values`
 
 /** `length` follows the index keys, so their count must match it. */
 function checkListEnd({ value, index }: Level): string | undefined {
-  return index - 1 === sizeOf(value) ? undefined : 'a list with a hole at its end'
+  return index - 1 === sizeOf(value) ? undefined : 'a sparse array'
 }
 
 function checkKey(level: Level, key: PropertyKey): string | undefined {

@@ -334,7 +334,7 @@ export function addressOf(sender: Addressable | undefined): Addressable | undefi
 /** Narrows what a caller gave as a ref. @throws {Fault} `ref-invalid` */
 export function localRef(value: unknown): LocalRef {
   if (value instanceof LocalRef) return value
-  throw new Fault('ref-invalid', `Cannot use a ${typeof value} as a ref: it was not given out by a node`, {
+  throw new Fault('ref-invalid', `Cannot use a ${typeof value} as a ref: it was not created by a node`, {
     hint: 'Pass a ref returned by spawn or find.',
   })
 }

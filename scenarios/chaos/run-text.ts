@@ -19,7 +19,7 @@ const columns: readonly Column<Line>[] = [
   { title: 'WHY', field: 'why' },
 ]
 
-const flaws = {
+const problems = {
   false: 'a guarantee was broken',
   unknown: 'a check was inconclusive',
 } as const
@@ -47,7 +47,7 @@ export function runText(answer: RunSummary, style: Style): string {
   return [
     ...tableLines(lines, columns, style),
     '',
-    holds === true ? told : style.paint('bad', `${flaws[`${holds}`]}; ${told}`),
+    holds === true ? told : style.paint('bad', `${problems[`${holds}`]}; ${told}`),
     ...troubles,
     ...unavailable.map(({ fault, why }) =>
       style.paint('faint', `unavailable: ${fault} (${style.safe(why, 500)})`),

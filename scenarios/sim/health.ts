@@ -24,7 +24,9 @@ function isUp(node: ClusterNode, nodeCount: number, view: number | undefined): b
     facts.memberCount === nodeCount &&
     members.every(({ status }) => status === 'up') &&
     // A voter that is not a member reduces fault tolerance.
-    councilClient.council.voters.every((seat) => members.some(({ peer }) => voterIdOf(peer) === seat)) &&
+    councilClient.council.voters.every((voterId) =>
+      members.some(({ peer }) => voterIdOf(peer) === voterId),
+    ) &&
     [...facts.homes()].every(({ member, isSettled }) => member !== 0 && isSettled)
   )
 }

@@ -262,8 +262,8 @@ export class Nemesis {
   #leader(): string | undefined {
     const { cluster, names } = this.#deps
     const leads = cluster.running.find(({ cluster: own }) => own.councilClient.council.role === 'leader')
-    const seat = leads?.cluster.councilClient.council.leader
-    return names.find((name) => voterIdOf(cluster.peerOf(name)) === seat)
+    const voterId = leads?.cluster.councilClient.council.leader
+    return names.find((name) => voterIdOf(cluster.peerOf(name)) === voterId)
   }
 }
 

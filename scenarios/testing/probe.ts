@@ -77,7 +77,7 @@ export class Probe<P extends Protocol = AnyProtocol> {
     if (message === undefined) {
       throw this.#fault(
         'message-missing',
-        `Cannot find ${wanted} at "${this.ref.path}": none came within ${withinMs} ms`,
+        `Cannot find ${wanted} at "${this.ref.path}": none arrived within ${withinMs} ms`,
       )
     }
     const isWanted =

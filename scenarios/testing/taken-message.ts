@@ -56,11 +56,15 @@ export class TakenMessage implements ProbeMessage {
   /** A second answer, and one after the deadline, is counted as late and dropped. @throws {Fault} `message-unasked` `payload-unencodable` */
   reply(value: unknown): void {
     const origin = this.#origin()
-    const flaw = this.#host.isStrict ? this.#host.findPayloadProblem(value) : undefined
-    if (flaw !== undefined) {
-      throw new Fault('payload-unencodable', `Cannot reply to "${this.name}": ${flaw.path} is ${flaw.what}`, {
-        hint: 'Reply with plain data, refs, or a Fault.',
-      })
+    const problem = this.#host.isStrict ? this.#host.findPayloadProblem(value) : undefined
+    if (problem !== undefined) {
+      throw new Fault(
+        'payload-unencodable',
+        `Cannot reply to "${this.name}": ${problem.path} is ${problem.what}`,
+        {
+          hint: 'Reply with plain data, refs, or a Fault.',
+        },
+      )
     }
     this.#onAnswer(this)
     origin.settle(this.#message.window === undefined ? value : { items: value })

@@ -130,7 +130,7 @@ export class TestNode extends Node {
 
   /**
    * Stops the node, advancing time as needed, and audits the message counters.
-   * @throws {Fault} `books-unbalanced` a message is unaccounted for, or an ask has had no ending
+   * @throws {Fault} `books-unbalanced` a message is unaccounted for, or an ask has not settled
    * @throws {Fault} `node-unstoppable` an actor did not end within an hour of the node's time
    */
   override async [Symbol.asyncDispose](): Promise<void> {

@@ -33,7 +33,7 @@ async function play(
   name: string,
   run: (seed: number, count: number) => Played | Promise<Played>,
 ): Promise<number> {
-  let flaws = 0
+  let problems = 0
   let firstBytes: number | undefined
   for (let done = 0; done < count; done += chunk) {
     const own = seed * 1_000 + done / chunk
@@ -47,16 +47,16 @@ async function play(
         ...violationsOf({ stalls: [], thrown: [], grownBytes: bytes - firstBytes }),
       ]),
     ]
-    for (const flaw of found) console.log(`${name}, seed ${own}: ${flaw}`)
-    flaws += found.length
+    for (const problem of found) console.log(`${name}, seed ${own}: ${problem}`)
+    problems += found.length
     const { what, slowestMs, grownBytes } = played
     console.log(
       `${name}: ${Math.min(count, done + chunk)} of ${count}, ${what}, slowest ${slowestMs.toFixed(1)} ms, heap ${mebibytes(bytes)} MiB, ${mebibytes(grownBytes)} more in the end`,
     )
   }
-  return flaws
+  return problems
 }
 
-const flaws = (await play('sessions', session)) + (await play('nodes', node))
-console.log(`${flaws} flaws`)
-if (flaws > 0) process.exitCode = 1
+const problems = (await play('sessions', session)) + (await play('nodes', node))
+console.log(`${problems} flaws`)
+if (problems > 0) process.exitCode = 1

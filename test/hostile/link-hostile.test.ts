@@ -194,18 +194,18 @@ test('a developer’s node may not operate another', async () => {
   expect(link.heard(record.refusal)).toMatchObject([{ id: 5, payload: { code: 'call-forbidden' } }])
 })
 
-const wish = { definition: 'counter', version: 1, name: 'x', args: [], options: {}, onLoss: 'stop' }
+const request = { definition: 'counter', version: 1, name: 'x', args: [], options: {}, onLoss: 'stop' }
 test.each([
   ['no record', 7],
-  ['no arguments', { ...wish, args: undefined }],
-  ['a name that is none', { ...wish, name: 5 }],
-  ['a path out of the tree', { ...wish, name: '../x' }],
-  ['a name of the runtime', { ...wish, name: 'a/counter$1' }],
-  ['an empty name', { ...wish, name: '' }],
-  ['a definition that nobody has', { ...wish, definition: '__proto__' }],
-  ['a version that is none', { ...wish, version: NaN }],
-  ['options that are none', { ...wish, options: null }],
-  ['a strange end', { ...wish, onLoss: 'never' }],
+  ['no arguments', { ...request, args: undefined }],
+  ['a name that is none', { ...request, name: 5 }],
+  ['a path out of the tree', { ...request, name: '../x' }],
+  ['a name of the runtime', { ...request, name: 'a/counter$1' }],
+  ['an empty name', { ...request, name: '' }],
+  ['an unknown definition', { ...request, definition: '__proto__' }],
+  ['a version that is none', { ...request, version: NaN }],
+  ['options that are none', { ...request, options: null }],
+  ['a strange end', { ...request, onLoss: 'never' }],
 ])('a spawn with %s is refused with a fault', async (_what, input) => {
   await using on = await stage()
   on.link.say('signals', { kind: record.call, id: 5, payload: ['spawn', input] })
@@ -282,7 +282,7 @@ test.each<[what: string, payload: readonly number[], text?: string]>([
   ['with the key __proto__', keyed('__proto__'), '__proto__'],
   ['with the key constructor', keyed('constructor'), 'constructor'],
   ['with the key prototype, without a shape', [loose, 1, 0, 0, 0, shortText + 9, 1], 'prototype'],
-  ['with a token that nobody uses', [0xff]],
+  ['with an unused token', [0xff]],
   ['with a list that is not there', [longList, ...endless]],
   ['with a record that is not there', [loose, ...endless]],
   ['with a text that is not there', [longText, ...endless]],

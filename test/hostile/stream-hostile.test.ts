@@ -66,7 +66,7 @@ test.each<[string, (own: string) => string]>([
   ['of two strangers', () => sessionName(`b.${uid}`, `c.${uid}`)],
   ['of another node with this one', (own) => sessionName(own, `b.${uid}`)],
   ['of this node with itself', (own) => sessionName(own, own)],
-  ['of nobody', () => ''],
+  ['that is empty', () => ''],
   ['of many', (own) => `${own} x.1 x.2`],
   ['of a former process of this node', () => sessionName(`a.${uid}`, `x.${uid}`)],
 ])('a session %s is refused and counted', async (_what, name) => {
@@ -133,7 +133,7 @@ test('bounds the pending streams when thousands are opened', async () => {
 test.each([
   ['a card of another cluster', `meet1 {"uid":"${uid}","name":"x","cluster":"other"}\n`, 'cluster-foreign'],
   ['a letter that is too long', '\u{7f}\0\0\0', 'guest-malformed'],
-  ['a letter to nobody', '\0\0\0\u{1}x', 'guest-unknown'],
+  ['an unknown join request', '\0\0\0\u{1}x', 'guest-unknown'],
 ])('rejects a joining node with %s and gives a reason', async (_what, text, reason) => {
   await using on = await stage()
   const { stream } = await open(on, 'foyer')

@@ -51,10 +51,10 @@ test('plain data is valid and survives structured clone, before and after freezi
 test('validation never throws, reports paths from $, and is unaffected by freezing', () => {
   fc.assert(
     fc.property(anything, (value) => {
-      const flaw = findPayloadProblem(value, noRefs)
-      if (flaw !== undefined) expect(flaw.path.startsWith('$') && flaw.what !== '').toBe(true)
+      const problem = findPayloadProblem(value, noRefs)
+      if (problem !== undefined) expect(problem.path.startsWith('$') && problem.what !== '').toBe(true)
       freezeDeep(value, noRefs)
-      expect(findPayloadProblem(value, noRefs)).toEqual(flaw)
+      expect(findPayloadProblem(value, noRefs)).toEqual(problem)
     }),
     { numRuns: 1_000 },
   )

@@ -127,7 +127,7 @@ describe('supervision-invalid', () => {
     ['directives', { directives: Array.from({ length: directiveRulesMax + 1 }, () => rule) }, /error class/],
     ['directives[0]', { directives: ['stop'] }, /object/],
     ['directives[1]', { directives: [rule, { directive: 'stop' }] }, /error: Error stands for every error/],
-    ['directives[0].directive', { directives: [{ code: 'sale-closed' }] }, /what to do\.$/],
+    ['directives[0].directive', { directives: [{ code: 'sale-closed' }] }, /directive\.$/],
     ['directives[0].directive', { directives: [{ ...rule, directive: 'reset' }] }, /'restart'/],
     ['directives[0].kode', { directives: [{ kode: 'sale-closed' }] }, /directives\[0\]\.code instead/],
     ['directives[0].code', { directives: [{ ...rule, code: 'sale-*' }] }, /in full/],

@@ -15,8 +15,8 @@ describe('with small limits', () => {
 
 test('never delivers synchronously', async () => {
   const clock = new ManualClock()
-  const [near, far] = memoryWires(clock)
-  const ear = new WireRecorder(far)
+  const [near, remote] = memoryWires(clock)
+  const ear = new WireRecorder(remote)
   near.write('signals', frameOf(1))
   expect(ear.events).toEqual([])
   await clock.settle()
@@ -26,8 +26,8 @@ test('never delivers synchronously', async () => {
 test('a frame comes when its delay is over, and frames of one lane never overtake each other', async () => {
   const clock = new ManualClock()
   const delays = [10, 3, 5]
-  const [near, far] = memoryWires(clock, { delayMs: () => delays.shift() ?? 0 })
-  const ear = new WireRecorder(far)
+  const [near, remote] = memoryWires(clock, { delayMs: () => delays.shift() ?? 0 })
+  const ear = new WireRecorder(remote)
   near.write('messages', frameOf(1))
   near.write('messages', frameOf(2))
   near.write('signals', frameOf(3))
@@ -42,8 +42,8 @@ test('a frame comes when its delay is over, and frames of one lane never overtak
 
 test('cutting a wire cancels its timers', async () => {
   const clock = new ManualClock()
-  const [near, far] = memoryWires(clock, { delayMs: () => 1_000 })
-  const ear = new WireRecorder(far)
+  const [near, remote] = memoryWires(clock, { delayMs: () => 1_000 })
+  const ear = new WireRecorder(remote)
   near.write('messages', frameOf(1))
   await clock.settle()
   expect(clock.pendingAlarms).toBe(1)

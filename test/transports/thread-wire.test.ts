@@ -30,8 +30,8 @@ afterEach(async () => {
 })
 
 function connect(spinMs: number, ringBytes?: number): [Wire, Wire] {
-  const [near, far] = newThreadWire(ringBytes)
-  return [openThreadWire(near, clock, { spinMs }), openThreadWire(far, clock, { spinMs })]
+  const [near, remote] = newThreadWire(ringBytes)
+  return [openThreadWire(near, clock, { spinMs }), openThreadWire(remote, clock, { spinMs })]
 }
 
 describe('with a ring of the usual size', () => {
@@ -43,12 +43,12 @@ describe('with a small ring and spinning', () => {
 })
 
 test('limits the records delivered per turn', async () => {
-  const [near, far] = connect(0)
+  const [near, remote] = connect(0)
   let written = 0
   while (near.write('messages', frameOf(1, 10, 0))) written += 10
   expect(written).toBeGreaterThan(2 * drainRecordsMax)
   let records = 0
-  const ear = new WireRecorder(far)
+  const ear = new WireRecorder(remote)
   ear.onFrame = (_, { count }) => (records += count)
   while (records < written) {
     const before = records

@@ -18,7 +18,7 @@ export const totals: Projection<{ sum: number }> = await node.project({
     },
     async opened(state, { payload, position }) {
       state.sum += position
-      // @ts-expect-error nobody has said what the payload is
+      // @ts-expect-error the payload type is unknown
       state.sum = payload
     },
   },
@@ -33,7 +33,7 @@ await node.project({ state: () => 0, on: {} })
 
 for await (const { position, payload } of node.events({ actor: 'bank/*', live: true })) {
   const at: number = position
-  // @ts-expect-error nobody has said what the payload is
+  // @ts-expect-error the payload type is unknown
   const amount: number = payload
   console.log(at, amount, text)
 }

@@ -26,7 +26,7 @@ export const customer = defineActor('customer', {
       at.tell('order', 'tea', { reliable: 'yes' })
       // @ts-expect-error a key is a text
       await at.ask('order', 'tea', { idempotencyKey: 17 })
-      // @ts-expect-error nobody answers an offer
+      // @ts-expect-error an offer has no reply
       await at.offer('order', 'tea', { idempotencyKey: 'cart 17' })
       return said
     },

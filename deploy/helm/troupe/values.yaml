@@ -37,7 +37,7 @@ healing:
 
 networkPolicy:
   enabled: true
-  # Who may reach the HTTP port. Add your ingress controller and Prometheus. An empty list allows nobody.
+  # Sources that may reach the HTTP port. Add your ingress controller and Prometheus. An empty list blocks the port.
   httpFrom:
     - podSelector:
         matchLabels:

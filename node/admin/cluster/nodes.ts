@@ -122,16 +122,17 @@ function lineOf(cluster: Cluster, member: Member, { pulse: own, rttMs }: PingRes
     rttMs: rttMs ?? null,
     isFrozen: own?.isFrozen ?? null,
     isSuspected:
-      cluster.monitorDriver?.failureMonitor.opinions.some((opinion) => opinion.member === number) ?? false,
+      cluster.monitorDriver?.failureMonitor.opinions.some((suspicion) => suspicion.member === number) ??
+      false,
     labels,
     addresses,
   }
 }
 
 function councilMark({ councilClient }: Cluster, { peer }: Member): NodeLine['council'] {
-  const seat = voterIdOf(peer)
-  if (councilClient.council.leader === seat) return 'leader'
-  return councilClient.council.voters.includes(seat) ? 'voter' : ''
+  const voterId = voterIdOf(peer)
+  if (councilClient.council.leader === voterId) return 'leader'
+  return councilClient.council.voters.includes(voterId) ? 'voter' : ''
 }
 
 function linkOf(cluster: Cluster, number: number, rttMs: number | undefined): LinkState {

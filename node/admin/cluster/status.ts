@@ -70,7 +70,7 @@ export const cluster: MainThreadCommand<ClusterInput, ClusterStatus> = {
       leader: leader === undefined ? null : voterName(own, leader),
       role,
       term,
-      voters: voters.map((seat) => voterName(own, seat)),
+      voters: voters.map((voterId) => voterName(own, voterId)),
       committed,
       applied,
       mayAct: own.mayAct,
@@ -87,9 +87,9 @@ export const cluster: MainThreadCommand<ClusterInput, ClusterStatus> = {
   },
 }
 
-function voterName({ facts }: Cluster, seat: number): string {
-  const member = [...facts.members()].find(({ peer }) => voterIdOf(peer) === seat)
-  return member?.name ?? `voter ${seat}`
+function voterName({ facts }: Cluster, voterId: number): string {
+  const member = [...facts.members()].find(({ peer }) => voterIdOf(peer) === voterId)
+  return member?.name ?? `voter ${voterId}`
 }
 
 function leaseLeftMs({ monitorDriver, mayAct }: Cluster, nowMs: number): number {

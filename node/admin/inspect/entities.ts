@@ -107,7 +107,7 @@ function lineOf(
   wards: readonly ActivationStats[],
 ): EntityLine {
   const own = wards.filter(({ name }) => name === definition.name)
-  const revived = own.reduce((sum, ward) => sum + ward.revived, 0)
+  const revived = own.reduce((sum, lru) => sum + lru.revived, 0)
   return {
     definition: definition.name,
     resident,

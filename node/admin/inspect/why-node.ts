@@ -28,14 +28,14 @@ export function whyNode({ cluster }: Node, name: string): WhyNode | undefined {
   const member = facts.memberByName(name)
   const ended = facts.ended().filter((one) => one.name === name)
   if (member === undefined && ended.length === 0) return undefined
-  const opinion = monitorDriver?.failureMonitor.opinions.find((one) => one.member === member?.number)
+  const suspicion = monitorDriver?.failureMonitor.opinions.find((one) => one.member === member?.number)
   const pending = monitorDriver?.failureMonitor.decisions.find(({ subject }) => subject === member?.number)
   return {
     about: 'node',
     node: name,
     number: member?.number ?? null,
     status: member?.status ?? null,
-    opinion: opinion ?? null,
+    opinion: suspicion ?? null,
     pending: pending === undefined ? [] : explain(pending),
     ended: ended.map((one) => departureView(facts, one)),
   }

@@ -80,7 +80,7 @@ export class Style {
   readonly hasColor: boolean
   readonly isUnicode: boolean
   readonly characters: Characters
-  /** Set anew when the terminal is resized. */
+  /** Updated when the terminal is resized. */
   columns: number
 
   constructor({ env, isTerminal, columns, color }: StyleOptions) {

@@ -27,7 +27,7 @@ export interface Imported {
 /**
  * Imports a file after validating all of it. Running it again resumes an interrupted import.
  * @throws {Fault} `file-unreadable` `export-malformed` `export-cut` `export-newer` `command-cancelled`
- * @throws {Fault} `import-refused` an actor lives, or has other records; what came before it in the file has been
+ * @throws {Fault} `import-refused` an actor is running, or has other records; what came before it in the file has been
  * added
  */
 export async function importJournal(

@@ -39,7 +39,7 @@ export async function readIdentity(disk: DurableDisk, folder: string): Promise<L
   const { format, cluster, node } = parsed(file, text)
   if (typeof format === 'number' && format > formatVersion) throw newer(file, format, formatVersion)
   if (format !== formatVersion || typeof cluster !== 'string' || typeof node !== 'string')
-    throw damaged(file, 'does not say format, cluster and node')
+    throw damaged(file, 'lacks the format, cluster or node')
   return { cluster, node }
 }
 

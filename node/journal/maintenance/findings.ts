@@ -29,10 +29,10 @@ export class Findings {
     for (const [place, { file, offset, bytes, fromPosition, toPosition }] of holes.entries()) {
       const isEnd = isShort === true && place === holes.length - 1
       const positions = [fromPosition, toPosition] as const
-      const spared = toPosition - 1 <= indexedUpTo && !isEnd ? ', the index has what was in them' : ''
+      const spared = toPosition - 1 <= indexedUpTo && !isEnd ? ', the index has their contents' : ''
       const text = isEnd
-        ? `${file} ends too early, the index knows of records up to ${toPosition - 1}`
-        : `${bytes} bytes of ${file} at ${offset} are not what was written${spared}`
+        ? `${file} ends too early, the index has records up to ${toPosition - 1}`
+        : `${bytes} bytes of ${file} at ${offset} are corrupt${spared}`
       this.add({ kind: 'hole', isDamage: true, file, offset, bytes, positions, text })
     }
   }

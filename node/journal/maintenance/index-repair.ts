@@ -90,7 +90,7 @@ export class IndexRepair {
     const { damage } = this.#deps
     const log = this.#deps.log()
     if (log === undefined) {
-      throw new Fault('index-damaged', `Cannot read the index of "${id}": a value is not what was written`, {
+      throw new Fault('index-damaged', `Cannot read the index of "${id}": a value is corrupt`, {
         hint: 'Reopen the journal to rebuild the index from the log.',
       })
     }

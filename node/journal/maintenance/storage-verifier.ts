@@ -64,7 +64,7 @@ export class StorageVerifier {
     })
     await this.#readLog(upTo, bytes, options)
     await this.#eachHead(options.signal, (id, head) => this.#compare(id, head, upTo))
-    for (const [id, { head }] of this.#summaries) this.#differs(id, head.seq, 'the index does not know it')
+    for (const [id, { head }] of this.#summaries) this.#differs(id, head.seq, 'it is missing from the index')
     options.progress?.(bytes, bytes)
     const { list, count, damaged } = this.#findings
     return {
@@ -86,7 +86,7 @@ export class StorageVerifier {
       for (const { file, offset, bytes: lost, fromPosition, toPosition } of page.holes) {
         if (lost === 0 || this.#findings.list.some((one) => one.file === file && one.offset === offset))
           continue
-        const text = `${lost} bytes of ${file} at ${offset} are not what was written`
+        const text = `${lost} bytes of ${file} at ${offset} are corrupt`
         const positions = [fromPosition, toPosition] as const
         this.#findings.add({ kind: 'hole', isDamage: true, file, offset, bytes: lost, positions, text })
       }
@@ -116,7 +116,7 @@ export class StorageVerifier {
   async #compare(id: string, head: Head | undefined, upTo: number): Promise<void> {
     const summary = this.#summaries.get(id)
     this.#summaries.delete(id)
-    if (head === undefined) return this.#differs(id, 1, 'what the index knows of them cannot be read')
+    if (head === undefined) return this.#differs(id, 1, 'their index entry cannot be read')
     // Skip actors that changed during verification.
     if (head.position > upTo || head.floor !== this.#bounds.get(id)?.floor) return
     if (summary === undefined) return this.#differs(id, head.firstSeq, 'the log has none of them')

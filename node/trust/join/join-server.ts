@@ -127,7 +127,7 @@ function internalFault(): Fault {
 function rateLimited(source: string): Fault {
   return new Fault(
     'join-crowded',
-    `Cannot answer a request for a certificate: too many have come from ${source}`,
+    `Cannot answer a request for a certificate: too many requests from ${source}`,
     {
       hint: 'Wait a minute, and check for a machine that retries in a loop.',
     },

@@ -102,11 +102,7 @@ function tokenExpired(endsMs: number): Fault {
 }
 
 function foreignAuthority(): Fault {
-  return new Fault(
-    'authority-foreign',
-    'Cannot use the answer: it comes from an authority that this node does not know',
-    {
-      hint: 'Make a new token on a node of the cluster, and check the addresses in it.',
-    },
-  )
+  return new Fault('authority-foreign', 'Cannot use the answer: it is signed by an unknown authority', {
+    hint: 'Make a new token on a node of the cluster, and check the addresses in it.',
+  })
 }

@@ -20,7 +20,7 @@ const claimHeadBytes = 32
 export const refusedCommand: Refusal = {
   type: 'refused',
   code: 'command-malformed',
-  why: 'it is broken, hostile, or of another version',
+  why: 'it is malformed or has another version',
 }
 
 /** @throws {Fault} `command-invalid` a field is too long or invalid */

@@ -125,5 +125,5 @@ function ms(value: number): string {
 }
 
 function list(members: readonly number[]): string {
-  return members.length === 0 ? 'nobody' : members.join(', ')
+  return members.length === 0 ? 'none' : members.join(', ')
 }

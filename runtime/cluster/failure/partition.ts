@@ -137,7 +137,7 @@ function linesOf(facts: PartitionFacts, outcome: Omit<PartitionOutcome, 'lines'>
   if (frozen.length > 0) lines.push(`freezes: ${frozen.join(', ')}`)
   const removed = names('removed')
   lines.push(
-    removed.length === 0 ? 'removed: nobody' : `freezes, and is removed after that: ${removed.join(', ')}`,
+    removed.length === 0 ? 'removed: none' : `freezes, and is removed after that: ${removed.join(', ')}`,
   )
   for (const [member, count] of rehomed) {
     if (count > 0) lines.push(`${nameOf(member)} takes over ${rootsOf(count)}`)

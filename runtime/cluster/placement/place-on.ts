@@ -114,18 +114,18 @@ interface Candidates {
 
 function candidatesFor(request: ClusterPlacement, facts: PlaceOnFacts): Candidates | Fault {
   if (request === 'anywhere')
-    return open(facts.members.filter(isTrusted), 'any node of the cluster was asked for', facts)
+    return open(facts.members.filter(isTrusted), 'any node of the cluster was requested', facts)
   if ('kind' in request) {
     const members = facts.members.filter(({ kind }) => kind === request.kind)
-    return open(members, `a node of kind "${request.kind}" was asked for`, facts)
+    return open(members, `a node of kind "${request.kind}" was requested`, facts)
   }
   if ('label' in request) {
     const members = facts.members.filter(({ labels }) => labels.includes(request.label))
-    return open(members, `a node with the label "${request.label}" was asked for`, facts)
+    return open(members, `a node with the label "${request.label}" was requested`, facts)
   }
   if ('node' in request) {
     const members = facts.members.filter(({ name }) => name === request.node)
-    return open(members, `"${request.node}" was asked for`, facts)
+    return open(members, `"${request.node}" was requested`, facts)
   }
   return near(request.near, facts)
 }
@@ -133,7 +133,7 @@ function candidatesFor(request: ClusterPlacement, facts: PlaceOnFacts): Candidat
 function near(path: string, facts: PlaceOnFacts): Candidates | Fault {
   const member = facts.members.find(({ number }) => number === facts.near)
   if (member !== undefined)
-    return open([member], `"${path}" lives on "${member.name}", and near it was asked for`, facts)
+    return open([member], `"${path}" runs on "${member.name}", and placement near it was requested`, facts)
   const how = facts.near === undefined ? 'no such actor' : 'its node was lost and it is unassigned'
   return new Fault('actor-unknown', `Cannot place "${facts.path}" near "${path}": ${how}`, {
     hint: 'Spawn that actor first, wait for its recovery, or choose another placement.',

@@ -168,7 +168,7 @@ export class ChaosCluster implements AsyncDisposable {
       const { status } = member ?? {}
       if (member === undefined || status === undefined || status.atMs < sinceMs)
         return `${name} has not reported its status`
-      if (status.up.join() !== names.join()) return `${name} sees ${status.up.join() || 'nobody'}`
+      if (status.up.join() !== names.join()) return `${name} sees ${status.up.join() || 'no nodes'}`
       if (!status.mayAct) return `${name} has no lease`
       const answered = rootsAnswered(member.lines, sinceMs)
       const silent = this.roots.filter((root) => !answered.has(root))

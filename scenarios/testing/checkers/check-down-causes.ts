@@ -76,8 +76,8 @@ interface Watch {
 export function checkDownCauses(history: readonly EndEvent[]): Verdict {
   const model = new WatchModel()
   for (const event of history) {
-    const flaw = model.take(event)
-    if (flaw !== undefined) return broken(flaw)
+    const problem = model.take(event)
+    if (problem !== undefined) return broken(problem)
   }
   const [early] = model.early.values()
   return early === undefined ? kept(model.heardCount, 'downs') : broken(early)

@@ -42,15 +42,15 @@ function overlap(lived: readonly ActiveInterval[]): string | undefined {
   // Track the latest end so far: a long interval can overlap more than its successor.
   let longest: ActiveInterval | undefined
   let last: ActiveInterval | undefined
-  for (const life of lived) {
-    if (life.untilMs !== undefined && life.untilMs < life.fromMs)
-      return `${describeInterval(life)} ends before it begins`
-    if (longest !== undefined && life.fromMs < endOf(longest))
-      return `${describeInterval(life)} began at ${life.fromMs} ms, and ${describeInterval(longest)} could act until ${endOf(longest)} ms`
-    if (last !== undefined && !follows(last, life))
-      return `${describeInterval(life)} came after ${describeInterval(last)}`
-    if (longest === undefined || endOf(life) > endOf(longest)) longest = life
-    last = life
+  for (const incarnation of lived) {
+    if (incarnation.untilMs !== undefined && incarnation.untilMs < incarnation.fromMs)
+      return `${describeInterval(incarnation)} ends before it begins`
+    if (longest !== undefined && incarnation.fromMs < endOf(longest))
+      return `${describeInterval(incarnation)} began at ${incarnation.fromMs} ms, and ${describeInterval(longest)} could act until ${endOf(longest)} ms`
+    if (last !== undefined && !follows(last, incarnation))
+      return `${describeInterval(incarnation)} came after ${describeInterval(last)}`
+    if (longest === undefined || endOf(incarnation) > endOf(longest)) longest = incarnation
+    last = incarnation
   }
   return undefined
 }

@@ -198,14 +198,14 @@ class SupervisionModel {
 }
 
 function start(actor: Actor): string | undefined {
-  if (actor.hasStarted) return `"${actor.path}" has started twice in one life`
+  if (actor.hasStarted) return `"${actor.path}" has started twice in one incarnation`
   actor.hasStarted = true
   return undefined
 }
 
 function retry(actor: Actor, attempt: number): string | undefined {
   if (actor.child.backoff === undefined) return `"${actor.path}" backs off, and has no backoff`
-  if (actor.down === undefined) return `"${actor.path}" backs off while it lives`
+  if (actor.down === undefined) return `"${actor.path}" backs off while it is running`
   if (attempt !== 1 && attempt !== actor.attempt + 1)
     return `"${actor.path}" backs off for attempt ${attempt} after ${actor.attempt}`
   actor.attempt = attempt

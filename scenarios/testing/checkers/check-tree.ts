@@ -63,7 +63,7 @@ class Tree {
   #spawn(event: Spawned): string | undefined {
     const parent = this.#actors.get(event.parent)
     if (this.#actors.has(event.id)) return `actor ${event.id} is spawned twice`
-    if (parent === undefined && event.parent !== 0) return `"${event.path}" is spawned by nobody`
+    if (parent === undefined && event.parent !== 0) return `"${event.path}" has an unknown parent`
     if (parent?.hasEnded === true) return `"${event.path}" is spawned by a parent that has ended`
     if (parent?.isAlive === false) return `"${event.path}" is spawned by a parent that is down`
     const actor: Actor = {

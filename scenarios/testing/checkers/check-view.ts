@@ -41,18 +41,18 @@ export function checkView(history: readonly ViewEvent[]): Verdict {
       return broken(`view ${view} of ${node} is ${content}, and of ${other.node} it is ${other.content}`)
     contents.set(view, event)
   }
-  const reason = decisionFlaw(history, contents)
+  const reason = decisionProblem(history, contents)
   return reason === undefined ? kept(installs, 'installed views') : broken(reason)
 }
 
-function decisionFlaw(
+function decisionProblem(
   history: readonly ViewEvent[],
   installed: ReadonlyMap<number, ViewInstalled>,
 ): string | undefined {
   const decisions = history.filter((event) => event.type === 'decided').toSorted((a, b) => a.view - b.view)
   let last: ViewDecided | undefined
   for (const decision of decisions) {
-    const reason = last === undefined ? undefined : stepFlaw(last, decision)
+    const reason = last === undefined ? undefined : stepProblem(last, decision)
     if (reason !== undefined) return reason
     last = decision
   }
@@ -62,10 +62,10 @@ function decisionFlaw(
   const invented = [...installed.values()].find(({ view }) => view >= first.view && !decided.has(view))
   return invented === undefined
     ? undefined
-    : `${invented.node} installed view ${invented.view}, which nobody decided`
+    : `${invented.node} installed view ${invented.view}, which was never decided`
 }
 
-function stepFlaw(before: ViewDecided, after: ViewDecided): string | undefined {
+function stepProblem(before: ViewDecided, after: ViewDecided): string | undefined {
   if (after.view === before.view) return `view ${after.view} was decided twice`
   if (after.view !== before.view + 1)
     return `view ${after.view} was decided after ${before.view}, and none between`

@@ -9,7 +9,7 @@ interface Watch {
   readonly id: Id
   readonly watcher: string
   readonly target: string
-  /** How the target had ended; undefined while it lives. */
+  /** The target's exit; undefined while it is running. */
   cause: ExitCause | undefined
 }
 

@@ -50,9 +50,9 @@ test('asks a remote root by name', async () => {
   await cluster.until(() => a!.cluster.mayAct && b!.cluster.mayAct)
   const ref = await cluster.through(a!.node.spawn(counter, 'clicks', 5))
   await cluster.until(() => b!.cluster.knows('clicks'))
-  const far = b!.node.find('clicks')
-  far?.tell('add', 2)
-  expect(await cluster.through(far!.ask('count'))).toBe(7)
+  const remote = b!.node.find('clicks')
+  remote?.tell('add', 2)
+  expect(await cluster.through(remote!.ask('count'))).toBe(7)
   expect(await cluster.through(ref.ask('count'))).toBe(7)
 })
 

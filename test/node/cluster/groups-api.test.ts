@@ -12,7 +12,7 @@ test('counts entries dropped at the limit', async () => {
   const { node } = await cluster.start('a')
   const ref = await cluster.through(node.spawn(counter, 'clicks'))
   let fallen = 0
-  const desk = new GroupsApi({
+  const harness = new GroupsApi({
     host: node.runtime.host,
     clock: cluster.clock,
     random: seededRandom(1),
@@ -20,8 +20,8 @@ test('counts entries dropped at the limit', async () => {
     survivingOwnerOf: () => 2,
     overfull: () => fallen++,
   })
-  desk.became(2)
-  desk.renew([1, 2])
+  harness.became(2)
+  harness.renew([1, 2])
   const changes = ['choir', 'band'].map((group, at) => ({
     version: at + 1,
     isIn: true,
@@ -29,10 +29,10 @@ test('counts entries dropped at the limit', async () => {
     path: 'clicks',
   }))
   const news = { type: 'news', from: 0, to: 2, version: 2, isReset: false, changes } as const
-  desk.receive(1, encodeGroupMessage(news))
-  for (let count = 1; count < entriesMax; count++) desk.join(`group-${count}`, ref)
-  desk.renew([2])
+  harness.receive(1, encodeGroupMessage(news))
+  for (let count = 1; count < entriesMax; count++) harness.join(`group-${count}`, ref)
+  harness.renew([2])
   await cluster.advance(0)
   expect(fallen).toBe(1)
-  desk.close()
+  harness.close()
 })

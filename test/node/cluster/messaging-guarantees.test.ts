@@ -19,7 +19,7 @@ async function clusterWorld(
     nodes.every(({ cluster: own }) => own.mayAct && own.facts.memberCount === names.length),
   )
   const [first] = nodes
-  if (first === undefined) throw new Error('a cluster of nobody')
+  if (first === undefined) throw new Error('an empty cluster')
   return {
     node: first.node,
     places,

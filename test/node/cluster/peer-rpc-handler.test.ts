@@ -7,15 +7,15 @@ import type { Member } from '../../../runtime/cluster/state/member.ts'
 
 const link = { thread: -3 } as unknown as Link
 
-function deskOf(kind: Member['kind']): { desk: PeerRpcHandler; refused: string[]; spawned: unknown[] } {
+function harnessOf(kind: Member['kind']): { desk: PeerRpcHandler; refused: string[]; spawned: unknown[] } {
   const refused: string[] = []
   const spawned: unknown[] = []
   const desk = new PeerRpcHandler({
     directory: {} as NodeDirectory,
     member: () => ({ number: 3, kind }) as Member,
     mayTell: () => false,
-    spawn: (wish) => {
-      spawned.push(wish)
+    spawn: (request) => {
+      spawned.push(request)
       return Promise.resolve('path')
     },
     moves: () => undefined,
@@ -26,21 +26,21 @@ function deskOf(kind: Member['kind']): { desk: PeerRpcHandler; refused: string[]
   return { desk, refused, spawned }
 }
 
-const wish = { definition: 'soul', version: 1, name: 'x', args: [], options: {}, onLoss: 'rehome' }
+const request = { definition: 'soul', version: 1, name: 'x', args: [], options: {}, onLoss: 'rehome' }
 
 test.each([
   null,
   7,
   'soul',
   {},
-  { ...wish, definition: 1 },
-  { ...wish, version: '1' },
-  { ...wish, name: 5 },
-  { ...wish, args: {} },
-  { ...wish, options: null },
-  { ...wish, onLoss: 'explode' },
+  { ...request, definition: 1 },
+  { ...request, version: '1' },
+  { ...request, name: 5 },
+  { ...request, args: {} },
+  { ...request, options: null },
+  { ...request, onLoss: 'explode' },
 ])('a spawn with %j is "call-invalid", and counted', (input) => {
-  const { desk, refused, spawned } = deskOf('trusted')
+  const { desk, refused, spawned } = harnessOf('trusted')
   expect(() => desk.call(link, 'spawn', input)).toThrow(
     expect.objectContaining({ code: 'call-invalid' }) as Error,
   )
@@ -48,22 +48,22 @@ test.each([
 })
 
 test('runs a valid spawn request', async () => {
-  const { desk, spawned } = deskOf('trusted')
-  expect(await desk.call(link, 'spawn', wish)).toBe('path')
-  expect(spawned).toEqual([{ ...wish, isSingleton: false }])
+  const { desk, spawned } = harnessOf('trusted')
+  expect(await desk.call(link, 'spawn', request)).toBe('path')
+  expect(spawned).toEqual([{ ...request, isSingleton: false }])
 })
 
 test.each(['local', 'proxy'] as const)('a %s node may spawn only unrestricted definitions', async (kind) => {
-  const { desk, refused, spawned } = deskOf(kind)
-  expect(() => desk.call(link, 'spawn', wish)).toThrow(
+  const { desk, refused, spawned } = harnessOf(kind)
+  expect(() => desk.call(link, 'spawn', request)).toThrow(
     expect.objectContaining({ code: 'call-forbidden' }) as Error,
   )
   expect([refused, spawned]).toEqual([['-3 spawn'], []])
-  expect(await desk.call(link, 'spawn', { ...wish, definition: 'avatar' })).toBe('path')
+  expect(await desk.call(link, 'spawn', { ...request, definition: 'avatar' })).toBe('path')
 })
 
 test('rejects an admin command from a local node with "call-forbidden"', () => {
-  const { desk, refused } = deskOf('local')
+  const { desk, refused } = harnessOf('local')
   const order = { act: 'run', id: 1, name: 'ls' }
   expect(() => desk.call(link, 'verb', order)).toThrow(
     expect.objectContaining({ code: 'call-forbidden' }) as Error,
@@ -80,7 +80,7 @@ test.each([
   ['ended', { path: 'x', exit: { cause: 'stopped' } }],
   ['tell-end', { watcher: 'y', path: 'x', exit: { cause: 'stopped' } }],
 ])('ignores and counts control message "%s" with %j', (verb, input) => {
-  const { desk, refused } = deskOf('trusted')
+  const { desk, refused } = harnessOf('trusted')
   desk.control(link, verb, input)
   expect(refused).toEqual([`-3 ${verb}`])
 })

@@ -25,14 +25,14 @@ test('holds a message until the receiver knows the root it refers to', async () 
   expect(a!.cluster.councilClient.council.role).toBe('leader')
   const near = await cluster.through(b!.node.spawn(relay, 'near'))
   await cluster.until(() => c!.cluster.knows('near'))
-  const far = c!.node.find('near')!
-  far.tell('pass', ['before', undefined])
+  const remote = c!.node.find('near')!
+  remote.tell('pass', ['before', undefined])
   await cluster.advance(20)
   // Node b is partitioned from the leader but not from c.
   const heal = cluster.network.partition({ from: ['a'], to: ['b'], flavour: 'drop', isOneWay: true })
   const late = await cluster.through(c!.node.spawn(relay, 'late'))
-  far.tell('pass', ['after', late])
-  far.tell('pass', ['at last', undefined])
+  remote.tell('pass', ['after', late])
+  remote.tell('pass', ['at last', undefined])
   await cluster.advance(50)
   expect(b!.cluster.knows('late')).toBe(false)
   expect(await cluster.through(near.ask('heard'))).toEqual(['before'])

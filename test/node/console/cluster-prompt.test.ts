@@ -9,11 +9,11 @@ import type { ClusterDesks } from './fixtures/cluster-console.ts'
 const three = ['a', 'b', 'c'] as const
 
 async function openSet(): Promise<ClusterDesks> {
-  const desks = await openDesks(three)
-  await desks
+  const consoles = await openDesks(three)
+  await consoles
     .desk('a')
     .run('spawn counter clicks --node b', 'spawn family f 2 --node c', 'spawn counter clocks')
-  return desks
+  return consoles
 }
 
 const places: readonly (readonly [line: string, offers: readonly string[]])[] = [
@@ -29,17 +29,17 @@ const places: readonly (readonly [line: string, offers: readonly string[]])[] = 
 ]
 
 test.each(places)('"%s" is completed from all nodes', async (line, offers) => {
-  await using desks = await openSet()
-  const { offers: made } = await desks.cluster.through(completion(line, desks.desk('a').console))
+  await using consoles = await openSet()
+  const { offers: made } = await consoles.cluster.through(completion(line, consoles.desk('a').console))
   expect(made.toSorted()).toEqual(offers)
 })
 
 test('completion times out on an unresponsive node', async () => {
-  await using desks = await openSet()
-  const { cluster } = desks
+  await using consoles = await openSet()
+  const { cluster } = consoles
   cluster.freeze('c')
   const startMs = cluster.clock.now()
-  const made = await cluster.through(completion('info f', desks.desk('a').console))
+  const made = await cluster.through(completion('info f', consoles.desk('a').console))
   expect(made.offers).toEqual(['f'])
   expect(cluster.clock.now() - startMs).toBeLessThanOrEqual(250)
   cluster.thaw('c')
@@ -49,23 +49,23 @@ test('completion times out on an unresponsive node', async () => {
 })
 
 test('the banner shows the cluster id and size', async () => {
-  await using desks = await openDesks(['a', 'b'])
-  const { node, style } = desks.desk('b')
+  await using consoles = await openDesks(['a', 'b'])
+  const { node, style } = consoles.desk('b')
   expect(banner(node, '1.0', style)).toMatch(/^Troupe 1\.0, node b, one of 2 nodes of cluster test; /)
 })
 
 test('notifies once about joins, node losses and remote failures', async () => {
-  await using desks = await openSet()
-  const { cluster } = desks
+  await using consoles = await openSet()
+  const { cluster } = consoles
   const told: string[] = []
-  const { node, style } = desks.desk('a')
-  const bulletin = new Notifications(node, style, (text) => void told.push(text))
-  bulletin.release()
+  const { node, style } = consoles.desk('a')
+  const notifications = new Notifications(node, style, (text) => void told.push(text))
+  notifications.release()
   await cluster.advance(100)
-  await desks.desk('b').run('tell clicks crash')
+  await consoles.desk('b').run('tell clicks crash')
   await cluster.advance(1_000)
   expect(told.join('\n')).toMatch(/✖ clicks failed \(b\): handler-failed.*\n✔ clicks restarted \(b\)/)
-  desks.drop('c')
+  consoles.drop('c')
   cluster.kill('c')
   await cluster.advance(5_000)
   expect(told.join('\n')).toMatch(/^✖ c node-lost$/m)
@@ -73,5 +73,5 @@ test('notifies once about joins, node losses and remote failures', async () => {
   await cluster.advance(1_000)
   expect(told.join('\n')).toMatch(/^✔ c node-joined$/m)
   expect(told.join('\n').match(/node-lost/g)).toHaveLength(1)
-  bulletin.close()
+  notifications.close()
 })

@@ -75,7 +75,7 @@ const threaded: readonly string[] = ['threads', 'move', 'spread', 'rebalance']
 /** Tables that have a row only where threads are really busy. */
 const mayBeEmpty: readonly string[] = ['spread', 'rebalance']
 
-async function openBusyDesk(command: string): Promise<TestConsole> {
+async function openBusyHarness(command: string): Promise<TestConsole> {
   const harness = await openConsole({ threads: threaded.includes(command) ? 2 : 0 })
   await harness.run('spawn counter clicks', 'tell clicks crash', 'spawn family f 2')
   await harness.run('spawn keeper still', 'suspend still', `tell still keep {a: 1}`)
@@ -118,7 +118,7 @@ test('there is a line for each command', () => {
 test.each(alone.map((command) => [command.name, command] as const))(
   '%s answers in envelopes that hold what its table shows',
   async (name, command) => {
-    await using harness = await openBusyDesk(name)
+    await using harness = await openBusyHarness(name)
     const [line, expected] = lines[name] ?? ['', {}]
     const answers = (await answersOf(harness, line)).filter((answer) => answer.command === name)
     for (const answer of answers) {

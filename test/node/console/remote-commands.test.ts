@@ -9,9 +9,11 @@ const three = ['a', 'b', 'c'] as const
 
 /** A counter on b, and a parent with children on c. */
 async function openSet(): Promise<ClusterDesks> {
-  const desks = await openDesks(three)
-  await desks.desk('a').run('spawn counter clicks --node b', 'spawn family f 2 --node c', 'spawn counter own')
-  return desks
+  const consoles = await openDesks(three)
+  await consoles
+    .desk('a')
+    .run('spawn counter clicks --node b', 'spawn family f 2 --node c', 'spawn counter own')
+  return consoles
 }
 
 /** Free event subscriber slots on a node. */
@@ -28,8 +30,8 @@ function roomFor(events: EventLog): number {
 }
 
 test('messages, inspects and controls a remote actor by path', async () => {
-  await using desks = await openSet()
-  const c = desks.desk('c')
+  await using consoles = await openSet()
+  const c = consoles.desk('c')
   await c.run('tell clicks increment 3')
   expect(await c.run('ask clicks value')).toBe('3')
   expect(await c.run('state clicks')).toBe('{ count: 3 }')
@@ -47,10 +49,10 @@ test('messages, inspects and controls a remote actor by path', async () => {
 })
 
 test('an actor below a root, and one without a name, are reached as well', async () => {
-  await using desks = await openSet()
-  const a = desks.desk('a')
+  await using consoles = await openSet()
+  const a = consoles.desk('a')
   expect(await a.data('info f/child-1')).toMatchObject({ path: 'f/child-1', node: 'c' })
-  const path = (await desks.desk('b').run('spawn counter')).split('  ')[0] ?? ''
+  const path = (await consoles.desk('b').run('spawn counter')).split('  ')[0] ?? ''
   expect(path).toMatch(/^b\/counter\$/)
   await a.run(`tell ${path} increment 2`)
   expect(await a.run(`ask ${path} value`)).toBe('2')
@@ -59,10 +61,10 @@ test('an actor below a root, and one without a name, are reached as well', async
 })
 
 test('diagnoses a remote failure and replays its dead letter', async () => {
-  await using desks = await openSet()
-  const a = desks.desk('a')
+  await using consoles = await openSet()
+  const a = consoles.desk('a')
   await a.run('tell clicks crash')
-  await desks.cluster.advance(2_000)
+  await consoles.cluster.advance(2_000)
   expect(await a.data('why clicks')).toMatchObject({
     node: 'b',
     fault: { code: 'handler-failed' },
@@ -76,18 +78,18 @@ test('diagnoses a remote failure and replays its dead letter', async () => {
 })
 
 test('watches a remote actor', async () => {
-  await using desks = await openSet()
-  const a = desks.desk('a')
+  await using consoles = await openSet()
+  const a = consoles.desk('a')
   const watching = a.begin('watch clicks --for 10s')
-  await desks.cluster.advance(200)
-  expect(await desks.desk('c').run('stop clicks')).toMatch(/stopped/)
-  await desks.cluster.through(watching)
+  await consoles.cluster.advance(200)
+  expect(await consoles.desk('c').run('stop clicks')).toMatch(/stopped/)
+  await consoles.cluster.through(watching)
   expect(a.out.at(-1)).toMatch(/stopped/)
 })
 
 test('ls, tree and top show all nodes with a column that says which', async () => {
-  await using desks = await openSet()
-  const b = desks.desk('b')
+  await using consoles = await openSet()
+  const b = consoles.desk('b')
   expect((await b.run('ls')).split('\n').map((line) => line.split(/ +/).slice(0, 3).join(' '))).toEqual([
     'PATH NODE DEFINITION',
     'clicks b counter',
@@ -108,8 +110,8 @@ test('ls, tree and top show all nodes with a column that says which', async () =
 })
 
 test('definitions, entities and audit answer for this node, one other, or all', async () => {
-  await using desks = await openSet()
-  const a = desks.desk('a')
+  await using consoles = await openSet()
+  const a = consoles.desk('a')
   expect(await a.run('definitions counter')).toMatch(/^NAME +VERSION/)
   expect((await a.run('definitions counter --node all')).split('\n')).toHaveLength(4)
   expect(await a.run('definitions counter --node c')).toMatch(/^NAME +NODE +VERSION[^\n]*\ncounter +c /)
@@ -123,10 +125,10 @@ test('definitions, entities and audit answer for this node, one other, or all', 
 })
 
 test('returns partial results and names the unresponsive node', async () => {
-  await using desks = await openSet()
-  const { cluster } = desks
+  await using consoles = await openSet()
+  const { cluster } = consoles
   cluster.freeze('c')
-  const a = desks.desk('a')
+  const a = consoles.desk('a')
   expect(await a.run('ls')).toMatch(/^clicks +b [\s\S]*… without node c: timed out; see "nodes"$/m)
   cluster.thaw('c')
   await cluster.until(() =>
@@ -135,35 +137,35 @@ test('returns partial results and names the unresponsive node', async () => {
 })
 
 test('returns a large remote result in full', async () => {
-  await using desks = await openSet()
-  await desks.desk('a').run('spawn keeper box --node b')
-  await desks.desk('b').run(`tell box keep '${'x'.repeat(900_000)}'`)
-  const { reply } = (await desks.desk('a').data('ask box kept')) as { reply: string }
+  await using consoles = await openSet()
+  await consoles.desk('a').run('spawn keeper box --node b')
+  await consoles.desk('b').run(`tell box keep '${'x'.repeat(900_000)}'`)
+  const { reply } = (await consoles.desk('a').data('ask box kept')) as { reply: string }
   expect(reply).toHaveLength(900_000)
 })
 
 test("shows and replays a remote actor's journal", async () => {
   const file = new URL('../../../scenarios/hello/account.ts', import.meta.url).pathname
-  await using desks = await openDesks(['a', 'b'], { load: [file] })
-  const a = desks.desk('a')
+  await using consoles = await openDesks(['a', 'b'], { load: [file] })
+  const a = consoles.desk('a')
   await a.run(`spawn account bank/ada 'Ada' --node b`, 'ask bank/ada deposit 5', 'ask bank/ada deposit 7')
   expect(await a.data('journal show bank/ada --from 2')).toMatchObject({ seq: 2, node: 'b' })
   expect(await a.data('replay bank/ada')).toMatchObject({ seq: 1, event: 'deposited', node: 'b' })
   expect(await a.run('state bank/ada --at 1')).toMatch(/balance: 5/)
-  expect(await desks.desk('b').run('state bank/ada --at 2')).toMatch(/balance: 12/)
+  expect(await consoles.desk('b').run('state bank/ada --at 2')).toMatch(/balance: 12/)
 })
 
 test('a move is made by the node in which the actor lives', async () => {
-  await using desks = await openSet()
-  expect(await desks.desk('a').run('move clicks 1')).toMatch(/^thread-unknown: /)
-  expect(await desks.desk('a').run('move clicks 0')).toBe('clicks is already in the main thread')
+  await using consoles = await openSet()
+  expect(await consoles.desk('a').run('move clicks 1')).toMatch(/^thread-unknown: /)
+  expect(await consoles.desk('a').run('move clicks 0')).toBe('clicks is already in the main thread')
 })
 
 test('fails when a node selected by name is unreachable', async () => {
-  await using desks = await openSet()
-  const { cluster } = desks
+  await using consoles = await openSet()
+  const { cluster } = consoles
   const heal = cluster.cutOff(['a'])
-  expect(await desks.desk('a').run('definitions --node b')).toMatch(
+  expect(await consoles.desk('a').run('definitions --node b')).toMatch(
     /^node-silent: .*timed out after 3000 ms$/,
   )
   heal()
@@ -173,26 +175,26 @@ test('fails when a node selected by name is unreachable', async () => {
 })
 
 test('tail follows another node, and all of them in the order of their times', async () => {
-  await using desks = await openSet()
-  const a = desks.desk('a')
-  const far = a.begin('tail --node b --for 2s')
-  const all = desks.desk('c').begin('tail --node all --kind failed --for 2s')
-  await desks.cluster.advance(100)
-  await desks.desk('b').run('tell clicks crash', 'tell own crash')
-  await desks.cluster.through(Promise.all([far, all]))
+  await using consoles = await openSet()
+  const a = consoles.desk('a')
+  const remote = a.begin('tail --node b --for 2s')
+  const all = consoles.desk('c').begin('tail --node all --kind failed --for 2s')
+  await consoles.cluster.advance(100)
+  await consoles.desk('b').run('tell clicks crash', 'tell own crash')
+  await consoles.cluster.through(Promise.all([remote, all]))
   expect(a.out.join('\n')).toMatch(/ b {2}failed +clicks {2}handler-failed[\s\S]* b {2}restarted +clicks/)
   expect(a.out.join('\n')).not.toContain('failed       own')
-  expect(desks.desk('c').out.join('\n')).toMatch(/ b {2}failed +clicks[\s\S]* a {2}failed +own/)
+  expect(consoles.desk('c').out.join('\n')).toMatch(/ b {2}failed +clicks[\s\S]* a {2}failed +own/)
 })
 
 test('traces a remote actor', async () => {
-  await using desks = await openSet()
-  const a = desks.desk('a')
+  await using consoles = await openSet()
+  const a = consoles.desk('a')
   const from = a.out.length
   const tracing = a.begin('trace clicks --count 2 --for 5s --json')
-  await desks.cluster.advance(100)
-  await desks.desk('c').run('tell clicks increment')
-  await desks.cluster.through(tracing)
+  await consoles.cluster.advance(100)
+  await consoles.desk('c').run('tell clicks increment')
+  await consoles.cluster.through(tracing)
   const answers = a.out.slice(from).map((text) => JSON.parse(text) as Answer)
   expect(answers.map(({ data }) => data)).toMatchObject([
     { kind: 'sent', node: 'b' },
@@ -202,45 +204,45 @@ test('traces a remote actor', async () => {
 })
 
 test('cancels a stream when its caller is lost, and continues when one source is lost', async () => {
-  await using desks = await openSet()
-  const { cluster } = desks
-  void desks.desk('c').begin('tail --node b')
-  const following = desks.desk('a').begin('tail --node all --for 20s')
+  await using consoles = await openSet()
+  const { cluster } = consoles
+  void consoles.desk('c').begin('tail --node b')
+  const following = consoles.desk('a').begin('tail --node all --for 20s')
   await cluster.advance(100)
   const { events } = cluster.node('b').node.runtime.host
   const before = roomFor(events)
-  desks.drop('c')
+  consoles.drop('c')
   cluster.kill('c')
   await cluster.until(() => cluster.node('b').cluster.facts.memberCount === 2)
   expect(roomFor(events)).toBe(before + 1)
   const outcome = await cluster.through(following)
   expect(outcome).toEqual({ code: 0 })
-  expect(desks.desk('a').out.join('\n')).toMatch(/node-lost +c/)
+  expect(consoles.desk('a').out.join('\n')).toMatch(/node-lost +c/)
 })
 
 test('a node of kind local cannot operate other nodes', async () => {
-  await using desks = await openDesks(['a', 'b'])
-  const { cluster } = desks
+  await using consoles = await openDesks(['a', 'b'])
+  const { cluster } = consoles
   await cluster.start('laptop', { kind: 'local' })
   await cluster.until(() => cluster.node('laptop').cluster.mayAct)
-  await desks.desk('a').run('spawn counter clicks')
-  const laptop = desks.desk('laptop')
+  await consoles.desk('a').run('spawn counter clicks')
+  const laptop = consoles.desk('laptop')
   expect(await laptop.run('kill clicks')).toMatch(/^call-forbidden: /)
   expect(await laptop.run('ls')).toMatch(/without node a: it refused with call-forbidden/)
   expect(await laptop.data('nodes')).toMatchObject({
     nodes: [{ name: 'a', link: 'up', isFrozen: null }, {}, {}],
   })
   expect(await laptop.run('drain a')).toMatch(/^proposal-forbidden: /)
-  expect(await desks.desk('a').data('cluster')).toMatchObject({
+  expect(await consoles.desk('a').data('cluster')).toMatchObject({
     role: 'leader',
     refused: { 'council-refused': 1, 'call-refused': expect.any(Number) },
   })
 })
 
 test('times out on a root that is waiting for its lost node', async () => {
-  await using desks = await openDesks(three)
-  const { cluster } = desks
-  const a = desks.desk('a')
+  await using consoles = await openDesks(three)
+  const { cluster } = consoles
+  const a = consoles.desk('a')
   await a.run('spawn counter clicks --node c --on-node-loss wait')
   cluster.kill('c')
   await cluster.until(() => cluster.node('a').cluster.facts.home('clicks')?.member === 0)

@@ -86,7 +86,7 @@ function programs(
 }
 
 /** Runs a program and returns the violations. */
-async function flawsOf(program: Program, counts: Map<string, number>): Promise<string[]> {
+async function problemsOf(program: Program, counts: Map<string, number>): Promise<string[]> {
   const scene = newScene()
   let frames = 0
   const { delaysMs, residentMax, threads } = program
@@ -102,17 +102,17 @@ async function flawsOf(program: Program, counts: Map<string, number>): Promise<s
   for (const step of program.steps) await take(node, scene, step, open)
   await node.advance(30_000)
   await Promise.all(open)
-  const flaws = [...judge(node, scene), ...leftovers(node)]
+  const problems = [...judge(node, scene), ...leftovers(node)]
   const isPeaceful = !program.steps.some(({ act }) => act === 'lose' || act === 'stop')
-  if (isPeaceful) flaws.push(...lost(scene).map((id) => `message ${id} is lost`))
+  if (isPeaceful) problems.push(...lost(scene).map((id) => `message ${id} is lost`))
   const { tally } = node.entityManager.register.get('scribe')!
   for (const [what, count] of Object.entries(tally)) counts.set(what, (counts.get(what) ?? 0) + count)
   try {
     await node[Symbol.asyncDispose]()
   } catch (error) {
-    flaws.push(`${String(error)} ${JSON.stringify((error as Fault).details)}`)
+    problems.push(`${String(error)} ${JSON.stringify((error as Fault).details)}`)
   }
-  return flaws
+  return problems
 }
 
 function living(node: TestNode): Runtime[] {
@@ -172,31 +172,31 @@ function lost({ history }: Scene): number[] {
 }
 
 function leftovers(node: TestNode): string[] {
-  const flaws: string[] = []
+  const problems: string[] = []
   const { register, waiting } = node.entityManager
-  if (register.resident !== 0) flaws.push(`${register.resident} are said to be awake`)
-  if (waiting.count !== 0) flaws.push(`${waiting.count} wait for room`)
+  if (register.resident !== 0) problems.push(`${register.resident} are said to be awake`)
+  if (waiting.count !== 0) problems.push(`${waiting.count} wait for room`)
   for (const { top, state } of node.coordinator?.directory.homes.entries() ?? [])
-    flaws.push(`"${top}" is ${state} for ever`)
+    problems.push(`"${top}" is ${state} for ever`)
   for (const [index, runtime] of living(node).entries()) {
     for (const cell of runtime.cells()) {
       const isThere = (cell.flags & (absent & ~settling)) === 0
-      flaws.push(`"${cell.path}" never slept in ${index}: ${cell.flags} ${String(isThere)}`)
+      problems.push(`"${cell.path}" never slept in ${index}: ${cell.flags} ${String(isThere)}`)
     }
     const { remoting: elsewhere } = runtime.host
     const roads = elsewhere as { held?: number; flushing?: number } | undefined
-    if ((roads?.held ?? 0) > 0) flaws.push(`${roads?.held} are held in ${index}`)
-    if ((roads?.flushing ?? 0) > 0) flaws.push(`${roads?.flushing} flushes are open in ${index}`)
-    flaws.push(...runtime.audit().differences)
+    if ((roads?.held ?? 0) > 0) problems.push(`${roads?.held} are held in ${index}`)
+    if ((roads?.flushing ?? 0) > 0) problems.push(`${roads?.flushing} flushes are open in ${index}`)
+    problems.push(...runtime.audit().differences)
   }
-  return flaws
+  return problems
 }
 
 async function check(arbitrary: fc.Arbitrary<Program>): Promise<Map<string, number>> {
   const counts = new Map<string, number>()
   await fc.assert(
     fc.asyncProperty(arbitrary, async (program) => {
-      expect(await flawsOf(program, counts)).toEqual([])
+      expect(await problemsOf(program, counts)).toEqual([])
     }),
     { numRuns: runs, seed },
   )

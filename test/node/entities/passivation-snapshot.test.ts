@@ -96,7 +96,7 @@ test('a forgotten entity stays deleted across passivations', async () => {
     const ada = node.entity(counter([]), 'ada', { idleMs })
     await ada.ask('forget')
     await node.advance(2 * idleMs)
-    for (let life = 0; life < 2; life++) {
+    for (let incarnation = 0; incarnation < 2; incarnation++) {
       expect(await ada.ask('sum')).toBe(0)
       await node.advance(2 * idleMs)
     }
@@ -112,7 +112,7 @@ test('retention keeps the previous snapshot and later events', async () => {
   {
     await using node = await startTestNode({ journal })
     const ada = node.entity(counter([], true), 'ada', { idleMs })
-    for (let life = 1; life <= 3; life++) {
+    for (let incarnation = 1; incarnation <= 3; incarnation++) {
       for (let by = 0; by < snapshotOnSleepMin; by++) await ada.ask('add', 1)
       await node.advance(2 * idleMs)
     }

@@ -73,8 +73,8 @@ test.each(reasons)('an entity with %s stays active, and the reason is counted', 
   make(ada, node)
   await node.advance(10_000)
   expect(isAwake(node, 'ada')).toBe(true)
-  const [ward] = node.entityManager.activations.lrus()
-  expect(ward?.kept.get(reason as never)).toBeGreaterThan(0)
+  const [lru] = node.entityManager.activations.lrus()
+  expect(lru?.kept.get(reason as never)).toBeGreaterThan(0)
   node.runtime.cellAt('clerk/ada')?.ref?.kill()
   ada.stop()
 })
@@ -129,8 +129,8 @@ test('stays active if persisting fails', async () => {
   await ada.ask('note', 1)
   await node.advance(5_000)
   expect(await ada.ask('count')).toBe(1)
-  const [ward] = node.entityManager.activations.lrus()
-  expect(ward?.kept.get('unsaved')).toBeGreaterThan(0)
+  const [lru] = node.entityManager.activations.lrus()
+  expect(lru?.kept.get('unsaved')).toBeGreaterThan(0)
 })
 
 test('passivates a thousand idle entities over several turns', async () => {

@@ -24,7 +24,7 @@ const idle: PassivationInput = {
   isUnsaved: false,
 }
 
-const flaws: readonly [Partial<PassivationInput>, string][] = [
+const problems: readonly [Partial<PassivationInput>, string][] = [
   [{ isBusy: true }, 'busy'],
   [{ hasMail: true }, 'mail'],
   [{ children: 1 }, 'children'],
@@ -40,12 +40,12 @@ test('a used, idle entity can be passivated', () => {
   expect(passivationBlocker(idle, false)).toBeUndefined()
 })
 
-test.each(flaws)('%j blocks passivation with %s', (facts, reason) => {
+test.each(problems)('%j blocks passivation with %s', (facts, reason) => {
   expect(passivationBlocker({ ...idle, ...facts }, false)).toBe(reason)
 })
 
 test('covers every blocker', () => {
-  expect(flaws.map(([, reason]) => reason).toSorted()).toEqual([...passivationBlockers].toSorted())
+  expect(problems.map(([, reason]) => reason).toSorted()).toEqual([...passivationBlockers].toSorted())
 })
 
 test('a fresh entity can be passivated after a long idle time', () => {

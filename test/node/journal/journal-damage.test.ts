@@ -48,7 +48,7 @@ describe('an index', () => {
     await filled(place)
     await place.disk.makeFolder('j/index')
     const rotten = (): Promise<never> =>
-      Promise.reject(new Fault('index-damaged', 'Cannot read: rotten', { hint: 'Mend.' }))
+      Promise.reject(new Fault('index-damaged', 'Cannot read: rotten', { hint: 'Repair it.' }))
     await expect(place.open(rotten)).rejects.toMatchObject({ code: 'index-damaged' })
     let tries = 0
     const journal = await place.open((folder) => (tries++ === 0 ? rotten() : place.tables.open(folder)))

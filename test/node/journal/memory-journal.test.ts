@@ -32,7 +32,7 @@ function code(expected: string, outcome: string = 'known'): unknown {
 }
 
 const torn = new Fault('journal-failed', 'Cannot keep it: the disk is gone', {
-  hint: 'Mend it.',
+  hint: 'Fix it.',
   outcome: 'unknown',
 })
 const busy = new Fault('journal-busy', 'Cannot keep it: too much waits', { hint: 'Wait.' })

@@ -35,7 +35,7 @@ test('a damaged replica reports epoch 0 and can be reset', async () => {
   let damaged = 0
   for (let seed = 1; seed <= 12; seed++) {
     const journal = await rotten(seed)
-    const desk = new ReplicationServer({
+    const harness = new ReplicationServer({
       journal,
       keyOf: () => 'ada',
       isRunning: () => false,
@@ -43,7 +43,7 @@ test('a damaged replica reports epoch 0 and can be reset', async () => {
       refused: () => undefined,
     })
     const answer = await during(
-      desk.handle(2, { type: 'open', number: 1, actors: [{ id: 'ada', epoch: 9 }] }),
+      harness.handle(2, { type: 'open', number: 1, actors: [{ id: 'ada', epoch: 9 }] }),
     )
     const [found] = answer?.type === 'opened' ? answer.found : []
     expect(found?.isOpen).toBe(true)

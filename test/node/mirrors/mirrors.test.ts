@@ -34,7 +34,7 @@ test('a mirror sets aside records that the primary lost', async () => {
   await nodes.persist(a, ada)
   const [owner, mirror] = [nodes.node(a), nodes.node(b)]
   const claim = await nodes.claim(a, ada)
-  const cause = { hint: 'Mend the disk.', outcome: 'unknown' } as const
+  const cause = { hint: 'Repair the disk.', outcome: 'unknown' } as const
   owner.disk.failNext(new Fault('journal-failed', 'Cannot keep it: the sync has failed', cause))
   const isAcked = nodes.append(a, ada, claim)
   await nodes.calm()
@@ -59,12 +59,12 @@ test('a mirror sets aside records that the primary lost', async () => {
 
 test.each([
   ['b', 'has all of it again'],
-  ['nobody', 'has only begun to copy it anew'],
+  ['nobody', 'has only begun to copy it again'],
 ])('a root whose replica was reset goes to %s if it %s', async (heir, how) => {
   const nodes = await begin()
   for (let count = 0; count < 3; count++) await nodes.persist(a, ada)
   const [owner, mirror] = [nodes.node(a), nodes.node(b)]
-  const cause = { hint: 'Mend the disk.', outcome: 'unknown' } as const
+  const cause = { hint: 'Repair the disk.', outcome: 'unknown' } as const
   const claim = await nodes.claim(a, ada)
   owner.disk.failNext(new Fault('journal-failed', 'Cannot keep it: the sync has failed', cause))
   nodes.append(a, ada, claim)

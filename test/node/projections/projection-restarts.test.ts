@@ -49,7 +49,7 @@ test('random appends, stops, crashes and failures of saves: in the end the state
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
       const fixture = new JournalFixture()
-      const life: Life = { node: fixture.node(), projection: undefined }
+      const life: Incarnation = { node: fixture.node(), projection: undefined }
       for (const one of steps) {
         if ('actor' in one) await append(fixture, `actor/${one.actor}`, one.events)
         else await take(fixture, life, one.do)
@@ -63,12 +63,12 @@ test('random appends, stops, crashes and failures of saves: in the end the state
   )
 })
 
-interface Life {
+interface Incarnation {
   node: Projections
   projection: Seen | undefined
 }
 
-async function take(fixture: JournalFixture, life: Life, what: string): Promise<void> {
+async function take(fixture: JournalFixture, life: Incarnation, what: string): Promise<void> {
   const { projection } = life
   if (what === 'turn') await fixture.clock.settle()
   if (what === 'wait') await fixture.clock.advance(saveMs)

@@ -125,11 +125,11 @@ test('rolls back and stops when a handler throws, and resumes there after a fix'
   expect(totals).toMatchObject({ status: 'failed', state: { sum: 3, seen: [1, 2] }, applied: 2 })
   await expect(totals.reached(99)).rejects.toBe(fault)
   expect(node.list).toEqual([totals])
-  const mended = await node.project({ name: 'totals', ...sums })
-  expect(mended).toMatchObject({ position: 1, applied: 2 })
-  await mended.reached()
-  expect(mended.state).toEqual({ sum: 6, seen: [1, 2, 0, 3] })
-  expect(node.list).toEqual([mended])
+  const repaired = await node.project({ name: 'totals', ...sums })
+  expect(repaired).toMatchObject({ position: 1, applied: 2 })
+  await repaired.reached()
+  expect(repaired.state).toEqual({ sum: 6, seen: [1, 2, 0, 3] })
+  expect(node.list).toEqual([repaired])
 })
 
 test('rolls back, skips and counts failed events with onError skip', async () => {
@@ -386,8 +386,8 @@ test.each([
   [{ version: 0 }],
   [{ saveEvents: 1.5 }],
   [{ saveMs: 3_600_001 }],
-])('a spec with %o is refused', async (flaw) => {
-  const spec = { name: 'totals', ...sums, ...flaw } as unknown as typeof sums & { name: string }
+])('a spec with %o is refused', async (problem) => {
+  const spec = { name: 'totals', ...sums, ...problem } as unknown as typeof sums & { name: string }
   await expect(new JournalFixture().node().project(spec)).rejects.toMatchObject({
     code: 'projection-invalid',
   })

@@ -11,7 +11,7 @@ import { threadStallMsDefault, threadStartMsMax } from '../../../node/threads/st
 import { SupervisionTree } from '../../../supervisors/tree.ts'
 import type { RunThread } from '../../../scenarios/testing/memory-threads.ts'
 
-const failed = new Fault('file-unloadable', 'Cannot load: no', { hint: 'Mend it.' })
+const failed = new Fault('file-unloadable', 'Cannot load: no', { hint: 'Fix it.' })
 
 class Camp {
   readonly clock: ManualClock = new ManualClock()

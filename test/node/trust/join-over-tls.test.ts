@@ -68,7 +68,7 @@ async function open(
   return (server.address() as AddressInfo).port
 }
 
-function desk(founder: Trust): (request: Uint8Array, socket: TLSSocket) => Promise<Uint8Array> {
+function harness(founder: Trust): (request: Uint8Array, socket: TLSSocket) => Promise<Uint8Array> {
   return async (request, socket) => {
     const caller = { source: socket.remoteAddress ?? '', binding: bindingOf(socket) }
     return (await founder.joinServer?.answer(request, caller)) ?? new Uint8Array(0)
@@ -97,7 +97,7 @@ async function founded(path = '/a'): Promise<{ room: TrustFixture; founder: Trus
 
 test('a node joins over TLS and authenticates with its new certificate', async () => {
   const { room: fixture, founder } = await founded()
-  const port = await open(founder, desk(founder))
+  const port = await open(founder, harness(founder))
   const { peer } = await joinCluster('/b', await fixture.token('/a'), {
     ...fixture.options,
     call: callTo(port),
@@ -129,7 +129,7 @@ test('a token is not shown to a server of another authority', async () => {
 
 test('a member that relays a request gets no certificate', async () => {
   const { room: fixture, founder } = await founded()
-  const port = await open(founder, desk(founder))
+  const port = await open(founder, harness(founder))
   const token = await fixture.token('/a')
   const between = await open(founder, async (request) => {
     const { binding: _other, ask } = await callTo(port)({

@@ -222,7 +222,7 @@ test('a node has no credentials before it joins', async () => {
   const fixture = new TrustFixture()
   await TrustFolder.make('/n', makeClusterId(), fixture.options)
   await expect(fixture.open('/n')).rejects.toThrow(code('trust-missing'))
-  const refuses = { ...fixture.options, call: () => Promise.reject(new Error('nobody there')) }
+  const refuses = { ...fixture.options, call: () => Promise.reject(new Error('unreachable')) }
   await expect(joinCluster('/n', 'troupe-join-1.AAAA', refuses)).rejects.toThrow(code('token-invalid'))
   await openGuard.check('/n', 'folder')
 })

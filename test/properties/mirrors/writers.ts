@@ -139,7 +139,7 @@ export class Writers {
         if (!all.has(line)) this.flaws.push(`"${path}" has lost "${line}", which was acknowledged`)
       for (const line of all)
         if (!this.#attempted.get(path)!.has(line))
-          this.flaws.push(`"${path}" has "${line}", which nobody wrote`)
+          this.flaws.push(`"${path}" has "${line}", which was never written`)
       for (const seen of this.#seen) {
         if (seen.path !== path) continue
         const lost = seen.lines.find((line, at) => lines[at] !== line)

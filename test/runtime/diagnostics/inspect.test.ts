@@ -23,7 +23,7 @@ const restless = defineActor('restless', {
 
 function view(node: TestNode, path: string): ActorView {
   const cell = node.runtime.cellAt(path)
-  if (cell === undefined) throw new Error(`nobody lives at ${path}`)
+  if (cell === undefined) throw new Error(`no actor at ${path}`)
   return describeCell(cell)
 }
 

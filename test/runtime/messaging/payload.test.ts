@@ -17,9 +17,9 @@ class Account {
 }
 const isRef = (value: unknown): boolean => value instanceof Ref
 
-function flawOf(value: unknown): string | undefined {
-  const flaw = findPayloadProblem(value, isRef)
-  return flaw && `${flaw.path} is ${flaw.what}`
+function problemOf(value: unknown): string | undefined {
+  const problem = findPayloadProblem(value, isRef)
+  return problem && `${problem.path} is ${problem.what}`
 }
 
 function nested(levels: number): unknown {
@@ -80,7 +80,7 @@ describe('serializable values', () => {
   ]
   for (const value of values) {
     test(inspect(value, { depth: 1, breakLength: Infinity, maxArrayLength: 3 }).slice(0, 60), () =>
-      expect(flawOf(value)).toBeUndefined(),
+      expect(problemOf(value)).toBeUndefined(),
     )
   }
 })
@@ -94,7 +94,7 @@ describe('unserializable values and their paths', () => {
   cycle['list'] = [1, { back: cycle['list'], top: cycle }]
   const selfMap = new Map<string, unknown>()
   selfMap.set('me', selfMap)
-  const cases: [value: unknown, flaw: string][] = [
+  const cases: [value: unknown, problem: string][] = [
     [() => 1, '$ is a function'],
     [Account, '$ is a function'],
     [{ items: [1, 2, 3, { name: () => 1 }] }, '$.items[3].name is a function'],
@@ -144,7 +144,7 @@ describe('unserializable values and their paths', () => {
     [{ a: { b: selfMap } }, '$.a.b.values()[0] is a cycle: it is $.a.b again'],
     [nested(payloadDepthMax + 1), `$${'[0]'.repeat(payloadDepthMax)} is nested deeper than 64 levels`],
     [[1, , 3], '$[2] is preceded by a hole in the list'],
-    [Array(3), '$ is a list with a hole at its end'],
+    [Array(3), '$ is a sparse array'],
     [Object.assign([1], { total: 1 }), '$[total] is a property of a list'],
     [new Map([[{ f: () => 1 }, 1]]), '$.keys()[0].f is a function'],
     [
@@ -159,18 +159,19 @@ describe('unserializable values and their paths', () => {
     [{ '\udc00': 1 }, String.raw`$["\u{dc00}"] is a name with half a character in it (a lone surrogate)`],
     [{ 'two words': { '<b>\n': () => 1 } }, String.raw`$["two words"]["<b>\n"] is a function`],
   ]
-  for (const [value, flaw] of cases) test(flaw.slice(0, 90), () => expect(flawOf(value)).toBe(flaw))
+  for (const [value, problem] of cases)
+    test(problem.slice(0, 90), () => expect(problemOf(value)).toBe(problem))
 
   test('reports the first of two problems', () => {
-    expect(flawOf({ a: [1, { b: () => 1 }], c: Symbol('x') })).toBe('$.a[1].b is a function')
+    expect(problemOf({ a: [1, { b: () => 1 }], c: Symbol('x') })).toBe('$.a[1].b is a function')
   })
 
   test('handles hidden or forged class names safely', () => {
     class Sneaky {}
     Object.defineProperty(Sneaky, 'name', { value: `\u001b[2J${'x'.repeat(1_000)}` })
-    expect(flawOf(new Sneaky())).toMatch(/^\$ is an instance of \\u\{001b\}\[2Jx{40,60}…$/)
+    expect(problemOf(new Sneaky())).toMatch(/^\$ is an instance of \\u\{001b\}\[2Jx{40,60}…$/)
     Object.defineProperty(Sneaky, 'name', { get: () => expect.fail('called') })
-    expect(flawOf(new Sneaky())).toBe('$ is an object with a prototype of its own')
+    expect(problemOf(new Sneaky())).toBe('$ is an object with a prototype of its own')
   })
 })
 
@@ -226,8 +227,8 @@ describe('hostile payloads', () => {
     const set = new Set([1])
     const fail = (): never => expect.fail('called')
     for (const one of [map, set]) Object.defineProperty(one, 'forEach', { value: fail })
-    expect(flawOf([map])).toBe('$[0] is a Map with properties of its own')
-    expect(flawOf([set])).toBe('$[0] is a Set with properties of its own')
+    expect(problemOf([map])).toBe('$[0] is a Map with properties of its own')
+    expect(problemOf([set])).toBe('$[0] is a Set with properties of its own')
   })
 
   test('more than a million values are too many, however they are packed', () => {

@@ -24,7 +24,7 @@ class Money {
 const cyclic: { self?: unknown } = {}
 cyclic.self = { again: cyclic }
 
-const flaws: readonly (readonly [payload: unknown, said: string])[] = [
+const problems: readonly (readonly [payload: unknown, said: string])[] = [
   [() => 1, '$ is a function'],
   [{ a: [1, { b: () => 1 }] }, '$.a[1].b is a function'],
   [{ money: new Money() }, '$.money is an instance of Money'],
@@ -33,7 +33,7 @@ const flaws: readonly (readonly [payload: unknown, said: string])[] = [
   [{ later: Promise.resolve() }, '$.later is a promise'],
 ]
 
-describe.each(flaws)('the payload %o', (payload, said) => {
+describe.each(problems)('the payload %o', (payload, said) => {
   test('is refused by tell, ask and offer, naming the place, and nothing is sent', async () => {
     await using node = await startTestNode()
     const ref: Ref = await node.spawn(keeper, 'k')

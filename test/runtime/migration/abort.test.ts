@@ -58,32 +58,32 @@ describe('refused before anything is paused', () => {
     await ref.ask('spawn', 'audit')
     const audit = carrier.cell('bank/ada/audit')
     const child = carrier.a.runtime.find('bank/ada/audit')
-    const flaw = async (): Promise<string | undefined> => {
+    const problem = async (): Promise<string | undefined> => {
       await carrier.clock.settle()
       const fault = findCaptureFault(carrier.cell('bank/ada'))
       expect([fault?.code ?? 'state-unmovable', audit.flags & paused]).toEqual(['state-unmovable', 0])
       return fault?.message
     }
-    expect(await flaw()).toBe(undefined)
+    expect(await problem()).toBe(undefined)
     child?.tell('hold', new Socket())
-    expect(await flaw()).toBe(
+    expect(await problem()).toBe(
       'Cannot move "bank/ada": $.state.socket of "bank/ada/audit" is an instance of Socket',
     )
     child?.tell('hold', undefined)
     child?.tell('after', [1, () => 2])
-    expect(await flaw()).toBe(
+    expect(await problem()).toBe(
       'Cannot move "bank/ada": $.timers["k"].payload[1] of "bank/ada/audit" is a function',
     )
     await carrier.clock.advance(10)
     child?.tell('hold', undefined)
     child?.tell('aside', Symbol('s'))
-    expect(await flaw()).toBe('Cannot move "bank/ada": $.stash[0].payload of "bank/ada/audit" is a symbol')
+    expect(await problem()).toBe('Cannot move "bank/ada": $.stash[0].payload of "bank/ada/audit" is a symbol')
     audit.extras.stash = undefined
     audit.handled++
     audit.flags |= suspended
     child?.tell('hold', 1)
     child?.tell('hold', { deep: Promise.resolve() })
-    expect(await flaw()).toBe(
+    expect(await problem()).toBe(
       'Cannot move "bank/ada": $.mailbox[1].payload.deep of "bank/ada/audit" is a promise',
     )
     audit.unblock(suspended)

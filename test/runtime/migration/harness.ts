@@ -81,7 +81,7 @@ export class MigrationHarness {
 
   cell(path: string): Cell {
     const cell = this.a.runtime.cellAt(path) ?? this.b.runtime.cellAt(path)
-    if (cell === undefined) throw new Error(`nobody lives at ${path}`)
+    if (cell === undefined) throw new Error(`no actor at ${path}`)
     return cell
   }
 

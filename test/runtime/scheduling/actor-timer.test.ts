@@ -33,7 +33,7 @@ const clockmaker = defineActor('clockmaker', {
       self.state.seen.push('slow')
     },
     fail() {
-      throw new Fault('clock-broken', 'Cannot ring: it is broken', { hint: 'Mend it.' })
+      throw new Fault('clock-broken', 'Cannot ring: it is broken', { hint: 'Fix it.' })
     },
     crash() {
       throw new Error('broken')

@@ -9,8 +9,8 @@ import { EmulatedLink } from '../../../scenarios/chaos/hosts/emulated-link.ts'
 import type { NetworkConditions } from '../../../scenarios/chaos/hosts/emulated-link.ts'
 
 /** Arrival times of 1,000 packets sent 1 ms apart. */
-function arrivals(weather: NetworkConditions): number[][] {
-  const link = new EmulatedLink(weather, seededRandom('weather'))
+function arrivals(conditions: NetworkConditions): number[][] {
+  const link = new EmulatedLink(conditions, seededRandom('weather'))
   return Array.from({ length: 1_000 }, (_, atMs) => link.arrivals(atMs, 1_000).map((ms) => ms - atMs))
 }
 

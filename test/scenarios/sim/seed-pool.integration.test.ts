@@ -7,14 +7,14 @@ test('workers run each seed once, with the same result as the main thread', asyn
   const of = { wishes: { troubleMs: 2_000 } }
   const seeds = [1, 2, 3]
   const digests = new Map<unknown, string>()
-  await using crew = new SeedPool(of, 2)
-  await crew.run(seeds, ({ plan, digest }) => digests.set(plan.seed, digest))
+  await using pool = new SeedPool(of, 2)
+  await pool.run(seeds, ({ plan, digest }) => digests.set(plan.seed, digest))
   const here: [number, string][] = []
   for (const seed of seeds) here.push([seed, (await runSeed(seed, of)).digest])
   expect([...digests].toSorted()).toEqual(here)
 })
 
 test('rejects if a worker fails', async () => {
-  await using crew = new SeedPool({ wishes: { nodes: 7 as unknown as string[] } }, 1)
-  await expect(crew.run([1], () => undefined)).rejects.toThrow('random integer')
+  await using pool = new SeedPool({ wishes: { nodes: 7 as unknown as string[] } }, 1)
+  await expect(pool.run([1], () => undefined)).rejects.toThrow('random integer')
 })

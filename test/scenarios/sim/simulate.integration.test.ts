@@ -8,7 +8,7 @@ import type { Arena, Simulated, SimulateOptions } from '../../../scenarios/testi
 
 const quick = { seeds: 2, troubleMs: 1_000, nodes: ['a', 'b', 'c'], threads: 0, kinds: [] }
 
-async function flawsOf(play: (arena: Arena) => Promise<void>): Promise<readonly string[]> {
+async function problemsOf(play: (arena: Arena) => Promise<void>): Promise<readonly string[]> {
   const { flaws } = await simulate(() => ({ load: [], play }), { ...quick, from: 7, seeds: 1 })
   return flaws
 }
@@ -21,7 +21,7 @@ test('reports violations with their seeds', async () => {
 })
 
 test('reports an exception in a story as a violation', async () => {
-  expect((await flawsOf(async () => Promise.reject(new TypeError('no tea'))))[0]).toContain('no tea')
+  expect((await problemsOf(async () => Promise.reject(new TypeError('no tea'))))[0]).toContain('no tea')
 })
 
 /** The first seed has three faults and fails because of the second. */

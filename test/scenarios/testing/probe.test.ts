@@ -63,7 +63,7 @@ test('a message that does not come in time is missing, and the time has passed',
   ;(await node.spawn(reporter)).tell('later', { to: probe.ref, ms: 51 })
   const fault = await faultOf(probe.expectMessage('value', 51, { withinMs: 50 }))
   expect(fault.code).toBe('message-missing')
-  expect(fault.message).toBe('Cannot find "value" with 51 at "local/probe$1": none came within 50 ms')
+  expect(fault.message).toBe('Cannot find "value" with 51 at "local/probe$1": none arrived within 50 ms')
   expect(node.clock.now()).toBe(50)
   await probe.expectMessage('value', 51, { withinMs: 1 })
 })

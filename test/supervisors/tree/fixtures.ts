@@ -106,7 +106,7 @@ export function gate(name: string): PromiseWithResolvers<void> {
 /** The ref at a path; the actor must exist. */
 export function at(node: Node, path: string): Ref {
   const ref = node.find(path)
-  if (ref === undefined) throw new Error(`nobody lives at ${path}`)
+  if (ref === undefined) throw new Error(`no actor at ${path}`)
   return ref
 }
 

@@ -160,11 +160,11 @@ describe.each(kinds)('a $kind', ({ Trip }) => {
 test.each([
   ['nothing', []],
   ['flags alone', [0]],
-  ['flags that nobody knows', [2, 0x90]],
+  ['unknown flags', [2, 0x90]],
   ['what is no list', [0, 1]],
   ['bytes after the end', [0, 0x90, 0x90]],
   ['an attachment that is not there', [0, 0x91, 0xd4, 0x54, 0, 0x92, 16, 0x93, 0, 0, 1]],
-  ['a tag that nobody knows', [0, 0x91, 0xd4, 0x54, 0, 0x92, 15, 0xc0]],
+  ['an unknown tag', [0, 0x91, 0xd4, 0x54, 0, 0x92, 15, 0xc0]],
   ['a map with a key too many', [0, 0x91, 0xd4, 0x54, 0, 0x92, 1, 0x91, 0xc0]],
   ['a date that is no number', [0, 0x91, 0xd4, 0x54, 0, 0x92, 3, 0xc0]],
   ['a bigint that is no number', [0, 0x91, 0xd4, 0x54, 0, 0x92, 4, 0xa1, 0x78]],

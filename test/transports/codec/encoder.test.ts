@@ -108,7 +108,7 @@ describe('reports the path of an invalid value', () => {
     [['\uD800'], '$[0] is a string with half a character in it (a lone surrogate)'],
     [{ '\uDC00': 1 }, 'is a name with half a character in it (a lone surrogate)'],
     [[, 1], '$[1] is preceded by a hole in the list'],
-    [Object.assign([1], { length: 2 }), '$ is a list with a hole at its end'],
+    [Object.assign([1], { length: 2 }), '$ is a sparse array'],
     [{ list: [{ 'odd key': detached }] }, '$.list[0]["odd key"] is binary data with a detached buffer'],
     [
       [Object.defineProperty(new Uint8Array(1), 'byteLength', { value: 1e9 })],

@@ -69,13 +69,13 @@ describe.each([
   test('round-trips any value or rejects it at the same path as strict mode', () => {
     fc.assert(
       fc.property(anything, (payload) => {
-        const flaw = findPayloadProblem(payload, noRefs)
+        const problem = findPayloadProblem(payload, noRefs)
         try {
           expect(send(trip, payload)).toEqual([payload])
-          expect(flaw).toBeUndefined()
+          expect(problem).toBeUndefined()
         } catch (fault) {
           if (!Fault.is(fault)) throw fault
-          expect(fault.message).toBe(`Cannot ${attempt}: ${flaw?.path} is ${flaw?.what}`)
+          expect(fault.message).toBe(`Cannot ${attempt}: ${problem?.path} is ${problem?.what}`)
         }
       }),
       { numRuns: 2_000 },

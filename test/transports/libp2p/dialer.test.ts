@@ -98,27 +98,31 @@ test('cancels a dial to an unresponsive port', async () => {
 
 test('addresses are tried in their order until one answers', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far, gone] = [await network.node(), await network.node(), await network.node()]
+  const [near, remote, gone] = [await network.node(), await network.node(), await network.node()]
   const dead = gone.address.split('/p2p/')[0]!
   await gone.transport.close()
-  const target = { peer: far.transport.peer, addresses: [dead, far.address] }
+  const target = { peer: remote.transport.peer, addresses: [dead, remote.address] }
   const stream = await near.transport.dial(target, 'main', never())
-  expect([stream.peer, stream.address]).toEqual([far.transport.peer, far.address])
+  expect([stream.peer, stream.address]).toEqual([remote.transport.peer, remote.address])
 })
 
 test('a dial without a peer id reports the peer it reached', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
-  const stream = await near.transport.dial({ addresses: [far.address.split('/p2p/')[0]!] }, 'main', never())
-  expect(stream.peer).toBe(far.transport.peer)
+  const [near, remote] = [await network.node(), await network.node()]
+  const stream = await near.transport.dial(
+    { addresses: [remote.address.split('/p2p/')[0]!] },
+    'main',
+    never(),
+  )
+  expect(stream.peer).toBe(remote.transport.peer)
 })
 
 test('reports an unexpected peer id as peer-refused', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far, third] = [await network.node(), await network.node(), await network.node()]
-  const target = { peer: third.transport.peer, addresses: [far.address.split('/p2p/')[0]!] }
+  const [near, remote, third] = [await network.node(), await network.node(), await network.node()]
+  const target = { peer: third.transport.peer, addresses: [remote.address.split('/p2p/')[0]!] }
   await expect(near.transport.dial(target, 'main', never())).rejects.toMatchObject({ code: 'peer-refused' })
-  const named = { peer: third.transport.peer, addresses: [far.address] }
+  const named = { peer: third.transport.peer, addresses: [remote.address] }
   await expect(near.transport.dial(named, 'main', never())).rejects.toMatchObject({
     code: 'address-unusable',
   })
@@ -157,9 +161,9 @@ test('two nodes that dial each other at once have two streams, and both carry by
 
 test('each stream has a connection of its own, which ends with it', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
-  const [main, farMain] = await network.pair(near, far, 'main')
-  const [bulk, farBulk] = await network.pair(near, far, 'bulk')
+  const [near, remote] = [await network.node(), await network.node()]
+  const [main, farMain] = await network.pair(near, remote, 'main')
+  const [bulk, farBulk] = await network.pair(near, remote, 'bulk')
   expect(farMain.address).not.toBe(farBulk.address)
   const ears = [main, farMain].map((stream) => new StreamRecorder(stream))
   main.abort(new Error('gone'))
@@ -172,8 +176,8 @@ test('each stream has a connection of its own, which ends with it', async () => 
 
 test('closing a transport closes its streams gracefully on both sides', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
-  const ears = (await network.pair(near, far)).map((stream) => new StreamRecorder(stream))
+  const [near, remote] = [await network.node(), await network.node()]
+  const ears = (await network.pair(near, remote)).map((stream) => new StreamRecorder(stream))
   ears[0]!.stream.write(new Uint8Array(100_000))
   await near.transport.close()
   expect(await Promise.all(ears.map(async ({ closing }) => await closing))).toEqual([undefined, undefined])
@@ -182,10 +186,10 @@ test('closing a transport closes its streams gracefully on both sides', async ()
 
 test('a stream whose process is gone ends with a fault', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
-  const [stream] = await network.pair(near, far)
+  const [near, remote] = [await network.node(), await network.node()]
+  const [stream] = await network.pair(near, remote)
   const ear = new StreamRecorder(stream)
-  far.credentials.banned.add(near.transport.peer)
-  far.credentials.change()
+  remote.credentials.banned.add(near.transport.peer)
+  remote.credentials.change()
   expect(await ear.closing).toMatchObject({ code: 'stream-broken' })
 })

@@ -255,8 +255,8 @@ const hopless: readonly (readonly [what: string, bytes: readonly number[]])[] = 
   ['no length', [0]],
   ['a field that is longer than the message', [4, 0x12, 0xff, 0xff, 3]],
   ['a type that there is none', [2, 0x08, 99]],
-  ['nobody to reach', [2, 0x08, 1]],
-  ['somebody to reach who is no peer', [8, 0x08, 1, 0x12, 4, 0x0a, 2, 0xff, 0xff]],
+  ['no target', [2, 0x08, 1]],
+  ['a target that is not a peer id', [8, 0x08, 1, 0x12, 4, 0x0a, 2, 0xff, 0xff]],
   ['garbage', Array.from({ length: 200 }, (_, index) => (index * 89 + 40) % 256)],
 ]
 

@@ -35,12 +35,12 @@ test('exchanges a request and response with the same channel binding at both end
   ])
   expect(asker.binding).toHaveLength(32)
   expect(asker.binding).toEqual(guest.binding)
-  const [near, far] = [new StreamRecorder(asker), new StreamRecorder(guest)]
+  const [near, remote] = [new StreamRecorder(asker), new StreamRecorder(guest)]
   await near.write(patternOf(20_000))
-  await far.untilBytes(20_000)
+  await remote.untilBytes(20_000)
   guest.write(patternOf(60_000, 1))
   guest.close()
-  expect(await Promise.all([near.closing, far.closing])).toEqual([undefined, undefined])
+  expect(await Promise.all([near.closing, remote.closing])).toEqual([undefined, undefined])
   expect(near.bytes).toEqual(patternOf(60_000, 1))
 })
 
@@ -142,7 +142,7 @@ test('closes a join stream after its timeout', async () => {
 
 test('a member opens its join stream through libp2p', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
-  const [asked, taken] = await network.pair(near, far, 'foyer')
+  const [near, remote] = [await network.node(), await network.node()]
+  const [asked, taken] = await network.pair(near, remote, 'foyer')
   expect([asked.purpose, taken.purpose, taken.peer]).toEqual(['foyer', 'foyer', near.transport.peer])
 })

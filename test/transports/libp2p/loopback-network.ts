@@ -165,10 +165,10 @@ export class LoopbackNetwork implements AsyncDisposable {
   /** Two ends of a stream of one purpose. */
   async pair(
     near: TestNode,
-    far: TestNode,
+    remote: TestNode,
     purpose: PeerStream['purpose'] = 'main',
   ): Promise<[PeerStream, PeerStream]> {
-    const [dialled, taken] = await Promise.all([near.dial(far, purpose), far.next()])
+    const [dialled, taken] = await Promise.all([near.dial(remote, purpose), remote.next()])
     return [dialled, taken]
   }
 

@@ -14,14 +14,14 @@ test('discovers reachable addresses of nodes in the same cluster only', async ()
   const other = new TestAuthority('other')
   const found = (): void => {}
   await network.node({ found, credentials: new TestCredentials(other, { cluster: 'ponmlkjihgfedcba' }) })
-  const far = await network.node({ found })
+  const remote = await network.node({ found })
   const near = await network.node({
     found: (peer, addresses) => {
       heard.push({ peer, addresses })
-      if (peer === far.transport.peer) first.resolve({ peer, addresses })
+      if (peer === remote.transport.peer) first.resolve({ peer, addresses })
     },
   })
   const stream = await near.transport.dial(await first.promise, 'main', never())
-  expect(stream.peer).toBe(far.transport.peer)
-  expect(new Set(heard.map(({ peer }) => peer))).toEqual(new Set([far.transport.peer]))
+  expect(stream.peer).toBe(remote.transport.peer)
+  expect(new Set(heard.map(({ peer }) => peer))).toEqual(new Set([remote.transport.peer]))
 })

@@ -6,13 +6,13 @@ import type { TestNode } from './loopback-network.ts'
 
 let town: LoopbackNetwork
 let near: TestNode
-let far: TestNode
+let remote: TestNode
 let local: TestNode
 
 beforeAll(async () => {
   town = new LoopbackNetwork()
   near = await town.node()
-  far = await town.node()
+  remote = await town.node()
   const relay = await town.node({ isRelay: true })
   local = await town.node({ listen: [], relays: [relay.address] })
 })
@@ -22,11 +22,11 @@ afterAll(async () => {
 })
 
 describe('direct', () => {
-  peerStreamContract(async () => await town.pair(near, far))
+  peerStreamContract(async () => await town.pair(near, remote))
 })
 
 describe('on a connection for bulk', () => {
-  peerStreamContract(async () => await town.pair(far, near, 'bulk'))
+  peerStreamContract(async () => await town.pair(remote, near, 'bulk'))
 })
 
 describe('through a relay', () => {

@@ -14,13 +14,13 @@ const clock = new SystemClock()
 const random = seededRandom('sessions')
 let town: LoopbackNetwork
 let near: TestNode
-let far: TestNode
+let remote: TestNode
 let count = 0
 
 beforeAll(async () => {
   town = new LoopbackNetwork()
   near = await town.node()
-  far = await town.node()
+  remote = await town.node()
 })
 
 afterAll(async () => {
@@ -36,16 +36,16 @@ function connect(): [Wire, Wire] {
     ...ends,
     random: random.fork(`${id} one`),
     self: near.transport.peer,
-    peer: far.transport.peer,
+    peer: remote.transport.peer,
   })
   const other = new Session({
     ...ends,
     random: random.fork(`${id} other`),
-    self: far.transport.peer,
+    self: remote.transport.peer,
     peer: near.transport.peer,
   })
   const reception = new SessionAcceptor({ clock, welcome: () => other })
-  void town.pair(near, far).then(([dialled, accepted]) => {
+  void town.pair(near, remote).then(([dialled, accepted]) => {
     reception.accept(accepted)
     one.join(dialled)
     // A session cut before it has a stream cannot notify its peer, so the fixture does.

@@ -97,10 +97,10 @@ test('rejects a client without a certificate as a member, even if joining is ena
 
 test('the wire shows one group, one signature scheme, one cipher and no resumption', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
+  const [near, remote] = [await network.node(), await network.node()]
   const seen: Record<'client' | 'server', Uint8Array[]> = { client: [], server: [] }
   const proxy = createServer((client) => {
-    const server = connect(portOf(far), '127.0.0.1')
+    const server = connect(portOf(remote), '127.0.0.1')
     client.on('data', (bytes: Uint8Array) => seen.client.push(bytes)).on('error', () => {})
     server.on('data', (bytes: Uint8Array) => seen.server.push(bytes)).on('error', () => {})
     client.pipe(server).pipe(client)
@@ -108,7 +108,7 @@ test('the wire shows one group, one signature scheme, one cipher and no resumpti
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
   const address = `/ip4/127.0.0.1/tcp/${(proxy.address() as AddressInfo).port}`
   const stream = await near.transport.dial(
-    { peer: far.transport.peer, addresses: [address] },
+    { peer: remote.transport.peer, addresses: [address] },
     'main',
     never(),
   )
@@ -129,8 +129,8 @@ test('the wire shows one group, one signature scheme, one cipher and no resumpti
 
 test('certificates and authorities change under traffic, and no stream is dropped', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
-  const [writer, reader] = (await network.pair(near, far)).map((stream) => new StreamRecorder(stream)) as [
+  const [near, remote] = [await network.node(), await network.node()]
+  const [writer, reader] = (await network.pair(near, remote)).map((stream) => new StreamRecorder(stream)) as [
     StreamRecorder,
     StreamRecorder,
   ]
@@ -143,21 +143,21 @@ test('certificates and authorities change under traffic, and no stream is droppe
   }
   await talk()
   // Trust both CAs, switch to certificates from the new one, then drop the old one.
-  for (const { credentials } of [near, far]) credentials.change({ ...credentials.current, roots })
+  for (const { credentials } of [near, remote]) credentials.change({ ...credentials.current, roots })
   await talk()
-  for (const { credentials } of [near, far]) {
+  for (const { credentials } of [near, remote]) {
     credentials.change(next.certify(credentials.identity, { roots }))
     await talk()
-    const [, again] = await network.pair(near, far)
+    const [, again] = await network.pair(near, remote)
     expect(again.peer).toBe(near.transport.peer)
   }
-  for (const { credentials } of [near, far])
+  for (const { credentials } of [near, remote])
     credentials.change({ ...credentials.current, roots: [next.root] })
   await talk()
   const late = await network.node()
-  await expect(late.dial(far)).rejects.toMatchObject({ code: 'peer-refused' })
-  const [, fresh] = await network.pair(far, near)
-  expect(fresh.peer).toBe(far.transport.peer)
+  await expect(late.dial(remote)).rejects.toMatchObject({ code: 'peer-refused' })
+  const [, fresh] = await network.pair(remote, near)
+  expect(fresh.peer).toBe(remote.transport.peer)
   await talk()
   expect(reader.isOver).toBe(false)
 })
@@ -166,24 +166,24 @@ test('reports unusable credentials and keeps the previous ones', async () => {
   await using network = new LoopbackNetwork()
   const told: Error[] = []
   const near = await network.node({ untrusted: (error) => told.push(error) })
-  const far = await network.node()
+  const remote = await network.node()
   near.credentials.change({ ...near.credentials.current, key: 'no key' })
   expect(told).toHaveLength(1)
-  const [, taken] = await network.pair(near, far)
-  const [, back] = await network.pair(far, near)
-  expect([taken.peer, back.peer]).toEqual([near.transport.peer, far.transport.peer])
+  const [, taken] = await network.pair(near, remote)
+  const [, back] = await network.pair(remote, near)
+  expect([taken.peer, back.peer]).toEqual([near.transport.peer, remote.transport.peer])
 })
 
 test('closes a stream when the peer certificate expires', async () => {
   await using network = new LoopbackNetwork()
-  const far = await network.node()
+  const remote = await network.node()
   const endsMs = Math.ceil(Date.now() / 1_000) * 1_000 + 2_000
   const brief = await network.node({ credentials: new TestCredentials(network.authority, { endsMs }) })
-  const [, taken] = await network.pair(brief, far)
-  expect(far.transport.certificateEndsMs(taken)).toBe(endsMs)
+  const [, taken] = await network.pair(brief, remote)
+  expect(remote.transport.certificateEndsMs(taken)).toBe(endsMs)
   expect(await new StreamRecorder(taken).closing).toMatchObject({ code: 'stream-broken' })
   expect(Date.now()).toBeGreaterThanOrEqual(endsMs)
-  expect(far.transport.refusals.get('certificate-dropped')).toBe(1)
+  expect(remote.transport.refusals.get('certificate-dropped')).toBe(1)
 })
 
 test('revocation closes relayed streams', async () => {
@@ -201,14 +201,14 @@ test('revocation closes relayed streams', async () => {
 
 test('revocation closes connections immediately and blocks new ones', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far, other] = [await network.node(), await network.node(), await network.node()]
-  const ears = (await network.pair(near, far)).map((stream) => new StreamRecorder(stream))
-  const [kept] = await network.pair(other, far)
-  far.credentials.banned.add(near.transport.peer)
-  far.credentials.change()
+  const [near, remote, other] = [await network.node(), await network.node(), await network.node()]
+  const ears = (await network.pair(near, remote)).map((stream) => new StreamRecorder(stream))
+  const [kept] = await network.pair(other, remote)
+  remote.credentials.banned.add(near.transport.peer)
+  remote.credentials.change()
   for (const { closing } of ears) expect(await closing).toBeInstanceOf(Error)
-  expect(far.transport.refusals.get('certificate-dropped')).toBe(1)
-  await expect(near.dial(far)).rejects.toMatchObject({ code: 'peer-refused' })
+  expect(remote.transport.refusals.get('certificate-dropped')).toBe(1)
+  await expect(near.dial(remote)).rejects.toMatchObject({ code: 'peer-refused' })
   await new StreamRecorder(kept).write(Uint8Array.of(1))
 })
 

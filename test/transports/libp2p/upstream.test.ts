@@ -33,8 +33,8 @@ class BareStream extends AbstractMessageStream {
 }
 
 async function mains(network: LoopbackNetwork): Promise<[StreamRecorder, StreamRecorder]> {
-  const [near, far] = [await network.node(), await network.node()]
-  return (await network.pair(near, far)).map((stream) => new StreamRecorder(stream)) as [
+  const [near, remote] = [await network.node(), await network.node()]
+  return (await network.pair(near, remote)).map((stream) => new StreamRecorder(stream)) as [
     StreamRecorder,
     StreamRecorder,
   ]
@@ -54,13 +54,13 @@ test('upstream: a stream whose sink takes a part of a million buffers throws', (
 
 test('delivers 200,000 small buffers queued behind the window', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = await mains(network)
+  const [near, remote] = await mains(network)
   const count = 200_000
   for (let index = 0; index < count; index++)
     near.stream.write(Uint8Array.of(index & 255, (index >>> 8) & 255, 7))
   expect(near.stream.queuedBytes).toBeGreaterThan(handedBytesMax)
-  await far.untilBytes(count * 3)
-  const bytes = far.bytes
+  await remote.untilBytes(count * 3)
+  const bytes = remote.bytes
   expect(
     bytes.every(
       (byte, at) => byte === [Math.floor(at / 3) & 255, (Math.floor(at / 3) >>> 8) & 255, 7][at % 3],
@@ -89,8 +89,8 @@ test('upstream: onDrain reuses its promise, so a second wait returns immediately
 
 test('a continuous writer gets every drain event and has a bounded queue', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = await mains(network)
-  far.keeps = false
+  const [near, remote] = await mains(network)
+  remote.keeps = false
   const slab = patternOf(65_536)
   let most = 0
   for (let round = 0; round < 200; round++) {
@@ -98,16 +98,16 @@ test('a continuous writer gets every drain event and has a bounded queue', async
     most = Math.max(most, near.stream.queuedBytes)
     await near.untilDrained()
   }
-  await far.untilBytes(200 * 4 * 65_536)
+  await remote.untilBytes(200 * 4 * 65_536)
   expect(most).toBeLessThanOrEqual(4 * 65_536)
 })
 
 test('eight streams that write at once to one peer have bounded queues, whatever drains', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
+  const [near, remote] = [await network.node(), await network.node()]
   const pairs: [StreamRecorder, StreamRecorder][] = []
   for (let count = 0; count < 8; count++) {
-    const [one, other] = await network.pair(near, far)
+    const [one, other] = await network.pair(near, remote)
     pairs.push([new StreamRecorder(one), new StreamRecorder(other)])
   }
   const slab = patternOf(65_536)
@@ -129,10 +129,10 @@ test('eight concurrent relayed streams share one relay connection and arrive int
   await using network = new LoopbackNetwork()
   const relay = await network.node({ isRelay: true })
   const local = await network.node({ listen: [], relays: [relay.address] })
-  const far: TestNode = await network.node()
+  const remote: TestNode = await network.node()
   const pairs: [StreamRecorder, StreamRecorder][] = []
   for (let count = 0; count < 8; count++) {
-    const [one, other] = await network.pair(far, local)
+    const [one, other] = await network.pair(remote, local)
     pairs.push([new StreamRecorder(one), new StreamRecorder(other)])
   }
   const slab = patternOf(65_536)
@@ -152,8 +152,8 @@ test('eight concurrent relayed streams share one relay connection and arrive int
 
 test('a stream without a listener faults at its read buffer limit', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
-  const [writer, silent] = await network.pair(near, far)
+  const [near, remote] = [await network.node(), await network.node()]
+  const [writer, silent] = await network.pair(near, remote)
   const ear = new StreamRecorder(writer)
   const slab = patternOf(65_536)
   let written = 0
@@ -169,8 +169,8 @@ test('a stream without a listener faults at its read buffer limit', async () => 
 
 test('a stream without a listener is not reset below its limit', async () => {
   await using network = new LoopbackNetwork()
-  const [near, far] = [await network.node(), await network.node()]
-  const [writer, silent] = await network.pair(near, far)
+  const [near, remote] = [await network.node(), await network.node()]
+  const [writer, silent] = await network.pair(near, remote)
   const ear = new StreamRecorder(writer)
   const bytes = unreadBytesMax - 65_536
   for (let at = 0; at < bytes; at += 65_536) await ear.write(patternOf(65_536))

@@ -46,25 +46,28 @@ const never = new AbortController().signal
 async function pairOn(network: MemoryNetwork, clock: ManualClock): Promise<[StreamRecorder, StreamRecorder]> {
   const connecting = connected(network)
   await clock.advance(1_000)
-  const [near, far] = await connecting
-  return [new StreamRecorder(near), new StreamRecorder(far)]
+  const [near, remote] = await connecting
+  return [new StreamRecorder(near), new StreamRecorder(remote)]
 }
 
 test('bytes come after the latency, in pieces, and never overtake each other', async () => {
   const clock = new ManualClock()
-  const [near, far] = await pairOn(networkOf(clock, { latencyMs: 10, jitterMs: 5, pieceBytesMax: 1 }), clock)
+  const [near, remote] = await pairOn(
+    networkOf(clock, { latencyMs: 10, jitterMs: 5, pieceBytesMax: 1 }),
+    clock,
+  )
   const pieces: number[] = []
-  const take = far.data.bind(far)
-  far.data = (bytes) => {
+  const take = remote.data.bind(remote)
+  remote.data = (bytes) => {
     pieces.push(bytes.byteLength)
     take(bytes)
   }
   near.stream.write(patternOf(100))
   near.stream.write(patternOf(100, 1))
   await clock.advance(9.9)
-  expect(far.byteCount).toBe(0)
+  expect(remote.byteCount).toBe(0)
   await clock.advance(5.1)
-  expect(far.bytes).toEqual(Uint8Array.from([...patternOf(100), ...patternOf(100, 1)]))
+  expect(remote.bytes).toEqual(Uint8Array.from([...patternOf(100), ...patternOf(100, 1)]))
   expect(pieces).toEqual(Array(200).fill(1))
 })
 
@@ -72,50 +75,50 @@ test('supports asymmetric latency', async () => {
   const clock = new ManualClock()
   const shapeOf = (from: string): PipeShape => ({ latencyMs: from === 'a' ? 30 : 5 })
   const network = new MemoryNetwork({ clock, random: seededRandom(7), shapeOf })
-  const [near, far] = await pairOn(network, clock)
-  for (const { stream } of [near, far]) stream.write(patternOf(1))
+  const [near, remote] = await pairOn(network, clock)
+  for (const { stream } of [near, remote]) stream.write(patternOf(1))
   await clock.advance(5)
-  expect([near.byteCount, far.byteCount]).toEqual([1, 0])
+  expect([near.byteCount, remote.byteCount]).toEqual([1, 0])
   await clock.advance(25)
-  expect([near.byteCount, far.byteCount]).toEqual([1, 1])
+  expect([near.byteCount, remote.byteCount]).toEqual([1, 1])
 })
 
 test('bandwidth holds bytes back, and they count as queued', async () => {
   const clock = new ManualClock()
-  const [near, far] = await pairOn(networkOf(clock, { bytesPerMs: 1_000 }), clock)
+  const [near, remote] = await pairOn(networkOf(clock, { bytesPerMs: 1_000 }), clock)
   for (let count = 0; count < 10; count++) near.stream.write(patternOf(1_000))
   await clock.advance(5)
-  expect(far.byteCount).toBe(5_000)
+  expect(remote.byteCount).toBe(5_000)
   expect(near.stream.queuedBytes).toBeGreaterThanOrEqual(4_000)
   await clock.advance(5)
-  expect([far.byteCount, near.stream.queuedBytes]).toEqual([10_000, 0])
+  expect([remote.byteCount, near.stream.queuedBytes]).toEqual([10_000, 0])
 })
 
 test('breaks a stream at the given offset and notifies both ends', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock)
-  const [near, far] = await pairOn(network, clock)
+  const [near, remote] = await pairOn(network, clock)
   network.streams('a', 'b')[0]!.breakAfter('a', 57)
   near.stream.write(patternOf(100))
   await clock.settle()
-  expect(far.bytes).toEqual(patternOf(57))
+  expect(remote.bytes).toEqual(patternOf(57))
   expect(await near.closing).toMatchObject({ code: 'stream-broken' })
-  expect(await far.closing).toMatchObject({ code: 'stream-broken' })
+  expect(await remote.closing).toMatchObject({ code: 'stream-broken' })
   expect(network.streams()).toEqual([])
 })
 
 test('a drop partition holds data and dials until it heals, and can be one-way', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock)
-  const [near, far] = await pairOn(network, clock)
+  const [near, remote] = await pairOn(network, clock)
   const heal = network.partition({ from: ['a'], to: ['b'], isOneWay: true, flavour: 'drop' })
   near.stream.write(patternOf(10))
-  far.stream.write(patternOf(20))
+  remote.stream.write(patternOf(20))
   await clock.advance(60_000)
-  expect([far.byteCount, near.byteCount]).toEqual([0, 20])
+  expect([remote.byteCount, near.byteCount]).toEqual([0, 20])
   heal()
   await clock.settle()
-  expect(far.byteCount).toBe(10)
+  expect(remote.byteCount).toBe(10)
   expect(clock.pendingAlarms).toBe(0)
 })
 
@@ -165,26 +168,26 @@ test('tries addresses in order and rejects an unexpected peer', async () => {
 test('a stopped node is silent until resumed', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock)
-  const [near, far] = await pairOn(network, clock)
+  const [near, remote] = await pairOn(network, clock)
   network.stop('b')
   near.stream.write(patternOf(10))
-  far.stream.write(patternOf(10))
+  remote.stream.write(patternOf(10))
   await clock.advance(10_000)
-  expect([near.byteCount, far.byteCount]).toEqual([0, 0])
+  expect([near.byteCount, remote.byteCount]).toEqual([0, 0])
   network.resume('b')
   await clock.settle()
-  expect([near.byteCount, far.byteCount]).toEqual([10, 10])
+  expect([near.byteCount, remote.byteCount]).toEqual([10, 10])
 })
 
 test('a crashed node gets no events and its peers see broken streams', async () => {
   const clock = new ManualClock()
   const network = networkOf(clock, { latencyMs: 3 })
-  const [near, far] = await pairOn(network, clock)
+  const [near, remote] = await pairOn(network, clock)
   network.crash('b')
   await clock.advance(2.9)
   expect(near.events).toEqual([])
   await clock.advance(0.1)
   expect(await near.closing).toMatchObject({ code: 'stream-broken' })
-  expect(far.events).toEqual([])
+  expect(remote.events).toEqual([])
   expect(network.streams()).toEqual([])
 })

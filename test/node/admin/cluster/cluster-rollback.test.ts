@@ -7,15 +7,15 @@ import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import type { Node } from '../../../../node/node.ts'
 import type { CommandContext } from '../../../../node/admin/command.ts'
 
-const wish = { definition: undefined, label: undefined, dryRun: false }
+const request = { definition: undefined, label: undefined, dryRun: false }
 
 test.each([
   [
     'upgrade',
     (node: Node, context: CommandContext) =>
-      execute(node, clusterUpgrade, { ...wish, percent: 100, watch: 0 }, context),
+      execute(node, clusterUpgrade, { ...request, percent: 100, watch: 0 }, context),
   ],
-  ['rollback', (node: Node, context: CommandContext) => execute(node, clusterRollback, wish, context)],
+  ['rollback', (node: Node, context: CommandContext) => execute(node, clusterRollback, request, context)],
 ])('cancels cluster %s immediately despite an unresponsive node', async (_, begin) => {
   await using cluster = new TestCluster()
   const [a] = await cluster.startAll(['a', 'b'])

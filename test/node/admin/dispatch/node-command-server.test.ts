@@ -6,7 +6,7 @@ import { TestNode } from 'troupe/testing'
 import { castFiles } from '../../console/fixtures/test-console.ts'
 import type { CommandRequest } from '../../../../node/rpc/command-protocol.ts'
 
-async function openDesk(): Promise<{ readonly node: TestNode; readonly desk: NodeCommandServer }> {
+async function openHarness(): Promise<{ readonly node: TestNode; readonly desk: NodeCommandServer }> {
   const node = new TestNode({ strict: true })
   for (const file of castFiles) await node.definitions.load(file)
   await node.openThreads()
@@ -17,7 +17,7 @@ const run = (name: string, input: unknown, id = 1): CommandRequest => ({ act: 'r
 const open = (name: string, input: unknown, id = 1): CommandRequest => ({ act: 'open', id, name, input })
 
 test('serves actor commands and fan-out commands', async () => {
-  const { node, desk: harness } = await openDesk()
+  const { node, desk: harness } = await openHarness()
   await using _ = node
   await node.spawnRoot({ definition: node.definitions.get('counter'), options: 'clicks', args: [] })
   expect(JSON.parse(await harness.handle(run('ls', {}), 2))).toMatchObject({ total: 1 })
@@ -54,13 +54,13 @@ const refused: readonly (readonly [name: string, input: unknown, code: string])[
 ]
 
 test.each(refused)('%s with %j is refused', async (name, input, code) => {
-  const { node, desk: harness } = await openDesk()
+  const { node, desk: harness } = await openHarness()
   await using _ = node
   await expect(harness.handle(run(name, input), 2)).rejects.toMatchObject({ code })
 })
 
 test('validates stream requests', async () => {
-  const { node, desk: harness } = await openDesk()
+  const { node, desk: harness } = await openHarness()
   await using _ = node
   await expect(harness.handle(open('news', { kinds: 'all' }), 2)).rejects.toMatchObject({
     code: 'argument-invalid',
@@ -72,7 +72,7 @@ test('validates stream requests', async () => {
 })
 
 test("keeps limits per caller and cancels a departed caller's work", async () => {
-  const { node, desk: harness } = await openDesk()
+  const { node, desk: harness } = await openHarness()
   await using _ = node
   for (let id = 1; id <= streamsOpenMax; id++) await harness.handle(open('tail', {}, id), 2)
   await expect(harness.handle(open('tail', {}, 99), 2)).rejects.toMatchObject({ code: 'streams-full' })
@@ -84,7 +84,7 @@ test("keeps limits per caller and cancels a departed caller's work", async () =>
 })
 
 test('limits concurrent commands per caller', async () => {
-  const { node, desk: harness } = await openDesk()
+  const { node, desk: harness } = await openHarness()
   await using _ = node
   await node.spawnRoot({ definition: node.definitions.get('keeper'), options: 'box', args: [] })
   await node.spawnRoot({ definition: node.definitions.get('counter'), options: 'clicks', args: [] })

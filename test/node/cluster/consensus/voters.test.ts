@@ -6,7 +6,7 @@ import { StateFixture } from '../../../runtime/cluster/state/state-fixture.ts'
 import { voteKeptMs, VoterManager } from '../../../../node/cluster/consensus/voters.ts'
 import type { Council, VoterChange } from '../../../../runtime/cluster/council/council.ts'
 
-const seat = (name: string): number => voterIdOf(`peer-${name}`)
+const voterId = (name: string): number => voterIdOf(`peer-${name}`)
 
 class Parliament {
   readonly clock = new ManualClock()
@@ -20,8 +20,8 @@ class Parliament {
 
   constructor(names: string, voting: string) {
     this.town = new StateFixture(...names)
-    this.#names = new Map([...names, 'z'].map((name) => [seat(name), name]))
-    this.voters = [...voting].map(seat)
+    this.#names = new Map([...names, 'z'].map((name) => [voterId(name), name]))
+    this.voters = [...voting].map(voterId)
     const voters = new VoterManager({
       clock: this.clock,
       facts: () => this.town.state,
@@ -31,7 +31,7 @@ class Parliament {
   }
 
   get leader(): number {
-    return seat('a')
+    return voterId('a')
   }
 
   async changeVoters(change: VoterChange): Promise<void> {

@@ -9,7 +9,7 @@ class Search {
   readonly clock = new ManualClock()
   targets: DialTarget[] = [{ addresses: ['memory/a'] }]
   readonly triesMs: number[] = []
-  meet: () => Promise<unknown> = () => Promise.reject(new Error('nobody there'))
+  meet: () => Promise<unknown> = () => Promise.reject(new Error('unreachable'))
   readonly seeker = new SeedDialer({
     clock: this.clock,
     random: seededRandom('seeker'),

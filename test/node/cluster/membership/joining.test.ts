@@ -54,8 +54,8 @@ test('a node with a new disk joins after its predecessor is removed, and replace
   await expect(cluster.start('c')).rejects.toMatchObject({ code: 'name-taken' })
   await cluster.until(() => a!.cluster.facts.memberCount === 2)
   await cluster.start('c')
-  const seat = voterIdOf(cluster.peerOf('c'))
-  await cluster.until(() => council.voters.length === 3 && council.voters.includes(seat), 20_000)
+  const voterId = voterIdOf(cluster.peerOf('c'))
+  await cluster.until(() => council.voters.length === 3 && council.voters.includes(voterId), 20_000)
 })
 
 const bytesOf = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value))

@@ -81,7 +81,7 @@ test('changes uid again if removed before the join is confirmed', async () => {
 test('retries joining until shutdown', async () => {
   const bench = new Bench()
   bench.answer = () =>
-    Promise.reject(new Fault('council-unreachable', 'Cannot decide: nobody leads', { hint: 'Wait.' }))
+    Promise.reject(new Fault('council-unreachable', 'Cannot decide: there is no leader', { hint: 'Wait.' }))
   bench.standing.expel()
   await bench.clock.advance(300_000)
   expect(bench.joins.length).toBeGreaterThan(100)
@@ -101,6 +101,6 @@ test('does not rejoin while leaving', async () => {
 
 test('a non-member does not publish addresses', async () => {
   const bench = new Bench()
-  bench.answer = () => Promise.reject(new Error('nobody was to be asked'))
+  bench.answer = () => Promise.reject(new Error('unexpected request'))
   expect(await bench.standing.publishAddresses()).toBe(true)
 })

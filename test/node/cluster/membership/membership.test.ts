@@ -14,7 +14,7 @@ function membershipOf(propose: () => Promise<CommandResult>): { clock: ManualClo
 
 test('fails a join with "cluster-unreachable" after a minute without a council', async () => {
   const nobody = (): Promise<CommandResult> =>
-    Promise.reject(new Fault('council-unreachable', 'Cannot decide: nobody leads', { hint: 'Wait.' }))
+    Promise.reject(new Fault('council-unreachable', 'Cannot decide: there is no leader', { hint: 'Wait.' }))
   const { clock, membership } = membershipOf(nobody)
   const joined = membership.join().catch((fault: unknown) => fault)
   await clock.advance(joinMsMax + 1_000)

@@ -13,7 +13,7 @@ import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 
 const own = { uid: '0'.repeat(32), name: 'a', cluster: 'one' }
 const other = { uid: 'f'.repeat(32), name: 'b', cluster: 'one' }
-const cardOf = (card: object): string => `meet1 ${JSON.stringify(card)}\n`
+const helloOf = (hello: object): string => `meet1 ${JSON.stringify(hello)}\n`
 
 interface Meeting {
   readonly clock: ManualClock
@@ -30,7 +30,7 @@ function begin(): Meeting {
 
 test('reassembles a hello byte by byte and cancels the timeout', async () => {
   const { clock, stream, end } = begin()
-  stream.come(cardOf(other), 1)
+  stream.come(helloOf(other), 1)
   expect(await end).toEqual(other)
   expect([stream.end, clock.nextAlarmMs]).toEqual(['closed', Infinity])
 })
@@ -45,23 +45,23 @@ test('round-trips a hello', async () => {
 })
 
 test('distinguishes a hello from a join request by the first byte', () => {
-  const card = new TextEncoder().encode(cardOf(own))
-  for (let end = 1; end <= card.byteLength; end++) expect(isHelloPrefix(card.subarray(0, end))).toBe(true)
-  const letter = encodeJoinFrame(card)
+  const hello = new TextEncoder().encode(helloOf(own))
+  for (let end = 1; end <= hello.byteLength; end++) expect(isHelloPrefix(hello.subarray(0, end))).toBe(true)
+  const letter = encodeJoinFrame(hello)
   for (let end = 1; end <= letter.byteLength; end++)
     expect(isHelloPrefix(letter.subarray(0, end))).toBe(false)
 })
 
 const bad: Readonly<Record<string, string>> = {
   'a line of something else': 'GET / HTTP/1.1\n',
-  'a later version': cardOf(other).replace('meet1', 'meet2'),
+  'a later version': helloOf(other).replace('meet1', 'meet2'),
   'no JSON': 'meet1 {\n',
   nothing: 'meet1 null\n',
-  'a short uid': cardOf({ ...other, uid: 'ff' }),
-  'a uid in capitals': cardOf({ ...other, uid: 'F'.repeat(32) }),
-  'no name': cardOf({ ...other, name: 1 }),
-  'no cluster': cardOf({ uid: other.uid, name: 'b' }),
-  'a card that is too long': cardOf({ ...other, name: 'b'.repeat(peerHelloBytesMax) }),
+  'a short uid': helloOf({ ...other, uid: 'ff' }),
+  'a uid in capitals': helloOf({ ...other, uid: 'F'.repeat(32) }),
+  'no name': helloOf({ ...other, name: 1 }),
+  'no cluster': helloOf({ uid: other.uid, name: 'b' }),
+  'a card that is too long': helloOf({ ...other, name: 'b'.repeat(peerHelloBytesMax) }),
   'a line without an end': `meet1 ${' '.repeat(peerHelloBytesMax)}`,
 }
 
@@ -83,11 +83,11 @@ describe.each(Object.entries(bad))('rejects %s as a hello', (_, text) => {
 test('both sides reject a foreign cluster after exchanging hellos', async () => {
   const foreign = { ...other, cluster: 'two' }
   const { stream, end } = begin()
-  stream.come(cardOf(foreign))
+  stream.come(helloOf(foreign))
   expect(await end).toMatchObject({ code: 'peer-refused', message: expect.stringContaining('"two"') })
   const guest = new FakeJoinStream()
-  expect(acceptHandshake(guest, new TextEncoder().encode(cardOf(foreign)), own)).toBe(undefined)
-  expect(new TextDecoder().decode(guest.written)).toBe(cardOf(own))
+  expect(acceptHandshake(guest, new TextEncoder().encode(helloOf(foreign)), own)).toBe(undefined)
+  expect(new TextDecoder().decode(guest.written)).toBe(helloOf(own))
 })
 
 test('times out on a silent peer', async () => {

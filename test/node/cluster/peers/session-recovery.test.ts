@@ -49,7 +49,7 @@ test('a revoked node detects its exclusion and fails pending calls', async () =>
   })
   const codeOf = (fault: { readonly code: string }): string => fault.code
   const ask = c.node.find('sleeper')!.ask('sleep', undefined, { timeoutMs: 600_000 }).catch(codeOf)
-  const call = c.cluster.spawn(wishFor('b')).catch(codeOf)
+  const call = c.cluster.spawn(requestFor('b')).catch(codeOf)
   await cluster.advance(100)
   const decision = { why: 'stolen', atMs: 1, by: 0, facts: [] }
   await cluster.through(a.cluster.councilClient.proposals.propose({ type: 'revoke', peer: 'c', decision }))
@@ -61,7 +61,7 @@ test('a revoked node detects its exclusion and fails pending calls', async () =>
 test('times out pending calls after losing the quorum', async () => {
   await using cluster = new TestCluster()
   const [a] = await opened(cluster)
-  const call = a.cluster.spawn(wishFor('b')).catch(({ code }: { readonly code: string }) => code)
+  const call = a.cluster.spawn(requestFor('b')).catch(({ code }: { readonly code: string }) => code)
   await cluster.advance(100)
   cluster.kill('b')
   cluster.kill('c')
@@ -72,7 +72,7 @@ test('times out pending calls after losing the quorum', async () => {
 })
 
 /** A root that never starts. */
-function wishFor(node: string): Parameters<ClusterNode['cluster']['spawn']>[0] {
+function requestFor(node: string): Parameters<ClusterNode['cluster']['spawn']>[0] {
   return {
     definition: compiled(restless),
     place: { node },

@@ -78,7 +78,7 @@ test('rejects with "homes-full" when the queue is full', () => {
 })
 
 test('retries a release until it commits', async () => {
-  const desk = new Desk(() => Promise.reject(new Error('nobody leads')))
+  const desk = new Desk(() => Promise.reject(new Error('no leader')))
   desk.registrar.release({ top: 'x', epoch: 5 })
   await desk.clock.advance(releaseRetryMs)
   expect(desk.proposed).toHaveLength(2)

@@ -103,7 +103,7 @@ test('retries with backoff, then releases the name and the waiters', async () =>
   })
   for (let tries = 1; tries <= takeoverTriesMax; tries++) {
     expect([bench.started.length, bench.failed, told]).toEqual([tries, [], false])
-    bench.open.get('bad')!.reject(new Fault('start-failed', 'Cannot start it', { hint: 'Mend it.' }))
+    bench.open.get('bad')!.reject(new Fault('start-failed', 'Cannot start it', { hint: 'Fix it.' }))
     await bench.clock.settle()
     if (tries < takeoverTriesMax) await bench.clock.advance(takeoverRetryMs * 2 ** (tries - 1))
   }

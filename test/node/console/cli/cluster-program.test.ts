@@ -46,7 +46,7 @@ class Shelter {
       call: ({ addresses }) => {
         this.calls.push(...addresses)
         return Promise.reject(
-          new Fault('peer-unreachable', 'Cannot knock: nobody is there', { hint: 'Try again.' }),
+          new Fault('peer-unreachable', 'Cannot connect: the node is unreachable', { hint: 'Try again.' }),
         )
       },
     }

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { locateJsonError } from '../../../../node/journal/backup/json-error.ts'
 
-const flaws: readonly (readonly [text: string, column: number])[] = [
+const problems: readonly (readonly [text: string, column: number])[] = [
   ['', 1],
   ['x', 1],
   ['{"a":x}', 6],
@@ -26,7 +26,7 @@ const flaws: readonly (readonly [text: string, column: number])[] = [
   ['  {"a":nul}', 8],
 ]
 
-test.each(flaws)('the error in %j is in column %i', (text, column) => {
+test.each(problems)('the error in %j is in column %i', (text, column) => {
   expect(() => JSON.parse(text) as unknown).toThrow(SyntaxError)
   expect(locateJsonError(text).column).toBe(column)
 })

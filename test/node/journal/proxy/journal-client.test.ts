@@ -273,8 +273,8 @@ describe('a thread', () => {
   test('whose claim arrives after its end owns nothing', async () => {
     const clock = new ManualClock()
     const journal = new MemoryJournal(clock)
-    const desk = new JournalServer(journal, () => false)
-    const { claim } = (await desk.handle(1, 'journal-recover', { id: 'ada', epoch: null })) as {
+    const harness = new JournalServer(journal, () => false)
+    const { claim } = (await harness.handle(1, 'journal-recover', { id: 'ada', epoch: null })) as {
       claim: { epoch: number }
     }
     const ada = new Writer(journal, 'ada', { epoch: claim.epoch, seq: 0 }, [])

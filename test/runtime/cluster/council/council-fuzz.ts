@@ -32,9 +32,9 @@ export async function fuzzCouncil(seed: string | number, steps = 80): Promise<Fu
   const members = [1, 2, 3, 4, 5].slice(0, 3 + random.integer(3))
   world.onPromise = (member) => {
     if (!dangers.frail || !isStorm || random.integer(3) > 0) return
-    const life = world.lives.get(member)
+    const incarnation = world.lives.get(member)
     world.time.at(world.time.now + random.next() * world.weather.syncMs * 2, () => {
-      if (world.lives.get(member) !== life || !isStorm) return
+      if (world.lives.get(member) !== incarnation || !isStorm) return
       world.crash(member)
       void world.start(member, { contacts: members })
     })
@@ -47,7 +47,7 @@ export async function fuzzCouncil(seed: string | number, steps = 80): Promise<Fu
   let command = 0
   isStorm = true
   for (let step = 0; step < steps; step++) {
-    weather(world, random, dangers)
+    conditions(world, random, dangers)
     for (let i = random.integer(4); i > 0; i--) {
       const member = members[random.integer(members.length)]!
       if (random.integer(3) === 0) void world.read(member)
@@ -87,7 +87,7 @@ async function grant(world: CouncilSimulation, member: number): Promise<void> {
   await Promise.race([change, undefined])
 }
 
-function weather(world: CouncilSimulation, random: Random, dangers: Dangers): void {
+function conditions(world: CouncilSimulation, random: Random, dangers: Dangers): void {
   if (random.integer(10) > 0) return
   world.weather = {
     lossOf100: dangers.loss ? random.integer(30) : 0,
@@ -135,8 +135,8 @@ function isolate(world: CouncilSimulation, members: readonly number[], member: n
 }
 
 function stall(world: CouncilSimulation, random: Random, member: number): void {
-  const life = world.lives.get(member)
-  if (life !== undefined) life.clock.stalledUntil = world.time.now + random.next() * 1_500
+  const incarnation = world.lives.get(member)
+  if (incarnation !== undefined) incarnation.clock.stalledUntil = world.time.now + random.next() * 1_500
 }
 
 function change(world: CouncilSimulation, random: Random, member: number): void {

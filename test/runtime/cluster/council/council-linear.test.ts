@@ -23,19 +23,19 @@ async function call(
   member: number,
   what: Call,
 ): Promise<void> {
-  const life = world.lives.get(member)
-  if (life === undefined) return
+  const incarnation = world.lives.get(member)
+  if (incarnation === undefined) return
   const open = log.invoke(`${member}`, 'counter', what)
   try {
     if (what === 'add') {
-      const { answer } = await life.council.propose(Buffer.from(`${world.time.now}-${member}`), {
+      const { answer } = await incarnation.council.propose(Buffer.from(`${world.time.now}-${member}`), {
         timeoutMs: 2_000,
       })
       open.ok(Number(Buffer.from(answer).toString()))
       return
     }
-    await life.council.read({ timeoutMs: 2_000 })
-    open.ok(life.machine.seen.length)
+    await incarnation.council.read({ timeoutMs: 2_000 })
+    open.ok(incarnation.machine.seen.length)
   } catch {
     // The outcome is unknown; a failed read has no effect.
     if (what === 'look') open.fail()

@@ -90,9 +90,9 @@ export class CouncilSimulation {
           this.judge.wrong(`member ${member} has stopped: ${String(fault.cause)}`)
       },
     })
-    const life = { council, raft: deps.raft, clock, machine, disk }
-    this.lives.set(member, life)
-    return life
+    const incarnation = { council, raft: deps.raft, clock, machine, disk }
+    this.lives.set(member, incarnation)
+    return incarnation
   }
 
   #slow(): DiskHook {
@@ -118,9 +118,9 @@ export class CouncilSimulation {
 
   #arrive(from: number, to: number, bytes: Uint8Array): void {
     if (this.cuts.has(`${from}-${to}`)) return
-    const life = this.lives.get(to)
-    life?.clock.run(() => {
-      life.council.receive(from, bytes)
+    const incarnation = this.lives.get(to)
+    incarnation?.clock.run(() => {
+      incarnation.council.receive(from, bytes)
       // The bytes are valid only during the call, as on a real wire.
       bytes.fill(0xee)
     })
@@ -128,12 +128,12 @@ export class CouncilSimulation {
 
   /** Crashes the node; unsynced writes may be lost or torn. */
   crash(member: number): void {
-    const life = this.lives.get(member)
-    if (life === undefined) return
+    const incarnation = this.lives.get(member)
+    if (incarnation === undefined) return
     this.lives.delete(member)
-    life.clock.isDead = true
-    this.disks.set(member, life.disk.crash(this.random))
-    void life.council.stop().catch(() => {})
+    incarnation.clock.isDead = true
+    this.disks.set(member, incarnation.disk.crash(this.random))
+    void incarnation.council.stop().catch(() => {})
   }
 
   /** Called when a node has just gone to another term or given its vote. */
@@ -164,11 +164,11 @@ export class CouncilSimulation {
 
   /** Proposes and records the outcome; never rejects. */
   async write(member: number, command: string, timeoutMs = 2_000): Promise<boolean> {
-    const life = this.lives.get(member)
-    if (life === undefined) return false
+    const incarnation = this.lives.get(member)
+    if (incarnation === undefined) return false
     const began = this.time.now
     try {
-      const { index } = await life.council.propose(Buffer.from(command), { timeoutMs })
+      const { index } = await incarnation.council.propose(Buffer.from(command), { timeoutMs })
       this.judge.done.push({ kind: 'write', began, ended: this.time.now, index })
       return true
     } catch (fault) {
@@ -178,11 +178,11 @@ export class CouncilSimulation {
   }
 
   async read(member: number, timeoutMs = 2_000): Promise<boolean> {
-    const life = this.lives.get(member)
-    if (life === undefined) return false
+    const incarnation = this.lives.get(member)
+    if (incarnation === undefined) return false
     const began = this.time.now
     try {
-      const index = await life.council.read({ timeoutMs })
+      const index = await incarnation.council.read({ timeoutMs })
       this.judge.done.push({ kind: 'read', began, ended: this.time.now, index })
       return true
     } catch (fault) {

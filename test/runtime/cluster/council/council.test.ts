@@ -231,11 +231,11 @@ test('counts and ignores malformed messages', async () => {
 
 test('a node without storage stays a learner unless mayVote is set', async () => {
   const world = await three('diskless')
-  const life = await world.start(4, { contacts: [1], isDiskless: true })
+  const incarnation = await world.start(4, { contacts: [1], isDiskless: true })
   const written = world.write(4, 'x')
   await world.run(500)
-  expect([await written, life.machine.seen]).toEqual([true, ['x']])
-  const refused = Promise.allSettled([life.council.changeVoters({ add: 4 })])
+  expect([await written, incarnation.machine.seen]).toEqual([true, ['x']])
+  const refused = Promise.allSettled([incarnation.council.changeVoters({ add: 4 })])
   await world.run(100)
   expect(await refused).toMatchObject([{ reason: { details: { why: 'not-durable' } } }])
 })

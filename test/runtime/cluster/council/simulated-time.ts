@@ -2,7 +2,7 @@
 import { SystemClock } from '../../../../node/platform/system-clock.ts'
 import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
 
-interface Happening {
+interface LifecycleEvent {
   readonly at: number
   readonly order: number
   readonly run: () => void
@@ -11,20 +11,20 @@ interface Happening {
 const loop = new SystemClock()
 
 export class SimulatedTime {
-  readonly #heap: Happening[] = []
+  readonly #heap: LifecycleEvent[] = []
   #order = 0
   now = 0
   events = 0
 
   at(at: number, run: () => void): void {
-    const happening = { at: Math.max(at, this.now), order: this.#order++, run }
+    const event = { at: Math.max(at, this.now), order: this.#order++, run }
     const heap = this.#heap
-    let i = heap.push(happening) - 1
-    while (i > 0 && isBefore(happening, heap[(i - 1) >> 1]!)) {
+    let i = heap.push(event) - 1
+    while (i > 0 && isBefore(event, heap[(i - 1) >> 1]!)) {
       heap[i] = heap[(i - 1) >> 1]!
       i = (i - 1) >> 1
     }
-    heap[i] = happening
+    heap[i] = event
   }
 
   after(ms: number): Promise<void> {
@@ -62,7 +62,7 @@ export class SimulatedTime {
   }
 }
 
-function isBefore(a: Happening, b: Happening): boolean {
+function isBefore(a: LifecycleEvent, b: LifecycleEvent): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order)
 }
 

@@ -24,12 +24,12 @@ test('phi is the negative log probability of a silence and increases with it', (
 })
 
 test('forgets intervals outside the window and discounts bursts', () => {
-  const rhythm = new PhiAccrual()
-  expect([rhythm.meanMs, rhythm.deviationMs]).toEqual([200, 50])
-  for (let count = 0; count < 500; count++) rhythm.record(count < 400 ? 900 : 300)
-  expect(rhythm.meanMs).toBeCloseTo(300, 6)
-  for (let count = 0; count < windowBeatsMax; count++) rhythm.record(0)
-  expect(rhythm.meanMs).toBeCloseTo(100, 6)
+  const detector = new PhiAccrual()
+  expect([detector.meanMs, detector.deviationMs]).toEqual([200, 50])
+  for (let count = 0; count < 500; count++) detector.record(count < 400 ? 900 : 300)
+  expect(detector.meanMs).toBeCloseTo(300, 6)
+  for (let count = 0; count < windowBeatsMax; count++) detector.record(0)
+  expect(detector.meanMs).toBeCloseTo(100, 6)
 })
 
 test('observed jitter increases the tolerated silence', () => {
@@ -135,7 +135,7 @@ test('probes use at most three helpers, send one ping each, and bound pending re
 })
 
 describe('a message', () => {
-  const opinion = {
+  const suspicion = {
     member: 2,
     says: 'suspects',
     evidence: 'silence',
@@ -155,7 +155,7 @@ describe('a message', () => {
     isActing: true,
     heard: 4,
     heardMs: 30,
-    opinions: [opinion],
+    opinions: [suspicion],
   }
 
   test.each([
@@ -183,13 +183,13 @@ describe('a message', () => {
     { ...beat, heardMs: Infinity },
     { ...beat, isActing: 1 },
     { ...beat, opinions: {} },
-    { ...beat, opinions: Array.from({ length: 1_001 }, () => opinion) },
+    { ...beat, opinions: Array.from({ length: 1_001 }, () => suspicion) },
     { ...beat, opinions: [null] },
-    { ...beat, opinions: [{ ...opinion, says: 'loves' }] },
-    { ...beat, opinions: [{ ...opinion, evidence: 'hearsay' }] },
-    { ...beat, opinions: [{ ...opinion, phi: 1_001 }] },
-    { ...beat, opinions: [{ ...opinion, hadConnection: 1 }] },
-    { ...beat, opinions: [{ ...opinion, heardBy: ['3'] }] },
+    { ...beat, opinions: [{ ...suspicion, says: 'loves' }] },
+    { ...beat, opinions: [{ ...suspicion, evidence: 'hearsay' }] },
+    { ...beat, opinions: [{ ...suspicion, phi: 1_001 }] },
+    { ...beat, opinions: [{ ...suspicion, hadConnection: 1 }] },
+    { ...beat, opinions: [{ ...suspicion, heardBy: ['3'] }] },
   ])('like %j is rejected', (value) => {
     expect(readFailureMessage(value)).toBeUndefined()
   })

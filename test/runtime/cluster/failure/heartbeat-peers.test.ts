@@ -27,14 +27,14 @@ test.each([fullMeshMembersMax + 1, 40, 100])(
   (count) => {
     const members = clusterOf(count)
     for (const { member, isVoter } of members) {
-      const company = heartbeatPeersOf(members, member)
-      for (const other of company) expect(heartbeatPeersOf(members, other).has(member)).toBe(true)
+      const peers = heartbeatPeersOf(members, member)
+      for (const other of peers) expect(heartbeatPeersOf(members, other).has(member)).toBe(true)
       for (const one of members)
-        if (one.isVoter && one.member !== member) expect(company.has(one.member)).toBe(true)
-      expect(company.has(member)).toBe(false)
-      if (isVoter) expect(company.size).toBe(count - 1)
-      else expect(company.size).toBeLessThanOrEqual(votersMax + neighboursMax * 2)
-      expect(company.size).toBeGreaterThanOrEqual(neighboursMax * 2)
+        if (one.isVoter && one.member !== member) expect(peers.has(one.member)).toBe(true)
+      expect(peers.has(member)).toBe(false)
+      if (isVoter) expect(peers.size).toBe(count - 1)
+      else expect(peers.size).toBeLessThanOrEqual(votersMax + neighboursMax * 2)
+      expect(peers.size).toBeGreaterThanOrEqual(neighboursMax * 2)
     }
   },
 )

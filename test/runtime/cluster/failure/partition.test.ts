@@ -39,14 +39,14 @@ function breach(all: readonly PartitionMember[], cut: Cut, leader: number | unde
   const removed = all.filter((one) => fates.get(one.member) === 'removed')
   const voters = all.filter((one) => one.isVoter)
   if (led === undefined)
-    return acting.length + removed.length === 0 ? undefined : 'somebody acts without a leader'
+    return acting.length + removed.length === 0 ? undefined : 'a node acts without a leader'
   if (!acting.some((one) => one.member === led)) return 'the leader does not act'
   const followed = voters.filter((one) => one.member === led || isWhole(led, one.member))
   if (followed.length < quorumOf(voters.length)) return 'the leader has no quorum'
   for (const a of acting) {
     for (const b of acting) if (a !== b && !isWhole(a.member, b.member)) return 'two that act cannot speak'
   }
-  if (acting.length + removed.length !== all.length) return 'somebody stays frozen for ever'
+  if (acting.length + removed.length !== all.length) return 'a node stays frozen forever'
   const sum = [...rehomed.values()].reduce((total, count) => total + count, 0)
   const total = sum + waiting + stopped + homeless
   return total === 7 * removed.length ? undefined : `${total} roots of ${removed.length} members`

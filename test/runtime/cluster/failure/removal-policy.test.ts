@@ -8,7 +8,7 @@ import type { Suspicion } from '../../../../runtime/cluster/failure/suspicion.ts
 
 const nowMs = 100_000
 
-const opinion = (member: number, over: Partial<Suspicion> = {}): Suspicion => ({
+const suspicion = (member: number, over: Partial<Suspicion> = {}): Suspicion => ({
   member,
   says: 'suspects',
   evidence: 'silence',
@@ -20,9 +20,9 @@ const opinion = (member: number, over: Partial<Suspicion> = {}): Suspicion => ({
   heardBy: [],
   ...over,
 })
-const gone = (member: number): Suspicion => opinion(member, { evidence: 'refused', silentMs: 400 })
+const gone = (member: number): Suspicion => suspicion(member, { evidence: 'refused', silentMs: 400 })
 const broken = (member: number, over: Partial<Suspicion> = {}): Suspicion =>
-  opinion(member, { says: 'link-broken', silentMs: 5_000, forMs: 11_000, heardBy: [1], ...over })
+  suspicion(member, { says: 'link-broken', silentMs: 5_000, forMs: 11_000, heardBy: [1], ...over })
 
 const report = (opinions: readonly Suspicion[], over: Partial<Report> = {}): Report => ({
   receivedMs: nowMs - 100,
@@ -56,7 +56,7 @@ const facts = (members: readonly MemberFacts[], over: Partial<RemovalFacts> = {}
   members,
   ...over,
 })
-const suspects3 = [opinion(3)]
+const suspects3 = [suspicion(3)]
 const lost3 = [member(1, suspects3), member(2, suspects3), member(3)]
 
 type Case = readonly [
@@ -79,7 +79,7 @@ describe('the removal policy', () => {
     ['all observers report it silent', facts(lost3), 3, 'remove', 'silent'],
     [
       'the leader is never judged',
-      facts([member(1, []), member(2, [opinion(1)]), member(3, [opinion(1)])]),
+      facts([member(1, []), member(2, [suspicion(1)]), member(3, [suspicion(1)])]),
       1,
       'keep',
       'leader',
@@ -93,14 +93,14 @@ describe('the removal policy', () => {
     ],
     [
       'the silence is short',
-      facts([member(1, [opinion(3, { silentMs: 1_799 })]), member(2, suspects3), member(3)]),
+      facts([member(1, [suspicion(3, { silentMs: 1_799 })]), member(2, suspects3), member(3)]),
       3,
       'keep',
       'too-soon',
     ],
     [
       'it flaps, so more is borne',
-      facts([member(1, [opinion(3, { flaps: 1 })]), member(2, suspects3), member(3)]),
+      facts([member(1, [suspicion(3, { flaps: 1 })]), member(2, suspects3), member(3)]),
       3,
       'keep',
       'too-soon',
@@ -108,8 +108,8 @@ describe('the removal policy', () => {
     [
       'it flaps, and more has passed',
       facts([
-        member(1, [opinion(3, { flaps: 9, silentMs: 3_300 })]),
-        member(2, [opinion(3, { silentMs: 3_300 })]),
+        member(1, [suspicion(3, { flaps: 9, silentMs: 3_300 })]),
+        member(2, [suspicion(3, { silentMs: 3_300 })]),
         member(3),
       ]),
       3,
@@ -134,7 +134,7 @@ describe('the removal policy', () => {
       'who never had a connection does not count',
       facts([
         member(1, [gone(3)]),
-        member(2, [opinion(3, { hadConnection: false, silentMs: 0 })]),
+        member(2, [suspicion(3, { hadConnection: false, silentMs: 0 })]),
         member(3),
       ]),
       3,
@@ -144,7 +144,7 @@ describe('the removal policy', () => {
     [
       'it was heard a moment ago',
       facts([
-        member(1, [opinion(3, { evidence: 'refused', silentMs: 200 })]),
+        member(1, [suspicion(3, { evidence: 'refused', silentMs: 200 })]),
         member(2, [gone(3)]),
         member(3),
       ]),
@@ -196,11 +196,11 @@ describe('the removal policy', () => {
       'trusted',
     ],
     [
-      'it hears nobody',
+      'it receives no heartbeats',
       facts([
         member(1, []),
         member(2, []),
-        member(3, report([opinion(1), opinion(2)], { leaderHeardMs: 2_000 })),
+        member(3, report([suspicion(1), suspicion(2)], { leaderHeardMs: 2_000 })),
       ]),
       3,
       'remove',
@@ -273,14 +273,14 @@ describe('the removal policy', () => {
     ],
     [
       'a leader that alone votes decides alone',
-      facts([member(1, [opinion(2)]), member(2, undefined, { isVoter: false })]),
+      facts([member(1, [suspicion(2)]), member(2, undefined, { isVoter: false })]),
       2,
       'remove',
       'silent',
     ],
     [
       'one of two voters decides nothing',
-      facts([member(1, [opinion(2)]), member(2)]),
+      facts([member(1, [suspicion(2)]), member(2)]),
       2,
       'keep',
       'leader-unsure',
@@ -304,9 +304,9 @@ describe('the removal policy', () => {
 
 test('removes one member at a time, unreachable members first', () => {
   const known = facts([
-    member(1, [gone(5), opinion(4)]),
-    member(2, [gone(5), opinion(4), broken(3)]),
-    member(3, [gone(5), opinion(4), broken(2)]),
+    member(1, [gone(5), suspicion(4)]),
+    member(2, [gone(5), suspicion(4), broken(3)]),
+    member(3, [gone(5), suspicion(4), broken(2)]),
     member(4),
     member(5),
   ])
@@ -319,7 +319,7 @@ test('removes one member at a time, unreachable members first', () => {
 
 test('a decision is plain data and can be explained after storage', () => {
   const decision = decide(
-    facts([member(1, [gone(3)]), member(2, [opinion(3, { flaps: 2 })]), member(3)]),
+    facts([member(1, [gone(3)]), member(2, [suspicion(3, { flaps: 2 })]), member(3)]),
     3,
     1_767_225_600_000,
   )

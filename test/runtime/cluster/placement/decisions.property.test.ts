@@ -89,7 +89,7 @@ test.each<[string, string, number[], object | undefined]>([
   ['the second and third come in', '1 2 3', [1], { add: 2 }],
   ['the fourth does not', '1 2 3 4', [1, 2, 3], undefined],
   ['the sixth does not', '1 2 3 4 5 6', [1, 2, 3, 4, 5], undefined],
-  ['one that is gone goes before anybody comes', '1 2 4', [1, 2, 3], { remove: 3 }],
+  ['a departed voter is removed before another is added', '1 2 4', [1, 2, 3], { remove: 3 }],
   ['then another comes in its place', '1 2 4', [1, 2], { add: 4 }],
   ['one that drains goes after another has come', '1 2 3- 4', [1, 2, 3], { add: 4 }],
   ['and then it goes', '1 2 3- 4', [1, 2, 3, 4], { remove: 3 }],

@@ -25,8 +25,8 @@ const members = [
   member(6, 'bare', { hosts: [], labels: ['gpu'] }),
 ]
 
-function decide(wish: ClusterPlacement, more?: Partial<PlaceOnFacts>): number | string {
-  const placed = placeOn(wish, { path: 'r', definition: 'counter@1', members, kin: [], ...more })
+function decide(request: ClusterPlacement, more?: Partial<PlaceOnFacts>): number | string {
+  const placed = placeOn(request, { path: 'r', definition: 'counter@1', members, kin: [], ...more })
   if (Fault.is(placed)) return placed.code
   expect(placed.why).not.toMatch(/\.$|\n/)
   return placed.member
@@ -35,9 +35,9 @@ function decide(wish: ClusterPlacement, more?: Partial<PlaceOnFacts>): number | 
 test.each<[string, ClusterPlacement, Partial<PlaceOnFacts>, number | string]>([
   ['anywhere, where there is most room', 'anywhere', {}, 2],
   ['anywhere, not where it is busy', 'anywhere', { members: [members[0]!, { ...members[1]!, load: 1 }] }, 1],
-  ['anywhere, with nobody who is trusted', 'anywhere', { members: [members[2]!] }, 'node-unknown'],
-  ['anywhere, with nobody who hosts it', 'anywhere', { definition: 'x@1' }, 'definition-unhosted'],
-  ['anywhere, with nobody who is up', 'anywhere', { members: [members[3]!] }, 'node-draining'],
+  ['anywhere, with no trusted node', 'anywhere', { members: [members[2]!] }, 'node-unknown'],
+  ['anywhere, with no node that hosts it', 'anywhere', { definition: 'x@1' }, 'definition-unhosted'],
+  ['anywhere, with no node that is up', 'anywhere', { members: [members[3]!] }, 'node-draining'],
   ['anywhere in an empty cluster', 'anywhere', { members: [] }, 'node-unknown'],
   ['on a node', { node: 'a' }, {}, 1],
   ['on a developer machine that is named', { node: 'laptop' }, {}, 3],
@@ -46,23 +46,23 @@ test.each<[string, ClusterPlacement, Partial<PlaceOnFacts>, number | string]>([
   ['on a node that joins', { node: 'new' }, {}, 'node-draining'],
   ['on a node that does not host it', { node: 'bare' }, {}, 'definition-unhosted'],
   ['near another actor', { near: 'x' }, { near: 1 }, 1],
-  ['near nobody', { near: 'x' }, {}, 'actor-unknown'],
+  ['near an unknown actor', { near: 'x' }, {}, 'actor-unknown'],
   ['near one that is lost', { near: 'x' }, { near: 0 }, 'actor-unknown'],
   ['near one whose node drains', { near: 'x' }, { near: 4 }, 'node-draining'],
   ['on a kind', { kind: 'local' }, {}, 3],
   ['on a kind that is not there', { kind: 'proxy' }, {}, 'node-unknown'],
   ['at a label, past one that does not host it', { label: 'gpu' }, {}, 3],
-  ['at a label that nobody has', { label: 'moon' }, {}, 'node-unknown'],
+  ['at an unknown label', { label: 'moon' }, {}, 'node-unknown'],
   ['beside kin', 'anywhere', { kin: [{ top: 'r/s', member: 1 }] }, 1],
   [
-    'beside kin where nobody may take what nobody has placed',
+    'beside a colocated root on a node that accepts only explicit placement',
     'anywhere',
     { kin: [{ top: 'r/s', member: 3 }] },
     3,
   ],
   ['beside kin that were asked for', { label: 'gpu' }, { kin: [{ top: 'r/s', member: 3 }] }, 3],
   ['away from kin', { node: 'b' }, { kin: [{ top: 'r/s', member: 1 }] }, 'place-split'],
-  ['beside kin that nobody has', 'anywhere', { kin: [{ top: 'r/s', member: 0 }] }, 'place-split'],
+  ['beside an unassigned colocated root', 'anywhere', { kin: [{ top: 'r/s', member: 0 }] }, 'place-split'],
   ['beside kin whose node drains', 'anywhere', { kin: [{ top: 'r/s', member: 4 }] }, 'place-split'],
   [
     'beside kin that live apart',
@@ -75,8 +75,8 @@ test.each<[string, ClusterPlacement, Partial<PlaceOnFacts>, number | string]>([
     },
     'place-split',
   ],
-])('a root goes %s', (_, wish, more, outcome) => {
-  expect(decide(wish, more)).toBe(outcome)
+])('a root goes %s', (_, request, more, outcome) => {
+  expect(decide(request, more)).toBe(outcome)
 })
 
 test('the facts come from the state of the cluster', () => {
@@ -92,7 +92,7 @@ test('a fault names a few of many nodes', () => {
   const many = Array.from({ length: 20 }, (_, index) => member(index + 1, `n${index}`))
   const fault = placeOn({ node: 'z' }, { path: 'r', definition: 'counter@1', members: many, kin: [] })
   expect(Fault.is(fault) && fault.message).toBe(
-    'Cannot place "r": "z" was asked for, but there is none; there are "n0", "n1", "n2", "n3", "n4", "n5", "n6", "n7" and 12 more',
+    'Cannot place "r": "z" was requested, but there is none; there are "n0", "n1", "n2", "n3", "n4", "n5", "n6", "n7" and 12 more',
   )
 })
 

@@ -28,9 +28,9 @@ test('leaves a single root, and roots that cannot move, in place', () => {
   expect(planSpread(townOf(1).state, 100)).toEqual([])
   expect(planSpread(townOf(6, { onLoss: 'wait' }).state, 100)).toEqual([])
   expect(planSpread(townOf(6, { definition: 'else@1' }).state, 100)).toEqual([])
-  const kin = new StateFixture('a', 'b')
-  for (const top of ['x', 'x/1', 'x/2', 'x/3']) kin.claim(1, top)
-  expect(planSpread(kin.state, 100)).toEqual([])
+  const colocated = new StateFixture('a', 'b')
+  for (const top of ['x', 'x/1', 'x/2', 'x/3']) colocated.claim(1, top)
+  expect(planSpread(colocated.state, 100)).toEqual([])
 })
 
 test('a busy node gives roots to an idle one that has as many', () => {
@@ -67,10 +67,10 @@ test('includes anonymous roots in the plan', () => {
   const nameless = new Map([
     [1, ['a/counter$1', 'a/counter$2'].map((top) => ({ top, definition: 'counter@1', onLoss }))],
   ])
-  const wish = { definition: undefined, label: undefined, towards: 'newest', nameless } as const
-  expect(shown(planUpgrade(fixture.state, { ...wish, share: 0.5 }))).toEqual([
+  const request = { definition: undefined, label: undefined, towards: 'newest', nameless } as const
+  expect(shown(planUpgrade(fixture.state, { ...request, share: 0.5 }))).toEqual([
     'a/counter$1 a>c',
     'a/counter$2 a>c',
   ])
-  expect(shown(planUpgrade(fixture.state, { ...wish, share: 1 }))).toHaveLength(3)
+  expect(shown(planUpgrade(fixture.state, { ...request, share: 1 }))).toHaveLength(3)
 })

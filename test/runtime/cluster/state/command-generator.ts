@@ -87,8 +87,8 @@ export function commandOf(facts: ClusterFacts, { act, pick }: Step, index: numbe
       return { type: act, homes: marksOf(facts, [at(tops, b)], d), to: number }
     case 'rehome-clan': {
       const top = at(tops, b)
-      const clan = tops.filter((one) => one.split('/')[0] === top.split('/')[0])
-      return { type: act === 'rehome-clan' ? 'rehome' : act, homes: marksOf(facts, clan, d), to: number }
+      const group = tops.filter((one) => one.split('/')[0] === top.split('/')[0])
+      return { type: act === 'rehome-clan' ? 'rehome' : act, homes: marksOf(facts, group, d), to: number }
     }
     case 'shed': {
       const own = facts.shards().filter(({ from }) => from === number)
@@ -148,11 +148,11 @@ function claimsOf([, b, c, d]: Step['pick'], index: number): Claim[] {
 }
 
 /** One in ten is stale. */
-function marksOf(facts: ClusterFacts, wanted: readonly string[], flaw: number): HomeMark[] {
+function marksOf(facts: ClusterFacts, wanted: readonly string[], problem: number): HomeMark[] {
   return [...new Set(wanted)].flatMap((top) => {
     const home = facts.home(top)
-    if (home === undefined) return flaw % 10 === 0 ? [{ top, epoch: 1 }] : []
-    return [{ top, epoch: flaw % 10 === 0 ? home.epoch - 1 : home.epoch }]
+    if (home === undefined) return problem % 10 === 0 ? [{ top, epoch: 1 }] : []
+    return [{ top, epoch: problem % 10 === 0 ? home.epoch - 1 : home.epoch }]
   })
 }
 

@@ -35,7 +35,7 @@ export class StateChecker {
       leases.some(({ name, member }) => this.#leases.get(name) !== member)
     )
       this.#complain('the leases are others than was told')
-    if (leases.some(({ member }) => !this.#members.has(member))) this.#complain('nobody holds a lease')
+    if (leases.some(({ member }) => !this.#members.has(member))) this.#complain('a non-member holds a lease')
     const settings = [...facts.settings()]
     if (
       settings.length !== this.#settings.size ||
@@ -69,7 +69,7 @@ export class StateChecker {
         return this.#learnView(change.view, member.status !== before.status || member.door !== before.door)
       }
       case 'member-ended':
-        if (!this.#members.delete(change.member.number)) this.#complain('somebody ended who was no member')
+        if (!this.#members.delete(change.member.number)) this.#complain('a non-member ended')
         for (const [shard, runner] of this.#runners)
           if (runner === change.member.number) this.#runners.delete(shard)
         this.#checkEnded(facts, change)
@@ -137,7 +137,7 @@ export class StateChecker {
     const target = this.#members.get(to)
     // An unassigned root may return to any member that can take it.
     if (to !== 0 && (target === undefined || (target.status === 'draining' && cause !== 'taken')))
-      this.#complain(`"${top}" went to nobody`)
+      this.#complain(`"${top}" was assigned to an unknown member`)
     if (to !== 0 && home.node !== target?.name) this.#complain(`"${top}" has the wrong node`)
     if (home.isSettled !== (cause === 'claimed' || cause === 'moved'))
       this.#complain(`"${top}" is settled or not`)
@@ -156,8 +156,8 @@ export class StateChecker {
 
   /** Whether a colocated root waits. */
   #waits({ top }: Home): boolean {
-    const clan = top.split('/')[0]!
-    return [...this.#homes.values()].some((one) => one.top.split('/')[0] === clan && waits(one))
+    const group = top.split('/')[0]!
+    return [...this.#homes.values()].some((one) => one.top.split('/')[0] === group && waits(one))
   }
 
   #learnShard({ shard, from, to, epoch }: ClusterChange & { readonly type: 'shard-changed' }): void {
@@ -209,33 +209,35 @@ export class StateChecker {
     }
     for (const { top, member } of homes) {
       if (member !== 0 && !this.#members.has(member)) this.#complain(`"${top}" lives with one who is gone`)
-      if (facts.under(`${top}/deep/er`)?.top !== top) this.#complain(`nobody finds "${top}" from below`)
+      if (facts.under(`${top}/deep/er`)?.top !== top)
+        this.#complain(`"${top}" is not found from a descendant`)
     }
   }
 
   #checkKin(facts: ClusterFacts): void {
     for (const one of this.#homes.values()) {
-      const kin = [...this.#homes.values()].filter(
+      const colocated = [...this.#homes.values()].filter(
         ({ top }) => top.startsWith(`${one.top}/`) || one.top.startsWith(`${top}/`),
       )
-      if (kin.some(({ member }) => member !== one.member))
+      if (colocated.some(({ member }) => member !== one.member))
         this.#complain(`the kin of "${one.top}" are parted`)
       const said = facts.kinOf(one.top)
-      if (said.length !== kin.length || kin.some((home) => !said.includes(home))) this.#complain('wrong kin')
+      if (said.length !== colocated.length || colocated.some((home) => !said.includes(home)))
+        this.#complain('wrong kin')
     }
   }
 
   /** No root stays unassigned if it has an eligible host. */
   #checkHomeless(facts: ClusterFacts): void {
     for (const home of facts.homesOf(0)) {
-      const kin = [home, ...facts.kinOf(home.top)]
-      const isAlone = kin.length === 1
+      const colocated = [home, ...facts.kinOf(home.top)]
+      const isAlone = colocated.length === 1
       if (!isAlone || home.onLoss !== 'rehome') continue
       const able = [...facts.members()].filter(
         (member) =>
           member.status === 'up' && isTrusted(member) && hosting(member.hosts, home.definition) !== 'none',
       )
-      if (able.length > 0) this.#complain(`"${home.top}" has nobody, and could have somebody`)
+      if (able.length > 0) this.#complain(`"${home.top}" is unassigned although a member could host it`)
     }
   }
 

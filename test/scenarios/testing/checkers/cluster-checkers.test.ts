@@ -53,7 +53,7 @@ cases('C-VIEW', checkView, [
   ['two voters for two', [decided(1, 'abc', 'a'), decided(2, 'ade', 'ab')], false, 'in common'],
   ['a hole', [decided(1, 'abc', 'a'), decided(3, 'abc', 'abc')], false, 'none between'],
   ['one decided twice', [decided(1, 'abc', 'a'), decided(1, 'ab', 'abc')], false, 'twice'],
-  ['one that nobody decided', [decided(1, 'abc', 'a'), installed('a', 2)], false, 'nobody decided'],
+  ['an undecided view', [decided(1, 'abc', 'a'), installed('a', 2)], false, 'never decided'],
 ])
 
 const home = (cause: HomeCause, at?: string, view = 0): EndEvent => ({
@@ -99,8 +99,8 @@ cases('C-WATCH, of a cluster', checkDownCauses, [
   ],
   ['one who lives', [...there, down('stopped')], false],
   ['one who lives, and ends later', [...there, down('stopped'), exit('stopped')], false],
-  ['nobody, and somebody is there', [...there, down('never-existed')], false],
-  ['nobody', [watched, down('never-existed')], true],
+  ['never-existed for an existing actor', [...there, down('never-existed')], false],
+  ['never-existed', [watched, down('never-existed')], true],
   ['one who has not begun', [home('claimed', 'a'), watched, down('never-existed')], true],
   [
     'an end of which its node had not heard',
@@ -125,9 +125,13 @@ cases('C-WATCH, of a cluster', checkDownCauses, [
     false,
     'watch 2',
   ],
-  ['nobody, by the time the watch got there', [...there, exit('stopped'), down('never-existed')], true],
   [
-    'nobody, and it had got there',
+    'never-existed if the actor stopped before the watch arrived',
+    [...there, exit('stopped'), down('never-existed')],
+    true,
+  ],
+  [
+    'never-existed after the watch arrived',
     [...there, exit('stopped', late), down('never-existed')],
     false,
     'it was stopped',

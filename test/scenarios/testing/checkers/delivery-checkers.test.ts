@@ -45,7 +45,7 @@ test.each([
   ['out of order', { effects: [effect(4), effect(1)] }, '"b" took 4 from "a", and 1 was next'],
   ['behind a gap', { effects: [effect(4)] }, '1 was next'],
   ['a second time', { effects: [effect(3), effect(3)] }, 'nothing was next'],
-  ['by somebody else', { effects: [effect(1, 'd')] }, 'unasked'],
+  ['from another sender', { effects: [effect(1, 'd')] }, 'unasked'],
 ] as const)('an effect %s is found', (_, breach, reason) => {
   const verdict = checkQueue({ ...sound, ...breach })
   expect(verdict.holds).toBe(false)

@@ -129,7 +129,12 @@ cases('C-PREFIX', checkPrefix, [
   ['out of order', [...begun, ...claim(2, two, one)], false, 'after number 2'],
   ['one twice', [...begun, ...claim(2, one, one)], false, 'after number 1'],
   ['the last one missing', [...begun, claiming(2), claimed(2, 2, [one])], false, 'has 2 as its last number'],
-  ['one that nobody wrote', [...begun, ...claim(2, one, two, three)], false, 'never attempted like that'],
+  [
+    'a record that was never written',
+    [...begun, ...claim(2, one, two, three)],
+    false,
+    'never attempted like that',
+  ],
   [
     'one with another body',
     [...begun, ...claim(2, one, record(2, 1, 'x'))],
@@ -204,19 +209,19 @@ cases('C-FENCE', checkFence, [
     false,
     'was claimed by epoch 1',
   ],
-  ['an epoch given twice, and nobody had written', [...claim(1), claiming(2), claimed(2, 0, [], 1)], true],
+  ['an epoch given twice, with no writes', [...claim(1), claiming(2), claimed(2, 0, [], 1)], true],
   [
     'an epoch given twice, and nothing was kept',
     [...claim(1), wanted(3, one), said(3, 'refused'), claiming(2), claimed(2, 0, [], 1)],
     true,
   ],
   [
-    'an epoch given twice, and nobody knows what was kept, and nothing is from then on',
+    'an epoch given twice, with unknown surviving records and no later writes',
     [...claim(1), wanted(3, one), said(3, 'unknown'), claiming(2), claimed(2, 0, [], 1)],
     true,
   ],
   [
-    'an epoch given twice, and nobody knows what was kept, and something is from then on',
+    'an epoch given twice, with unknown surviving records and a later write',
     [...claim(1), wanted(3, one), said(3, 'unknown'), claiming(2), claimed(2, 0, [], 1), ...kept(4, one)],
     false,
     'that epoch had an unknown outcome',

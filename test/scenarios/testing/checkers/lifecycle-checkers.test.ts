@@ -98,7 +98,7 @@ cases('C-TREE', checkTree, [
     false,
     'is halted while "n2"',
   ],
-  ['a child of nobody', [spawned(2, 1)], false, 'by nobody'],
+  ['a child of an unknown parent', [spawned(2, 1)], false, 'unknown parent'],
   ['a child of who has ended', [spawned(1), ended(1), spawned(2, 1)], false, 'has ended'],
   ['a child of who is down', [spawned(1), failed(1), spawned(2, 1)], false, 'is down'],
   ['an actor that is spawned twice', [spawned(1), spawned(1)], false, 'twice'],
@@ -137,7 +137,7 @@ cases('C-TREE', checkTree, [
     'that is behind it',
   ],
   [
-    'one for all, somebody left out',
+    'one for all, a sibling omitted',
     [...all, failed(3), halted(4), restarted(3)],
     false,
     '"n2" has been halted',
@@ -153,14 +153,14 @@ cases('C-TREE', checkTree, [
     [...rest, failed(3), halted(4), restarted(3), restarted(4), ...[4, 3, 2, 1].map((id) => ended(id))],
     true,
   ],
-  ['rest for one, somebody left out', [...rest, failed(3), restarted(3)], false, 'begins before "n4"'],
+  ['rest for one, a sibling omitted', [...rest, failed(3), restarted(3)], false, 'begins before "n4"'],
   [
     'a sibling that has ended meanwhile need not be halted',
     [...all, failed(3), ended(4), halted(2), restarted(2), restarted(3), ended(3), ended(2), ended(1)],
     true,
   ],
   [
-    'one that was told to stop takes nobody along',
+    'a requested stop affects no sibling',
     [
       ...all,
       failed(3, 0, { isLast: true }),
@@ -183,7 +183,7 @@ cases('C-SUP', judge, [
   ['nothing', [], 'unknown'],
   ['a failure that is decided', [spawned(1), failed(1), restarted(1)], true],
   ['a failure that ends the actor', [spawned(1), failed(1), ended(1)], true],
-  ['a failure that nobody decides', [spawned(1), failed(1)], false, 'nothing was decided'],
+  ['a failure without a directive', [spawned(1), failed(1)], false, 'nothing was decided'],
   [
     'a failure that is decided twice',
     [spawned(1), failed(1), restarted(1), restarted(1)],

@@ -106,7 +106,7 @@ function expectWritten(content: Uint8Array, all: readonly Step[]): void {
   for (const [at, byte] of content.entries()) {
     const step = all[byte - 1]
     const isWritten = step?.op === 'write' && at >= step.offset && at < step.offset + step.length
-    if (byte !== 0 && !isWritten) expect([at, byte]).toBe('a byte that somebody has written there')
+    if (byte !== 0 && !isWritten) expect([at, byte]).toBe('a byte that was written there')
   }
 }
 

@@ -50,10 +50,10 @@ describe('a register', () => {
     ['a stale read', [write(1)(0, 1, null), read(2, 3, 0)], false, 'a called {"type":"read"} from 2 to 3'],
     ['either, while the write is under way', [write(1)(0, 5, null), read(1, 2, 0), read(3, 4, 1)], true],
     ['new, then old', [write(1)(0, 5, null), read(1, 2, 1), read(3, 4, 0)], false, 'got 0'],
-    ['a value that nobody wrote', [read(0, 1, 7)], false],
+    ['a value that was never written', [read(0, 1, 7)], false],
     ['two swaps of one value', [swap(0, 1)(0, 5, true), swap(0, 2)(0, 5, true)], false, 'swap'],
     ['a swap, and one too late', [swap(0, 1)(0, 5, true), swap(0, 2)(0, 5, false), read(6, 7, 1)], true],
-    ['a write that nobody knows of, seen', [lost({ type: 'write', value: 3 }, 0), read(8, 9, 3)], true],
+    ['a visible write with an unknown outcome', [lost({ type: 'write', value: 3 }, 0), read(8, 9, 3)], true],
     ['the same, not seen', [lost({ type: 'write', value: 3 }, 0), read(8, 9, 0)], true],
     ['the same, seen late', [lost({ type: 'write', value: 3 }, 0), read(1, 2, 0), read(8, 9, 3)], true],
     [
@@ -63,7 +63,7 @@ describe('a register', () => {
     ],
     ['seen before it was invoked', [read(1, 2, 3), lost({ type: 'write', value: 3 }, 5)], false],
     [
-      'two that nobody knows of, in turn',
+      'two writes with unknown outcomes, in turn',
       [
         lost({ type: 'write', value: 3 }, 0),
         lost({ type: 'write', value: 4 }, 0),

@@ -133,12 +133,12 @@ class Tape {
     await new Promise((resolve) => this.#server.close(resolve))
   }
 
-  #carry(near: Socket, far: Socket): void {
+  #carry(near: Socket, remote: Socket): void {
     near.on('data', (bytes) => this.#sent.push(bytes as Buffer))
-    far.on('data', (bytes) => this.#received.push(bytes as Buffer))
+    remote.on('data', (bytes) => this.#received.push(bytes as Buffer))
     for (const [from, to] of [
-      [near, far],
-      [far, near],
+      [near, remote],
+      [remote, near],
     ] as const) {
       from.on('error', () => to.destroy())
       from.pipe(to)

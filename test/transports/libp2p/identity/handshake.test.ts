@@ -133,8 +133,8 @@ const bad: readonly (readonly [string, () => TestNode, string])[] = [
   ['without a libp2p key', () => flawed({ proof: undefined }), 'certificate-invalid'],
 ]
 
-function flawed(flaw: CertificateOverrides): TestNode {
-  return cluster.node(flaw)
+function flawed(problem: CertificateOverrides): TestNode {
+  return cluster.node(problem)
 }
 
 /** Trusts the real CA, regardless of its own issuer. */
@@ -326,8 +326,8 @@ test('the channel binding matches at both ends and differs between connections',
     other.destroy()
   }
   await new Promise((resolve) => listens.close(resolve))
-  const [near, far, nextNear, nextFar] = bindings
-  expect(near).toBe(far)
+  const [near, remote, nextNear, nextFar] = bindings
+  expect(near).toBe(remote)
   expect(nextNear).toBe(nextFar)
   expect(near).not.toBe(nextNear)
 })

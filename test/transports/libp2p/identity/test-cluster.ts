@@ -45,8 +45,8 @@ export class TestCluster {
     this.fingerprint = fingerprintOf(this.root)
   }
 
-  node(flaw: CertificateOverrides = {}): TestNode {
-    const { cluster = testCluster, identity = IdentityKey.make(), peer = identity.peer, ...order } = flaw
+  node(problem: CertificateOverrides = {}): TestNode {
+    const { cluster = testCluster, identity = IdentityKey.make(), peer = identity.peer, ...order } = problem
     const key = PrivateKey.make('ml-dsa-65')
     const certificate = writeLeaf(
       {

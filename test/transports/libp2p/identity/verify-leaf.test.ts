@@ -62,8 +62,8 @@ const refused: readonly (readonly [string, CertificateOverrides, string])[] = [
   ['with a proof that is no DER', { proof: Uint8Array.of(1, 2, 3) }, 'certificate-invalid'],
 ]
 
-test.each(refused)('a certificate %s is refused', (_, flaw, code) => {
-  const { certificate } = cluster.node(flaw)
+test.each(refused)('a certificate %s is refused', (_, problem, code) => {
+  const { certificate } = cluster.node(problem)
   expect(() => verify(certificate)).toThrow(expect.objectContaining({ code }))
 })
 

@@ -7,20 +7,20 @@ import type { ClusterDesks } from '../../fixtures/cluster-console.ts'
 
 /** Two nodes with the same code, the second one green. */
 async function openGreen(): Promise<ClusterDesks> {
-  const desks = await openDesks(['a'])
-  const { cluster } = desks
+  const consoles = await openDesks(['a'])
+  const { cluster } = consoles
   const load = castFiles.map((file) => new URL(file).pathname)
   await cluster.start('b', { load, labels: ['green'] })
   await cluster.until(() => cluster.running.every(({ cluster: own }) => own.mayAct))
-  return desks
+  return consoles
 }
 
 test.each(['transient', 'temporary'])(
   'detects a %s root that fails while others are still moving',
   async (restart) => {
-    await using desks = await openGreen()
-    const { cluster } = desks
-    const a = desks.desk('a')
+    await using consoles = await openGreen()
+    const { cluster } = consoles
+    const a = consoles.desk('a')
     await a.run(`spawn counter early --restart ${restart}`, 'spawn sleeper late')
     const asked = a.begin('ask late forever --timeout 60s')
     await cluster.advance(10)
@@ -36,9 +36,9 @@ test.each(['transient', 'temporary'])(
 )
 
 test('a root that is stopped while it is watched has not failed', async () => {
-  await using desks = await openGreen()
-  const { cluster } = desks
-  const a = desks.desk('a')
+  await using consoles = await openGreen()
+  const { cluster } = consoles
+  const a = consoles.desk('a')
   await a.run('spawn counter p', 'spawn counter q')
   const upgrading = a.begin('cluster upgrade --label green --watch 2s')
   await cluster.advance(1_000)
@@ -51,9 +51,9 @@ test.each([
   ['add', 'that refuses what it did before'],
   ['put', 'whose children fail'],
 ])('rolls back newer code %s, %s', async (message) => {
-  await using desks = await twoVersions('unwilling')
-  const { cluster } = desks
-  const a = desks.desk('a')
+  await using consoles = await twoVersions('unwilling')
+  const { cluster } = consoles
+  const a = consoles.desk('a')
   await a.run('spawn basket one', 'spawn basket two', 'ask one add', 'ask two add')
   const upgrading = a.begin('cluster upgrade --watch 2s')
   await cluster.advance(1_000)
@@ -70,9 +70,9 @@ test.each([
 })
 
 test('an interrupt leaves roots in place and explains how to continue or undo', async () => {
-  await using desks = await twoVersions('new')
-  const { cluster } = desks
-  const a = desks.desk('a')
+  await using consoles = await twoVersions('new')
+  const { cluster } = consoles
+  const a = consoles.desk('a')
   await a.run('spawn basket one', 'spawn basket two')
   const upgrading = a.begin('cluster upgrade --watch 1m')
   await cluster.advance(2_000)
@@ -85,8 +85,8 @@ test('an interrupt leaves roots in place and explains how to continue or undo', 
 })
 
 test('upgrades and rolls back unnamed roots', async () => {
-  await using desks = await twoVersions('new')
-  const [a, b] = [desks.desk('a'), desks.desk('b')]
+  await using consoles = await twoVersions('new')
+  const [a, b] = [consoles.desk('a'), consoles.desk('b')]
   await a.run('spawn basket', 'spawn basket named')
   expect(await b.run('cluster upgrade --percent 50 --dry-run')).toMatch(/\na\/basket\$\w+ +a +b +planned /)
   expect(await b.run('cluster upgrade --watch 1s')).toMatch(

@@ -17,8 +17,8 @@ async function openBank(names: readonly string[]): Promise<ClusterDesks> {
 }
 
 test("lists each node's mirror and its progress", async () => {
-  await using desks = await openBank(['a', 'b', 'c'])
-  const a = desks.desk('a')
+  await using consoles = await openBank(['a', 'b', 'c'])
+  const a = consoles.desk('a')
   await a.run(`spawn account bank/ada 'Ada'`, 'ask bank/ada deposit 5')
   const text = await a.run('mirrors')
   expect(text).toMatch(/^NODE +MIRROR +HAS +BEHIND +LATE/)
@@ -28,8 +28,8 @@ test("lists each node's mirror and its progress", async () => {
 })
 
 test("shows an actor's replicas, including former homes", async () => {
-  await using desks = await openBank(['a', 'b', 'c'])
-  const a = desks.desk('a')
+  await using consoles = await openBank(['a', 'b', 'c'])
+  const a = consoles.desk('a')
   await a.run(`spawn account bank/ada 'Ada'`, 'ask bank/ada deposit 5', 'ask bank/ada deposit 5')
   const mirror = ({ cluster }: typeof a.node): string =>
     cluster?.facts.member(cluster.facts.member(cluster.member)?.mirrors[0] ?? 0)?.name ?? ''
@@ -37,7 +37,7 @@ test("shows an actor's replicas, including former homes", async () => {
   expect(await a.run('mirrors bank/ada')).toMatch(
     new RegExp(`^NODE .*\\na +home +2 +0 *\\n${first} +mirror +2 +0 +yes$`),
   )
-  const next = mirror(desks.desk(first).node) === 'a' ? 'a' : first
+  const next = mirror(consoles.desk(first).node) === 'a' ? 'a' : first
   await a.run(`move bank/ada ${first}`, 'ask bank/ada deposit 5')
   const lines = (await a.run('mirrors bank/ada')).split('\n')
   expect(lines.find((line) => line.startsWith(first))).toMatch(/home +3 +0/)
@@ -46,6 +46,6 @@ test("shows an actor's replicas, including former homes", async () => {
 })
 
 test('two nodes have no mirrors, and say so', async () => {
-  await using desks = await openBank(['a', 'b'])
-  expect(await desks.desk('a').run('mirrors')).toMatch(/^a +none/m)
+  await using consoles = await openBank(['a', 'b'])
+  expect(await consoles.desk('a').run('mirrors')).toMatch(/^a +none/m)
 })

@@ -46,8 +46,8 @@ test('Tab does not wait long for a thread that is blocked', async () => {
 test('notifies about failures in any thread and about thread loss', async () => {
   await using harness = await openSet()
   const told: string[] = []
-  const bulletin = new Notifications(harness.node, harness.style, (text) => void told.push(text))
-  bulletin.release()
+  const notifications = new Notifications(harness.node, harness.style, (text) => void told.push(text))
+  notifications.release()
   await harness.node.settle()
   harness.node.find('clicks')?.tell('crash')
   await harness.node.advance(1_000)
@@ -55,7 +55,7 @@ test('notifies about failures in any thread and about thread loss', async () => 
   harness.node.killThread(2)
   await harness.node.advance(1_000)
   expect(told.join('\n')).toMatch(/thread 2 thread-lost: thread-crashed/)
-  bulletin.close()
+  notifications.close()
   harness.node.find('clicks')?.tell('crash')
   const before = told.length
   await harness.node.advance(1_000)

@@ -9,10 +9,10 @@ const three = ['a', 'b', 'c'] as const
 
 test('confirms a move with children unless --yes is given', async () => {
   const load = ['../../../../../scenarios/hello/counter.ts', '../../../threads/fixtures/movable-actors.ts']
-  await using desks = await openDesks(three, {
+  await using consoles = await openDesks(three, {
     load: load.map((file) => new URL(file, import.meta.url).pathname),
   })
-  const a = desks.desk('a')
+  const a = consoles.desk('a')
   a.reply = false
   await a.run('spawn traveller home', 'ask home child', 'spawn counter clicks')
   expect(await a.run('move home b')).toMatch(/^command-cancelled/)
@@ -34,18 +34,18 @@ test('confirms a move with children unless --yes is given', async () => {
 })
 
 test('an interrupt aborts a move and reports it', async () => {
-  await using desks = await openDesks(three)
-  const a = desks.desk('a')
+  await using consoles = await openDesks(three)
+  const a = consoles.desk('a')
   await a.run('spawn sleeper bed')
   const asked = a.begin('ask bed forever --timeout 60s')
-  await desks.cluster.advance(10)
+  await consoles.cluster.advance(10)
   a.console.cancel()
   await asked
-  const moving = desks.desk('b').begin('move bed c')
-  await desks.cluster.advance(50)
-  desks.desk('b').console.cancel()
-  expect(await desks.cluster.through(moving)).toMatchObject({ code: 1, fault: { code: 'move-given-up' } })
-  expect(desks.cluster.node('c').cluster.facts.home('bed')?.node).toBe('a')
+  const moving = consoles.desk('b').begin('move bed c')
+  await consoles.cluster.advance(50)
+  consoles.desk('b').console.cancel()
+  expect(await consoles.cluster.through(moving)).toMatchObject({ code: 1, fault: { code: 'move-given-up' } })
+  expect(consoles.cluster.node('c').cluster.facts.home('bed')?.node).toBe('a')
 })
 
 test('a question is answered by the next line that is typed; Ctrl-C is a no', async () => {

@@ -5,8 +5,8 @@ import { castFiles } from '../../fixtures/test-console.ts'
 import { twoVersions } from '../../two-versions.ts'
 
 test('roots of a full node are spread over the others, each with its reason', async () => {
-  await using desks = await openDesks(['a', 'b'])
-  const a = desks.desk('a')
+  await using consoles = await openDesks(['a', 'b'])
+  const a = consoles.desk('a')
   await a.run(...['p', 'q', 'r', 's'].map((name) => `spawn counter ${name} --node b`), 'tell p increment 3')
   expect(await a.run('cluster spread --dry-run')).toMatch(/^PATH .*\np +b +a +planned +"b" has 4 roots/)
   expect(await a.run('cluster spread')).toMatch(/\np +b +a +moved +\S+ +"b" has 4 roots.*\nq +b +a +moved/)
@@ -17,11 +17,11 @@ test('roots of a full node are spread over the others, each with its reason', as
 test.each([0, 1])(
   'with %i threads a root goes to the node that talks to it, with the reason',
   async (threads) => {
-    await using desks = await openDesks(['a', 'b', 'c'], { threads })
-    const { cluster } = desks
-    const a = desks.desk('a')
+    await using consoles = await openDesks(['a', 'b', 'c'], { threads })
+    const { cluster } = consoles
+    const a = consoles.desk('a')
     await a.run('spawn counter clicks --node c', 'spawn counter quiet --node c')
-    const clicks = desks.desk('b').node.find('clicks')!
+    const clicks = consoles.desk('b').node.find('clicks')!
     const talk = (): void => {
       clicks.tell('increment')
       cluster.clock.alarm(cluster.clock.now() + 10, talk)
@@ -38,9 +38,9 @@ test.each([0, 1])(
 )
 
 test('upgrades a percentage of roots and rolls all back when one fails', async () => {
-  await using desks = await twoVersions('new')
-  const { cluster } = desks
-  const a = desks.desk('a')
+  await using consoles = await twoVersions('new')
+  const { cluster } = consoles
+  const a = consoles.desk('a')
   await a.run('spawn basket one', 'spawn basket two', 'ask one add', 'ask one add')
   expect(await a.run('cluster upgrade --percent 50 --dry-run')).toMatch(
     /\none +a +b +planned +basket@1 runs on "a", basket@2 runs on "b"$/,
@@ -62,8 +62,8 @@ test('upgrades a percentage of roots and rolls all back when one fails', async (
 })
 
 test('confirms irreversible upgrades, and rollback explains why they stay', async () => {
-  await using desks = await twoVersions('one-way')
-  const a = desks.desk('a')
+  await using consoles = await twoVersions('one-way')
+  const a = consoles.desk('a')
   const reason = 'version 1 of "basket" is there, and version 2 has no downgrade'
   await a.run('spawn basket one')
   expect(await a.run('cluster upgrade --dry-run')).toMatch(
@@ -80,12 +80,12 @@ test('confirms irreversible upgrades, and rollback explains why they stay', asyn
 })
 
 test('rolls back an upgrade by label when a root fails', async () => {
-  await using desks = await openDesks(['a'])
-  const { cluster } = desks
+  await using consoles = await openDesks(['a'])
+  const { cluster } = consoles
   const load = castFiles.map((file) => new URL(file).pathname)
   await cluster.start('b', { load, labels: ['green'] })
   await cluster.until(() => cluster.running.every(({ cluster: own }) => own.mayAct))
-  const a = desks.desk('a')
+  const a = consoles.desk('a')
   await a.run('spawn counter p', 'spawn counter q', 'tell q increment 3')
   const upgrading = a.begin('cluster upgrade --label green --watch 2s')
   await cluster.advance(1_000)
