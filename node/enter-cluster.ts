@@ -1,6 +1,7 @@
 // Joins a node to its cluster, importing the cluster code while another thread derives the trust folder's key.
 import { join } from 'node:path'
 import { invariant } from '../runtime/invariant.ts'
+import { isStoreMember } from './trust/store-membership.ts'
 import { passphrasesFrom } from './trust/passphrase.ts'
 import { SystemDisk } from './platform/system-disk.ts'
 import { SystemDurableDisk } from './platform/system-durable-disk.ts'
@@ -48,6 +49,12 @@ export async function attachCluster(
   const cluster = await open(nodeDeps)
   node.enter(cluster)
   serveCommandsOnDemand(node, cluster)
+}
+
+/** Whether the folder belongs to an untrusted node of a PostgreSQL cluster. */
+export async function hasJoinedStore({ folder }: ClusterOptions): Promise<boolean> {
+  // An unusable folder is reported when the keys are opened.
+  return await isStoreMember(join(folder, 'trust'), new SystemDurableDisk()).catch(() => false)
 }
 
 async function openKeys(options: ClusterOptions): Promise<TrustFolder> {

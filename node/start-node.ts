@@ -28,7 +28,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
       ? undefined
       : await (await import('./postgres/store.ts')).openStore(options.store, options)
   const name = options.name ?? store?.defaultName ?? 'local'
-  const folder = options.journal ?? (options.data === undefined ? undefined : join(options.data, 'journal'))
+  const folder = await journalFolderOf(options)
   const journal =
     store?.contracts ?? (folder === undefined ? {} : await systemJournal(folder, { name, clock }))
   const node = await createNode(
@@ -52,6 +52,17 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
     throw fault
   }
   return node
+}
+
+/** An untrusted node of a PostgreSQL cluster has no journal: a second one would give actors two histories. */
+async function journalFolderOf({ journal, data, cluster }: NodeOptions): Promise<string | undefined> {
+  const folder = journal ?? (data === undefined ? undefined : join(data, 'journal'))
+  if (folder === undefined || cluster === undefined) return folder
+  if (!(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) return folder
+  if (journal === undefined) return undefined
+  throw new Fault('store-invalid', 'Cannot use a journal on an untrusted node of a PostgreSQL cluster', {
+    hint: 'Remove the journal option. Durable actors run on the trusted nodes, and this node can message them.',
+  })
 }
 
 async function createNode(options: NodeOptions, contracts: NodeContracts): Promise<Node> {

@@ -42,6 +42,7 @@ const patterns: Readonly<Record<FolderKind, readonly RegExp[]>> = {
   cluster: [
     /^(?:peers|addresses)\.json$/,
     /^council\/council-\d+\.log$/,
+    /^trust\.store$/,
     /^trust\/cluster$/,
     /^trust\/(?:revoked\/)?[\w-]+\.sealed$/,
   ],

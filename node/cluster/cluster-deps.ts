@@ -8,6 +8,7 @@ import type { EntityManager } from '../entities/entity-manager.ts'
 import type { ThreadCoordinator } from '../threads/thread-coordinator.ts'
 import type { NodeUsage } from '../../runtime/contracts/usage.ts'
 import type { MoveStep } from '../migration/node/move-step.ts'
+import type { Peers } from './peers/peers.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { StateReplica } from './consensus/state-replica.ts'
@@ -27,7 +28,7 @@ export interface ClusterDeps {
   /** For the embedded council. */
   readonly storage?: CouncilStorage
   /** Starts a council on an external store instead. */
-  openCouncil?(machine: StateReplica): Promise<Council>
+  openCouncil?(machine: StateReplica, peers: Peers): Promise<Council>
   readonly book: Pick<AddressBook, 'entries' | 'open' | 'save'>
   readonly seeds: readonly DialTarget[]
   /** Number of other nodes that replicate durable writes, 0 to 3; default 1. */

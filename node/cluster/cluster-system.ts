@@ -12,7 +12,9 @@ import { endFounding } from '../trust/founding.ts'
 import { exists } from '../platform/file-exists.ts'
 import { restoredMarkerName } from '../backup/manifest.ts'
 import { isTrusted } from '../../runtime/cluster/state/member.ts'
-import { JoinTokens } from './security/join-tokens.ts'
+import { folderJoinTokens } from './security/join-tokens.ts'
+import { handleJoinRequest } from './security/join-endpoint.ts'
+import { isStoreMember } from '../trust/store-membership.ts'
 import { planStartup } from './recovery/startup-check.ts'
 import { reportWhileJoining } from './recovery/quorum-wait.ts'
 import { TrustMaintenance } from './security/trust-maintenance.ts'
@@ -23,7 +25,7 @@ import { Trust } from '../trust/trust.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
-import type { DialTarget, PeerStream } from '../../runtime/contracts/transport.ts'
+import type { DialTarget } from '../../runtime/contracts/transport.ts'
 import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
 import type { Libp2pTransport } from '../../transports/libp2p/libp2p-transport.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
@@ -164,12 +166,17 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     isRestored,
     usage: systemUsage,
     guest: (stream, request) =>
-      isControlRequest(request) ? server.handle(stream, request) : handleJoinRequest(trust, stream, request),
+      isControlRequest(request)
+        ? server.handle(stream, request)
+        : handleJoinRequest(trust.joinServer, stream, request),
     refused: () => [transport.refusals, trust.joinServer?.refused ?? new Map()],
     listening,
   }
-  const cluster = await reportWhileJoining(Cluster.open(clusterDeps), { ...common, voters })
-  cluster.joinTokens = new JoinTokens(
+  const joining = (await isStoreMember(trust.folder.path, storage.disk))
+    ? (await import('../postgres/untrusted/untrusted-cluster.ts')).openUntrustedCluster(clusterDeps)
+    : Cluster.open(clusterDeps)
+  const cluster = await reportWhileJoining(joining, { ...common, voters })
+  cluster.joinTokens = folderJoinTokens(
     trust.folder,
     clock,
     () => cluster.facts.member(cluster.member)?.addresses ?? [],
@@ -213,21 +220,4 @@ async function openTransport(
     takesGuests: trust.joinServer !== undefined || (sharesAuthority && isTrusted(trust)),
     ...(isDiscovered === true ? { found: (peer, addresses) => found({ peer, addresses }) } : {}),
   })
-}
-
-/** Issues a certificate to a peer with a token or an expiring certificate. */
-async function handleJoinRequest(
-  { joinServer }: Trust,
-  stream: PeerStream,
-  request: Uint8Array,
-): Promise<Uint8Array | undefined> {
-  if (joinServer === undefined) return undefined
-  const { binding = new Uint8Array(0) } = stream as PeerStream & { readonly binding?: Uint8Array }
-  const peer = stream.peer === '' ? {} : { peer: stream.peer }
-  return await joinServer.answer(request, { source: sourceOf(stream.address), binding, ...peer })
-}
-
-/** Strips the port so that each host counts as one source. */
-function sourceOf(address: string): string {
-  return address.replace(/\/(?:tcp|udp)\/\d+.*$/, '')
 }

@@ -13,6 +13,8 @@ export interface ClusterKeys {
   readonly authority: Authority
   /** See `AppSettings.clusterKey`. */
   readonly appKey: string
+  /** Encrypts with the cluster secret. */
+  readonly cipher: FileCipher
 }
 
 /** A database or one of its transactions. */
@@ -42,7 +44,8 @@ export async function openClusterKeys(
     if (stored !== undefined) return stored
     const authority = Authority.make(makeClusterId(), Date.now())
     const keys = { authority, appKey: appKey ?? randomBytes(32).toString('hex') }
-    if (await insertKeys(table, keys, secret)) return keys
+    const cipher = await insertKeys(table, keys, secret)
+    if (cipher !== undefined) return { ...keys, cipher }
   }
 }
 
@@ -61,6 +64,7 @@ export async function rotateClusterSecret(table: KeyTable, secret: string, newSe
       hint: 'Check the database and the schema in the URL.',
     })
   const { appKey } = await decryptKeys(row, secret)
+  await table.query(`delete from ${table.schema}.tokens`)
   await insertKeys(table, { authority: Authority.make(row.cluster, Date.now()), appKey }, newSecret)
 }
 
@@ -76,11 +80,12 @@ async function checkStopped(table: KeyTable): Promise<void> {
   })
 }
 
+/** @returns undefined if the store already has keys */
 async function insertKeys(
   table: KeyTable,
-  { authority, appKey }: ClusterKeys,
+  { authority, appKey }: Omit<ClusterKeys, 'cipher'>,
   secret: string,
-): Promise<boolean> {
+): Promise<FileCipher | undefined> {
   const params = { cluster: authority.cluster, salt: randomBytes(saltBytes), power: scryptPowerDefault }
   const cipher = await FileCipher.derive(secret, params)
   const encrypted = [
@@ -92,7 +97,7 @@ async function insertKeys(
     values ($1, $2, $3, $4, $5, $6) on conflict do nothing returning cluster`,
     [params.cluster, params.salt, params.power, cipher.check, ...encrypted],
   )
-  return inserted.length > 0
+  return inserted.length > 0 ? cipher : undefined
 }
 
 async function decryptKeys(row: KeyRow, secret: string): Promise<ClusterKeys> {
@@ -106,6 +111,7 @@ async function decryptKeys(row: KeyRow, secret: string): Promise<ClusterKeys> {
       },
     )
   return {
+    cipher,
     authority: Authority.read(row.cluster, cipher.decrypt('authority', row.authority)),
     appKey: Buffer.from(cipher.decrypt('app_key', row.app_key)).toString(),
   }

@@ -10,6 +10,9 @@ import type { StoreAddress } from './store-options.ts'
 const lanes = {
   lease: { max: 1, query_timeout: 5_000 },
   council: { max: 1, query_timeout: 15_000 },
+  // For untrusted nodes; opened on demand.
+  proxiedLease: { max: 2, query_timeout: 5_000 },
+  proxiedCouncil: { max: 1, query_timeout: 15_000 },
   write: { max: 1, query_timeout: 30_000 },
   read: { max: 3, query_timeout: 30_000 },
 }

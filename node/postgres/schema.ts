@@ -5,7 +5,10 @@ import { schemaV1 } from './schema-v1.ts'
 import { parseStoreUrl } from './store-options.ts'
 
 /** Each must leave the schema usable by nodes of the previous release that are still running. */
-const migrations: readonly string[] = [schemaV1]
+export const migrations: readonly string[] = [
+  schemaV1,
+  'create table tokens (name text primary key, body bytea not null);',
+]
 
 /** @throws {Fault} `store-invalid` `store-unavailable` `store-denied` `store-unsupported` `store-newer` */
 export async function openDatabase(url: string): Promise<Database> {

@@ -3,12 +3,19 @@ import { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
 import { openLibp2pTransport } from '../../transports/libp2p/libp2p-transport.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { systemUsage } from '../platform/system-usage.ts'
+import { handleJoinRequest } from '../cluster/security/join-endpoint.ts'
+import { JoinServer } from '../trust/join/join-server.ts'
+import { ofAgreedName } from '../trust/revocations.ts'
 import { issueOwnLeaf } from '../trust/leaf.ts'
 import { NodeCredentials } from '../trust/node-credentials.ts'
 import { PostgresCouncil } from './council/postgres-council.ts'
+import { SqlBackend } from './council/sql-backend.ts'
+import { storeJoinTokens, storeTokens, trustedAddresses } from './untrusted/admission.ts'
+import { CouncilProxy } from './untrusted/council-proxy.ts'
 import { compactCouncil, deleteObsoleteRecords } from './housekeeping.ts'
 import type { ClusterNodeDeps } from '../cluster/cluster-system.ts'
-import type { Authority } from '../trust/authority.ts'
+import type { ClusterDeps } from '../cluster/cluster-deps.ts'
+import type { ClusterKeys } from './cluster-keys.ts'
 import type { Leaf } from '../trust/leaf.ts'
 import type { Database } from './database.ts'
 import type { PostgresJournal } from './journal/postgres-journal.ts'
@@ -20,12 +27,13 @@ export interface StoreParts {
   readonly options: StoreOptions
   readonly database: Database
   readonly journal: PostgresJournal
-  readonly authority: Authority
+  readonly keys: ClusterKeys
 }
 
 /** Resolves once the node is a member and up. @throws {Fault} `address-unusable`, and those of `Cluster.open` */
 export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps): Promise<Cluster> {
-  const { options, database, journal, authority } = parts
+  const { options, database, journal, keys } = parts
+  const { authority } = keys
   const { name, clock, random, runtime } = deps
   database.warn = (message) => runtime.host.events.emit('log', { path: name }, { level: 'warn', message })
   const identity = IdentityKey.make()
@@ -44,22 +52,36 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
     random: random.fork('transport'),
     listen: options.listen ?? ['/ip4/127.0.0.1/tcp/0'],
     announce: options.announce,
+    takesGuests: true,
   })
   starting.defer(() => transport.close())
+  const admission = { database, keys, clock }
+  let joinServer: JoinServer | undefined = undefined
   const cluster = await Cluster.open({
     ...deps,
     cluster: authority.cluster,
     kind: 'trusted',
     labels: options.labels ?? [],
     transport,
-    openCouncil: (machine) => PostgresCouncil.start(name, { database, clock, machine, peer: identity.peer }),
+    openCouncil: councilOpener(database, identity.peer, deps),
+    guest: (stream, request) => handleJoinRequest(joinServer, stream, request),
     // The council state has the addresses of all members.
     book: { entries: [], open: async () => {}, save: () => {} },
     seeds: [],
     founds: true,
     usage: systemUsage,
-    refused: () => [transport.refusals],
+    refused: () => [transport.refusals, joinServer?.refused ?? new Map()],
   })
+  // Requests are accepted only once the revocations are known.
+  followRevocations(cluster, credentials)
+  joinServer = new JoinServer({
+    clock,
+    tokens: storeTokens(admission),
+    authority: () => authority,
+    admits: (peer, serial) => credentials.admits(peer, serial),
+    isStore: true,
+  })
+  cluster.joinTokens = storeJoinTokens(admission, () => trustedAddresses(cluster.facts))
   const running = starting.move()
   cluster.onClosed(() => running.disposeAsync())
   attachJournal(cluster, journal)
@@ -72,6 +94,42 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
   }, maintenanceEveryMs)
   running.defer(() => clearInterval(timer))
   return cluster
+}
+
+function councilOpener(
+  database: Database,
+  peer: string,
+  { name, clock, definitions }: ClusterNodeDeps,
+): NonNullable<ClusterDeps['openCouncil']> {
+  return async (machine, peers) => {
+    const proxy = new CouncilProxy({
+      database,
+      peers,
+      facts: () => machine.facts,
+      catchUp: () => council.read(),
+      goesAnywhere: (definition) => definitions.allowsUntrustedNodes(definition),
+    })
+    const council: PostgresCouncil = await PostgresCouncil.start(name, {
+      backend: new SqlBackend(database),
+      clock,
+      machine,
+      peer,
+      receive: (from, bytes) => proxy.receive(from, bytes),
+    })
+    return council
+  }
+}
+
+/** Makes the transport reject revoked peers and close their connections. */
+function followRevocations(cluster: Cluster, credentials: NodeCredentials): void {
+  const apply = (): void =>
+    credentials.revoke(
+      Array.from(cluster.facts.revoked(), (name) => ({ ...ofAgreedName(name), atMs: 0, reason: '' })),
+    )
+  cluster.agreement.directory.watch((change) => {
+    if (change.type === 'peer-revoked' || change.type === 'peer-pardoned') queueMicrotask(apply)
+  }, apply)
+  apply()
 }
 
 function attachJournal(cluster: Cluster, journal: PostgresJournal): void {

@@ -32,7 +32,7 @@ export async function openStore(store: string | StoreOptions, nodeOptions: NodeO
   const journal = new PostgresJournal(database)
   const onStopping = (): void => void setTimeout(() => (database.isRetrying = false), storeStopMsMax).unref()
   try {
-    const { authority, appKey } = await openClusterKeys(database, secret)
+    const keys = await openClusterKeys(database, secret)
     // Reports missing privileges now, instead of at the first write.
     await database.query(
       `select from ${database.schema}.claim('[]', '[]'), ${database.schema}.heartbeat(0, 0, '{}')`,
@@ -43,11 +43,11 @@ export async function openStore(store: string | StoreOptions, nodeOptions: NodeO
       defaultName: `node-${randomBytes(4).toString('hex')}`,
       contracts: {
         journal,
-        clusterKey: appKey,
+        clusterKey: keys.appKey,
         storeEnvironment: { TROUPE_STORE: connectionString, TROUPE_CLUSTER_SECRET: secret },
         onStopping,
       },
-      openCluster: (deps) => openStoreCluster({ options, database, journal, authority }, deps),
+      openCluster: (deps) => openStoreCluster({ options, database, journal, keys }, deps),
     }
   } catch (error) {
     await journal.close()

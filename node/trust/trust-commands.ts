@@ -8,6 +8,7 @@ import { issueOwnLeaf } from './leaf.ts'
 import { fingerprintOf } from '../../transports/libp2p/identity/verify-peer.ts'
 import { permitFounding } from './founding.ts'
 import { requestJoin } from './join/request-join.ts'
+import { markStoreMember } from './store-membership.ts'
 import { addRevocation } from './revocations.ts'
 import { TokenStore } from './join/token-store.ts'
 import type { JoinKind } from './join/token-store.ts'
@@ -119,14 +120,16 @@ export async function joinCluster(path: string, text: string, options: JoinOptio
 async function joinWith(
   token: JoinToken,
   folder: TrustFolder,
-  { clock, call }: JoinOptions,
+  { clock, call, disk }: JoinOptions,
 ): Promise<Founded> {
   if (folder.cluster !== token.cluster || (await hasUsableLeaf(folder, token, clock))) throw joined(folder)
   // Persist the identity first, so that a retry after a lost response comes from the same peer.
   const identity = (await readIdentity(folder)) ?? IdentityKey.make()
   await saveIdentity(folder, identity)
   const { binding, ask } = await call(token)
-  await saveGrant(folder, await requestJoin(token, { identity, clock, binding }, ask))
+  const grant = await requestJoin(token, { identity, clock, binding }, ask)
+  if (grant.isStore === true) await markStoreMember(folder.path, disk)
+  await saveGrant(folder, grant)
   await removeAuthority(folder)
   return { cluster: token.cluster, peer: identity.peer }
 }

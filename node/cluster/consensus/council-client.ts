@@ -49,7 +49,7 @@ export class CouncilClient {
 
   /** @throws {Fault} `council-damaged` `disk-failed` */
   async open(deps: CouncilClientDeps, events: CouncilClientEvents): Promise<void> {
-    const council = await (deps.openCouncil?.(this.directory) ?? this.#startRaft(deps))
+    const council = await (deps.openCouncil?.(this.directory, deps.peers) ?? this.#startRaft(deps))
     this.#council = council
     council.watch({
       changed: () => events.changed(),

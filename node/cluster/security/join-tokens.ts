@@ -3,7 +3,7 @@ import { writeToken } from '../../trust/join/join-token.ts'
 import { TokenStore } from '../../trust/join/token-store.ts'
 import { noAuthority, readAuthority } from '../../trust/trust.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { TokenRequest } from '../../trust/join/token-store.ts'
+import type { JoinKind, TokenRequest } from '../../trust/join/token-store.ts'
 import type { TrustFolder } from '../../trust/trust-folder.ts'
 
 export interface IssuedJoinToken {
@@ -13,28 +13,51 @@ export interface IssuedJoinToken {
   readonly expiresAtMs: number
 }
 
-export class JoinTokens {
-  readonly #folder: TrustFolder
-  readonly #clock: Clock
-  readonly #addresses: () => readonly string[]
+export interface JoinTokensDeps {
+  readonly clock: Clock
+  readonly tokens: TokenStore
+  addresses(): readonly string[]
+  /** The signing root's fingerprint. Throws if this node cannot admit that kind of node. */
+  fingerprint(kind: JoinKind): Promise<string>
+}
 
-  constructor(folder: TrustFolder, clock: Clock, addresses: () => readonly string[]) {
-    this.#folder = folder
-    this.#clock = clock
-    this.#addresses = addresses
+export class JoinTokens {
+  readonly #deps: JoinTokensDeps
+
+  constructor(deps: JoinTokensDeps) {
+    this.#deps = deps
   }
 
   /** Like `troupe cluster token`. @throws {Fault} `authority-missing` `life-invalid` `tokens-full` */
-  async create({ kind, lifeMs }: Pick<TokenRequest, 'kind' | 'lifeMs'>): Promise<IssuedJoinToken> {
-    const authority = await readAuthority(this.#folder)
-    if (authority === undefined) throw noAuthority(this.#folder.path)
-    const request = { kind, lifeMs, addresses: this.#addresses(), fingerprint: authority.fingerprint }
-    const token = await new TokenStore(this.#folder).make(request, this.#clock.wall())
+  async create({
+    kind = 'trusted',
+    lifeMs,
+  }: Pick<TokenRequest, 'kind' | 'lifeMs'>): Promise<IssuedJoinToken> {
+    const { clock, tokens, addresses, fingerprint } = this.#deps
+    const request = { kind, lifeMs, addresses: addresses(), fingerprint: await fingerprint(kind) }
+    const token = await tokens.make(request, clock.wall())
     return { id: token.id, token: writeToken(token), expiresAtMs: token.endsMs }
   }
 
   /** The peer that joined with a token of this node. It is known at least until the token expires. */
   usedBy(id: string): Promise<string | undefined> {
-    return new TokenStore(this.#folder).spentBy(id)
+    return this.#deps.tokens.spentBy(id)
   }
+}
+
+export function folderJoinTokens(
+  folder: TrustFolder,
+  clock: Clock,
+  addresses: () => readonly string[],
+): JoinTokens {
+  return new JoinTokens({
+    clock,
+    tokens: new TokenStore(folder),
+    addresses,
+    async fingerprint() {
+      const authority = await readAuthority(folder)
+      if (authority === undefined) throw noAuthority(folder.path)
+      return authority.fingerprint
+    },
+  })
 }

@@ -3,22 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { Fault } from '../../../runtime/fault.ts'
 import { coalesce } from '../coalesce.ts'
 import type { CommitResult, CouncilMachine } from '../../../runtime/cluster/council/council.ts'
-import type { Database } from '../database.ts'
-
-const pageEntries = 256
-const snapshotChunkBytes = 4_194_304
-const noRetry = { lane: 'council', retryMs: 0 } as const
-
-interface Entry {
-  readonly index: number
-  readonly id: string
-  readonly command: Uint8Array
-}
-
-type PageRow = { readonly lastIndex: number; readonly snapshotIndex: number } & (
-  | Entry
-  | { readonly id: null }
-)
+import type { CouncilBackend, LogEntry } from './council-backend.ts'
 
 export interface CommandLogEvents {
   applied(index: number): void
@@ -30,23 +15,23 @@ export class CommandLog {
   applied = 0
   /** Applies everything that was committed before the call. */
   readonly catchUp: () => Promise<void> = coalesce(() => this.#readAll())
-  readonly #database: Database
+  readonly #backend: CouncilBackend
   readonly #machine: CouncilMachine
   readonly #events: CommandLogEvents
   /** By the id of a pending proposal; undefined until it is applied. */
-  readonly #answers = new Map<string, Uint8Array | undefined>()
+  readonly #answers = new Map<string, CommitResult | undefined>()
   #lastId: string | undefined
   #isClosed = false
 
-  constructor(database: Database, machine: CouncilMachine, events: CommandLogEvents) {
-    this.#database = database
+  constructor(backend: CouncilBackend, machine: CouncilMachine, events: CommandLogEvents) {
+    this.#backend = backend
     this.#machine = machine
     this.#events = events
   }
 
   /** Replays the log on a scratch replica, so that the node does not react to past changes. */
   async load(scratch: CouncilMachine): Promise<void> {
-    const history = new CommandLog(this.#database, scratch, { applied: () => {}, failed: () => {} })
+    const history = new CommandLog(this.#backend, scratch, { applied: () => {}, failed: () => {} })
     await history.catchUp()
     this.applied = history.applied
     this.#lastId = history.#lastId
@@ -59,16 +44,14 @@ export class CommandLog {
     retry: (step: () => Promise<number>) => Promise<number>,
   ): Promise<CommitResult> {
     const id = randomUUID()
-    const sql = `select ${this.#database.schema}.propose($1, $2) as index`
     this.#answers.set(id, undefined)
     try {
       const index = await retry(async () => {
-        const row = await this.#database.one<{ index: number }>(sql, [id, command], noRetry)
+        const committed = this.#answers.get(id)?.index ?? (await this.#backend.propose(id, command))
         if (this.#answers.get(id) === undefined) await this.catchUp()
-        return row.index
+        return committed
       })
-      const answer = this.#answers.get(id)
-      return { index, answer: answer ?? new Uint8Array(0), isAnswerLost: answer === undefined }
+      return this.#answers.get(id) ?? { index, answer: new Uint8Array(0), isAnswerLost: true }
     } finally {
       this.#answers.delete(id)
     }
@@ -79,19 +62,8 @@ export class CommandLog {
   }
 
   async #readAll(): Promise<void> {
-    const { schema } = this.#database
     for (;;) {
-      // The page starts with the last applied entry, to detect a database that has lost commits.
-      const rows = await this.#database.query<PageRow>(
-        `select last_index as "lastIndex", snapshot_index as "snapshotIndex", page.* from ${schema}.council left join (
-          select index, id, case when index > $1 then command end as command
-          from ${schema}.council_log where index >= $1 order by index limit ${pageEntries}
-        ) page on true order by index`,
-        [this.applied],
-        noRetry,
-      )
-      const { lastIndex = 0, snapshotIndex = 0 } = rows[0] ?? {}
-      const entries = rows.filter((row) => row.id !== null)
+      const { lastIndex, snapshotIndex, entries } = await this.#backend.readPage(this.applied)
       const hasNext = entries.some(({ index }) => index === this.applied + 1)
       if (snapshotIndex > this.applied && (this.applied === 0 || !hasNext)) await this.#restore(snapshotIndex)
       else this.#update(() => this.#apply(entries, lastIndex))
@@ -99,7 +71,7 @@ export class CommandLog {
     }
   }
 
-  #apply(entries: readonly Entry[], lastIndex: number): void {
+  #apply(entries: readonly LogEntry[], lastIndex: number): void {
     const newest = entries.at(-1)?.index ?? 0
     if (lastIndex < this.applied || (lastIndex > this.applied && newest <= this.applied))
       throw rolledBack(this.applied)
@@ -109,22 +81,20 @@ export class CommandLog {
       this.applied = index
       this.#lastId = id
       const answer = this.#machine.apply(index, new Uint8Array(command))
-      if (this.#answers.has(id)) this.#answers.set(id, answer)
+      if (this.#answers.has(id)) this.#answers.set(id, { index, answer, isAnswerLost: false })
     }
   }
 
   /** Does nothing if the snapshot is replaced meanwhile. */
   async #restore(index: number): Promise<void> {
     const chunks: Uint8Array[] = []
-    do {
-      const [row] = await this.#database.query<{ chunk: Uint8Array }>(
-        `select substr(snapshot, $1, $2) as chunk from ${this.#database.schema}.council where snapshot_index = $3`,
-        [chunks.length * snapshotChunkBytes + 1, snapshotChunkBytes, index],
-        noRetry,
-      )
-      if (row === undefined) return
-      chunks.push(row.chunk)
-    } while (chunks.at(-1)?.byteLength === snapshotChunkBytes)
+    for (let offset = 0; ;) {
+      const chunk = await this.#backend.readSnapshot(index, offset)
+      if (chunk === undefined) return
+      chunks.push(chunk.bytes)
+      offset += chunk.bytes.byteLength
+      if (chunk.isLast) break
+    }
     this.#update(() => {
       this.applied = index
       this.#lastId = undefined

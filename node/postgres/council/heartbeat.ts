@@ -1,22 +1,22 @@
 // Renews this node's lease, follows the council log, and removes members whose leases have expired.
 import { encodeCommand } from '../../../runtime/cluster/commands/command-codec.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { coalesce } from '../coalesce.ts'
 import { LeaseObserver } from './lease-observer.ts'
 import type { StoreLease } from '../../../runtime/cluster/council/council.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
-import type { Database } from '../database.ts'
+import type { CouncilBackend } from './council-backend.ts'
 import type { CommandLog } from './command-log.ts'
 import type { ObservedLease } from './lease-observer.ts'
 
 const heartbeatMs = 250
 /** How long a starting node waits, beyond one lease, to learn which members are alive. */
 const surveyMs = 10_000
-const noRetry = { lane: 'lease', retryMs: 0 } as const
 
 export interface HeartbeatDeps {
-  readonly database: Database
+  readonly backend: CouncilBackend
   readonly clock: Clock
   readonly log: CommandLog
   facts(): ClusterFacts
@@ -24,14 +24,7 @@ export interface HeartbeatDeps {
   member(): number
 }
 
-interface HeartbeatRow {
-  readonly isRenewed: boolean
-  readonly lastIndex: number
-  readonly others: readonly ObservedLease[]
-}
-
 export class Heartbeat implements StoreLease {
-  readonly durationMs: number
   /** Runs a round now. Never rejects; `Database` logs failures. */
   readonly beat: () => Promise<void> = coalesce(() => this.#round().catch(() => this.#observer.interrupted()))
   readonly #deps: HeartbeatDeps
@@ -42,17 +35,23 @@ export class Heartbeat implements StoreLease {
 
   constructor(deps: HeartbeatDeps) {
     this.#deps = deps
-    this.durationMs = deps.database.address.leaseMs
+  }
+
+  get durationMs(): number {
+    return this.#deps.backend.leaseMs
   }
 
   renewedMs(member: number): number {
     return this.#renewed.member === member ? this.#renewed.sentMs : -Infinity
   }
 
-  /** Resolves once dead members are removed, so that this node can reuse a name and its apps call no dead node. */
-  async start(name: string): Promise<void> {
-    const { clock, facts } = this.#deps
+  start(): void {
     void this.#repeat()
+  }
+
+  /** Resolves once dead members are removed, so that this node can reuse a name and its apps call no dead node. */
+  async survey(name: string): Promise<void> {
+    const { clock, facts } = this.#deps
     const deadlineMs = clock.now() + this.durationMs + surveyMs
     const members = [...facts().members()]
     const isKnown = (member: { number: number; name: string }): boolean =>
@@ -75,15 +74,10 @@ export class Heartbeat implements StoreLease {
 
   async #round(): Promise<void> {
     if (this.#isClosed) return
-    const { database, clock, log, facts } = this.#deps
+    const { backend, clock, log } = this.#deps
     const member = this.#deps.member()
-    const members = [...facts().members()].map(({ number }) => number)
     const sentMs = clock.now()
-    const { isRenewed, lastIndex, others } = await database.one<HeartbeatRow>(
-      `select * from ${database.schema}.heartbeat($1, $2, $3)`,
-      [member, this.durationMs, this.#observer.select(members, member)],
-      noRetry,
-    )
+    const { isRenewed, lastIndex, others } = await backend.heartbeat(member, this.#watched(member))
     const expired = this.#observer.observe(others, clock.now())
     // The lease counts only once the log is applied, because the log may hold this member's removal.
     const isAfterGap = sentMs - this.#renewed.sentMs > this.durationMs
@@ -93,8 +87,20 @@ export class Heartbeat implements StoreLease {
     if (expired.length > 0) await log.catchUp()
   }
 
-  async #expire({ member, renewals, durationMs }: ObservedLease, by: number): Promise<void> {
-    const { database, clock, facts } = this.#deps
+  #watched(member: number): number[] {
+    if (this.#deps.backend.expire === undefined) return []
+    const members = [...this.#deps.facts().members()]
+    const untrusted = new Set(members.flatMap((one) => (isTrusted(one) ? [] : [one.number])))
+    return this.#observer.select(
+      members.map(({ number }) => number),
+      member,
+      untrusted,
+    )
+  }
+
+  async #expire(lease: ObservedLease, by: number): Promise<void> {
+    const { backend, clock, facts } = this.#deps
+    const { member, durationMs } = lease
     if (facts().member(member) === undefined) return
     const why = `it did not renew its lease of ${durationMs} ms in PostgreSQL`
     const removal = encodeCommand({
@@ -102,6 +108,6 @@ export class Heartbeat implements StoreLease {
       number: member,
       decision: { why, atMs: clock.wall(), by, facts: [] },
     })
-    await database.query(`select ${database.schema}.expire($1, $2, $3)`, [member, renewals, removal], noRetry)
+    await backend.expire?.(lease, removal)
   }
 }

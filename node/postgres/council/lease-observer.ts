@@ -1,7 +1,7 @@
 // Decides from renewal counters when another member's lease has expired. It compares no clocks of different machines.
 import { joinGraceMs, leaseBoundMs, leaseTimingDefault } from '../../../runtime/cluster/failure/timing.ts'
 
-/** Each member watches this many successors, so that the database load grows linearly. */
+/** Each trusted member watches this many trusted successors, so that the database load grows linearly. */
 const watchedSuccessors = 8
 /** A longer round suggests a stall of the database, which delayed the other members' renewals too. */
 const countedRoundMs = 500
@@ -26,12 +26,16 @@ export class LeaseObserver {
   #observedAtMs = 0
   #graceLeftMs = 0
 
-  /** Chooses whom to watch: everyone before joining, or when all successors are silent. */
-  select(members: readonly number[], own: number): number[] {
+  /**
+   * Chooses whom to watch: everyone before joining, or when all successors are silent.
+   * @param untrusted members that watch no others, and so do not count as successors
+   */
+  select(members: readonly number[], own: number, untrusted: ReadonlySet<number> = new Set()): number[] {
     const ring = [...members.filter((one) => one > own), ...members.filter((one) => one < own)]
-    const successors = ring.slice(0, watchedSuccessors)
+    const successors = ring.filter((one) => !untrusted.has(one)).slice(0, watchedSuccessors)
     const areSilent = successors.every((one) => (this.#observations.get(one)?.silentMs ?? 0) > countedRoundMs)
-    return own === 0 || areSilent ? ring : successors
+    if (own === 0 || areSilent || successors.length < watchedSuccessors) return ring
+    return ring.slice(0, ring.indexOf(successors.at(-1) ?? 0) + 1)
   }
 
   /** @param nowMs when the response arrived @returns the leases that have expired unless they were renewed since */

@@ -7,6 +7,7 @@ import {
 } from '../../../runtime/cluster/council/council-faults.ts'
 import { proposeTimeoutMsDefault } from '../../../runtime/cluster/council/running-council.ts'
 import { commandBytesMax } from '../../../runtime/cluster/raft/entry.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { StateReplica } from '../../cluster/consensus/state-replica.ts'
@@ -22,17 +23,19 @@ import type {
   ProposeOptions,
 } from '../../../runtime/cluster/council/council.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { Database } from '../database.ts'
+import type { CouncilBackend } from './council-backend.ts'
 
 /** Council requests that may wait for PostgreSQL on one node. */
 export const storeRequestsMax = 4_096
 const retryDelayMs = 100
 
 export interface PostgresCouncilDeps {
-  readonly database: Database
+  readonly backend: CouncilBackend
   readonly clock: Clock
   readonly machine: StateReplica
   readonly peer: string
+  /** Handles a peer's council message. @returns false if it is malformed or unauthorized */
+  receive(from: number, bytes: Uint8Array): boolean
 }
 
 export class PostgresCouncil implements Council {
@@ -46,14 +49,15 @@ export class PostgresCouncil implements Council {
   readonly #watchers = new Set<CouncilWatcher>()
   #member = 0
   #requests = 0
+  #messagesIn = 0
   #messagesBad = 0
   #stopped: { readonly cause: Error | undefined } | undefined
 
   private constructor(deps: PostgresCouncilDeps) {
-    const { database, machine, peer } = deps
+    const { backend, machine, peer } = deps
     this.#deps = deps
     this.self = voterIdOf(peer)
-    this.#log = new CommandLog(database, machine, {
+    this.#log = new CommandLog(backend, machine, {
       applied: (index) => this.#onApplied(index),
       failed: (fault) => this.#stop(fault),
     })
@@ -69,14 +73,23 @@ export class PostgresCouncil implements Council {
   static async start(name: string, deps: PostgresCouncilDeps): Promise<PostgresCouncil> {
     const council = new PostgresCouncil(deps)
     await council.#log.load(new StateReplica())
-    await council.storeLease.start(name)
+    council.storeLease.start()
+    await council.storeLease.survey(name)
     return council
   }
 
-  /** The oldest member. It only does housekeeping, so a moment with two leaders is harmless. */
+  /** For an untrusted node, which loads the state in the background, once it has reached a trusted one. */
+  static follow(deps: PostgresCouncilDeps): PostgresCouncil {
+    const council = new PostgresCouncil(deps)
+    council.storeLease.start()
+    return council
+  }
+
+  /** The oldest trusted member. It only does housekeeping, so a moment with two leaders is harmless. */
   get leader(): number | undefined {
-    const [oldest] = this.#deps.machine.facts.members()
-    return oldest === undefined ? undefined : voterIdOf(oldest.peer)
+    const { backend, machine } = this.#deps
+    const oldest = Iterator.from(machine.facts.members()).find(isTrusted)
+    return oldest === undefined || !backend.isConnected ? undefined : voterIdOf(oldest.peer)
   }
 
   get role(): CouncilRole {
@@ -106,7 +119,7 @@ export class PostgresCouncil implements Council {
       compactions: 0,
     }
     const messagesBad = this.#messagesBad
-    return { ...raftOnly, messagesIn: messagesBad, messagesOut: 0, messagesBad, applied: this.applied }
+    return { ...raftOnly, messagesIn: this.#messagesIn, messagesOut: 0, messagesBad, applied: this.applied }
   }
 
   async propose(command: Uint8Array, options: ProposeOptions = {}): Promise<CommitResult> {
@@ -133,8 +146,9 @@ export class PostgresCouncil implements Council {
 
   transfer(): void {}
 
-  receive(): void {
-    this.#messagesBad++
+  receive(from: number, bytes: Uint8Array): void {
+    this.#messagesIn++
+    if (!this.#deps.receive(from, bytes)) this.#messagesBad++
   }
 
   watch(watcher: CouncilWatcher): () => void {
@@ -151,6 +165,7 @@ export class PostgresCouncil implements Council {
     this.#stopped = { cause }
     this.#log.close()
     this.storeLease.close()
+    this.#deps.backend.close?.()
     for (const watcher of this.#watchers) watcher.stopped?.(cause)
   }
 
@@ -176,6 +191,7 @@ export class PostgresCouncil implements Council {
           const result = await Promise.race([step(), timeout.promise])
           if (this.#stopped === undefined) return result
         } catch (cause) {
+          if (Fault.is(cause) && cause.code === 'proposal-forbidden') throw cause
           if (clock.now() + retryDelayMs >= deadlineMs) throw unreachable(attempted, timeoutMs, cause)
           await pause(clock, retryDelayMs)
         }

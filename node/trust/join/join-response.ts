@@ -13,6 +13,8 @@ export type JoinResponse =
       readonly certificate: Uint8Array
       /** In PEM: the signing root, then the other root during a rotation. */
       readonly roots: readonly string[]
+      /** Set if the cluster is coordinated in PostgreSQL. */
+      readonly isStore?: true
     }
   | { readonly kind: 'refused'; readonly code: string; readonly message: string; readonly hint: string }
 
@@ -32,6 +34,7 @@ export function writeJoinResponse(answer: JoinResponse): Uint8Array {
   const fields = new Map([[1, answer.certificate]])
   if (first !== undefined) fields.set(2, certificateFromPem(first))
   if (second !== undefined) fields.set(3, certificateFromPem(second))
+  if (answer.isStore === true) fields.set(4, Uint8Array.of(1))
   return writeFields(grantedKind, fields)
 }
 
@@ -54,6 +57,7 @@ export function readJoinResponse(bytes: Uint8Array): JoinResponse {
     kind: 'granted',
     certificate: field(fields, 1, 1, certificateBytesMax),
     roots: roots.map((root) => pemOf(root, 'CERTIFICATE')),
+    ...(fields.has(4) && { isStore: true }),
   }
 }
 

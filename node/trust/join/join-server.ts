@@ -15,6 +15,13 @@ import type { TokenStore } from './token-store.ts'
 /** Limit on concurrent requests. */
 export const joinsAtOnceMax = 64
 
+const internalCodes: ReadonlySet<string> = new Set([
+  'disk-failed',
+  'trust-damaged',
+  'key-exposed',
+  'join-failed',
+])
+
 export interface JoinServerOptions {
   readonly clock: Clock
   readonly tokens: TokenStore
@@ -22,6 +29,8 @@ export interface JoinServerOptions {
   readonly authority: () => Authority
   /** See CredentialSource. */
   readonly admits: (peer: PeerId, serial: string) => boolean
+  /** Whether the cluster is coordinated in PostgreSQL. */
+  readonly isStore?: boolean
 }
 
 /** The client as identified by the channel. */
@@ -76,7 +85,7 @@ export class JoinServer {
   }
 
   async #grant(shown: VerifiedRequest, caller: Caller): Promise<JoinResponse> {
-    const { clock, tokens } = this.#options
+    const { clock, tokens, isStore } = this.#options
     const authority = this.#options.authority()
     if (shown.cluster !== authority.cluster) throw otherCluster(shown.cluster, authority.cluster)
     if (caller.peer !== undefined && caller.peer !== shown.peer) throw forAnother(caller.peer, shown.peer)
@@ -87,7 +96,8 @@ export class JoinServer {
         ? this.#formerKind(shown.right.certificate, shown.peer, nowMs)
         : // Persist before issuing: a crash may lose the response, but never lets two nodes use one token.
           await tokens.spend(shown.right.token, shown.peer, nowMs)
-    return { kind: 'granted', certificate: authority.issue(shown, kind, nowMs), roots: authority.roots }
+    const certificate = authority.issue(shown, kind, nowMs)
+    return { kind: 'granted', certificate, roots: authority.roots, ...(isStore === true && { isStore }) }
   }
 
   /** Renewal keeps the node kind. The old certificate must have a trusted issuer, but may have expired. */
@@ -101,9 +111,8 @@ export class JoinServer {
 
   #refuse(fault: Fault): Uint8Array {
     this.#count(fault.code)
-    const isOurs =
-      fault.code === 'disk-failed' || fault.code === 'trust-damaged' || fault.code === 'key-exposed'
-    const { code, message, hint } = isOurs || fault.code === 'join-failed' ? internalFault() : fault
+    const isInternal = internalCodes.has(fault.code) || fault.code.startsWith('store-')
+    const { code, message, hint } = isInternal ? internalFault() : fault
     return writeJoinResponse({ kind: 'refused', code, message, hint })
   }
 
@@ -117,7 +126,7 @@ export class JoinServer {
 function internalFault(): Fault {
   return new Fault(
     'join-failed',
-    'Cannot answer a request for a certificate: the node cannot use its trust folder',
+    'Cannot answer a request for a certificate: the node cannot use its trust folder or store',
     {
       hint: 'Check the log of the responding node, then retry.',
     },

@@ -25,6 +25,8 @@ export interface Grant {
   readonly leaf: Leaf
   /** Trusted roots in PEM. */
   readonly roots: readonly string[]
+  /** Set if the cluster is coordinated in PostgreSQL. */
+  readonly isStore?: true
 }
 
 /**
@@ -88,7 +90,7 @@ async function exchange(
     roots: trusted,
     nowMs: clock.wall(),
   })
-  return { leaf, roots }
+  return { leaf, roots, ...(answer.isStore === true && { isStore: true }) }
 }
 
 function tokenExpired(endsMs: number): Fault {

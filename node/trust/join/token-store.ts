@@ -43,13 +43,15 @@ export interface PresentedToken {
   isProvenBy(hash: Uint8Array): boolean
 }
 
-/** Creating tokens needs no lock; spending them requires the folder's lock. */
+/** A trust folder, which must be locked to spend tokens, or a shared table in which the first write of a name wins. */
+export type TokenRecords = Pick<TrustFolder, 'cluster' | 'read' | 'write' | 'remove' | 'names'>
+
 export class TokenStore {
-  readonly #folder: TrustFolder
+  readonly #folder: TokenRecords
   /** Serializes concurrent calls to `spend`. */
   #last: Promise<unknown> = Promise.resolve()
 
-  constructor(folder: TrustFolder) {
+  constructor(folder: TokenRecords) {
     this.#folder = folder
   }
 
@@ -112,6 +114,7 @@ export class TokenStore {
       [2, timeBytes(nowMs)],
     ])
     await this.#folder.write(`${name}${spentEnding}`, writeFields(spentKind, by))
+    if ((await this.spentBy(token.id)) !== peer) throw taken()
     return kind
   }
 

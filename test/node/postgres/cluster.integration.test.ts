@@ -6,8 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { checkStore } from '../../../node/postgres/check-store.ts'
 import { rotateClusterSecret } from '../../../node/postgres/cluster-keys.ts'
 import { compactCouncil } from '../../../node/postgres/housekeeping.ts'
-import { schemaV1 } from '../../../node/postgres/schema-v1.ts'
-import { migrateSchema, openDatabase } from '../../../node/postgres/schema.ts'
+import { migrateSchema, migrations, openDatabase } from '../../../node/postgres/schema.ts'
 import { Authority } from '../../../node/trust/authority.ts'
 import { NodeCredentials } from '../../../node/trust/node-credentials.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
@@ -149,7 +148,9 @@ describe.skipIf(postgresBin() === undefined)('a cluster on PostgreSQL', () => {
     const url = freshUrl(server)
     const databases = await Promise.all(Array.from({ length: 6 }, () => connect(url)))
     await Promise.all(
-      databases.map((database) => migrateSchema(database, [schemaV1, 'alter table heads add note text;'])),
+      databases.map((database) =>
+        migrateSchema(database, [...migrations, 'alter table heads add note text;']),
+      ),
     )
     await expect(start(url)).rejects.toMatchObject({ code: 'store-newer' })
   })

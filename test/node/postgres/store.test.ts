@@ -3,6 +3,11 @@ import { inspect } from 'node:util'
 import { startNode } from 'troupe'
 import { expect, test } from 'vitest'
 import { coalesce } from '../../../node/postgres/coalesce.ts'
+import {
+  decodeMessage,
+  encodeMessage,
+  parseRequest,
+} from '../../../node/postgres/untrusted/proxy-protocol.ts'
 import { LeaseObserver } from '../../../node/postgres/council/lease-observer.ts'
 import { parseStoreUrl, readClusterSecret } from '../../../node/postgres/store-options.ts'
 
@@ -70,4 +75,29 @@ test('watches eight successors, and everyone once these are silent', () => {
       nowMs,
     )
   expect(observer.select(members, 97)).toHaveLength(99)
+})
+
+test('also watches the untrusted members among its successors', () => {
+  const members = Array.from({ length: 40 }, (_, index) => index + 1)
+  const untrusted = new Set(members.filter((member) => member % 2 === 0))
+  expect(new LeaseObserver().select(members, 1, untrusted)).toEqual(members.slice(1, 17))
+})
+
+test('rejects malformed council requests of untrusted nodes', () => {
+  const parse = (bytes: Uint8Array) => {
+    const message = decodeMessage(bytes)
+    return message && parseRequest(message)
+  }
+  const valid = encodeMessage(1, { type: 'page', applied: 3 })
+  expect(parse(valid)).toEqual({ type: 'page', applied: 3 })
+  for (let length = 0; length < valid.length; length++)
+    expect(parse(valid.subarray(0, length))).toBeUndefined()
+  for (const request of [
+    { type: 'expire', member: 1 },
+    { type: 'page', applied: -1 },
+    { type: 'propose', id: 'not a uuid' },
+    { type: 'snapshot', index: 1, offset: 2 ** 31 },
+    { type: 'heartbeat', member: 1, leaseMs: 1e9 },
+  ])
+    expect(parse(encodeMessage(1, request))).toBeUndefined()
 })

@@ -1,0 +1,128 @@
+// Untrusted nodes in a PostgreSQL cluster: they join with a token, and never get the URL or the secret.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { startNode } from 'troupe'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { connectToJoinServer } from '../../../node/cluster/security/join-client.ts'
+import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemDurableDisk } from '../../../node/platform/system-durable-disk.ts'
+import { compactCouncil } from '../../../node/postgres/housekeeping.ts'
+import { openDatabase } from '../../../node/postgres/schema.ts'
+import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
+import { joinCluster } from '../../../node/trust/trust-commands.ts'
+import { postgresBin, startPostgres } from '../../support/postgres.ts'
+import { freePort } from '../../support/programs.ts'
+import { runCli, serveInProcess } from '../../support/serve.ts'
+import { avatar } from '../migration/node/avatar.ts'
+import { app, list, rootList } from './lists-app.ts'
+import { eventually, freshUrl, secret } from './servers.ts'
+import type { Node } from 'troupe'
+import type { PostgresServer } from '../../support/postgres.ts'
+
+const patient = { timeoutMs: 60_000 }
+const passphrase = 'the passphrase of the laptop'
+const load = [join(import.meta.dirname, '../migration/node/avatar.ts')]
+
+function scratchFolder() {
+  const folder = mkdtempSync(join(tmpdir(), 'troupe-untrusted-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+async function startTrusted(url: string, name: string, port = 0) {
+  const store = { url, secret, listen: [`/ip4/127.0.0.1/tcp/${port}`] }
+  const node = await startNode({ name, store, apps: [app], load, log: false })
+  onTestFinished(() => node.stop())
+  return node
+}
+
+function joinWith(folder: string, token: string) {
+  const clock = new SystemClock()
+  return joinCluster(join(folder, 'trust'), token, {
+    clock,
+    passphrase,
+    disk: new SystemDurableDisk(),
+    guard: new SystemPathGuard(),
+    call: (read) => connectToJoinServer(read, clock),
+  })
+}
+
+const namesSeenBy = (node: Node) => [...node.cluster!.facts.members()].map(({ name }) => name).toSorted()
+
+describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL cluster', () => {
+  let server: PostgresServer
+  beforeAll(async () => void (server = await startPostgres({ fsync: 'off' })))
+  afterAll(() => server.stop())
+
+  test('joins and is revoked with the commands of the guide', async () => {
+    const url = freshUrl(server)
+    await using home = await serveInProcess({ name: 'home', store: { url, secret }, apps: [app] })
+    const env = { TROUPE_STORE: url, TROUPE_CLUSTER_SECRET: secret }
+    const folder = scratchFolder()
+    const passphraseFile = join(folder, 'passphrase')
+    writeFileSync(passphraseFile, passphrase, { mode: 0o600 })
+    const cluster = { folder: join(folder, 'cluster'), passphraseFile }
+    const { stdout: token } = await runCli(['store', 'token'], { env })
+    const joinArgs = ['cluster', 'join', cluster.folder, '-', '--passphrase-file', passphraseFile]
+    expect(await runCli(joinArgs, { input: token })).toMatchObject({ code: 0 })
+    await expect(joinWith(scratchFolder(), token.trim())).rejects.toThrow('token-spent')
+    await expect(startNode({ cluster, journal: join(folder, 'journal') })).rejects.toThrow(
+      'Cannot use a journal',
+    )
+
+    await using laptop = await serveInProcess({ name: 'laptop', cluster, apps: [app] })
+    expect(await laptop.node.entity(list, 'ada').ask('add', 'from the laptop', patient)).toBe(0)
+    expect(await home.node.entity(list, 'ada').ask('items', undefined, patient)).toEqual(['from the laptop'])
+
+    expect(await runCli(['store', 'revoke', 'laptop'], { env })).toMatchObject({ code: 0 })
+    await eventually(() => expect(namesSeenBy(home.node)).toEqual(['home']))
+    await eventually(() => !laptop.node.cluster!.mayAct)
+  })
+
+  test('hosts volatile actors only, has no authority, and outlives the trusted nodes', async () => {
+    const url = freshUrl(server, 4_000)
+    const port = await freePort()
+    const [a, b] = await Promise.all([startTrusted(url, 'a', port), startTrusted(url, 'b')])
+    // The laptop must start from a snapshot of several chunks.
+    await Promise.all(
+      Array.from({ length: 40 }, (_, index) => a.cluster!.settings.set(`k${index}`, 'x'.repeat(4_000))),
+    )
+    const database = await openDatabase(url)
+    onTestFinished(() => database.close())
+    await compactCouncil(database, a.cluster!.agreement.directory, 1)
+    const tokens = b.cluster!.joinTokens!
+    await expect(tokens.create({})).rejects.toMatchObject({ code: 'argument-invalid' })
+    const { id, token } = await tokens.create({ kind: 'local' })
+    const folder = scratchFolder()
+    const { peer } = await joinWith(folder, token)
+    expect(await a.cluster!.joinTokens!.usedBy(id)).toBe(peer)
+    const cluster = { folder, passphrase, seeds: [`/ip4/127.0.0.1/tcp/${port}`] }
+    await using laptop = await startNode({ name: 'laptop', cluster, apps: [app], load, log: false })
+    expect(laptop.cluster!.settings.get('k39')).toHaveLength(4_000)
+
+    await expect(laptop.cluster!.settings.set('k0', 'y')).rejects.toMatchObject({
+      code: 'proposal-forbidden',
+    })
+    const durable = await a.spawn(rootList, 'durable')
+    await expect(a.move(durable, { node: 'laptop' })).rejects.toMatchObject({ code: 'move-refused' })
+    const guest = await a.spawn(avatar, 'guest')
+    guest.tell('say', 1)
+    await a.move(guest, { node: 'laptop' })
+    const { member } = laptop.cluster!
+    await a.stop()
+    expect(await b.lookup(avatar, 'guest').ask('heard', undefined, patient)).toEqual([1])
+    expect(await laptop.entity(list, 'ada').ask('add', 'first', patient)).toBe(0)
+    expect(laptop.cluster!.member).toBe(member)
+
+    await b.stop()
+    await eventually(() => !laptop.cluster!.mayAct)
+    const next = await startTrusted(url, 'next', port)
+    await eventually(() => laptop.cluster!.mayAct && namesSeenBy(laptop).join() === 'laptop,next')
+    expect(await laptop.entity(list, 'ada').ask('add', 'second', patient)).toBe(1)
+
+    // Without renewals, as after a crash, the lease expires.
+    await laptop.cluster!.agreement.close()
+    await eventually(() => expect(namesSeenBy(next)).toEqual(['next']))
+  })
+})
