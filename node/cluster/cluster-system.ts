@@ -140,7 +140,15 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
 
   const control = new ControlClient(transport, clock)
   const common = { ...opened, name, clock, control, book, seeds, sharesAuthority, emit, warn }
-  const { leadsAlone, voters, position } = await planStartup({ ...common, storage, knownPeers: book.entries })
+  const restoredMarker = join(folder, restoredMarkerName)
+  const isRestored = await exists(storage.disk, restoredMarker)
+  const journalPosition = isRestored ? undefined : runtime.host.durability?.journal.tip
+  const { leadsAlone, voters, position } = await planStartup({
+    ...common,
+    storage,
+    journalPosition,
+    knownPeers: book.entries,
+  })
   const maintenance = new TrustMaintenance({ ...common, voters })
   resources.defer(() => maintenance.stop())
   const server = new ControlServer({
@@ -150,8 +158,6 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   })
   resources.defer(() => server.close())
 
-  const restoredMarker = join(folder, restoredMarkerName)
-  const isRestored = await exists(storage.disk, restoredMarker)
   const clusterDeps: ClusterDeps = {
     ...nodeDeps,
     cluster: trust.cluster,

@@ -70,7 +70,7 @@ export class ControlServer {
     request: ControlRequest,
   ): Promise<unknown> {
     if (!isTrustedKind(kind)) throw controlRefused('the caller is not a trusted node')
-    if (request.type === 'log-position') return this.#logPosition()
+    if (request.type === 'log-position') return this.#logPosition(String(request['node']))
     const cluster = this.#cluster
     if (cluster === undefined) throw controlRefused('the node has not joined yet')
     if (request.type === 'authority') return this.#authority(cluster, peer)
@@ -79,9 +79,13 @@ export class ControlServer {
     return request.type === 'placement' ? await this.#placement(cluster) : await this.#backups.handle(request)
   }
 
-  #logPosition(): LogPosition {
+  #logPosition(node: string): LogPosition {
     const { stored } = this.#deps
-    return { ...stored, committed: this.#cluster?.councilClient.council.committed ?? stored.committed }
+    return {
+      ...stored,
+      journalPosition: this.#cluster?.facts.journalOf(node)?.position,
+      committed: this.#cluster?.councilClient.council.committed ?? stored.committed,
+    }
   }
 
   #authority(cluster: Cluster, peer: string): Uint8Array {

@@ -1,4 +1,4 @@
-// Decides whether a starting node may lead alone, so that a restored folder does not start a second cluster.
+// Checks a starting node's council log, so that a restored folder neither starts a second cluster nor votes.
 import { Fault } from '../../../runtime/fault.ts'
 import { mayFound } from '../../trust/founding.ts'
 import { RaftLog } from '../../../runtime/cluster/raft/raft-log.ts'
@@ -17,6 +17,8 @@ export const startupProbesMax = 16
 export interface LogPosition {
   readonly committed: number
   readonly lastTerm: number
+  /** The journal position that the asking node last reported, if the responding node has joined. */
+  readonly journalPosition?: number | undefined
 }
 
 export interface StartupPlan {
@@ -34,6 +36,9 @@ export interface StartupCheckDeps {
   readonly control: ControlClient
   readonly seeds: readonly DialTarget[]
   readonly knownPeers: readonly DialTarget[]
+  readonly name: string
+  /** The journal's position at startup; undefined without a journal, and after a restore of the whole cluster. */
+  readonly journalPosition?: number | undefined
   warn(message: string): void
 }
 
@@ -52,7 +57,10 @@ export async function planStartup(deps: StartupCheckDeps): Promise<StartupPlan> 
   const { voters, lastIndex, lastTerm, snapshot } = new RaftLog(stored)
   const leadsAlone = voters.length === 1 && voters[0] === self
   // Nothing is committed and no leader is elected without a sole voter, unless its folder is an outdated copy.
-  if (leadsAlone && (await isAnyPeerAhead(deps, { committed: lastIndex, lastTerm: stored.term }))) {
+  const isOutdated = leadsAlone
+    ? await isAnyPeerAhead(deps, { committed: lastIndex, lastTerm: stored.term })
+    : voters.includes(self) && (await isRolledBack(deps, lastIndex))
+  if (isOutdated) {
     const aside = `${storage.folder}.outdated-${clock.wall()}`
     await storage.disk.rename(storage.folder, aside)
     deps.warn(`The council log is older than the cluster's and was moved to ${aside}`)
@@ -76,4 +84,19 @@ async function isAnyPeerAhead(
   }
   const results = await Promise.all([...seeds, ...knownPeers].slice(0, startupProbesMax).map(isAhead))
   return results.includes(true)
+}
+
+/**
+ * A log that is behind is normal. Together with a journal that is shorter than this node has reported, it shows an old
+ * copy of the folders, which may lack entries that the node acknowledged. The first response decides.
+ */
+async function isRolledBack(deps: StartupCheckDeps, lastIndex: number): Promise<boolean> {
+  const { control, seeds, knownPeers, trust, name, journalPosition = 1 } = deps
+  if (journalPosition === 1) return false
+  const targets = [...seeds, ...knownPeers].filter(({ peer }) => peer !== trust.identity.peer)
+  const ask = async (target: DialTarget): Promise<boolean> => {
+    const other = (await control.json(target, { type: 'log-position', node: name })) as LogPosition
+    return other.committed > lastIndex && (other.journalPosition ?? 0) > journalPosition
+  }
+  return await Promise.any(targets.slice(0, startupProbesMax).map(ask)).catch(() => false)
 }
