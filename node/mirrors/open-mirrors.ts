@@ -5,6 +5,7 @@ import { MirroredJournal } from './mirrored-journal.ts'
 import { Mirrors, mirrorsDefault } from './mirrors.ts'
 import { Ownership } from './ownership.ts'
 import { recordsUnavailable } from './failover/unavailable.ts'
+import { UnavailableNotifier } from './failover/unavailable-notifier.ts'
 import { recordVersions } from './failover/record-versions.ts'
 import { saveDivergedCopy } from './failover/diverged-copies.ts'
 import type { CouncilClient } from '../cluster/consensus/council-client.ts'
@@ -39,6 +40,14 @@ export function openMirrors(
   const ownership = new Ownership(view)
   runtime.host.asks.explainTimeout = (path) =>
     recordsUnavailable(councilClient.facts, ownership.keyOf(path) ?? '', path)
+  const notifier = new UnavailableNotifier({ ...deps, ...view })
+  councilClient.directory.watch(
+    ({ type }) => {
+      if (type === 'member-ended' || type === 'journal-registered') notifier.schedule()
+    },
+    () => notifier.schedule(),
+  )
+  context.onClosed(async () => notifier.close())
   const { journal, codec } = runtime.host.durability ?? {}
   if (!(journal instanceof MirroredJournal) || codec === undefined || storage === undefined) return undefined
   const local = { ...view, clock, journal: journal.own }

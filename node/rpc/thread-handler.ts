@@ -6,6 +6,7 @@ import { preflightOf } from '../migration/preflight.ts'
 import { rootAt } from '../migration/root-detacher.ts'
 import { activationStats } from '../entities/entity-view.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { explainFrom } from '../mirrors/failover/unavailable.ts'
 import { settingsTable } from '../apps/app-settings.ts'
 import type { Link } from '../../transports/link/link.ts'
 import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
@@ -68,6 +69,10 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
     load: (file) => rootHost.definitions.load(file),
     'app-settings'(settings) {
       Object.assign(settingsTable(endpoint.runtime.host), settings)
+      return null
+    },
+    unavailable(units) {
+      endpoint.runtime.host.asks.explainTimeout = explainFrom(units)
       return null
     },
     stop: () => stop(endpoint),

@@ -14,6 +14,7 @@ import type { RecordBatch } from '../journal/proxy/record-batch.ts'
 import type { ThreadLoad } from '../threads/placement/root-load.ts'
 import type { RootSpawnRequest } from '../threads/directory/spawn-request.ts'
 import type { PreflightReport } from '../migration/preflight.ts'
+import type { UnavailableUnits } from '../mirrors/failover/unavailable.ts'
 import type { RemoteWatcher } from '../watches/watch-broker.ts'
 
 export interface ThreadMoveRequest {
@@ -63,6 +64,8 @@ export interface ThreadCalls extends JournalCalls {
   load: { readonly input: string; readonly answer: string[] }
   /** Adds the settings of apps that were loaded after the thread started. */
   'app-settings': { readonly input: Readonly<Record<string, unknown>>; readonly answer: null }
+  /** Replaces the list of roots and shards whose records are unavailable. */
+  unavailable: { readonly input: UnavailableUnits; readonly answer: null }
   /** Ends all actors. */
   stop: { readonly input: null; readonly answer: null }
   /** Liveness probe. */

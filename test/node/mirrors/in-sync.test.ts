@@ -1,6 +1,7 @@
 // Durable entities through outages, scaling and lost journals: they respond with all their writes, or not at all.
 import { expect, test } from 'vitest'
 import { account } from './account.ts'
+import { asker } from './asker.ts'
 import { ClusterDesks } from '../console/fixtures/cluster-console.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { shardKey } from '../../../runtime/cluster/state/replica-set.ts'
@@ -8,6 +9,7 @@ import { teller } from './teller.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 const load = ['account.ts', 'teller.ts'].map((file) => new URL(file, import.meta.url).pathname)
+const askerFile = new URL('asker.ts', import.meta.url).pathname
 const names = ['a', 'b', 'c']
 const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
 const all = (balance) => keys.map(() => balance)
@@ -72,6 +74,19 @@ test('entities without a live replica name their holder and wait for it', async 
   expect(fault.cause).toMatchObject({ code: 'records-unavailable', details: { holders: ['c'] } })
   await restart(cluster, ['c'])
   expect(await deposit(cluster)).toEqual(all(2))
+})
+
+test('an ask from a worker thread also names the holder', async () => {
+  await using cluster = await open(names, { mirrors: 0, threads: 1, load: [...load, askerFile] })
+  const ref = await cluster.through(
+    cluster.node('a').node.spawn(asker, { name: 'asker', place: { thread: 1 } }),
+  )
+  cluster.kill('c')
+  await cluster.advance(10_000)
+  const refs = keys.map((key) => cluster.node('a').node.entity(account, key))
+  const messages = await cluster.through(ref.ask('faults', refs, { timeoutMs: 20_000 }))
+  expect(messages.length).toBeGreaterThan(0)
+  for (const message of messages) expect(message).toContain('held by c (down)')
 })
 
 test.each([0, 1])('a wiped journal does not count as a replica, with %s mirrors', async (mirrors) => {
