@@ -126,7 +126,7 @@ function followRevocations(cluster: Cluster, credentials: NodeCredentials): void
     credentials.revoke(
       Array.from(cluster.facts.revoked(), (name) => ({ ...ofAgreedName(name), atMs: 0, reason: '' })),
     )
-  cluster.agreement.directory.watch((change) => {
+  cluster.councilClient.directory.watch((change) => {
     if (change.type === 'peer-revoked' || change.type === 'peer-pardoned') queueMicrotask(apply)
   }, apply)
   apply()

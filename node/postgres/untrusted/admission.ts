@@ -43,7 +43,9 @@ export function storeJoinTokens(deps: AdmissionDeps, addresses: () => readonly s
 
 /** One address of each trusted member before a second of any, without the peer ids, which change at each start. */
 export function trustedAddresses(facts: ClusterFacts): string[] {
-  const ranked = [...facts.members()].filter(isTrusted).flatMap(({ addresses }) => [...addresses.entries()])
+  const ranked = [...facts.members()]
+    .filter(isTrusted)
+    .flatMap(({ addresses }) => Array.from(addresses.entries()))
   const addresses = ranked.toSorted(([a], [b]) => a - b).map(([, address]) => withoutPeerId(address))
   return [...new Set(addresses)].slice(0, tokenAddressesMax)
 }

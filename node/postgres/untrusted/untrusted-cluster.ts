@@ -5,7 +5,7 @@ import { RemoteBackend } from './remote-backend.ts'
 import type { ClusterDeps } from '../../cluster/cluster-deps.ts'
 
 /** Resolves once the node is a member and up. @throws {Fault} those of `Cluster.open` */
-export function openUntrustedCluster({ storage: _, ...deps }: ClusterDeps): Promise<Cluster> {
+export function openUntrustedCluster(deps: ClusterDeps): Promise<Cluster> {
   return Cluster.open({
     ...deps,
     async openCouncil(machine, peers) {

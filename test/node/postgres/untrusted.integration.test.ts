@@ -90,14 +90,19 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
     )
     const database = await openDatabase(url)
     onTestFinished(() => database.close())
-    await compactCouncil(database, a.cluster!.agreement.directory, 1)
+    await compactCouncil(database, a.cluster!.councilClient.directory, 1)
     const tokens = b.cluster!.joinTokens!
     await expect(tokens.create({})).rejects.toMatchObject({ code: 'argument-invalid' })
     const { id, token } = await tokens.create({ kind: 'local' })
     const folder = scratchFolder()
     const { peer } = await joinWith(folder, token)
     expect(await a.cluster!.joinTokens!.usedBy(id)).toBe(peer)
-    const cluster = { folder, passphrase, seeds: [`/ip4/127.0.0.1/tcp/${port}`] }
+    const cluster = {
+      folder,
+      passphrase,
+      listen: ['/ip4/127.0.0.1/tcp/0'],
+      seeds: [`/ip4/127.0.0.1/tcp/${port}`],
+    }
     await using laptop = await startNode({ name: 'laptop', cluster, apps: [app], load, log: false })
     expect(laptop.cluster!.settings.get('k39')).toHaveLength(4_000)
 
@@ -122,7 +127,7 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
     expect(await laptop.entity(list, 'ada').ask('add', 'second', patient)).toBe(1)
 
     // Without renewals, as after a crash, the lease expires.
-    await laptop.cluster!.agreement.close()
+    await laptop.cluster!.councilClient.close()
     await eventually(() => expect(namesSeenBy(next)).toEqual(['next']))
   })
 })
