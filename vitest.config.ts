@@ -11,6 +11,7 @@ export default defineConfig({
   test: {
     env: { TROUPE_LOG: process.env['TROUPE_LOG'] ?? 'silent' },
     setupFiles: ['test/support/setup.ts'],
+    unstubEnvs: true,
     pool: 'threads',
     maxWorkers: 2,
     fsModuleCache: true,
@@ -19,7 +20,11 @@ export default defineConfig({
     hookTimeout: 120_000,
     reporters: report === undefined ? ['default'] : ['default', ['json', { outputFile: report }]],
     projects: [
-      { extends: true, test: { name: 'unit', include: ['test/**/*.test.ts'], exclude: integration } },
+      // Unit test files share a thread's modules, because importing the runtime takes longer than most of them run.
+      {
+        extends: true,
+        test: { name: 'unit', include: ['test/**/*.test.ts'], exclude: integration, isolate: false },
+      },
       { extends: true, test: { name: 'integration', include: integration, testTimeout: 180_000 } },
     ],
   },

@@ -6,11 +6,13 @@ import type { PeerStream } from '../../runtime/contracts/transport.ts'
 
 /** Bytes that differ from place to place, and from seed to seed. */
 export function patternOf(length: number, seed = 0): Uint8Array {
-  return Uint8Array.from({ length }, (_, at) => (at * 31 + (at >>> 8) * 7 + seed * 101) & 255)
+  const bytes = new Uint8Array(length)
+  for (let at = 0; at < length; at++) bytes[at] = at * 31 + (at >>> 8) * 7 + seed * 101
+  return bytes
 }
 
 function joined(parts: readonly Uint8Array[]): Uint8Array {
-  return Uint8Array.from(Buffer.concat(parts))
+  return new Uint8Array(Buffer.concat(parts))
 }
 
 /** Compares without producing a huge diff. */

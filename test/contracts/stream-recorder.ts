@@ -23,7 +23,7 @@ export class StreamRecorder implements StreamListener {
   }
 
   get bytes(): Uint8Array {
-    return Uint8Array.from(Buffer.concat(this.#parts))
+    return new Uint8Array(Buffer.concat(this.#parts))
   }
 
   get isOver(): boolean {

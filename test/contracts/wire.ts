@@ -50,7 +50,7 @@ export function wireContract(connect: () => [Wire, Wire]): void {
     const pair = heard()
     const sizes = [0, 1, 7, 8, 9, 4_095, 4_096, 16_384, 65_536, 98_304, 100_000, 262_144, 1_048_576]
     for (const [index, size] of sizes.entries()) {
-      const body = Uint8Array.from({ length: size }, (_, at) => (at * 31 + index) & 255)
+      const body = new Uint8Array(size).map((_, at) => at * 31 + index)
       const words = Int32Array.from({ length: index * recordWords + 3 }, (_, at) => at * 0x1234567)
       const lane = lanes[index % 2]!
       await pair.nearEar.write(lane, { words, count: index, body, attachments: [] })

@@ -14,7 +14,7 @@ import type { Random } from '../../runtime/contracts/random.ts'
 import type { Plan } from './random-tree.ts'
 
 /** Number of runs; raise it to search further. */
-const runs = Number(process.env['TROUPE_RUNS'] ?? 1_000)
+const runs = Number(process.env['TEST_RUNS'] ?? 1_000)
 
 const messages = [
   'fail',

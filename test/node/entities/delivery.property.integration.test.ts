@@ -11,8 +11,8 @@ import type { Fault, Ref } from 'troupe'
 import type { Runtime } from '../../../runtime/runtime.ts'
 import type { Job, Scene } from './scribe.ts'
 
-const runs = Number(process.env['TROUPE_RUNS'] ?? 400)
-const seed = Number(process.env['TROUPE_SEED'] ?? 1)
+const runs = Number(process.env['TEST_RUNS'] ?? 400)
+const seed = Number(process.env['TEST_SEED'] ?? 1)
 const load = ['test/node/entities/scribe.ts']
 const keys = ['a', 'b', 'c', 'd', 'e'] as const
 const idleMs = 100

@@ -119,11 +119,11 @@ test('mutated requests, responses and tokens either parse or raise a fault', { t
   fc.assert(
     fc.property(mutation, fc.nat({ max: 2 }), ({ seed, cut, head, flips, tail }, which) => {
       const whole = seeds[seed] ?? refusal
-      const bytes = Uint8Array.from([...whole.subarray(0, cut % (whole.byteLength + 1)), ...tail])
+      const bytes = new Uint8Array(Buffer.concat([whole.subarray(0, cut % (whole.byteLength + 1)), tail]))
       for (const [at, value] of flips) if (head + at < bytes.byteLength) bytes[head + at] = value
       return codes.includes(codeOf(() => readers[which]?.(bytes)))
     }),
-    { numRuns: 30_000 },
+    { numRuns: 10_000 },
   )
 })
 

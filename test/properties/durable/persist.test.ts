@@ -9,7 +9,7 @@ import type { Ref } from '../../../index.ts'
 import type { AckLog } from './notebook.ts'
 import type { TestNode } from '../../../scenarios/testing/index.ts'
 
-const runs = Number(process.env['TROUPE_RUNS'] ?? 400)
+const runs = Number(process.env['TEST_RUNS'] ?? 400)
 
 const ways = ['note', 'noteAll', 'noteLater', 'noteAndThrow', 'throwWithNote'] as const
 type Step =

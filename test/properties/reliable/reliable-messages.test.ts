@@ -7,8 +7,8 @@ import { programs, sumAtStart, PaymentSimulation } from './simulation.ts'
 import { tries } from './vault.ts'
 
 /** Number of programs and the seed; change them to search further. */
-const runs = Number(process.env['TROUPE_RUNS'] ?? 150)
-const seed = Number(process.env['TROUPE_SEED'] ?? 1)
+const runs = Number(process.env['TEST_RUNS'] ?? 150)
+const seed = Number(process.env['TEST_SEED'] ?? 1)
 
 beforeEach(() => tries.clear())
 

@@ -5,7 +5,8 @@ import { startTestNode } from 'troupe/testing'
 import { at, endsOf, eventsOf, Family, startPatientNode } from './fixtures.ts'
 import type { Node, Strategy, SupervisionSpec } from 'troupe'
 
-const many = 100_000
+/** More than the call stack could hold if restarts were recursive. */
+const many = 20_000
 
 /** Spawns `p` with a child `c` whose starts fail from the second on, for `failures` times; says how often it began. */
 async function spawnFlaky(

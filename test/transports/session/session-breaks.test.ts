@@ -128,7 +128,7 @@ class Ledger {
     const number = this.heard[key] ?? 0
     this.heard[key] = number + 1
     const found = new DataView(body.buffer, body.byteOffset).getUint32(0)
-    const isRight = found === number && body.subarray(4).every((byte) => byte === (number & 255))
+    const isRight = found === number && Buffer.alloc(body.length - 4, number & 255).equals(body.subarray(4))
     if (!isRight || words.subarray(0, count * recordWords).some((word) => word !== number)) {
       this.wrong.push(`${key}: ${found} instead of ${number}`)
     }

@@ -8,7 +8,7 @@ import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import type { Round } from './killing.ts'
 
 const rounds = Number(process.env['TROUPE_KILLS'] ?? 10)
-const seed = process.env['TROUPE_SEED'] ?? '1'
+const seed = process.env['TEST_SEED'] ?? '1'
 const folder = mkdtempSync(join(tmpdir(), 'troupe-killed-'))
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }))

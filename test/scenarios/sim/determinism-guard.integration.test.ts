@@ -43,7 +43,7 @@ test.each([
   const { flaws } = await simulate(() => ({ load: [], play }), once)
   expect(flaws).toHaveLength(1)
   expect(flaws[0]).toContain(`${name} was called`)
-  expect(flaws[0]).toContain('determinism-guard.test.ts')
+  expect(flaws[0]).toContain('determinism-guard.integration.test.ts')
   expect(ask()).toBeDefined()
 })
 
