@@ -183,9 +183,9 @@ async function runJournalCommand(options: SessionOptions): Promise<number> {
 /** Runs `troupe cluster` (key management). The node must be stopped, except for tokens and revocations. */
 async function runClusterCommand(options: SessionOptions): Promise<number> {
   const { runClusterProgram } = await import('./console/cli/cluster-program.ts')
-  const { systemTrustContext: systemTrustDesk } = await import('./console/cli/trust-context.ts')
+  const { systemTrustContext } = await import('./console/cli/trust-context.ts')
   const { SystemClock: Clock } = await import('./platform/system-clock.ts')
-  const trustContext = systemTrustDesk(new Clock(), { stdin, env })
+  const trustContext = systemTrustContext(new Clock(), { stdin, env })
   return await runClusterProgram(options, { stdout, stderr, env, trustContext, signal: shutdownSignal() })
 }
 

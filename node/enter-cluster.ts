@@ -73,8 +73,8 @@ function serveCommandsOnDemand(node: Node, cluster: Cluster): void {
   const { peerRpc } = cluster
   let serving: Promise<void> | undefined
   peerRpc.onCommand = async (order, member) => {
-    serving ??= import('./admin/dispatch/node-command-server.ts').then(({ serveAdminCommands: serveVerbs }) =>
-      serveVerbs(node, cluster),
+    serving ??= import('./admin/dispatch/node-command-server.ts').then(({ serveAdminCommands }) =>
+      serveAdminCommands(node, cluster),
     )
     await serving
     return await peerRpc.onCommand(order, member)

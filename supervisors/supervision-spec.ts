@@ -70,7 +70,7 @@ export function supervisionSpec(given?: Partial<SupervisionSpec>): SupervisionSp
 /**
  * Validates a child spec and applies defaults.
  * @param given a partial spec; omitting it returns `defaults` itself, without allocation
- * @param defaults `spawnedDefaults`, `listedDefaults`, or what the child's definition said
+ * @param defaults `spawnedDefaults`, `listedDefaults`, or the defaults of the child's definition
  * @param passed names in `given` that belong to the caller, such as `name`; they are not read
  * @returns a frozen spec
  * @throws {Fault} `supervision-invalid` a field is unknown or out of range, or a permanent child is significant

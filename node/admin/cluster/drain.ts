@@ -119,11 +119,11 @@ async function moveRootsOff(
   const faults = new Map<string, FaultRecord>()
   let moved = 0
   let pausedMsMax = 0
-  for await (const { path, moved: trip, fault } of drainNode(cluster, number, { signal, nameless })) {
-    if (trip === undefined) faults.set(path, fault.toJSON())
+  for await (const { path, moved: move, fault } of drainNode(cluster, number, { signal, nameless })) {
+    if (move === undefined) faults.set(path, fault.toJSON())
     else {
       moved++
-      pausedMsMax = Math.max(pausedMsMax, trip.pausedMs)
+      pausedMsMax = Math.max(pausedMsMax, move.pausedMs)
     }
     progress?.(moved + faults.size, all)
   }

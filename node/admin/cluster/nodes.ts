@@ -78,15 +78,15 @@ export const nodes: MainThreadCommand<NodesInput, NodeList> = {
 }
 
 interface PingResult {
-  readonly pulse: NodeStats | undefined
+  readonly stats: NodeStats | undefined
   readonly rttMs: number | undefined
 }
 
-const nothing: PingResult = { pulse: undefined, rttMs: undefined }
+const nothing: PingResult = { stats: undefined, rttMs: undefined }
 
 async function ping(node: Node, member: Member, signal: AbortSignal): Promise<PingResult> {
   const { cluster, coordinator, runtime } = node
-  if (cluster?.member === member.number) return { pulse: await nodeStats(node, signal), rttMs: 0 }
+  if (cluster?.member === member.number) return { stats: await nodeStats(node, signal), rttMs: 0 }
   invariant(coordinator !== undefined, 'A cluster node must have a thread coordinator')
   const { clock } = runtime.host
   const startMs = clock.now()
@@ -96,17 +96,17 @@ async function ping(node: Node, member: Member, signal: AbortSignal): Promise<Pi
   try {
     const asked = runRemote(call, AbortSignal.any([signal, cancellation.signal]))
     const answer = await within(clock, { ms: pingTimeoutMs, signal }, asked)
-    if (answer !== expired) return { pulse: parseNodeStats(answer), rttMs: took() }
+    if (answer !== expired) return { stats: parseNodeStats(answer), rttMs: took() }
     cancellation.abort()
     return nothing
   } catch (error) {
     if (signal.aborted || !Fault.is(error)) throw error
     // A refusal still proves that the node is reachable.
-    return error.code === 'call-forbidden' ? { pulse: undefined, rttMs: took() } : nothing
+    return error.code === 'call-forbidden' ? { stats: undefined, rttMs: took() } : nothing
   }
 }
 
-function lineOf(cluster: Cluster, member: Member, { pulse: own, rttMs }: PingResult): NodeLine {
+function lineOf(cluster: Cluster, member: Member, { stats: own, rttMs }: PingResult): NodeLine {
   const { number, name, kind, status, load, hosts, labels, addresses } = member
   return {
     name,

@@ -63,11 +63,11 @@ export const state: AdminCommand<StateInput, StateResult> = {
 /** The state after a record. @throws {Fault} `journal-missing` `record-unknown` and those of `pastOf` and of a recovery */
 async function stateAt(local: ThreadContext, input: StateInput, at: number): Promise<StateResult> {
   const attempt = `show the state of "${escapeText(input.actor, 120)}" at ${at}`
-  const archive = journalAccess(local, attempt)
+  const journalAdmin = journalAccess(local, attempt)
   const of = replayTarget(local, input.actor, input.definition, attempt)
-  const past = new HistoricalState(archive, of)
+  const past = new HistoricalState(journalAdmin, of)
   for await (const step of past.steps(at)) past.apply(step)
-  if (past.seq !== at) throw await recordUnknown(archive, input.actor, at)
+  if (past.seq !== at) throw await recordUnknown(journalAdmin, input.actor, at)
   return {
     path: input.actor,
     version: of.definition.version,

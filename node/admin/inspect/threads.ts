@@ -43,7 +43,7 @@ export interface ThreadList {
 }
 
 /** Timeout for a thread's statistics. */
-const vitalsMsMax = 500
+const statsTimeoutMs = 500
 
 export const threads: MainThreadCommand<ThreadsInput, ThreadList> = {
   name: 'threads',
@@ -67,7 +67,7 @@ export const threads: MainThreadCommand<ThreadsInput, ThreadList> = {
   async run(node, _input, { signal }) {
     const { coordinator } = node
     const asked = new Set(coordinator?.workerPool.serving.flatMap(({ id, isReady }) => (isReady ? [id] : [])))
-    const { parts } = await gather(node, threadStatsProbe, { input: null, signal, ms: vitalsMsMax })
+    const { parts } = await gather(node, threadStatsProbe, { input: null, signal, ms: statsTimeoutMs })
     const byId = new Map(parts.map(({ id, data }) => [id, data]))
     const main = mainLine(node, byId.get(0))
     if (coordinator === undefined) return { threads: [main], replaced: 0 }

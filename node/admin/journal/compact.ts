@@ -25,10 +25,10 @@ export const journalCompact: MainThreadCommand<JournalCompactInput, CompactRepor
  * @throws {Fault} `upkeep-missing`
  */
 export async function compactJournal(
-  archive: JournalAdminContext,
+  journalAdmin: JournalAdminContext,
   { signal, progress }: CommandContext,
 ): Promise<CompactReport> {
-  const maintenance = requireMaintenance(archive, 'compact the journal')
+  const maintenance = requireMaintenance(journalAdmin, 'compact the journal')
   return await maintenance.compact({ signal, ...(progress === undefined ? {} : { progress }) })
 }
 

@@ -49,13 +49,13 @@ export function replayTarget(
 }
 
 export class HistoricalState {
-  readonly #archive: JournalAdminContext
+  readonly #journalAdmin: JournalAdminContext
   readonly #of: ReplayTarget
   #replay: Replay
   #seq = 0
 
-  constructor(archive: JournalAdminContext, of: ReplayTarget) {
-    this.#archive = archive
+  constructor(journalAdmin: JournalAdminContext, of: ReplayTarget) {
+    this.#journalAdmin = journalAdmin
     this.#of = of
     this.#replay = new Replay(of, freshState(of))
   }
@@ -74,7 +74,7 @@ export class HistoricalState {
    * @throws {Fault} `record-unknown` there are none, or the first that is kept comes later
    */
   async *steps(to: number): AsyncGenerator<Step, void, void> {
-    const { journal, codec } = this.#archive
+    const { journal, codec } = this.#journalAdmin
     const { id } = this.#of
     for await (const record of recordsOf(journal, id, 1)) {
       if (record.seq > to) break
@@ -82,7 +82,8 @@ export class HistoricalState {
       if (this.#seq === 0 && record.seq > 1 && !isBase) continue
       yield { record, commit: record.body.byteLength === 0 ? {} : codec.decode(record.body) }
     }
-    if (this.#seq === 0) throw await recordUnknown(this.#archive, id, Math.max(1, to === Infinity ? 1 : to))
+    if (this.#seq === 0)
+      throw await recordUnknown(this.#journalAdmin, id, Math.max(1, to === Infinity ? 1 : to))
   }
 
   /** Applies a record. @throws {Fault} those of a recovery */

@@ -55,8 +55,8 @@ async function* steps(
   { signal }: CommandContext,
 ): AsyncGenerator<ReplayStep, void, void> {
   const attempt = `replay "${escapeText(actor, 120)}"`
-  const archive = journalAccess(local, attempt)
-  const past = new HistoricalState(archive, replayTarget(local, actor, name, attempt))
+  const journalAdmin = journalAccess(local, attempt)
+  const past = new HistoricalState(journalAdmin, replayTarget(local, actor, name, attempt))
   let last = 0
   for await (const step of past.steps(to)) {
     if (signal.aborted) return
@@ -64,7 +64,7 @@ async function* steps(
     if (last < from) past.apply(step)
     else yield* stepsOf(local, past, step)
   }
-  if (last < from) throw await recordUnknown(archive, actor, from)
+  if (last < from) throw await recordUnknown(journalAdmin, actor, from)
 }
 
 /** A record that changes no state takes no step. */

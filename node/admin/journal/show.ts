@@ -65,17 +65,17 @@ export const journalShow: StreamingAdminCommand<JournalShowInput, ShownRecord> =
  * @throws {Fault} `record-unknown`
  */
 export async function* showRecords(
-  archive: JournalAdminContext,
+  journalAdmin: JournalAdminContext,
   { actor, from = 1, to = Infinity, limit = Infinity }: JournalShowInput,
   { signal }: Pick<CommandContext, 'signal'>,
 ): AsyncGenerator<ShownRecord, void, void> {
   let shown = 0
-  for await (const record of recordsOf(archive.journal, actor, from)) {
+  for await (const record of recordsOf(journalAdmin.journal, actor, from)) {
     if (shown === limit || record.seq > to || signal.aborted) return
-    yield shownOf(record, archive.codec)
+    yield shownOf(record, journalAdmin.codec)
     shown++
   }
-  if (shown === 0) throw await recordUnknown(archive, actor, from)
+  if (shown === 0) throw await recordUnknown(journalAdmin, actor, from)
 }
 
 export async function recordUnknown(

@@ -35,12 +35,12 @@ interface TaskCall {
 }
 
 async function perform(offline: OfflineDeps, order: TaskCall, surface: RenderContext): Promise<Outcome> {
-  const archive = await open(offline, order, surface)
+  const journalAdmin = await open(offline, order, surface)
   try {
     const { folder: _folder, ...own } = order.input
-    return await order.task.show({ archive, disk: offline.disk }, own, surface)
+    return await order.task.show({ journalAdmin, disk: offline.disk }, own, surface)
   } finally {
-    await archive.close()
+    await journalAdmin.close()
   }
 }
 

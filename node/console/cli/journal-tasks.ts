@@ -28,7 +28,7 @@ import type { RenderContext } from '../shell/renderer.ts'
 
 /** An open journal and the disk for import and export files. */
 export interface JournalTaskContext {
-  readonly archive: OfflineJournal
+  readonly journalAdmin: OfflineJournal
   readonly disk: DurableDisk
 }
 
@@ -114,7 +114,7 @@ const importTask: Task = {
         node: option(text('node name for a newly created journal; default the name in the export')),
       },
     },
-    ({ archive, disk }, input, context) => importJournal(archive, disk, input.file, context),
+    ({ journalAdmin, disk }, input, context) => importJournal(journalAdmin, disk, input.file, context),
     journalImportView,
   ),
   makeFor: async (disk, input) => {
@@ -142,9 +142,9 @@ const acceptSignature: Signature<Readonly<Record<string, never>>> = {
 
 const accept: Task = answer(
   acceptSignature,
-  async ({ archive }): Promise<Accepted> => {
-    const findings = archive.maintenance.findings.filter(({ isDamage }) => isDamage)
-    await archive.maintenance.acceptLoss()
+  async ({ journalAdmin }): Promise<Accepted> => {
+    const findings = journalAdmin.maintenance.findings.filter(({ isDamage }) => isDamage)
+    await journalAdmin.maintenance.acceptLoss()
     return { accepted: findings.length, findings }
   },
   {
@@ -161,21 +161,29 @@ const accept: Task = answer(
 export const journalTasks: readonly Task[] = [
   answer(
     journalLs,
-    ({ archive }, input, context) => listJournalActors(archive, input, context),
+    ({ journalAdmin }, input, context) => listJournalActors(journalAdmin, input, context),
     journalLsView,
   ),
-  stream(journalShow, ({ archive }, input, context) => showRecords(archive, input, context), journalShowView),
-  answer(journalVerify, ({ archive }, _input, context) => verifyJournal(archive, context), journalVerifyView),
+  stream(
+    journalShow,
+    ({ journalAdmin }, input, context) => showRecords(journalAdmin, input, context),
+    journalShowView,
+  ),
+  answer(
+    journalVerify,
+    ({ journalAdmin }, _input, context) => verifyJournal(journalAdmin, context),
+    journalVerifyView,
+  ),
   answer(
     journalExportSignature,
-    ({ archive, disk }, input, context) =>
-      exportJournal(archive, disk, { file: input.file, actors: input.actor }, context),
+    ({ journalAdmin, disk }, input, context) =>
+      exportJournal(journalAdmin, disk, { file: input.file, actors: input.actor }, context),
     journalExportView,
   ),
   importTask,
   answer(
     journalCompact,
-    ({ archive }, _input, context) => compactJournal(archive, context),
+    ({ journalAdmin }, _input, context) => compactJournal(journalAdmin, context),
     journalCompactView,
   ),
   accept,

@@ -200,8 +200,8 @@ export class Console implements Shell {
     }
     if (!isBackground) return new StreamRenderer(call, { ...stage, signal }).follow()
     this.#jobs.start((ended) => {
-      const showing = new StreamRenderer(call, { ...stage, signal: ended })
-      return showing.follow().then(
+      const renderer = new StreamRenderer(call, { ...stage, signal: ended })
+      return renderer.follow().then(
         () => {
           if (this.style.isTerminal)
             this.#output.notice(this.style.paint('faint', `${command.name} has ended`))

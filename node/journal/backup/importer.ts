@@ -35,7 +35,7 @@ interface DeferredLine {
 }
 
 export class Importer {
-  readonly #archive: JournalAdminContext
+  readonly #journalAdmin: JournalAdminContext
   readonly #progress = new Map<string, ActorProgress>()
   readonly #wakes = new Map<string, number>()
   readonly #loose = new Map<string, DeferredLine[]>()
@@ -46,10 +46,10 @@ export class Importer {
   #added = 0
   #present = 0
 
-  constructor(archive: JournalAdminContext) {
-    this.#archive = archive
-    this.#batch = new AppendBatch(archive.journal, archive.clock)
-    this.#known = new RecordCache(archive.journal)
+  constructor(journalAdmin: JournalAdminContext) {
+    this.#journalAdmin = journalAdmin
+    this.#batch = new AppendBatch(journalAdmin.journal, journalAdmin.clock)
+    this.#known = new RecordCache(journalAdmin.journal)
   }
 
   get counts(): Record<'records' | 'present' | 'loose' | 'actors' | 'renumbered', number> {
@@ -99,7 +99,7 @@ export class Importer {
   /** Releases the import's claims. */
   release(): void {
     for (const [id, { epoch, isKnown }] of this.#progress)
-      if (!isKnown) this.#archive.journal.release(id, epoch)
+      if (!isKnown) this.#journalAdmin.journal.release(id, epoch)
   }
 
   /** Defers a commit whose base snapshot comes later in the file or was dropped. */
@@ -166,7 +166,9 @@ export class Importer {
     if (atMs !== line.atMs || JSON.stringify(tags) !== JSON.stringify(line.tags)) return false
     if (line.body !== undefined) return Buffer.compare(body, line.body) === 0
     try {
-      return JSON.stringify(toExactJson(this.#archive.codec.decode(body))) === JSON.stringify(line.commit)
+      return (
+        JSON.stringify(toExactJson(this.#journalAdmin.codec.decode(body))) === JSON.stringify(line.commit)
+      )
     } catch {
       return false
     }
@@ -178,10 +180,10 @@ export class Importer {
     place: LinePlace,
     wanted?: number,
   ): Promise<void> {
-    if (this.#archive.isAlive(id)) throw refused(id, place, 'the actor is running')
+    if (this.#journalAdmin.isAlive(id)) throw refused(id, place, 'the actor is running')
     if (this.#batch.has(id)) await this.#batch.flush()
     this.#known.forget(id)
-    const { journal } = this.#archive
+    const { journal } = this.#journalAdmin
     const claim = await journal
       .recover(id, wanted, () => {})
       .catch((error: unknown) => {
@@ -228,7 +230,7 @@ export class Importer {
   /** @throws {Fault} `export-malformed` if the commit is invalid */
   #bodyOf({ id, seq, body, commit }: RecordLine, { text, number }: LinePlace): Uint8Array {
     if (body !== undefined) return body
-    const { codec, refAt } = this.#archive
+    const { codec, refAt } = this.#journalAdmin
     try {
       const value = fromExactJson(commit, refAt)
       if (typeof value !== 'object' || value === null) throw new TypeError('not a commit')

@@ -34,14 +34,14 @@ export interface ProgressOptions {
  * @throws {Fault} `file-unwritable` `command-cancelled` and those of the journal
  */
 export async function exportJournal(
-  archive: JournalAdminContext,
+  journalAdmin: JournalAdminContext,
   disk: DurableDisk,
   request: ExportRequest,
   options: ProgressOptions,
 ): Promise<Exported> {
   const writer = await ExportWriter.create(disk, request.file)
   try {
-    const records = await writeAll(archive, writer, request, options)
+    const records = await writeAll(journalAdmin, writer, request, options)
     await writer.write(endText({ records, ...writer.sum }))
     const { bytes } = writer
     await writer.finish()
@@ -53,21 +53,21 @@ export async function exportJournal(
 }
 
 async function writeAll(
-  archive: JournalAdminContext,
+  journalAdmin: JournalAdminContext,
   writer: ExportWriter,
   { actors }: ExportRequest,
   { signal, progress }: ProgressOptions,
 ): Promise<number> {
-  const { journal, codec, clock } = archive
+  const { journal, codec, clock } = journalAdmin
   const { tip } = journal
   const fits = actors === undefined ? () => true : actorGlob(actors)
   // Projection offsets are meaningless in another journal.
   const isWanted = (id: string): boolean => !id.startsWith(checkpointPrefix) && fits(id)
   const at = new Date(clock.wall()).toISOString()
-  const { node = null, cluster = null } = archive
+  const { node = null, cluster = null } = journalAdmin
   await writer.write(headText({ format: exportFormat, node, cluster, at, tip, actors: actors ?? null }))
-  await writeWakes(archive, writer, isWanted, signal)
-  await writeImmediateWakes(archive, writer, isWanted, tip)
+  await writeWakes(journalAdmin, writer, isWanted, signal)
+  await writeImmediateWakes(journalAdmin, writer, isWanted, tip)
   let records = 0
   for (let from = 1; from < tip;) {
     if (signal.aborted) throw cancelledFault()

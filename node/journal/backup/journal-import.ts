@@ -31,7 +31,7 @@ export interface Imported {
  * added
  */
 export async function importJournal(
-  archive: JournalAdminContext,
+  journalAdmin: JournalAdminContext,
   disk: DurableDisk,
   file: string,
   options: ProgressOptions,
@@ -39,7 +39,7 @@ export async function importJournal(
   const reader = await ExportReader.open(disk, file)
   try {
     await check(reader, options)
-    const importer = new Importer(archive)
+    const importer = new Importer(journalAdmin)
     try {
       await restore(reader, importer, options)
     } finally {

@@ -26,16 +26,16 @@ export interface Verified {
 
 /** Reads everything. @throws {Fault} `command-cancelled` and those of the journal */
 export async function verifyJournal(
-  archive: JournalAdminContext,
+  journalAdmin: JournalAdminContext,
   { signal, progress }: ProgressOptions,
 ): Promise<Verified> {
-  const { tip } = archive.journal
-  const all = archive.maintenance === undefined ? tip : tip * 2
-  const files = await archive.maintenance?.verify({
+  const { tip } = journalAdmin.journal
+  const all = journalAdmin.maintenance === undefined ? tip : tip * 2
+  const files = await journalAdmin.maintenance?.verify({
     signal,
     progress: (done, most) => progress?.(most === 0 ? 0 : (done / most) * tip, all),
   })
-  const verifier = new RecordVerifier(archive, files)
+  const verifier = new RecordVerifier(journalAdmin, files)
   await verifier.run(signal, (records) => progress?.(all - tip + Math.min(records, tip), all))
   const { findings, findingsCount, damaged } = verifier
   return {
@@ -50,7 +50,7 @@ export async function verifyJournal(
 }
 
 class RecordVerifier {
-  readonly #archive: JournalAdminContext
+  readonly #journalAdmin: JournalAdminContext
   readonly findings: JournalFinding[]
   /** Actors of which damage is known already. */
   readonly #damaged: ReadonlySet<string>
@@ -60,8 +60,8 @@ class RecordVerifier {
   actors = 0
   records = 0
 
-  constructor(archive: JournalAdminContext, files: VerifyReport | undefined) {
-    this.#archive = archive
+  constructor(journalAdmin: JournalAdminContext, files: VerifyReport | undefined) {
+    this.#journalAdmin = journalAdmin
     this.findings = [...(files?.findings ?? [])]
     this.findingsCount = files?.findingsCount ?? 0
     this.damaged = files?.damaged ?? 0
@@ -73,7 +73,7 @@ class RecordVerifier {
 
   async run(signal: AbortSignal, progress: (records: number) => void): Promise<void> {
     for (let after: string | undefined; ;) {
-      const heads = await this.#archive.journal.heads(after, pageMax)
+      const heads = await this.#journalAdmin.journal.heads(after, pageMax)
       for (const { id } of heads) {
         if (signal.aborted) throw cancelledFault()
         this.actors++
@@ -88,7 +88,7 @@ class RecordVerifier {
   async #verifyActor(id: string, signal: AbortSignal): Promise<void> {
     let last: JournalRecord | undefined
     try {
-      for await (const record of recordsOf(this.#archive.journal, id, 1)) {
+      for await (const record of recordsOf(this.#journalAdmin.journal, id, 1)) {
         if (signal.aborted) return
         this.records++
         await this.#check(record, last)
@@ -115,7 +115,7 @@ class RecordVerifier {
     }
     if (body.byteLength === 0) return
     try {
-      this.#archive.codec.decode(body)
+      this.#journalAdmin.codec.decode(body)
     } catch (error) {
       if (!Fault.is(error)) throw error
       this.#found(id, seq, `record ${seq} of "${id}" cannot be decoded: ${error.message}`)
@@ -124,7 +124,7 @@ class RecordVerifier {
 
   /** A concurrent writer may have dropped a record since it was read. */
   async #isKept(id: string, seq: number): Promise<boolean> {
-    const [first] = await this.#archive.journal.read(id, 1, 1)
+    const [first] = await this.#journalAdmin.journal.read(id, 1, 1)
     return first !== undefined && first.seq <= seq
   }
 

@@ -16,11 +16,11 @@ export const info: AnyCommand = withView(command, {
 type Pairs = (readonly [name: string, value: string])[]
 
 function identityPairs(actor: Info, style: Style): Pairs {
-  const said = remarks(actor, style)
+  const notes = remarks(actor, style)
   return [
     ['path', style.paint('strong', style.safe(actor.path, 600))],
     ['definition', `${style.safe(actor.definition)}, version ${actor.version}`],
-    ['status', `${style.status(actor.status)}${said === '' ? '' : `, ${said}`}`],
+    ['status', `${style.status(actor.status)}${notes === '' ? '' : `, ${notes}`}`],
     ['node', style.safe(actor.node ?? '', 120)],
     ['thread', actor.thread === undefined ? '' : String(actor.thread)],
     ['up', actor.upMs === null ? '' : timeText(actor.upMs)],

@@ -45,12 +45,12 @@ function below(
 }
 
 function lineOf(branch: Branch, name: string, style: Style): string {
-  const said = remarks(branch, style)
+  const notes = remarks(branch, style)
   const words = [
     style.paint('strong', style.safe(name, 600)),
     style.safe(branch.definition),
     style.status(branch.status),
   ]
   const where = branch.thread === undefined ? '' : style.paint('faint', `  thread ${branch.thread}`)
-  return `${words.join('  ')}${said === '' ? '' : `, ${said}`}${where}`
+  return `${words.join('  ')}${notes === '' ? '' : `, ${notes}`}${where}`
 }

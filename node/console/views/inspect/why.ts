@@ -47,8 +47,8 @@ function section(title: string, lines: readonly string[], style: Style): string[
 
 function statusText(data: Why, style: Style): string {
   if (data.exit !== null) return exitText(data.exit, style)
-  const said = remarks(data, style)
-  return `${style.status(data.status)}${said === '' ? '' : `, ${said}`}`
+  const notes = remarks(data, style)
+  return `${style.status(data.status)}${notes === '' ? '' : `, ${notes}`}`
 }
 
 function faultLines({ code, message, hint, stack }: LastFault, style: Style): string {

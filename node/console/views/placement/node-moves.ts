@@ -1,8 +1,8 @@
 // Console output for `cluster spread`, `cluster rebalance` and `cluster rollback`.
 import { withView, table } from '../../command.ts'
-import { clusterRebalance as rebalanceVerb } from '../../../admin/cluster/cluster-rebalance.ts'
-import { clusterRollback as rollbackVerb } from '../../../admin/cluster/cluster-rollback.ts'
-import { clusterSpread as spreadVerb } from '../../../admin/cluster/cluster-spread.ts'
+import { clusterRebalance as rebalanceCommand } from '../../../admin/cluster/cluster-rebalance.ts'
+import { clusterRollback as rollbackCommand } from '../../../admin/cluster/cluster-rollback.ts'
+import { clusterSpread as spreadCommand } from '../../../admin/cluster/cluster-spread.ts'
 import { tableLines } from '../../format/columns.ts'
 import { timeText } from '../../format/units.ts'
 import type { AnyCommand } from '../../command.ts'
@@ -31,14 +31,14 @@ export const moveColumns: readonly Column<NodeMoveResult>[] = [
   },
 ]
 
-export const clusterSpread: AnyCommand = withView(spreadVerb, {
+export const clusterSpread: AnyCommand = withView(spreadCommand, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>
     moves.length === 0 ? 'nothing to move: the nodes are balanced' : movesText(moves, style),
 })
 
-export const clusterRebalance: AnyCommand = withView(rebalanceVerb, {
+export const clusterRebalance: AnyCommand = withView(rebalanceCommand, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>
@@ -47,7 +47,7 @@ export const clusterRebalance: AnyCommand = withView(rebalanceVerb, {
       : movesText(moves, style),
 })
 
-export const clusterRollback: AnyCommand = withView(rollbackVerb, {
+export const clusterRollback: AnyCommand = withView(rollbackCommand, {
   table: table(({ moves }) => moves, moveColumns),
   isNo: ({ moves }) => hasRefused(moves),
   print: ({ moves }, style) =>

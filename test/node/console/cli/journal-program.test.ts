@@ -46,10 +46,10 @@ class Shelter {
   /** Makes a journal of a node named `old`, and puts one record for each commit into it. */
   async fill(folder: string, commits: readonly (readonly [id: string, commit: Commit])[]): Promise<void> {
     const makeFor = { node: 'old', cluster: 'alone' }
-    const archive = await openOfflineJournal(this.offline, { folder: resolve(folder), makeFor })
+    const journalAdmin = await openOfflineJournal(this.offline, { folder: resolve(folder), makeFor })
     for (const [id, commit] of commits) {
-      const { epoch, seq } = await archive.journal.recover(id, undefined, () => {})
-      const body = archive.codec.encode(commit, 'write')
+      const { epoch, seq } = await journalAdmin.journal.recover(id, undefined, () => {})
+      const body = journalAdmin.codec.encode(commit, 'write')
       await new Promise<void>((done, fail) => {
         const append = {
           id,
@@ -60,11 +60,11 @@ class Shelter {
           body,
           tags: [],
         } as const
-        archive.journal.append(append, (fault) => (fault === undefined ? done() : fail(fault)))
+        journalAdmin.journal.append(append, (fault) => (fault === undefined ? done() : fail(fault)))
       })
-      archive.journal.release(id, epoch)
+      journalAdmin.journal.release(id, epoch)
     }
-    await archive.close()
+    await journalAdmin.close()
   }
 
   /** Changes the bytes of a text wherever it stands in the log. */
