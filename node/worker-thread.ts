@@ -57,7 +57,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   if (request.lease !== undefined)
     enforceLease(new SharedLease(request.lease), runtime.host.scheduler, contracts.clock, inside.aheadMs)
   const fault = contracts.definitions === undefined ? await loadAll(definitions, request.load) : undefined
-  const desk = new ThreadRpcHandler(() => ({
+  const rpc = new ThreadRpcHandler(() => ({
     rootHost,
     mover,
     verb: (order) => runCommand(order),
@@ -67,7 +67,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     thread: request.id,
     runtime,
     definitions,
-    desk,
+    rpc,
     directory: directoryClient(() => rootHost),
   })
   const services = new WorkerServices(rootHost.endpoint, definitions)
@@ -135,6 +135,7 @@ function directoryClient(rootHost: () => RootHost): DirectoryClient {
     ended: (path, exit) => tell('ended', { path, exit }),
     tellEnd: (watcher, path, exit) => tell('tell-end', { watcher, path, exit }),
     placed: (rootPath) => tell('placed', rootPath),
+    captured: (home) => tell('captured', home),
     gone: (home, exit) => tell('gone', { home, exit }),
   }
 }

@@ -35,7 +35,7 @@ export const blocked: number =
   resourcesClosed | busy | suspended | down | ended | killPending | paused | detached
 /** Signals are processed only while none of these is set. */
 export const signalsBlocked: number = resourcesClosed | busy | ended | killPending | paused | detached
-/** Just moved here. Local sends must wait for earlier messages that are still in flight. */
+/** Just moved here. Local sends queue behind earlier messages that its previous home may still return. */
 export const settling = 16384
 /** Commits are staged, in flight or failed. The handler completes only when they are durable. */
 export const committing = 32768

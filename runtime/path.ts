@@ -78,3 +78,15 @@ export function findInAncestors<T>(path: string, find: (path: string) => T | und
   }
   return undefined
 }
+
+/** The proper prefixes of a path: `a` and `a/b` for `a/b/c`. */
+export function prefixesOf(path: string): string[] {
+  const found: string[] = []
+  for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) found.push(path.slice(0, cut))
+  return found
+}
+
+/** Whether a path is the root's or a descendant's. */
+export function isWithin(path: string, rootPath: string): boolean {
+  return path.startsWith(rootPath) && (path.length === rootPath.length || path[rootPath.length] === '/')
+}

@@ -126,7 +126,7 @@ export class Cluster {
       shards: this.#shards,
       routes: new RouteInvalidation({
         clock,
-        roads: coordinator.rootHost.endpoint.roads,
+        router: coordinator.rootHost.endpoint.router,
         kinds: this.#entityTypes,
       }),
       claimed: (home) => this.#claims.claimed(home),
@@ -384,7 +384,10 @@ export class Cluster {
       entities: () =>
         [...directory.homes.entries()].flatMap(({ isEntity, top: rootPath }) => (isEntity ? [rootPath] : [])),
       passivate: (shards) => coordinator.passivateShards(shards),
-      beforeRelease: async (shards) => await this.mirrors?.upgrade.beforeHandoff(shards),
+      beforeRelease: async (shards) => {
+        await this.mirrors?.upgrade.beforeHandoff(shards)
+        await coordinator.transferHandoffMail(shards)
+      },
       stop: (path) => coordinator.handOffEntity(path),
     })
   }

@@ -1,5 +1,4 @@
 // Wires up the RPC service that this node offers to its peers, and counts rejected requests.
-import { definitionName } from '../../runtime/cluster/placement/hosting.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { SenderAuthorization } from './security/sender-authorization.ts'
 import { PeerRpcHandler } from './peer-rpc-handler.ts'
@@ -12,7 +11,7 @@ export interface PeerRpcDeps
   extends
     Pick<ClusterDeps, 'coordinator' | 'definitions'>,
     Pick<PeerRpcHandlerDeps, 'moves' | 'events' | 'app'>,
-    Omit<SenderAuthorizationDeps, 'refused' | 'goesAnywhere'> {}
+    Omit<SenderAuthorizationDeps, 'refused'> {}
 
 export class PeerRpc {
   readonly #deps: PeerRpcDeps
@@ -25,7 +24,6 @@ export class PeerRpc {
     this.#deps = deps
     this.authorization = new SenderAuthorization({
       ...deps,
-      goesAnywhere: (definition) => deps.definitions.allowsUntrustedNodes(definitionName(definition)),
       refused: (reason) => this.count(reason),
     })
   }

@@ -53,6 +53,5 @@ export class ThreadBridge {
     coordinator.border.member = 0
     coordinator.handWatchesOn()
     coordinator.disown()
-    coordinator.rootHost.endpoint.arrivals.lostWays.removed()
   }
 }

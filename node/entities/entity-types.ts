@@ -86,6 +86,10 @@ export class EntityTypeRegistry {
     return known
   }
 
+  get names(): string[] {
+    return [...this.#kinds.keys()]
+  }
+
   /** Returns the entity type of a path, if any. */
   find(path: string): EntityType | undefined {
     const cut = path.indexOf('/')

@@ -1,6 +1,6 @@
-// Stops a busy entity between two messages for a shard handoff, and forwards its mailbox to the new owner.
+// Stops a busy entity between two messages for a shard handoff, and takes its mailbox for the new owner.
 import { detached, ended, halting, paused, quiescePending } from '../../runtime/cell-flags.ts'
-import { drop, forwardToRemote } from '../../runtime/messaging/router.ts'
+import { drop } from '../../runtime/messaging/router.ts'
 import { quiesce, subtree, unpause } from '../../runtime/migration/quiesce.ts'
 import { finish, halt, requestStop } from '../../runtime/lifecycle/termination.ts'
 import { STOPPED } from '../../runtime/lifecycle/exit.ts'
@@ -10,7 +10,7 @@ import type { Envelope } from '../../runtime/messaging/envelope.ts'
 /** How long to wait for the running handler. After that the mailbox closes and the entity stops when it can. */
 export const handoffStopMsMax = 1_000
 
-export function stopForHandoff(cell: Cell): void {
+export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void): void {
   // Already stopping or moving to another thread.
   if ((cell.flags & (ended | halting | paused | quiescePending | detached)) !== 0) return
   quiesce(cell, { deadlineMs: handoffStopMsMax, keepsResources: true }, (result) => {
@@ -21,10 +21,8 @@ export function stopForHandoff(cell: Cell): void {
     unpause(subtree(cell))
     // The mailbox accepts messages until the entity halts, so drain it only then, stashed messages first.
     halt(cell, STOPPED, (exit) => {
-      const mail = takeMail(cell)
+      for (const envelope of takeMail(cell)) collect(envelope)
       finish(cell, exit)
-      // Newer messages also miss locally and queue behind these.
-      for (const envelope of mail) forwardToRemote(cell, envelope)
     })
   })
 }

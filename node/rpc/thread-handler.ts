@@ -3,13 +3,13 @@ import { threadTable } from './rpc-table.ts'
 import { countersOf } from '../threads/message-counters.ts'
 import { threadLoadOf } from '../threads/placement/root-load.ts'
 import { preflightOf } from '../migration/preflight.ts'
-import { rootAt } from '../migration/root-detacher.ts'
+import { rootAt } from '../migration/root-move.ts'
 import { activationStats } from '../entities/entity-view.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { explainFrom } from '../mirrors/failover/unavailable.ts'
 import { settingsTable } from '../apps/app-settings.ts'
 import type { Link } from '../../transports/link/link.ts'
-import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
+import type { LinkRpcHandler } from '../../transports/rpc/link-rpc.ts'
 import type { CommandRequest } from './command-protocol.ts'
 import type { Mover } from '../migration/thread/mover.ts'
 import type { RpcTable } from './rpc-table.ts'
@@ -78,6 +78,8 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
     stop: () => stop(endpoint),
     evict: ({ name, count }) => rootHost.evict(name ?? undefined, count),
     lull: (shards) => rootHost.passivateShards(shards),
+    'collect-sent': (selection) => rootHost.handoffMail.collectSent(selection),
+    'handoff-mail': (message) => rootHost.handoffMail.receive(0, message),
     wards: () => [...rootHost.activations.lrus()].map(activationStats),
     books: () => countersOf(endpoint.thread, endpoint.runtime),
     shares: () => threadLoadOf(endpoint.runtime),
@@ -86,8 +88,10 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
 }
 
 /** Stops all actors and flushes a worker's appends. The main thread's journal stays open. */
-async function stop({ runtime, thread }: Endpoint): Promise<void> {
+async function stop(endpoint: Endpoint): Promise<void> {
+  const { runtime, thread } = endpoint
   await runtime.stop()
+  await endpoint.flushMessages()
   runtime.close()
   if (thread > 0) await runtime.host.durability?.journal.close()
 }

@@ -13,6 +13,7 @@ import type { ThreadCounters } from '../threads/message-counters.ts'
 import type { RecordBatch } from '../journal/proxy/record-batch.ts'
 import type { ThreadLoad } from '../threads/placement/root-load.ts'
 import type { RootSpawnRequest } from '../threads/directory/spawn-request.ts'
+import type { HandoffMessage, ShardSelection } from '../migration/handoff-mail.ts'
 import type { PreflightReport } from '../migration/preflight.ts'
 import type { UnavailableUnits } from '../mirrors/failover/unavailable.ts'
 import type { RemoteWatcher } from '../watches/watch-broker.ts'
@@ -86,6 +87,10 @@ export interface ThreadCalls extends JournalCalls {
   evict: { readonly input: { readonly name: string | null; readonly count: number }; readonly answer: number }
   /** Passivates the eligible entities of these shards. */
   lull: { readonly input: readonly number[]; readonly answer: null }
+  /** Hands the undelivered messages of these shards' former entities to the main thread. */
+  'collect-sent': { readonly input: ShardSelection; readonly answer: null }
+  /** Stores a message that follows an entity through a shard handoff. */
+  'handoff-mail': { readonly input: HandoffMessage; readonly answer: null }
   /** Reports active entities by type. */
   wards: { readonly input: null; readonly answer: readonly ActivationStats[] }
   /** Runs an admin command on this thread; returns JSON text. */
@@ -143,6 +148,8 @@ export interface ThreadNotifications {
   ready: { readonly fault: FaultRecord | null }
   /** A root can receive messages. */
   placed: string
+  /** A moving root no longer accepts messages. */
+  captured: Home
   /** A root has ended. */
   gone: { readonly home: Home; readonly exit: Exit }
   watch: { readonly path: string; readonly watcher: RemoteWatcher }
@@ -164,7 +171,7 @@ export interface ThreadNotifications {
   'tell-end': { readonly watcher: string; readonly path: string; readonly exit: Exit }
   /** Delivers an exit to a watch callback. */
   heard: { readonly id: number; readonly exit: Exit }
-  /** Stops an entity between messages and forwards its mailbox. */
+  /** Stops an entity between messages and hands its mailbox to the main thread. */
   oust: string
   /** A thread was lost. */
   lost: number

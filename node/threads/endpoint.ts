@@ -1,5 +1,4 @@
 // Connects one runtime to other threads and nodes: links, routing and RPC.
-import { Ask } from '../../runtime/messaging/ask.ts'
 import { ReplyRouter } from '../../transports/rpc/reply-router.ts'
 import { InboundHandler } from '../../transports/routing/inbound.ts'
 import { isNode } from '../../transports/link/id-translation.ts'
@@ -9,25 +8,31 @@ import { OutboundHandler } from '../../transports/routing/outbound.ts'
 import { ReplyTable } from '../../transports/rpc/reply-table.ts'
 import { RemoteRouter } from '../../transports/routing/remote-router.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
-import { failUnencodable, toRoutedMessages } from '../../transports/routing/unsent.ts'
-import type { InboundHandlerDeps } from '../../transports/routing/inbound.ts'
+import { drainAll } from '../../transports/routing/sender-fence.ts'
+import { failUnencodable, takeBackUnsent } from '../../transports/routing/record-decoder.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
+import { withTimeout } from '../../runtime/scheduling/timeout.ts'
+import type { InboundHandlerDeps, SenderCheck } from '../../transports/routing/inbound.ts'
 import type { IdTranslator } from '../../transports/link/id-translation.ts'
-import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
+import type { LinkRpcHandler } from '../../transports/rpc/link-rpc.ts'
 import type { Resolver } from '../../transports/routing/resolver.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
-import type { RoutedMessage } from '../../transports/routing/routed-message.ts'
 import type { Wire } from '../../runtime/contracts/wire.ts'
+
+/** How long a stopping runtime waits for its last messages to be accepted. */
+export const shutdownFenceMsMax = 1_000
+/** How often it resends those that come back. */
+const shutdownFenceRounds = 4
 
 export interface EndpointDeps {
   /** Its number; 0 is the main thread. */
   readonly thread: number
   readonly runtime: Runtime
-  readonly guide: Resolver
-  readonly desk: LinkRpcHandler
+  readonly resolver: Resolver
+  readonly rpc: LinkRpcHandler
   /** Main thread only: translates thread ids for other nodes. */
-  readonly border?: IdTranslator | undefined
-  /** Whether a peer may send or forward a message on behalf of this sender. */
-  isSenderAuthorized?(node: number, sender: string, sentOnBy: number, to: string): boolean
+  readonly ids?: IdTranslator | undefined
+  readonly isSenderAuthorized?: SenderCheck | undefined
   /** Called when a link closes, before its routes are resolved again. */
   lost?(thread: number): void
 }
@@ -36,42 +41,44 @@ export class Endpoint {
   readonly thread: number
   readonly runtime: Runtime
   readonly replies: ReplyTable = new ReplyTable()
-  readonly roads: RemoteRouter
-  readonly askers: ReplyRouter
-  readonly arrivals: InboundHandler
+  readonly router: RemoteRouter
+  readonly replyRouter: ReplyRouter
+  readonly inbound: InboundHandler
+  /** Set on the main thread. */
+  readonly ids: IdTranslator | undefined
   /** Records that were written to threads that died before they read them. */
   lostRecords = 0
   readonly #deps: EndpointDeps
-  readonly #at: InboundHandlerDeps
+  readonly #routing: InboundHandlerDeps
 
   constructor(deps: EndpointDeps) {
-    const { thread, runtime, guide, desk } = deps
+    const { thread, runtime, resolver, rpc, ids, isSenderAuthorized } = deps
     const { host } = runtime
     this.thread = thread
     this.runtime = runtime
+    this.ids = ids
     this.#deps = deps
-    const ways = { host, thread, replies: this.replies, guide }
-    this.roads = new RemoteRouter(ways)
-    this.askers = new ReplyRouter(ways, this.roads.links)
-    const isSenderAuthorized = deps.isSenderAuthorized?.bind(deps) ?? ((): boolean => true)
-    this.#at = { ...ways, replyRouter: this.askers, border: deps.border, isSenderAuthorized }
-    this.arrivals = new InboundHandler(this.#at, this.roads, desk)
-    host.remoting = new OutboundHandler(ways, this.roads)
+    const shared = { host, thread, replies: this.replies, resolver }
+    const router = (this.router = new RemoteRouter(shared))
+    const replyRouter = (this.replyRouter = new ReplyRouter(shared, router.links))
+    this.#routing = { ...shared, router, replyRouter, rpc, ids, isSenderAuthorized }
+    this.inbound = new InboundHandler(this.#routing)
+    host.remoting = new OutboundHandler(shared, router)
   }
 
   /** Opens a link to a thread, or to a node (negative id). */
   link(thread: number, wire: Wire, bulk?: Wire): Link {
     const { host } = this.runtime
-    const { border } = this.#deps
     const refOf = (path: string): unknown => refAt(host, path)
-    const parts = { thread, wire, bulk, clock: host.clock, border, refAt: refOf }
-    return new Link(parts, {
-      opening: (opened) => this.roads.linked(opened),
-      arrived: (from, arrival) => this.arrivals.take(from, arrival),
-      closed: (closed) => this.#closed(closed),
-      room: (free) => this.roads.room(free),
-      encodeFailed: (_link, spoilt, fault) => failUnencodable(this.#at, spoilt, fault),
-    })
+    return new Link(
+      { thread, wire, bulk, clock: host.clock, ids: this.ids, refAt: refOf },
+      {
+        opening: (link) => this.router.linked(link),
+        arrived: (link, received) => this.inbound.take(link, received),
+        closed: (link) => this.#closed(link),
+        encodeFailed: (_link, unsent, fault) => failUnencodable(this.#routing, unsent, fault),
+      },
+    )
   }
 
   /**
@@ -96,7 +103,7 @@ export class Endpoint {
   }
 
   #ask(thread: number, method: string, send: (link: Link, id: number) => void): Promise<unknown> {
-    const link = this.roads.links.get(thread)
+    const link = this.router.links.get(thread)
     return new Promise((resolve, reject) => {
       if (link === undefined || link.isClosed) {
         reject(threadLost(thread, `do "${method}"`))
@@ -119,14 +126,14 @@ export class Endpoint {
    * third thread.
    */
   wasLost(thread: number, fault: unknown): boolean {
-    const isAlive = thread === this.thread || this.roads.links.get(thread)?.isClosed === false
+    const isAlive = thread === this.thread || this.router.links.get(thread)?.isClosed === false
     return !isAlive && Fault.is(fault) && fault.code === 'thread-lost'
   }
 
   /** Resolves once there is a link to a thread that may only just have started. @throws {Fault} `thread-lost` */
   reach(thread: number): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.roads.links.when(thread, (link) => {
+      this.router.links.when(thread, (link) => {
         if (link === undefined) reject(threadLost(thread, 'reach it'))
         else resolve()
       })
@@ -135,52 +142,52 @@ export class Endpoint {
 
   /** Sends the buffered records now. */
   flush(thread: number): void {
-    this.roads.links.get(thread)?.flushSignals()
+    this.router.links.get(thread)?.flushSignals()
   }
 
   /** Sends a notification; dropped if there is no link. */
   control(thread: number, method: string, input: unknown): void {
-    this.roads.links.get(thread)?.control(method, input)
+    this.router.links.get(thread)?.control(method, input)
   }
 
   /** Fails all calls pending on a thread or node with an unknown outcome. */
   failPendingCalls(thread: number): void {
-    for (const waiting of this.replies.takeAll(thread, new Set()))
-      waiting.refuse(threadLost(thread, 'receive a reply'))
+    for (const waiting of this.replies.takeAll(thread)) waiting.refuse(threadLost(thread, 'receive a reply'))
   }
 
   /** Handles a loss announced by the main thread. The wire may already be closed. */
   threadLost(thread: number): void {
-    if (isNode(thread)) this.arrivals.lostWays.nodeLost(thread)
-    this.roads.threadLost(thread)
-    this.roads.links.get(thread)?.wire.cut()
+    this.router.links.lose(thread)
+    this.router.links.get(thread)?.wire.cut()
+  }
+
+  /** Before shutdown: waits briefly for messages in flight, which could not be resent afterwards. */
+  async flushMessages(): Promise<void> {
+    const { router } = this
+    const { host } = this.runtime
+    const flush = async (): Promise<void> => {
+      for (let round = 1; round <= shutdownFenceRounds; round++) {
+        const inFlight = [...router.routes.values()].filter(({ link }) => link !== undefined)
+        if (inFlight.length > 0) await drainAll(router, inFlight)
+        else if (router.held > 0) await pause(host.timers, 2 ** round)
+        else return
+      }
+    }
+    // Messages for an unreachable receiver are lost with this runtime.
+    await withTimeout(host, shutdownFenceMsMax, flush()).catch(() => undefined)
   }
 
   #closed(link: Link): void {
     const { thread } = link
-    if (this.roads.links.get(thread) !== link) return
-    this.#deps.lost?.(thread)
-    const { lostWays } = this.arrivals
-    // Senders that routed through that node see their own wire close and reroute.
-    if (isNode(thread)) lostWays.nodeLost(thread)
-    const unsent = lostWays.kept(link, toRoutedMessages(link.takeUnsent(), this.#at))
-    const { written, taken } = link.wire.counts('messages')
-    this.lostRecords += written - taken
-    for (const waiting of this.replies.takeAll(thread, unsentAsks(unsent, this.thread)))
-      waiting.refuse(threadLost(thread, 'receive a reply'))
-    this.roads.lost(link, unsent)
+    if (this.router.links.get(thread) === link) {
+      this.#deps.lost?.(thread)
+      takeBackUnsent(this.#routing, link)
+      const { written, taken } = link.wire.counts('messages')
+      this.lostRecords += written - taken
+      this.failPendingCalls(thread)
+    }
+    this.router.lost(link)
   }
-}
-
-/** Ids of local asks that were never sent and will be rerouted. */
-function unsentAsks(messages: readonly RoutedMessage[], thread: number): Set<number> {
-  return new Set(
-    messages.flatMap((message) => {
-      if (message.type === 'offer') return message.offer.replyTo === thread ? [message.offer.id] : []
-      const origin = message.type === 'message' ? message.envelope.origin : undefined
-      return origin instanceof Ask ? [origin.id] : []
-    }),
-  )
 }
 
 /** The fault for a call pending on a lost thread or node. */

@@ -1,5 +1,5 @@
 // Hosts roots on one thread: spawns them, reports their exits and delivers remote watch notifications.
-import { detached, ended as endedFlag, settling } from '../../runtime/cell-flags.ts'
+import { detached, ended as endedFlag } from '../../runtime/cell-flags.ts'
 import { NEVER_EXISTED } from '../../runtime/lifecycle/exit.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { killPermanently } from '../../runtime/lifecycle/termination.ts'
@@ -16,6 +16,7 @@ import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { activate } from '../../runtime/lifecycle/spawn.ts'
 import { stopForHandoff } from '../entities/handoff-stop.ts'
 import { ActivationTable } from '../entities/activation-table.ts'
+import { HandoffMail } from '../migration/handoff-mail.ts'
 import { Endpoint } from './endpoint.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Cell } from '../../runtime/cell.ts'
@@ -24,8 +25,9 @@ import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
 import type { CapturedSubtree } from '../../runtime/migration/captured-subtree.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
-import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
+import type { LinkRpcHandler } from '../../transports/rpc/link-rpc.ts'
 import type { IdTranslator } from '../../transports/link/id-translation.ts'
+import type { SenderCheck } from '../../transports/routing/inbound.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { Definitions } from '../definitions.ts'
 import type { DirectoryClient } from './directory/directory-client.ts'
@@ -38,9 +40,9 @@ export interface RootHostDeps {
   readonly runtime: Runtime
   readonly definitions: Definitions
   readonly directory: DirectoryClient
-  readonly desk: LinkRpcHandler
-  readonly border?: IdTranslator | undefined
-  isSenderAuthorized?(node: number, sender: string, sentOnBy: number, to: string): boolean
+  readonly rpc: LinkRpcHandler
+  readonly ids?: IdTranslator | undefined
+  readonly isSenderAuthorized?: SenderCheck
   lost?(thread: number): void
 }
 
@@ -55,6 +57,7 @@ export class RootHost {
   readonly definitions: Definitions
   /** The active entities on this thread. */
   readonly activations: ActivationTable
+  readonly handoffMail: HandoffMail
   /** Captured roots whose move is undecided. */
   readonly detachedRoots: Set<CapturedSubtree> = new Set()
   readonly #directory: DirectoryClient
@@ -65,24 +68,25 @@ export class RootHost {
   #disownedAt = 0
 
   constructor(deps: RootHostDeps) {
-    const { thread, runtime, definitions, directory, desk } = deps
+    const { thread, runtime, definitions, directory, rpc } = deps
     this.definitions = definitions
     this.activations = new ActivationTable(runtime.host)
     this.#directory = directory
     this.endpoint = new Endpoint({
       thread,
       runtime,
-      desk,
-      guide: {
+      rpc,
+      resolver: {
         resolve: (path, answer) => directory.resolve(path, answer),
         awaken: (path, waitMs, answer) => directory.awaken(path, waitMs, answer),
         watch: (path, watcher) => this.watch(path, watcher),
         ended: (path, exit) => directory.ended(path, exit),
       },
-      border: deps.border,
-      isSenderAuthorized: (...said) => deps.isSenderAuthorized?.(...said) !== false,
+      ids: deps.ids,
+      isSenderAuthorized: deps.isSenderAuthorized,
       lost: (other) => deps.lost?.(other),
     })
+    this.handoffMail = new HandoffMail(this.endpoint)
   }
 
   /**
@@ -119,7 +123,8 @@ export class RootHost {
   /** Activates an entity without waiting; its supervisor handles start failures. */
   #activate({ path, epoch, args }: RootSpawnRequest, idleMs: number, definition: ActorDefinition): void {
     const { runtime, thread } = this.endpoint
-    const cell = activate(runtime.guardian, { definition, options: path, args })
+    const start = (): Cell => activate(runtime.guardian, { definition, options: path, args })
+    const cell = this.handoffMail.activate(path, start)
     const home = { top: path, thread, epoch }
     if ((cell.flags & endedFlag) !== 0) {
       this.#directory.gone(home, lastExit(cell))
@@ -156,6 +161,7 @@ export class RootHost {
     for (const cell of cells) if ((cell.flags & endedFlag) !== 0) cell.flags |= detached
     for (const departure of this.detachedRoots) departure.discard()
     this.detachedRoots.clear()
+    for (const entity of this.handoffMail.entities) this.handoffMail.fail(entity, 'node-lost')
     this.#disownedAt = this.endpoint.runtime.host.events.count
   }
 
@@ -174,15 +180,20 @@ export class RootHost {
    * @param idleMs entities only: idle time before passivation
    */
   adopt(root: Cell, home: Home, idleMs?: number): void {
-    const { roads } = this.endpoint
+    const { router } = this.endpoint
     if (idleMs !== undefined) this.activations.admit(root, idleMs)
-    // Messages sent from here to its previous home may still be in flight.
-    if (roads.local.movedIn(home)) for (const cell of subtree(root)) cell.flags |= settling
     whenEnded(root, (exit) => {
-      if (roads.local.epochOf(home.top) === home.epoch) roads.local.stopped(home.top)
+      if (router.local.epochOf(home.top) === home.epoch) router.local.delete(home.top)
       this.#directory.gone(home, exit)
     })
-    roads.placed(home.top)
+    router.host(home)
+  }
+
+  /** Stops accepting messages for a root that was captured for a move. Lookups wait for the outcome. */
+  detach(home: Home, departure: CapturedSubtree): void {
+    this.detachedRoots.add(departure)
+    this.endpoint.router.local.delete(home.top)
+    this.#directory.captured(home)
   }
 
   /** Returns false for an unknown method. */
@@ -208,7 +219,8 @@ export class RootHost {
       }
       case 'oust': {
         const cell = this.endpoint.runtime.cellAt(input as ThreadNotifications['oust'])
-        if (cell !== undefined) stopForHandoff(cell)
+        if (cell !== undefined)
+          stopForHandoff(cell, (envelope) => this.handoffMail.collect(cell.path, envelope))
         return true
       }
       case 'lost':

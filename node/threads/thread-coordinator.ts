@@ -5,6 +5,9 @@ import { WorkerPool } from './worker-pool.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { NodeDirectory } from './directory/node-directory.ts'
 import { MainThreadHandler } from '../rpc/main-thread-handler.ts'
+import { arriveMsMax } from '../migration/root-move.ts'
+import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
+import { withTimeout } from '../../runtime/scheduling/timeout.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { ThreadMoves, moveDeadlineMsDefault } from '../migration/thread/thread-moves.ts'
 import { JournalServer } from '../journal/proxy/journal-server.ts'
@@ -18,22 +21,26 @@ import { ThreadRpcHandler } from '../rpc/thread-handler.ts'
 import { RootSpawner } from './directory/root-spawner.ts'
 import { createActivator } from './directory/entity-activation.ts'
 import type { LocalRef } from '../../runtime/messaging/ref.ts'
-import type { LinkRpcHandler } from '../../transports/routing/control-handler.ts'
+import type { LinkRpcHandler } from '../../transports/rpc/link-rpc.ts'
 import type { ThreadCoordinatorDeps, RootRequest } from './coordinator-types.ts'
 import type { LogRecord } from '../logging/log-record.ts'
 import type { Link } from '../../transports/link/link.ts'
 import type { RootSpawnRequest } from './directory/spawn-request.ts'
+import type { SenderCheck } from '../../transports/routing/inbound.ts'
+import type { Shard } from '../../runtime/cluster/state/cluster-facts.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { EntityManager } from '../entities/entity-manager.ts'
 import type { ThreadedActivator } from '../entities/threaded-activator.ts'
 import type { ThreadCounters, NodeAudit } from './message-counters.ts'
 import type { ThreadCalls, MoveOutcome, ThreadNotifications } from '../rpc/thread-protocol.ts'
 
+const catchUpMsMax = 5
+
 export class ThreadCoordinator {
   /** Translates thread ids for other nodes. */
   readonly border: IdTranslator = new IdTranslator()
-  /** Whether a peer may send on behalf of a sender. Allows everything on a standalone node. */
-  isSenderAuthorized: (node: number, sender: string, sentOnBy: number, to: string) => boolean = () => true
+  /** Allows everything on a standalone node. */
+  isSenderAuthorized: SenderCheck = () => true
   /** Handles RPCs from other nodes. */
   peerHandler: LinkRpcHandler | undefined = undefined
   /** Called once the link to a new worker is open. */
@@ -69,6 +76,7 @@ export class ThreadCoordinator {
       otherNote: (link, method, input) => this.#handleNotification(link.thread, method, input),
     }))
     this.rootHost = this.#createRootHost(deps)
+    this.rootHost.handoffMail.onStored = (entity) => directory.deliverHandoffMail(entity)
     const mover = new Mover(
       this.rootHost,
       this.directory.decisions,
@@ -96,10 +104,17 @@ export class ThreadCoordinator {
       ...shared,
       returns,
       nowMs: () => runtime.host.clock.now(),
+      letSendersCatchUp: () => this.#pingWorkers(),
       isHosted: (definition) => this.#loader.isHosted(definition),
       leave: (thread, order) => this.call(thread, 'leave', order),
     })
     this.#losses = new ThreadLossHandler({ ...shared, returns, isStopping: () => this.#isStopping })
+  }
+
+  /** Resolves once the workers have read the earlier responses. Does not wait long for a busy one. */
+  async #pingWorkers(): Promise<void> {
+    const pings = this.workerPool.serving.map(({ id }) => this.call(id, 'ping', null))
+    await withTimeout(this.#deps.runtime.host, catchUpMsMax, Promise.allSettled(pings)).catch(() => undefined)
   }
 
   #createPool(deps: ThreadCoordinatorDeps): WorkerPool {
@@ -130,12 +145,12 @@ export class ThreadCoordinator {
       runtime,
       definitions,
       directory: this.directory,
-      desk: {
+      rpc: {
         call: (link, method, input) => this.#handlerFor(link).call(link, method, input),
         control: (link, method, input) => this.#handlerFor(link).control(link, method, input),
       },
-      border: this.border,
-      isSenderAuthorized: (...said) => this.isSenderAuthorized(...said),
+      ids: this.border,
+      isSenderAuthorized: (node, sender, isPassedOn) => this.isSenderAuthorized(node, sender, isPassedOn),
       lost: (thread) => this.#losses.expect(thread),
     })
   }
@@ -159,8 +174,11 @@ export class ThreadCoordinator {
       epochFor: (path) => this.directory.epochFor(path),
       keeps: (path) => this.directory.clusterDirectory?.keeps(path) !== false,
       placeFor: (path, request) => this.placeFor(path, request),
-      spawn: (thread, order, definition) =>
-        thread === 0 ? this.rootHost.spawn(order, definition) : this.call(thread, 'spawn', order),
+      spawn: (thread, order, definition) => {
+        if (thread === 0) return this.rootHost.spawn(order, definition)
+        void this.rootHost.handoffMail.sendTo(thread, order.path)
+        return this.call(thread, 'spawn', order)
+      },
       evict: (thread, input) => this.call(thread, 'evict', input),
     })
   }
@@ -234,7 +252,30 @@ export class ThreadCoordinator {
     await Promise.all(threads.map((thread) => this.call(thread, 'lull', shards).catch(() => null)))
   }
 
-  /** Stops an entity between messages and forwards its mailbox to its new node. */
+  /**
+   * Sends the mailboxes and undelivered messages of these shards' former entities to the new owners.
+   * @throws {Fault} if a fence is not acknowledged in time
+   */
+  async transferHandoffMail(released: readonly Shard[]): Promise<void> {
+    const { runtime, entities } = this.#deps
+    const { handoffMail, endpoint } = this.rootHost
+    const owners = new Map(released.map(({ shard, owner }) => [shard, owner]))
+    const selection = { shards: [...owners.keys()], types: entities.register.names }
+    const collect = (thread: number): Promise<unknown> =>
+      this.call(thread, 'collect-sent', selection).catch((fault: unknown) => {
+        if (!endpoint.wasLost(thread, fault)) throw fault
+      })
+    const threads = [0, ...this.workerPool.members.map(({ id }) => id)]
+    await withTimeout(runtime.host, arriveMsMax, Promise.all(threads.map(collect)))
+    await Promise.all(
+      handoffMail.entities.flatMap((entity) => {
+        const owner = owners.get(shardOf(entity))
+        return owner === undefined ? [] : [handoffMail.sendTo(-owner, entity)]
+      }),
+    )
+  }
+
+  /** Stops an entity between messages and keeps its mailbox for its new node. */
   handOffEntity(path: string): void {
     const thread = this.directory.homes.get(path)?.thread
     if (thread === 0) this.rootHost.handleNotification('oust', path)
@@ -272,6 +313,8 @@ export class ThreadCoordinator {
     await Promise.all(ends)
     await this.#deps.runtime.stop()
     await this.workerPool.close()
+    this.rootHost.endpoint.router.stopRelaying()
+    await this.rootHost.endpoint.flushMessages()
   }
 
   /**

@@ -16,7 +16,7 @@ export interface Remoting {
    * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
    */
   tell(to: RemoteAddress, envelope: Envelope, transfer?: readonly ArrayBuffer[]): void
-  /** Sends an ask or forwards an already accepted message. Never throws. */
+  /** Sends an ask, or a tell whose sender cannot take an exception. Never throws. */
   send(to: RemoteAddress, envelope: Envelope): void
   /** Waits for capacity in a remote mailbox. */
   offer(to: RemoteAddress, envelope: Envelope, timeoutMs: number): Promise<void>

@@ -1,7 +1,7 @@
 // Creates, registers and starts actors.
 import { startIncarnation } from './start.ts'
 import { Cell } from '../cell.ts'
-import { detached, closed, down, ended, halting, paused, quiescePending } from '../cell-flags.ts'
+import { detached, closed, down, ended, halting, paused, quiescePending, settling } from '../cell-flags.ts'
 import { outsideOfActors } from '../context.ts'
 import { compiled } from '../definition.ts'
 import { finish, halt } from './termination.ts'
@@ -135,6 +135,7 @@ function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spaw
   } else if (cell.hasName) host.registry.set(cell.path, cell)
   parent.link(cell)
   host.totals.actors++
+  cell.flags |= parent.flags & settling
   if ((parent.flags & (paused | quiescePending)) !== 0) host.quiescence?.spawned(cell)
   host.events.emit(kind, cell)
   return cell

@@ -51,8 +51,8 @@ export class Envelope {
   readonly payload: unknown
   readonly from: Addressable | undefined
   readonly origin: Origin | undefined
-  /** The runtimes it passed through, origin first; undefined for a local send. */
-  readonly via: readonly number[] | undefined
+  /** Whether it came from or through another node. */
+  readonly isFromPeer: boolean
 
   // Positional parameters avoid an extra allocation per message.
   // oxlint-disable-next-line max-params
@@ -62,14 +62,14 @@ export class Envelope {
     payload: unknown,
     from: Addressable | undefined,
     origin: Origin | undefined,
-    via?: readonly number[],
+    isFromPeer = false,
   ) {
     this.to = to
     this.name = name
     this.payload = payload
     this.from = from
     this.origin = origin
-    this.via = via
+    this.isFromPeer = isFromPeer
   }
 
   /** A getter, so that plain messages need no field for it. */
@@ -93,8 +93,8 @@ export interface CallContext extends CallHeader {
 export class CallEnvelope extends Envelope {
   readonly #call: CallContext
 
-  constructor({ to, name, payload, from, origin, via }: Omit<Envelope, 'call'>, call: CallContext) {
-    super(to, name, payload, from, origin, via)
+  constructor({ to, name, payload, from, origin, isFromPeer }: Omit<Envelope, 'call'>, call: CallContext) {
+    super(to, name, payload, from, origin, isFromPeer)
     this.#call = call
   }
 
@@ -109,7 +109,7 @@ export function toQueued(envelope: Envelope): Envelope {
   return envelope.call?.wrapper ?? envelope
 }
 
-/** Whether the message came from or through another node. Nodes have negative runtime ids. */
-export function isExternal({ call, via }: Envelope): boolean {
-  return call?.isExternal === true || via?.some((runtime) => runtime < 0) === true
+/** Whether the message needs validation: it came from another node or from outside the cluster. */
+export function isExternal({ call, isFromPeer }: Envelope): boolean {
+  return call?.isExternal === true || isFromPeer
 }

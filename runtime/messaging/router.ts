@@ -84,11 +84,14 @@ function isOpen(cell: Cell, envelope: Envelope): boolean {
   return false
 }
 
-/** Forwards a message for a cell that is moving or has moved. */
-export function forwardToRemote(cell: Cell, envelope: Envelope): void {
-  const { name, payload, from, origin, via } = envelope
+/** Routes a local message for a cell that is moving or has moved. */
+function forwardToRemote(cell: Cell, envelope: Envelope): void {
+  const { name, payload, from, origin, isFromPeer } = envelope
   const remoteAddress = new RemoteAddress(cell.path)
-  cell.host.remoting?.send(remoteAddress, new Envelope(remoteAddress, name, payload, from, origin, via))
+  cell.host.remoting?.send(
+    remoteAddress,
+    new Envelope(remoteAddress, name, payload, from, origin, isFromPeer),
+  )
 }
 
 function isAwaitedControl(cell: Cell, { name }: Envelope): boolean {

@@ -98,7 +98,7 @@ function countsOf(cell: Cell): CapturedCell['counts'] {
   }
 }
 
-/** The route is not captured, so a message that still needs validation is marked. */
+/** The source is not captured, so a message that still needs validation is marked. */
 function markedIfExternal(cell: Cell, envelope: Envelope): Message {
   if (cell.definition.spec.accepts === undefined || !isExternal(envelope)) return envelope
   const { name, payload } = envelope

@@ -56,8 +56,8 @@ function dispatchDurable(cell: Cell, envelope: Envelope): Dispatched {
   const inner = dispatchSystemMessage(cell, envelope)
   if (typeof inner === 'string') return inner
   if (envelope.call !== undefined) return new CallEnvelope(inner, envelope.call)
-  if (envelope.via === undefined) return inner
-  return new Envelope(cell, inner.name, inner.payload, inner.from, inner.origin, envelope.via)
+  if (!envelope.isFromPeer) return inner
+  return new Envelope(cell, inner.name, inner.payload, inner.from, inner.origin, envelope.isFromPeer)
 }
 
 function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
@@ -67,14 +67,14 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
     return 'dropped'
   }
   const { name, payload, id, window } = message
-  const { from, origin, via } = wrapper
+  const { from, origin, isFromPeer } = wrapper
   const context = {
     wrapper,
     metadata: message.metadata && Object.freeze(message.metadata),
     isExternal: message.isExternal === true || isExternal(wrapper),
   }
   if (id === undefined || origin?.isAsk !== true)
-    return new CallEnvelope({ to: cell, name, payload, from, origin, via }, context)
+    return new CallEnvelope({ to: cell, name, payload, from, origin, isFromPeer }, context)
   handleQueuedControls(cell)
   const fault = workOf(cell).cancelled.delete(id) ? cancelledFault(cell.path, name) : capacityFault(cell)
   if (fault !== undefined) {
@@ -84,7 +84,7 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
   const call = new IncomingCall(cell, message, origin)
   addActivity(cell, call)
   return new CallEnvelope(
-    { to: cell, name, payload, from, origin: call, via },
+    { to: cell, name, payload, from, origin: call, isFromPeer },
     { ...context, id, window, signal: call.signal, release: () => void call.release() },
   )
 }

@@ -3,7 +3,7 @@ import { voterIdOf } from '../../node/cluster/consensus/voter-id.ts'
 import type { ClusterNode, TestCluster } from '../testing/test-cluster.ts'
 
 export function isHealthy(cluster: TestCluster, nodeCount: number): boolean {
-  return isConverged(cluster, nodeCount) && cluster.running.every((one) => flushingRoutes(one).length === 0)
+  return isConverged(cluster, nodeCount) && cluster.running.every((one) => blockedRoutes(one).length === 0)
 }
 
 /** Like `isHealthy`, but allows unsettled routes. */
@@ -31,10 +31,9 @@ function isUp(node: ClusterNode, nodeCount: number, view: number | undefined): b
   )
 }
 
-/** Roots whose route from this node is blocked on a flush. */
-function flushingRoutes({ node }: ClusterNode): string[] {
-  const roads = [...(node.coordinator?.rootHost.endpoint.roads.all() ?? [])]
-  return roads.flatMap(({ top, flushId }) => (flushId === undefined ? [] : [top]))
+/** Paths whose route is blocked in the node's main thread. Messages from its workers wait behind the same routes. */
+function blockedRoutes({ node }: ClusterNode): string[] {
+  return node.coordinator?.rootHost.endpoint.router.blocked ?? []
 }
 
 /** Diagnostics for an unhealthy cluster. */
@@ -49,7 +48,7 @@ export function describeCluster({ running }: TestCluster): string {
       const lease = mayAct ? 'has a lease' : 'has no lease'
       return (
         `${label} is member ${member}, ${lease}, takes over ${takingOver}, is ${role} in term ${term} under ` +
-        `${leader}, applied ${applied}: ${members}; ${unsettled} homes unsettled, flushing routes to [${flushingRoutes(node).join(', ')}]`
+        `${leader}, applied ${applied}: ${members}; ${unsettled} homes unsettled, blocked routes to [${blockedRoutes(node).join(', ')}]`
       )
     })
     .join('; ')

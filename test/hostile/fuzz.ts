@@ -168,7 +168,7 @@ function saidBy(random: Random): SentRecord[] {
       ...(random.integer(2) === 0 ? {} : { from: pick(random, paths) }),
       id: pick(random, [0, 1, 2, 3, -1, 0x7fff_ffff, random.integer(100)]),
       timeoutMs: pick(random, [0, 1, 500, -1, 0x7fff_ffff]),
-      hops: random.integer(256),
+      flags: random.integer(2 ** 24) >>> random.integer(25),
       payload: isVerb ? [pick(random, verbs), valueOf(random, 3)] : valueOf(random, 3),
       ...(random.integer(3) > 0 ? {} : { beside: besideOf(random) }),
     }
@@ -177,7 +177,7 @@ function saidBy(random: Random): SentRecord[] {
 
 function besideOf(random: Random): unknown {
   const number = (): unknown => pick(random, [0, -1, -2, -77, 1, 2 ** 53, NaN, 'x', null])
-  return { replyTo: number(), chain: [number(), number()], via: [number()], parcel: number() }
+  return { chain: [number(), number()], parcel: number() }
 }
 
 const plain = [null, 0, -0, NaN, Infinity, 2 ** 53, '', 'far', '\0', true, 5n, new Date(0), new Uint8Array(3)]

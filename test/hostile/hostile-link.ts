@@ -19,7 +19,7 @@ export interface SentRecord {
   readonly from?: string
   readonly id?: number
   readonly timeoutMs?: number
-  readonly hops?: number
+  readonly flags?: number
   readonly payload?: unknown
   /** Sent as a separate, preceding record. */
   readonly beside?: unknown
@@ -121,12 +121,12 @@ export function frameOf(said: readonly SentRecord[]): Frame {
     payloads.push(text)
   }
   const numberOf = (text: string | undefined): number => (text === undefined ? 0 : texts.indexOf(text) + 1)
-  for (const { kind, to, name, from, id = 0, timeoutMs = 5_000, hops = 0, payload = null, beside } of said) {
+  for (const { kind, to, name, from, id = 0, timeoutMs = 5_000, flags = 0, payload = null, beside } of said) {
     if (beside !== undefined) {
       words.push(record.beside, 0, 0, 0, 0, 0)
       payloads.push(beside)
     }
-    words.push(kind | (hops << 8), numberOf(to), numberOf(name), numberOf(from), id, timeoutMs)
+    words.push(kind | (flags << 8), numberOf(to), numberOf(name), numberOf(from), id, timeoutMs)
     payloads.push(payload)
   }
   const encoder = new Encoder()

@@ -86,58 +86,59 @@ test('ignores a reply to a request sent to another node, for any id', async () =
   expect(await on.cluster.through(answer)).toBe(7)
 })
 
-test('a forged replyTo cannot complete requests of this or another node', async () => {
+test('a forged return cannot complete or take over a request that was sent to another node', async () => {
   await using on = await stage()
   const own = on.a.node.find('far')!.ask('count')
   await on.cluster.clock.settle()
-  const members = [on.a, on.b, on.m].map(({ cluster }) => cluster.member)
-  for (const member of members)
-    for (let id = 1; id < 200; id++)
+  for (let id = 1; id < 200; id++)
+    for (const to of ['far', 'clicks'])
       on.link.say('messages', {
         kind: record.ask,
-        to: 'clicks',
-        name: 'count',
+        flags: record.returnedFlag,
+        to,
+        name: 'add',
+        payload: 1,
         id,
-        beside: { replyTo: -member },
       })
   expect(await on.cluster.through(own)).toBe(7)
-  // All replies went to the actual caller.
-  expect(on.link.heard(record.reply).length).toBe(3 * 199)
+  expect(await clicks(on)).toBe(5)
+  expect(on.a.node.audit().deadLetters).toEqual({ 'sender-elsewhere': 2 * 199 })
 })
 
 test('ignores thread ids from another node', async () => {
   await using on = await stage()
-  for (const replyTo of [0, 1, 7, NaN, Infinity, 2 ** 53, -(2 ** 40)])
+  for (const thread of [0, 1, 7, NaN, Infinity, 2 ** 53, -(2 ** 40)])
     on.link.say('messages', {
       kind: record.ask,
       to: 'clicks',
       name: 'count',
       id: 9,
-      beside: { replyTo, chain: [0, 1, 2, replyTo], via: [0, 1, 2] },
+      beside: { chain: [0, 1, thread, 2] },
     })
   expect(await clicks(on)).toBe(5)
 })
 
-test('a member cannot redirect messages for a root it does not host', async () => {
+test('returns messages for a root on another node instead of passing them on, until the fence', async () => {
   await using on = await stage()
-  expect(await on.cluster.through(on.a.node.find('far')!.ask('count'))).toBe(7)
-  const { member } = on.m.cluster
-  const home = { top: 'far', thread: -member, epoch: 2 ** 52 }
-  on.link.say('signals', { kind: record.moved, payload: home })
-  for (let id = 0; id < 100; id++) on.link.say('signals', { kind: record.flushed, id, payload: home })
-  await on.cluster.advance(5_000)
-  expect(await on.cluster.through(on.a.node.find('far')!.ask('count'))).toBe(7)
-  expect(on.link.heard(record.ask)).toEqual([])
+  on.link.say('messages', { kind: record.tell, to: 'far', name: 'add', payload: 1 })
+  await on.cluster.advance(100)
+  on.b.node.find('far')!.stop()
+  await on.cluster.until(() => !on.a.cluster.knows('far'))
+  await on.cluster.through(on.a.node.spawn(counter, 'far', 7))
+  on.link.say('messages', { kind: record.tell, to: 'far', name: 'add', payload: 10 })
+  on.link.say('messages', { kind: record.fence, to: 'far' })
+  on.link.say('messages', { kind: record.tell, to: 'far', name: 'add', payload: 100 })
+  expect(await on.cluster.through(on.a.node.find('far')!.ask('count'))).toBe(107)
+  expect([on.link.heard(record.tell).length, on.link.heard(record.fenceAck).length]).toEqual([2, 1])
 })
 
-test('ignores malformed homes', async () => {
+test('ignores the acknowledgement of a fence that was sent to another node', async () => {
   await using on = await stage()
   expect(await on.cluster.through(on.a.node.find('far')!.ask('count'))).toBe(7)
-  for (const epoch of [NaN, Infinity, -1, 2 ** 53, '7', null])
-    for (const thread of [0, 3, -1, NaN, -(2 ** 52), 'x'])
-      on.link.say('signals', { kind: record.moved, payload: { top: 'far', thread, epoch } })
-  for (const payload of [null, 7, 'x', [], { top: 9 }])
-    on.link.say('signals', { kind: record.moved, payload }, { kind: record.flushed, id: 1, payload })
+  const { router } = on.a.node.coordinator!.rootHost.endpoint
+  router.invalidate('far')
+  on.link.say('messages', { kind: record.fenceAck, to: 'far' }, { kind: record.fenceAck })
+  expect(router.blocked).toEqual(['far'])
   expect(await on.cluster.through(on.a.node.find('far')!.ask('count'))).toBe(7)
 })
 

@@ -64,9 +64,9 @@ export const moveMutants: readonly Mutant[] = [
   },
   {
     name: 'the reply to a queued ask is lost on a move',
-    file: 'node/migration/node/carried-asks.ts',
-    find: 'const id = replies.open(new ProxiedAsk(origin), this.#node)',
-    plant: 'const id = ask.id',
+    file: 'node/migration/carried-asks.ts',
+    find: 'const proxy = replies.open(new ProxiedAsk(origin), responder)',
+    plant: 'const proxy = id',
     tests: tests.whole,
   },
   {

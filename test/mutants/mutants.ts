@@ -294,10 +294,10 @@ const others: readonly Mutant[] = [
 
 const threads: readonly Mutant[] = [
   {
-    name: 'a new home is used before the old route is flushed',
+    name: 'a new home is used before the old route has drained',
     file: 'transports/routing/remote-router.ts',
-    find: 'if (route.isIdle) this.open(route)',
-    plant: 'if (route.isOpen) this.open(route)',
+    find: 'if (route.unconfirmed === 0) this.#drained(route)',
+    plant: 'if (route.unconfirmed >= 0) this.#drained(route)',
   },
   {
     name: 'one move changes a home twice',
@@ -318,10 +318,10 @@ const threads: readonly Mutant[] = [
     plant: 'Atomics.store(this.words, slot, wordOf(number, committed)); return before > 0',
   },
   {
-    name: 'the tail of a move is dropped',
-    file: 'transports/routing/local-roots.ts',
-    find: 'route.home = home\n    this.#router.open(route)',
-    plant: 'route.home = home\n    map.release(route)\n    this.#router.open(route)',
+    name: 'returned messages are dropped',
+    file: 'transports/routing/remote-router.ts',
+    find: "if (this.held < heldReturnedMax) this.routes.hold(route, 'returned', routed)\n    else this",
+    plant: 'if (this.held >= heldReturnedMax) this',
   },
   {
     name: 'a reply goes to the main thread',
@@ -336,22 +336,22 @@ const threads: readonly Mutant[] = [
     plant: '',
   },
   {
-    name: 'a returning actor gets messages before its route is flushed',
-    file: 'node/threads/root-host.ts',
-    find: 'if (roads.local.movedIn(home)) for (const cell of subtree(root)) cell.flags |= settling',
-    plant: 'roads.local.movedIn(home)',
+    name: 'local sends overtake returned messages',
+    file: 'transports/routing/remote-router.ts',
+    find: 'this.local.setSettling(home.top, this.routes.under(home.top).length > 0)',
+    plant: '',
   },
   {
-    name: 'new messages overtake returning ones',
-    file: 'transports/routing/inbound.ts',
-    find: ': this.#router.isHeld(to)',
-    plant: ': false',
+    name: 'queued messages overtake returned ones',
+    file: 'transports/routing/route-table.ts',
+    find: 'route.returned.concat(route.queue)',
+    plant: 'route.queue.concat(route.returned)',
   },
   {
-    name: 'a forwarded message loses its hop list',
-    file: 'transports/routing/inbound.ts',
-    find: 'const via = this.#trailOf(link.thread, routed.via)',
-    plant: 'const via = [link.thread]',
+    name: 'a receiver accepts messages after it has returned earlier ones',
+    file: 'transports/routing/remote-router.ts',
+    find: "if (routed.type !== 'kill') link.rejected.add(routed.to.path)",
+    plant: '',
   },
   {
     name: 'an end in the new home is not believed before the move is known',
@@ -374,20 +374,20 @@ const threads: readonly Mutant[] = [
   {
     name: 'asks of a lost thread wait for their deadline',
     file: 'node/threads/endpoint.ts',
-    find: 'of this.replies.takeAll(thread, unsentAsks(unsent, this.thread)))',
-    plant: 'of this.replies.takeAll(thread, unsentAsks(unsent, this.thread)).slice(0, 0))',
-  },
-  {
-    name: 'a marker that was in a lost thread is not sent again',
-    file: 'transports/routing/flushes.ts',
-    find: 'else if (road.link?.isClosed === false) {',
-    plant: 'else if (road.link?.isClosed === true) {',
-  },
-  {
-    name: 'an answer that names a lost thread is waited for',
-    file: 'transports/routing/remote-router.ts',
-    find: 'if (this.links.isLost(route.home.thread)) this.#resolveAgain(route)',
+    find: '      this.failPendingCalls(thread)\n',
     plant: '',
+  },
+  {
+    name: 'a fence to a lost thread is waited for',
+    file: 'transports/routing/remote-router.ts',
+    find: 'if (route.link === link) this.#drained(route)',
+    plant: 'if (route.openLink === link) this.#drained(route)',
+  },
+  {
+    name: 'a lookup that names a lost thread is not retried',
+    file: 'transports/routing/remote-router.ts',
+    find: 'link.isClosed) this.#retry(route)',
+    plant: 'link.isClosed) return',
   },
   {
     name: 'an actor is captured in the middle of its end',
@@ -402,10 +402,10 @@ const threads: readonly Mutant[] = [
     plant: '',
   },
   {
-    name: 'new messages overtake those awaiting a route',
-    file: 'transports/routing/remote-router.ts',
-    find: 'markers.push(one)\n        else this.route(one)',
-    plant: 'markers.push(one)\n        else this.#lookUp(path, one)',
+    name: 'a sender moves before its messages are accepted',
+    file: 'node/migration/root-move.ts',
+    find: 'if (!fence.isClear) return undefined',
+    plant: '',
   },
   {
     name: 'a spawn that was lost with its thread is restarted',

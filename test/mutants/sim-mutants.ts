@@ -57,8 +57,8 @@ const standing: readonly Mutant[] = [
   {
     name: 'a node that was removed keeps its actors',
     file: 'node/cluster/thread-bridge.ts',
-    find: '    coordinator.disown()\n    coordinator.rootHost',
-    plant: '    coordinator.rootHost',
+    find: 'handWatchesOn()\n    coordinator.disown()',
+    plant: 'handWatchesOn()',
   },
   {
     name: 'watchers of a root on a lost node get never-existed',
@@ -130,10 +130,10 @@ const books: readonly Mutant[] = [
 
 const moves: readonly Mutant[] = [
   {
-    name: 'a move that was refused leaves the root at rest',
-    file: 'node/migration/node/outbound.ts',
-    find: 'if (detached !== undefined) this.#detacher.abort(entry.home, detached.departure)',
-    plant: '',
+    name: 'a refused move leaves the root paused',
+    file: 'node/migration/root-move.ts',
+    find: 'if (detachedRoots.delete(departure)) {',
+    plant: 'if (!detachedRoots.delete(departure)) {',
   },
   {
     name: 'a root wakes in its target before the move is decided',
@@ -195,7 +195,7 @@ const shared: ReadonlySet<string> = new Set([
   'a reply goes to the main thread',
   'a busy actor handles the next message',
   'an ask ends twice',
-  'the tail of a move is dropped',
+  'returned messages are dropped',
   'timers stay paused after an aborted move',
 ])
 

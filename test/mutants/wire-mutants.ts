@@ -82,11 +82,4 @@ export const wireMutants: readonly Mutant[] = [
     plant: 'if (listener !== undefined)',
     tests: ['test/node/cluster/peers/peer-wire.test.ts'],
   },
-  {
-    name: 'a routing loop continues until the hop limit',
-    file: 'transports/routing/doubt.ts',
-    find: 'if (home !== undefined) moved(home)',
-    plant: '',
-    tests: ['test/transports/routing/doubt.test.ts'],
-  },
 ]

@@ -10,7 +10,7 @@ import type { HeaderExtension } from './record.ts'
 /** A received record, valid only during the callback. */
 export interface InboundRecord<P> {
   kind: number
-  hops: number
+  flags: number
   to: P | undefined
   name: string
   from: P | undefined
@@ -42,7 +42,7 @@ export class LaneReader<P> {
   /** Reused for every record, since each is consumed synchronously. */
   readonly #received: InboundRecord<P> = {
     kind: 0,
-    hops: 0,
+    flags: 0,
     to: undefined,
     name: '',
     from: undefined,
@@ -73,7 +73,7 @@ export class LaneReader<P> {
   #takeMessage(word: number, words: Int32Array, at: number, payload: unknown): void {
     const received = this.#received
     received.kind = record.kindOf(word)
-    received.hops = record.hopsOf(word)
+    received.flags = record.flagsOf(word)
     received.to = this.#party(words[at + 1] ?? 0)
     const name = words[at + 2] ?? 0
     received.name = name === 0 ? '' : this.#entry(name).text
@@ -124,16 +124,9 @@ export class LaneReader<P> {
 }
 
 function parseExtension(payload: unknown): HeaderExtension {
-  const { replyTo, chain, via, parcel } = Object(payload) as {
-    readonly replyTo?: unknown
-    readonly chain?: unknown
-    readonly via?: unknown
-    readonly parcel?: unknown
-  }
+  const { chain, parcel } = Object(payload) as { readonly chain?: unknown; readonly parcel?: unknown }
   return {
-    ...(typeof replyTo === 'number' ? { replyTo } : {}),
     ...(isNumbers(chain) ? { chain } : {}),
-    ...(isNumbers(via) ? { via } : {}),
     ...(typeof parcel === 'number' ? { parcel } : {}),
   }
 }

@@ -46,7 +46,7 @@ export interface RecordFields {
   readonly from?: Addressable | undefined
   readonly id?: number | undefined
   readonly timeoutMs?: number | undefined
-  readonly hops?: number | undefined
+  readonly flags?: number | undefined
 }
 
 export interface LaneDeps {
@@ -119,7 +119,7 @@ export class LaneWriter {
     const from = this.#numberOf(route.from)
     const at = this.#count * recordWords
     const words = this.#ownWords()
-    words[at] = kind | ((route.hops ?? 0) << 8)
+    words[at] = kind | ((route.flags ?? 0) << 8)
     words[at + 1] = to
     words[at + 2] = name
     words[at + 3] = from
@@ -273,7 +273,7 @@ function unsentAt(batch: Batch, index: number, texts: ReadonlyMap<number, string
   const text = (offset: number): string => texts.get(batch.words[at + offset] ?? 0) ?? ''
   return {
     kind: record.kindOf(word),
-    hops: record.hopsOf(word),
+    flags: record.flagsOf(word),
     to: text(1),
     name: text(2),
     from: text(3),

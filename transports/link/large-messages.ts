@@ -18,7 +18,7 @@ interface BufferedRecord<P> extends InboundRecord<P> {
 
 /**
  * The two wires are not ordered with each other, so a placeholder on the main wire marks each large message's
- * position. Later records for the same target wait for the large message, and a large message waits for its
+ * position. Later records for the same target, fences included, wait for the large message, and a large message waits for its
  * placeholder. Other targets are not blocked.
  */
 export class LargeMessageSequencer<P extends { readonly path: string }> {
@@ -29,8 +29,6 @@ export class LargeMessageSequencer<P extends { readonly path: string }> {
   readonly #early = new Map<number, BufferedRecord<P> | 'missing'>()
   /** The target path of each pending placeholder. */
   readonly #placeholders = new Map<number, string>()
-  /** Barriers, which wait for all pending large messages. */
-  readonly #barriers: InboundRecord<P>[] = []
   #held = 0
   /** Reset whenever nothing is buffered. */
   #heldBytes = 0
@@ -43,7 +41,7 @@ export class LargeMessageSequencer<P extends { readonly path: string }> {
 
   /** Whether the buffer exceeds limits that a correct sender never reaches. */
   get isOverLimit(): boolean {
-    const waiting = this.#held + this.#early.size + this.#placeholders.size + this.#barriers.length
+    const waiting = this.#held + this.#early.size + this.#placeholders.size
     if (waiting === 0) this.#heldBytes = 0
     return waiting >= reorderRecordsMax || this.#heldBytes > reorderBytesMax
   }
@@ -53,7 +51,6 @@ export class LargeMessageSequencer<P extends { readonly path: string }> {
     const { kind, to, id } = received
     if (kind === record.parcel) this.#addPlaceholder(to?.path ?? '', id)
     else if (this.#placeholders.size === 0) this.#deliver(received)
-    else if (kind === record.echo) this.#barriers.push({ ...received })
     else {
       const queue = to === undefined ? undefined : this.#queues.get(to.path)
       if (queue === undefined) this.#deliver(received)
@@ -115,6 +112,5 @@ export class LargeMessageSequencer<P extends { readonly path: string }> {
     }
     queue.splice(0, done)
     if (queue.length === 0) this.#queues.delete(path)
-    if (this.#placeholders.size === 0) for (const arrival of this.#barriers.splice(0)) this.#deliver(arrival)
   }
 }

@@ -13,11 +13,12 @@ import type { Frame, Lane, Wire } from '../../runtime/contracts/wire.ts'
 import type { IdTranslator } from './id-translation.ts'
 import type { InboundRecord } from './lane-reader.ts'
 import type { UnsentRecord } from './lane-writer.ts'
-import type { HeaderExtension, Home } from './record.ts'
-import type { Trail } from '../routing/routed-message.ts'
+import type { HeaderExtension } from './record.ts'
 
 /** Messages queued per link, about one mailbox's capacity. Further messages become dead letters. */
 export const linkMessagesWaitingMax = 100_000
+/** Like `linkMessagesWaitingMax`, for offers, returns and messages that have already waited for a route. */
+export const linkBacklogMax = 500_000
 /** Signals queued per link. Their causes are bounded, so exceeding this means that the peer has stopped reading. */
 export const linkSignalsWaitingMax = 1_000_000
 
@@ -26,8 +27,6 @@ export interface LinkListener {
   opening?(link: Link): void
   arrived(link: Link, arrival: InboundRecord<RemoteAddress>): void
   closed(link: Link): void
-  /** The link has room for messages again. */
-  room(link: Link): void
   /** A message was changed after it was sent, and cannot be sent any more. */
   encodeFailed(link: Link, unsent: UnsentRecord, fault: Fault): void
 }
@@ -38,7 +37,7 @@ export interface LinkDeps {
   readonly wire: Wire
   readonly clock: Clock
   /** Set on the main thread. */
-  readonly border?: IdTranslator | undefined
+  readonly ids?: IdTranslator | undefined
   /** A separate wire for large messages, to avoid head-of-line blocking. Closed together with `wire`. */
   readonly bulk?: Wire | undefined
   /** Creates the ref for a path in a payload. */
@@ -49,13 +48,23 @@ export interface LinkDeps {
 export interface RequestFields {
   readonly id: number
   readonly timeoutMs: number
-  readonly beside?: HeaderExtension | undefined
+  readonly chain?: readonly number[]
+}
+
+/** A payload that an encoder has admitted, and its approximate size. */
+export interface Body {
+  readonly payload: unknown
+  readonly bytes: number
+  /** Attachment size in bytes. */
+  readonly attached: number
 }
 
 export class Link {
   readonly thread: number
-  /** The `via` trail shared by all messages that come directly from the peer. */
-  readonly directVia: readonly number[]
+  /** Identifies this link in the messages that are relayed from it. Assigned by `LinkRegistry`. */
+  tag = 0
+  /** Paths for which a message was returned on this link, and no fence has arrived since. */
+  readonly rejected: Set<string> = new Set()
   readonly wire: Wire
   /** The wire for large messages; undefined if they use the main wire. */
   readonly bulk: Wire | undefined
@@ -75,11 +84,10 @@ export class Link {
   constructor(deps: LinkDeps, listener: LinkListener) {
     const { wire, clock } = deps
     this.thread = deps.thread
-    this.directVia = [deps.thread]
     this.wire = wire
     this.bulk = deps.bulk
     this.#clock = clock
-    this.#ids = deps.border
+    this.#ids = deps.ids
     this.#messages = new LaneWriter({
       lane: 'messages',
       wire,
@@ -100,13 +108,7 @@ export class Link {
     listener.opening?.(this)
     wire.listen({
       frame: take,
-      room: (lane) => {
-        if (lane === 'signals') this.#signals.room()
-        else {
-          this.#messages.room()
-          listener.room(this)
-        }
-      },
+      room: (lane) => (lane === 'signals' ? this.#signals : this.#messages).room(),
       closed: () => {
         this.#isClosed = true
         deps.bulk?.cut()
@@ -125,10 +127,7 @@ export class Link {
     })
     bulk.listen({
       frame: (_lane, frame) => take('bulk', frame),
-      room: () => {
-        this.#large?.room()
-        listener.room(this)
-      },
+      room: () => this.#large?.room(),
       // Without the bulk wire, messages queued behind a large one would wait forever.
       closed: () => this.wire.cut(),
     })
@@ -146,8 +145,15 @@ export class Link {
 
   /** Whether the link is closed or its send queue is at the limit. */
   get isFull(): boolean {
-    const waiting = this.#messages.waiting + (this.#large?.waiting ?? 0)
-    return this.#isClosed || waiting >= linkMessagesWaitingMax
+    return this.#isClosed || this.#waiting >= linkMessagesWaitingMax
+  }
+
+  get isOverloaded(): boolean {
+    return this.#isClosed || this.#waiting >= linkBacklogMax
+  }
+
+  get #waiting(): number {
+    return this.#messages.waiting + (this.#large?.waiting ?? 0)
   }
 
   /** Sends a tell, the most frequent record. Its payload has been admitted by an encoder. */
@@ -166,36 +172,33 @@ export class Link {
 
   message(
     kind: number,
-    envelope: Envelope,
-    body: { readonly payload: unknown; readonly bytes: number; readonly attached: number },
-    ask: Partial<RequestFields> & { readonly hops?: number },
+    { to, name, from }: Envelope,
+    body: Body,
+    { id, timeoutMs, flags, chain }: Partial<RequestFields> & { readonly flags?: number },
   ): void {
-    const { to, name, from } = envelope
-    const lane = this.#laneFor(to, body.bytes + body.attached)
-    const beside = lane.parcel === undefined ? ask.beside : { ...ask.beside, parcel: lane.parcel }
-    if (beside !== undefined) lane.writer.addExtension(this.#extensionOut(beside))
+    const isLarge = body.bytes + body.attached >= largeMessageBytesMin
+    const writer = (isLarge ? this.#large : undefined) ?? this.#messages
+    const parcel = writer === this.#messages ? undefined : this.#addPlaceholder(to)
+    if (chain !== undefined && chain.length > 0)
+      writer.addExtension({ chain: this.#ids?.chainOut(chain, this.thread) ?? chain, parcel })
+    else if (parcel !== undefined) writer.addExtension({ parcel })
     this.messagesSent++
-    const { id, timeoutMs, hops } = ask
-    lane.writer.add(kind, { to, name, from, id, timeoutMs, hops }, body.payload)
-    lane.writer.addBytes(body.bytes)
+    writer.add(kind, { to, name, from, id, timeoutMs, flags }, body.payload)
+    writer.addBytes(body.bytes)
     if (kind === record.ask) this.#messages.flushEarly()
   }
 
-  /** Sends a barrier behind all queued messages. The peer answers with a reply. */
-  echo(of: Addressable, id: number, depth: number): void {
-    this.#messages.add(record.echo, { to: of, id, hops: depth })
-    this.#messages.flush()
+  /** Sends a stop, or returns a stop or kill, in order with messages. */
+  order(kind: number, to: Addressable, flags: number): void {
+    this.#messages.add(kind, { to, flags })
   }
 
-  /** Uses the message lane, so it is ordered with messages. */
-  stop(to: Addressable, { hops, via }: Trail): void {
-    if (via !== undefined) this.#addExtension({ via })
-    this.#messages.add(record.stop, { to, hops })
+  fence(to: Addressable): void {
+    this.#messages.add(record.fence, { to })
   }
 
-  flush(to: Addressable, id: number, replyTo: number): void {
-    this.#addExtension({ replyTo })
-    this.#messages.add(record.flush, { to, id })
+  acknowledgeFence(to: Addressable): void {
+    this.#messages.add(record.fenceAck, { to })
   }
 
   /** Flushes signals without waiting for the end of the turn. */
@@ -203,8 +206,8 @@ export class Link {
     this.#signals.flush()
   }
 
-  kill(to: Addressable, hops: number): void {
-    this.#signal(record.kill, { to, hops }, null)
+  kill(to: Addressable, flags: number): void {
+    this.#signal(record.kill, { to, flags }, null)
   }
 
   reply(id: number, payload: unknown): void {
@@ -213,14 +216,6 @@ export class Link {
 
   refuse(id: number, fault: unknown): void {
     this.#signal(record.refusal, { id }, fault)
-  }
-
-  flushed(id: number, home: Home | null): void {
-    this.#signal(record.flushed, { id }, home === null ? null : this.#homeOut(home))
-  }
-
-  moved(home: Home): void {
-    this.#signal(record.moved, {}, this.#homeOut(home))
   }
 
   call(id: number, method: string, input: unknown): void {
@@ -242,34 +237,33 @@ export class Link {
     this.#signal(record.control, {}, [method, input])
   }
 
-  /** Removes the unsent messages after the peer is lost. */
+  /** Removes the unsent messages and stops after the peer is lost, in the order in which they were sent. */
   takeUnsent(): UnsentRecord[] {
-    const unsent = [...this.#messages.takeUnsent(), ...(this.#large?.takeUnsent() ?? [])]
+    const large = new Map<number | undefined, UnsentRecord>()
+    let parcel: number | undefined
+    for (const one of this.#large?.takeUnsent() ?? [])
+      if (one.kind === record.beside) ({ parcel } = one.payload as HeaderExtension)
+      else if (isMessage(one.kind)) large.set(parcel, one)
+    const later = this.#messages.takeUnsent().flatMap((one) => {
+      if (one.kind !== record.parcel) return isMessage(one.kind) || one.kind === record.stop ? [one] : []
+      const message = large.get(one.id)
+      large.delete(one.id)
+      return message ?? []
+    })
+    // A large message whose placeholder was written precedes all unwritten records.
+    const unsent = [...large.values(), ...later]
     this.messagesSent -= unsent.filter(({ kind }) => isMessage(kind)).length
     return unsent
   }
 
-  /** Sends large payloads on the bulk wire, with a placeholder on the message lane to keep their order. */
-  #laneFor(to: Addressable, bytes: number): { readonly writer: LaneWriter; readonly parcel?: number } {
-    if (bytes < largeMessageBytesMin || this.#large === undefined) return { writer: this.#messages }
+  /** Marks the position of a large message, which uses the bulk wire, on the message lane. Returns its id. */
+  #addPlaceholder(to: Addressable): number {
     this.#lastLargeId = (this.#lastLargeId % 0x7fff_ffff) + 1
     this.#messages.add(record.parcel, { to, id: this.#lastLargeId })
-    return { writer: this.#large, parcel: this.#lastLargeId }
+    return this.#lastLargeId
   }
 
-  #addExtension(beside: HeaderExtension): void {
-    this.#messages.addExtension(this.#extensionOut(beside))
-  }
-
-  #extensionOut(beside: HeaderExtension): HeaderExtension {
-    return this.#ids?.extensionOut(beside, this.thread) ?? beside
-  }
-
-  #homeOut(home: Home): Home {
-    return this.#ids?.homeOut(home, this.thread) ?? home
-  }
-
-  #signal(kind: number, route: { to?: Addressable; id?: number; hops?: number }, payload: unknown): void {
+  #signal(kind: number, route: { to?: Addressable; id?: number; flags?: number }, payload: unknown): void {
     if (this.#isClosed) return
     if (this.#signals.waiting >= linkSignalsWaitingMax) {
       this.wire.cut()

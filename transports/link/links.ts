@@ -1,4 +1,6 @@
 // A runtime's links by remote runtime id, with callbacks waiting for links that are not connected yet.
+import { isNode } from './id-translation.ts'
+import { nodeTagMask, workerTagMask } from './record.ts'
 import type { Link } from './link.ts'
 
 /**
@@ -9,6 +11,9 @@ export const linkCallbacksMax = 10_000
 
 export class LinkRegistry {
   readonly #links = new Map<number, Link>()
+  readonly #byTag = new Map<number, Link>()
+  /** The last tag assigned under each mask. */
+  readonly #lastTags = new Map<number, number>()
   /** Runtimes known to be lost. */
   readonly #lost = new Set<number>()
   readonly #awaited = new Map<number, ((link: Link | undefined) => void)[]>()
@@ -19,6 +24,10 @@ export class LinkRegistry {
 
   get(thread: number): Link | undefined {
     return this.#links.get(thread)
+  }
+
+  withTag(tag: number): Link | undefined {
+    return this.#byTag.get(tag)
   }
 
   has(thread: number): boolean {
@@ -32,11 +41,15 @@ export class LinkRegistry {
   set(link: Link): void {
     // A removed node that rejoins reconnects to its peers under their old ids.
     this.#lost.delete(link.thread)
+    this.#byTag.delete(this.#links.get(link.thread)?.tag ?? 0)
+    link.tag = this.#nextTag(isNode(link.thread) ? nodeTagMask : workerTagMask)
+    this.#byTag.set(link.tag, link)
     this.#links.set(link.thread, link)
     this.#notify(link.thread, link)
   }
 
   delete(thread: number): void {
+    this.#byTag.delete(this.#links.get(thread)?.tag ?? 0)
     this.#links.delete(thread)
     this.#notify(thread, undefined)
   }
@@ -45,10 +58,6 @@ export class LinkRegistry {
   lose(thread: number): void {
     this.#lost.add(thread)
     if (!this.#links.has(thread)) this.#notify(thread, undefined)
-  }
-
-  isLost(thread: number): boolean {
-    return this.#lost.has(thread)
   }
 
   /** Calls `run` with the link as soon as it exists, or with undefined if the runtime is lost. */
@@ -62,6 +71,16 @@ export class LinkRegistry {
     this.#awaited.set(thread, waiting)
     if (waiting.length < linkCallbacksMax) waiting.push(run)
     else run(undefined)
+  }
+
+  /** Round robin, so that a lost link's tag stays unused while its messages may still return. */
+  #nextTag(mask: number): number {
+    const step = mask & -mask
+    let tag = this.#lastTags.get(mask) ?? 0
+    do tag = (tag + step) & mask
+    while (tag === 0 || this.#byTag.has(tag))
+    this.#lastTags.set(mask, tag)
+    return tag
   }
 
   #notify(thread: number, link: Link | undefined): void {

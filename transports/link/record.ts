@@ -21,26 +21,29 @@ export const kill = 8
 export const reply = 9
 /** Fails the request `id`. The payload is the fault. */
 export const refusal = 10
-/** A marker behind all messages sent on the route to the root `to`. The root's host answers with `flushed`. */
-export const flush = 11
-/** Acknowledges the flush `id`. The payload is the root's home. */
-export const flushed = 12
-/** The payload is a root's new home. */
-export const moved = 13
+/** Follows all messages that a route sent to `to`. Answered with `fenceAck`. */
+export const fence = 11
+/** Follows all returns of the messages that preceded the fence. */
+export const fenceAck = 12
 /** An RPC call to the remote runtime. The payload is [method, input]. */
 export const call = 14
 /** A one-way message to the remote runtime. */
 export const control = 15
 
-/** A barrier, answered once all earlier records on its lane are read. The hops field holds its recursion depth. */
-export const echo = 16
-
 /** A placeholder for the large message `id` to `to`, which arrives on the bulk wire. */
 export const parcel = 17
 
-/** The forwarding count, in bits 8 to 15 of the first word. */
-export function hopsOf(word: number): number {
-  return (word >>> 8) & 0xff
+/** The message was not accepted and travels back towards its origin. */
+export const returnedFlag = 1
+/** The message has passed through another node. */
+export const fromPeerFlag = 2
+/** The tags of the worker link and of the node link that a relayed message came from; 0 if there was none. */
+export const workerTagMask = 0x3fc
+export const nodeTagMask = 0xff_fc00
+
+/** Flags and tags, in bits 8 to 31 of the first word. */
+export function flagsOf(word: number): number {
+  return word >>> 8
 }
 
 export function kindOf(word: number): number {
@@ -52,20 +55,16 @@ export interface RecordHeader {
   readonly to: number
   readonly name: number
   readonly from: number
-  /** Identifies the ask, offer, call or flush. */
+  /** Identifies the ask, offer or call. */
   readonly id: number
   readonly timeoutMs: number
-  readonly hops: number
+  readonly flags: number
 }
 
 /** Optional header fields, sent as a separate record before the one they belong to. */
 export interface HeaderExtension {
-  /** The runtime that waits for the reply, if it is not the one that sent the record. */
-  readonly replyTo?: number
   /** The remote asks that led to this one, most recent first, as flattened (runtime, id) pairs. */
-  readonly chain?: readonly number[]
-  /** For a forwarded message, the origin and each forwarding runtime. */
-  readonly via?: readonly number[] | undefined
+  readonly chain?: readonly number[] | undefined
   /** The id of a large message on the bulk wire. */
   readonly parcel?: number | undefined
 }

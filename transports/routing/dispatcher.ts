@@ -1,45 +1,25 @@
-// Writes routed messages to links as records, or fails them if they cannot be sent.
+// Writes routed messages to links as records, forwards or back, or fails them if they cannot be sent.
 import { Ask } from '../../runtime/messaging/ask.ts'
 import { chainOf, RemoteOrigin } from '../rpc/remote-origin.ts'
 import { Encoder } from '../codec/encoder.ts'
+import { isNode } from '../link/id-translation.ts'
 import { offerLate } from '../rpc/remote-offer.ts'
-import { offersMax } from '../../runtime/messaging/offer.ts'
 import { deadLetterFault, rejectUndeliverable } from '../../runtime/messaging/router.ts'
-import { messageOf } from './routed-message.ts'
-import { expandChain, proxyAsk, proxyOffer } from '../rpc/request-proxy.ts'
+import { expandChain, ProxiedAsk, ProxiedOffer } from '../rpc/request-proxy.ts'
 import * as record from '../link/record.ts'
-import type { Host } from '../../runtime/cell.ts'
 import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
 import type { Fault } from '../../runtime/fault.ts'
-import type { Link } from '../link/link.ts'
-import type { ReplyTable } from '../rpc/reply-table.ts'
-import type { RemoteOffer, Trail, RoutedMessage } from './routed-message.ts'
-
-/** Maximum forwarding hops. Each move of the target while a message is in flight costs one. */
-export const hopsMax = 16
-
-/** A validated payload and its approximate size. */
-interface Body {
-  readonly payload: unknown
-  readonly bytes: number
-  /** Attachment size in bytes. */
-  readonly attached: number
-}
+import type { Body, Link, RequestFields } from '../link/link.ts'
+import type { ReplyRouterDeps } from '../rpc/reply-router.ts'
+import type { RoutedMessage } from './routed-message.ts'
 
 export class Dispatcher {
-  readonly #host: Host
-  readonly #thread: number
-  readonly #replies: ReplyTable
+  readonly #deps: ReplyRouterDeps
   readonly #encoder = new Encoder()
-  /** Offers waiting for capacity on a link. */
-  readonly #blockedOffers = new Map<Link, RoutedMessage[]>()
 
-  /** @param thread this runtime's id */
-  constructor(host: Host, thread: number, replies: ReplyTable) {
-    this.#host = host
-    this.#thread = thread
-    this.#replies = replies
+  constructor(deps: ReplyRouterDeps) {
+    this.#deps = deps
   }
 
   /**
@@ -57,159 +37,97 @@ export class Dispatcher {
     this.#encoder.admit(envelope.payload, envelope)
   }
 
+  /** Sends towards the receiver. Each hop registers a request under an id of its own. */
   send(link: Link, routed: RoutedMessage): void {
-    switch (routed.type) {
-      case 'flush':
-        link.flush(routed.to, routed.id, routed.replyTo)
-        return
-      case 'stop':
-        if (routed.hops <= hopsMax) link.stop(routed.to, routed)
-        return
-      case 'kill':
-        if (routed.hops <= hopsMax) link.kill(routed.to, routed.hops)
-        return
-      case 'message':
-        if (routed.hops > hopsMax) this.refuse(routed, 'actor-unknown')
-        else if (link.isFull) this.refuse(routed, 'wire-full')
-        else this.#sendMessage(link, routed.envelope, routed)
-        return
-      case 'offer':
-        if (routed.hops > hopsMax) this.refuse(routed, 'actor-unknown')
-        else if (link.isFull) this.#wait(link, routed)
-        else this.#sendOffer(link, routed)
+    const flags = flagsOf(routed) | (routed.upstream?.tag ?? 0)
+    if (routed.envelope === undefined) {
+      if (routed.type === 'stop') link.order(record.stop, routed.to, flags)
+      else link.kill(routed.to, flags)
+      return
+    }
+    const body = this.#bodyOf(link, routed, routed.envelope)
+    if (body === undefined) return
+    const kind = kindOf(routed)
+    const request = kind === record.tell ? {} : this.#register(link, routed)
+    if (request !== undefined) link.message(kind, routed.envelope, body, { flags, ...request })
+  }
+
+  /** Returns a message on the link that it came from. */
+  sendBack(link: Link, routed: RoutedMessage): void {
+    const flags = flagsOf(routed) | record.returnedFlag
+    const { envelope } = routed
+    if (link.isClosed) this.refuse(routed, isNode(link.thread) ? 'node-lost' : 'thread-lost')
+    else if (envelope === undefined) link.order(kindOf(routed), routed.to, flags)
+    else {
+      const body = this.#bodyOf(link, routed, envelope)
+      const { origin } = envelope
+      const ask = origin instanceof RemoteOrigin ? origin.ask : undefined
+      const request = routed.type === 'offer' ? routed.offer : ask
+      const fields = request && { id: request.id, timeoutMs: this.#leftMs(request.dueMs) }
+      if (body !== undefined) link.message(kindOf(routed), envelope, body, { flags, ...fields })
     }
   }
 
   /** Fails an undeliverable message or offer. */
-  refuse(routed: RoutedMessage, reason: DeadReason): void {
-    if (routed.type === 'message') this.deadLetter(routed.envelope, reason)
-    else if (routed.type === 'offer') routed.offer.refuse(deadLetterFault(messageOf(routed), reason))
+  refuse(routed: RoutedMessage, reason: DeadReason, fault?: Fault): void {
+    if (routed.type === 'message') rejectUndeliverable(this.#deps.host, routed.envelope, reason, fault)
+    else if (routed.type === 'offer') routed.offer.refuse(fault ?? deadLetterFault(routed.envelope, reason))
   }
 
-  deadLetter(envelope: Envelope, reason: DeadReason, fault?: Fault): void {
-    rejectUndeliverable(this.#host, envelope, reason, fault)
-  }
-
-  /** Removes the offers blocked on a link that has drained or closed. */
-  takeBlockedOffers(link: Link): RoutedMessage[] {
-    const waiting = this.#blockedOffers.get(link) ?? []
-    this.#blockedOffers.delete(link)
-    return waiting
-  }
-
-  /** Offers wait on a full link, whereas tells are rejected. */
-  #wait(link: Link, routed: RoutedMessage): void {
-    const waiting = this.#blockedOffers.get(link) ?? []
-    this.#blockedOffers.set(link, waiting)
-    if (waiting.length < offersMax) waiting.push(routed)
-    else this.refuse(routed, 'wire-full')
-  }
-
-  #sendMessage(link: Link, envelope: Envelope, trail: Trail): void {
-    const { origin } = envelope
-    const body = this.#bodyOf(envelope)
-    if (body === undefined) return
-    if (origin instanceof RemoteOrigin) this.#forwardAsk(link, envelope, { body, trail, origin })
-    else if (origin instanceof Ask) this.#sendAsk(link, envelope, { body, trail, origin })
-    else {
-      const { hops, via } = trail
-      link.message(record.tell, envelope, body, { hops, beside: via === undefined ? undefined : { via } })
+  /** Registers an ask or offer in the reply table. Returns undefined after failing it. */
+  #register(link: Link, routed: RoutedMessage): RequestFields | undefined {
+    const { host, replies, thread } = this.#deps
+    const origin = routed.envelope?.origin
+    if (routed.type === 'offer') {
+      const { offer } = routed
+      const timeoutMs = this.#leftMs(offer.dueMs)
+      if (offer.dueMs <= host.clock.now()) offer.refuse(offerLate(routed.envelope))
+      else if (offer.replyTo === thread) {
+        replies.sentTo(offer.id, link.thread)
+        return { id: offer.id, timeoutMs }
+      } else if (replies.isFull) this.refuse(routed, 'wire-full')
+      else return { id: replies.open(new ProxiedOffer(offer, host.clock), link.thread), timeoutMs }
+    } else if (origin?.wanted !== true) this.refuse(routed, 'message-unwanted')
+    else if (replies.isFull) this.refuse(routed, 'wire-full')
+    else if (origin instanceof RemoteOrigin) {
+      const id = replies.open(new ProxiedAsk(origin), link.thread)
+      const chain = expandChain(origin.ask.chain, thread, replies)
+      return { id, timeoutMs: this.#leftMs(origin.dueMs), chain }
+    } else if (origin instanceof Ask) {
+      replies.track(origin, link.thread)
+      return { id: origin.id, timeoutMs: this.#leftMs(origin.dueMs), chain: chainOf(origin.cause) }
     }
+    return undefined
   }
 
-  #forwardAsk(
-    link: Link,
-    envelope: Envelope,
-    { body, trail, origin }: { readonly body: Body; readonly trail: Trail; readonly origin: RemoteOrigin },
-  ): void {
-    const { dueMs, thread } = origin.ask
-    const { hops, via } = trail
-    const proxy = proxyAsk(this.#replies, origin, link)
-    if (proxy === null) {
-      this.deadLetter(envelope, 'wire-full')
-      return
+  /** Revalidates the payload, which may have been mutated while queued. Returns undefined after failing it. */
+  #bodyOf(link: Link, routed: RoutedMessage, envelope: Envelope): Body | undefined {
+    if (link.isOverloaded) {
+      this.refuse(routed, 'wire-full')
+      return undefined
     }
-    const replyTo = proxy === undefined ? thread : this.#thread
-    const chain =
-      proxy === undefined ? origin.ask.chain : expandChain(origin.ask.chain, this.#thread, this.#replies)
-    const beside = { replyTo, via, ...(chain.length === 0 ? {} : { chain }) }
-    const id = proxy ?? origin.ask.id
-    link.message(record.ask, envelope, body, { id, timeoutMs: this.#leftMs(dueMs), hops, beside })
-  }
-
-  #sendAsk(
-    link: Link,
-    envelope: Envelope,
-    { body, trail, origin }: { readonly body: Body; readonly trail: Trail; readonly origin: Ask },
-  ): void {
-    if (!origin.wanted) {
-      this.deadLetter(envelope, 'message-unwanted')
-      return
-    }
-    const replies = this.#replies
-    if (origin.table !== replies && replies.isFull) {
-      this.deadLetter(envelope, 'wire-full')
-      return
-    }
-    if (origin.table !== replies) {
-      origin.id = replies.open(origin, link.thread)
-      origin.table = replies
-    } else replies.sentTo(origin.id, link.thread)
-    const chain = chainOf(origin.cause)
-    const { hops, via } = trail
-    const isPlain = chain.length === 0 && via === undefined
-    const beside = isPlain ? undefined : { replyTo: this.#thread, chain, via }
-    link.message(record.ask, envelope, body, {
-      id: origin.id,
-      timeoutMs: this.#leftMs(origin.dueMs),
-      hops,
-      beside,
-    })
-  }
-
-  #sendOffer(link: Link, { offer, hops, via }: RoutedMessage & { type: 'offer' }): void {
-    const { envelope, id, dueMs, replyTo } = offer
-    if (dueMs <= this.#host.clock.now()) {
-      offer.refuse(offerLate(offer))
-      return
-    }
-    const body = this.#bodyOf(envelope, (fault) => offer.refuse(fault))
-    if (body === undefined) return
-    if (replyTo === this.#thread) this.#replies.sentTo(id, link.thread)
-    const proxy = proxyOffer(this.#replies, this.#proxyContext(offer), link)
-    if (proxy === null) {
-      offer.refuse(deadLetterFault(envelope, 'wire-full'))
-      return
-    }
-    link.message(record.offer, envelope, body, {
-      id: proxy ?? id,
-      timeoutMs: this.#leftMs(dueMs),
-      hops,
-      beside: { replyTo: proxy === undefined ? replyTo : this.#thread, via },
-    })
-  }
-
-  #proxyContext(offer: RemoteOffer): Parameters<typeof proxyOffer>[1] {
-    return { own: this.#thread, offer, nowMs: () => this.#host.clock.now() }
-  }
-
-  /** Revalidates the payload, which may have been mutated while queued. */
-  #bodyOf(
-    envelope: Envelope,
-    refuse: (fault: Fault) => void = (fault) => this.deadLetter(envelope, 'payload-unencodable', fault),
-  ): Body | undefined {
     try {
       const payload = this.#encoder.admit(envelope.payload, envelope)
       const { admittedBytes: bytes, attachedBytes: attached } = this.#encoder
       return { payload, bytes, attached }
     } catch (fault) {
-      refuse(fault as Fault)
+      this.refuse(routed, 'payload-unencodable', fault as Fault)
       return undefined
     }
   }
 
   #leftMs(dueMs: number): number {
     // Use the cached time: reading the clock per ask would double the cost of sending.
-    return Math.max(1, Math.ceil(dueMs - this.#host.scheduler.recordMs))
+    return Math.max(1, Math.ceil(dueMs - this.#deps.host.scheduler.recordMs))
   }
+}
+
+function kindOf({ type, envelope }: RoutedMessage): number {
+  if (type !== 'message') return { offer: record.offer, stop: record.stop, kill: record.kill }[type]
+  const { origin } = envelope
+  return origin instanceof Ask || origin instanceof RemoteOrigin ? record.ask : record.tell
+}
+
+function flagsOf({ tags = 0, envelope }: RoutedMessage): number {
+  return envelope?.isFromPeer === true ? tags | record.fromPeerFlag : tags
 }

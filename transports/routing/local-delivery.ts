@@ -1,73 +1,59 @@
 // Delivers a routed message to a local actor as if it had been sent locally.
 import { checkAskCycle } from '../../runtime/messaging/ask-chain.ts'
-import { absent, closed } from '../../runtime/cell-flags.ts'
+import { closed, detached, ended } from '../../runtime/cell-flags.ts'
 import { kill, requestStop } from '../../runtime/lifecycle/termination.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { makeOffer } from '../../runtime/messaging/offer.ts'
 import { deadLetterFault, deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
-import { messageOf } from './routed-message.ts'
 import { messageName } from '../../runtime/messaging/call-message.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
-import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { RemoteOffer, RoutedMessage } from './routed-message.ts'
 
-/** The local cell at a path, if it accepts local sends. */
-export function cellFor(host: Host, { path }: RemoteAddress): Cell | undefined {
+/** The local cell at a path, unless it has ended or is captured. */
+export function hostedCell(host: Host, path: string): Cell | undefined {
   const cell = host.cellAt(path)
-  return cell === undefined || (cell.flags & absent) !== 0 ? undefined : cell
+  return cell === undefined || (cell.flags & (ended | detached)) !== 0 ? undefined : cell
 }
 
-/** Delivers to the cell, or to dead letters if there is none. Returns false for a flush, which the caller handles. */
-export function deliverLocally(host: Host, cell: Cell | undefined, routed: RoutedMessage): boolean {
-  switch (routed.type) {
-    case 'message':
-      deliverMessage(host, cell, routed.envelope)
-      return true
-    case 'offer':
-      void offerLocally(host, cell, routed.offer)
-      return true
-    case 'stop':
-      if (cell !== undefined) requestStop(cell)
-      return true
-    case 'kill':
-      if (cell !== undefined) kill(cell)
-      return true
-    case 'flush':
-      return false
-  }
+/** Delivers to the cell, or to dead letters if there is none. */
+export function deliverLocally(
+  host: Host,
+  routed: RoutedMessage,
+  cell: Cell | undefined = hostedCell(host, routed.to.path),
+): void {
+  if (routed.type === 'message') deliverMessage(host, cell, routed.envelope)
+  else if (routed.type === 'offer') void offerLocally(cell, routed.envelope, routed.offer)
+  else if (cell !== undefined) (routed.type === 'stop' ? requestStop : kill)(cell)
 }
 
 function deliverMessage(host: Host, cell: Cell | undefined, envelope: Envelope): void {
-  const { name, payload, from, origin, via } = envelope
+  const { name, payload, from, origin, isFromPeer } = envelope
   if (cell === undefined) {
     rejectUndeliverable(host, envelope)
     return
   }
-  if (origin?.cause !== undefined) {
+  const cause = origin?.cause
+  if (cause !== undefined) {
     try {
-      checkAskCycle(cell, messageName(envelope), origin.cause)
+      checkAskCycle(cell, messageName(envelope), cause)
     } catch (fault) {
-      origin.refuse(fault as Fault)
+      origin?.refuse(fault as Fault)
       return
     }
   }
-  deliver(cell, new Envelope(cell, name, payload, from, origin, via))
+  deliver(cell, new Envelope(cell, name, payload, from, origin, isFromPeer))
 }
 
-async function offerLocally(host: Host, cell: Cell | undefined, offer: RemoteOffer): Promise<void> {
-  const { name, payload, from, via } = offer.envelope
-  const reason =
-    cell === undefined ? 'actor-unknown' : (cell.flags & closed) !== 0 ? 'actor-stopped' : undefined
-  if (cell === undefined || reason !== undefined) {
-    offer.refuse(
-      deadLetterFault(messageOf({ type: 'offer', to: offer.to, offer, hops: 0 }), reason ?? 'actor-unknown'),
-    )
+async function offerLocally(cell: Cell | undefined, envelope: Envelope, offer: RemoteOffer): Promise<void> {
+  const { name, payload, from, isFromPeer } = envelope
+  if (cell === undefined || (cell.flags & closed) !== 0) {
+    offer.refuse(deadLetterFault(envelope, cell === undefined ? 'actor-unknown' : 'actor-stopped'))
     return
   }
   try {
-    const timeoutMs = Math.max(1, offer.dueMs - host.clock.now())
-    await makeOffer(cell, new Envelope(cell, name, payload, from, undefined, via), timeoutMs)
+    const timeoutMs = Math.max(1, offer.dueMs - cell.host.clock.now())
+    await makeOffer(cell, new Envelope(cell, name, payload, from, undefined, isFromPeer), timeoutMs)
     offer.settle(undefined)
   } catch (error) {
     offer.refuse(Fault.wrap(error, 'offer-expired', `Cannot offer "${name}" to "${cell.path}"`))

@@ -18,51 +18,49 @@ export class OutboundHandler implements Remoting {
   }
 
   tell(to: RemoteAddress, envelope: Envelope, transfer?: readonly ArrayBuffer[]): void {
-    const { route: road } = to
-    if (road instanceof Route && road.isOpen && road.link !== undefined && !road.link.isFull) {
-      road.sent++
-      this.router.dispatch.tell(road.link, envelope, transfer)
+    const { route } = to
+    if (route instanceof Route && route.state === 'open' && route.link?.isFull === false) {
+      this.router.countSent(route, envelope.from?.path)
+      this.router.dispatch.tell(route.link, envelope, transfer)
       return
     }
     this.router.dispatch.check(envelope)
-    this.router.route({ type: 'message', to, envelope, hops: 0 })
+    this.router.route({ type: 'message', to, envelope })
   }
 
   send(to: RemoteAddress, envelope: Envelope): void {
-    const { route: road } = to
+    const routed = { type: 'message', to, envelope } as const
     // On an open route, the dispatcher validates the payload.
-    if (!(road instanceof Route && road.isOpen && road.link !== undefined))
+    if (!(to.route instanceof Route && to.route.state === 'open'))
       try {
         this.router.dispatch.check(envelope)
       } catch (fault) {
-        this.router.dispatch.deadLetter(envelope, 'payload-unencodable', fault as Fault)
+        this.router.dispatch.refuse(routed, 'payload-unencodable', fault as Fault)
         return
       }
-    // A message from the mailbox of a moved actor counts as forwarded.
-    const via = envelope.via === undefined ? undefined : [...envelope.via, this.#deps.thread]
-    this.router.route({ type: 'message', to, envelope, hops: 0, via })
+    this.router.route(routed)
   }
 
   offer(to: RemoteAddress, envelope: Envelope, timeoutMs: number): Promise<void> {
     this.router.dispatch.check(envelope)
-    return makeRemoteOffer(this.#deps, { to, envelope, timeoutMs }, (offer) =>
-      this.router.route({ type: 'offer', to, offer, hops: 0 }),
+    return makeRemoteOffer(this.#deps, envelope, timeoutMs, (offer) =>
+      this.router.route({ type: 'offer', to, envelope, offer }),
     )
   }
 
   stop(to: RemoteAddress): void {
-    this.router.route({ type: 'stop', to, hops: 0 })
+    this.router.route({ type: 'stop', to })
   }
 
   kill(to: RemoteAddress): void {
-    this.router.route({ type: 'kill', to, hops: 0 })
+    this.router.route({ type: 'kill', to })
   }
 
   watch(path: string, watcher: Watcher): () => void {
-    return this.#deps.guide.watch(path, watcher)
+    return this.#deps.resolver.watch(path, watcher)
   }
 
   ended(path: string, exit: Exit): void {
-    this.#deps.guide.ended(path, exit)
+    this.#deps.resolver.ended(path, exit)
   }
 }

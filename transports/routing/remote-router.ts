@@ -1,347 +1,344 @@
-// Routes messages to remote roots, preserving each sender's order while roots move.
-import { Answers } from './answers.ts'
-import { cellFor, deliverLocally } from './local-delivery.ts'
-import { crossesNodeBoundary, isNode } from '../link/id-translation.ts'
+// The state machine of routes, which keeps each sender's order while actors move. docs/internals/ordering.md has the
+// argument. It rests on three invariants:
+// 1. A route uses one link at a time, and leaves it only after its fence is acknowledged or the link is lost.
+// 2. After a receiver returns a message, it returns all later ones for that path on that link, until the fence.
+// 3. A fence waits for no lookup, only for the fence of the next hop.
+import { Deadline } from '../../runtime/scheduling/timer-queue.ts'
 import { Dispatcher } from './dispatcher.ts'
-import { needsOwnLookup, lookUpHome, notifyPreviousHop } from './home-lookup.ts'
-import { giveBack, giveWay } from './crossing.ts'
-import { doubtTheRound, doubtTheWay } from './doubt.ts'
-import { endSettling } from './settling.ts'
-import { Flushes } from './flushes.ts'
-import { Route } from './route.ts'
-import { RouteCache } from './route-cache.ts'
 import { LinkRegistry } from '../link/links.ts'
 import { LocalRoots } from './local-roots.ts'
-import { PendingLookups } from './pending-lookups.ts'
+import { RouteTable } from './route-table.ts'
+import { crossesNodeBoundary, isNode } from '../link/id-translation.ts'
+import { deliverLocally } from './local-delivery.ts'
 import { findInAncestors } from '../../runtime/path.ts'
-import type { ReplyRouterDeps } from '../rpc/reply-router.ts'
-import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
-import type { Resolver } from './resolver.ts'
-import type { Link } from '../link/link.ts'
+import { localSenderOf } from './routed-message.ts'
+import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
 import type { Home } from '../link/record.ts'
-import { isMarkerAmong, markersLast } from './routed-message.ts'
+import type { Link } from '../link/link.ts'
+import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
+import type { ReplyRouterDeps } from '../rpc/reply-router.ts'
+import type { Resolver } from './resolver.ts'
+import type { Route } from './route.ts'
 import type { RoutedMessage } from './routed-message.ts'
 
 /** Messages awaiting a route per runtime, about one mailbox's capacity. Further messages become dead letters. */
 export const heldMax = 100_000
+/** Like `heldMax`, for returned messages, of which a full link can hold several times as many. */
+export const heldReturnedMax = 500_000
+/** Routes cached per runtime. The oldest is drained and resolved again on demand. */
+export const routesMax = 100_000
+/** Successive homes that may return all of a route's messages before those fail with `actor-unknown`. */
+export const homesTriedMax = 32
+/** Longest delay between attempts to deliver returned messages. */
+export const routeRetryMsMax = 128
 
 export interface RemoteRouterDeps extends ReplyRouterDeps {
-  readonly guide: Resolver
+  readonly resolver: Resolver
+}
+
+/** Observes the routes on which local actors send. */
+export interface SendObserver {
+  sent(route: Route, sender: string): void
 }
 
 export class RemoteRouter {
   readonly links: LinkRegistry = new LinkRegistry()
-  readonly local: LocalRoots = new LocalRoots(this)
-  readonly #deps: RemoteRouterDeps
-  readonly map: RouteCache = new RouteCache()
-  readonly #lookups = new PendingLookups()
+  readonly routes: RouteTable = new RouteTable()
+  readonly local: LocalRoots
   readonly dispatch: Dispatcher
-  readonly flushes: Flushes
-  readonly answers: Answers
+  readonly observers: Set<SendObserver> = new Set()
+  readonly #deps: RemoteRouterDeps
+  /** Only a main thread relays, between its workers and other nodes. */
+  #isRelay: boolean
 
   constructor(deps: RemoteRouterDeps) {
     this.#deps = deps
-    this.flushes = new Flushes(deps.host, deps.thread, (route) => this.#giveWay(route))
-    this.answers = new Answers(deps.thread, this)
-    this.dispatch = new Dispatcher(deps.host, deps.thread, deps.replies)
-  }
-
-  /** Number of routes with a pending flush. */
-  get flushing(): number {
-    return this.flushes.count
+    this.#isRelay = deps.thread === 0
+    this.local = new LocalRoots(deps.host)
+    this.dispatch = new Dispatcher(deps)
   }
 
   /** Number of messages awaiting a route. */
   get held(): number {
-    return this.#lookups.held + this.map.held
+    return this.routes.held
   }
 
-  /** Whether any queued message matches. */
-  holds(matches: (routed: RoutedMessage) => boolean): boolean {
-    return this.map.holds(matches) || this.#lookups.holds(matches)
-  }
-
-  /** Removes and returns the matching queued messages. */
-  takeOut(matches: (routed: RoutedMessage) => boolean): RoutedMessage[] {
-    return [...this.map.takeOut(matches), ...this.#lookups.takeOut(matches)]
+  /** Paths whose route is not open. */
+  get blocked(): string[] {
+    return [...this.routes.values()].flatMap(({ path, state }) => (state === 'open' ? [] : [path]))
   }
 
   /** See `Resolver.resolve`. */
   resolve(path: string, answer: (home: Home | undefined) => void): void {
-    this.#deps.guide.resolve(path, answer)
+    this.#deps.resolver.resolve(path, answer)
   }
 
-  /** All cached routes. */
-  all(): IterableIterator<Route> {
-    return this.map.values()
-  }
-
-  /** Sends a message on its route, delivers it locally, or queues it behind a lookup. */
+  /** Sends a message on its route, queues it, or delivers it locally. */
   route(routed: RoutedMessage): void {
-    const { host } = this.#deps
-    const { to } = routed
-    const route = this.map.to(to)
-    if (route !== undefined) this.#sendOrQueue(route, routed)
-    // A local actor, or any path under a local root, needs no lookup.
-    else if (
-      (cellFor(host, to) ?? findInAncestors(to.path, (rootPath) => this.local.epochOf(rootPath))) !==
-      undefined
-    )
-      this.#deliverLocally(routed)
-    else this.#lookUp(to.path, routed)
-  }
-
-  /** The target is not local: forward the message and tell the sender the current home. */
-  forward(link: Link, routed: RoutedMessage): void {
-    const route = this.map.to(routed.to)
-    const leadsBack = route?.isOpen === true && route.link === link
-    // Earlier messages from the marker's owner have already been returned ahead of it.
-    const isFirst = leadsBack && routed.type === 'flush' && routed.replyTo === link.thread
-    if (isFirst) this.route(routed)
-    if (leadsBack) doubtTheWay(this.#deps, route, this.flushes, (home) => this.moved(home))
-    else if (route?.isOpen === true && !route.notified.has(link.thread)) {
-      route.notified.add(link.thread)
-      link.moved(route.home)
+    const { to, upstream } = routed
+    const route = this.routes.find(to)
+    const link = route?.openLink
+    if (route !== undefined && link !== undefined && mayRelay(upstream, link)) {
+      if (link.isFull && routed.type === 'message') this.dispatch.refuse(routed, 'wire-full')
+      else this.#send(route, link, routed)
+    } else if (route === undefined && this.local.has(to.path)) deliverLocally(this.#deps.host, routed)
+    else if (this.held >= heldMax) this.dispatch.refuse(routed, 'wire-full')
+    else if (route === undefined) this.#create(routed)
+    else {
+      this.routes.hold(route, 'queue', routed)
+      // The upstream runtime expects the actor elsewhere than this route does, and either may be stale.
+      this.drain(route)
     }
-    if (route?.link !== link) doubtTheRound(this.#deps, routed, (home) => this.moved(home))
-    if (!isFirst) this.route(routed)
   }
 
-  /** A root's home is now known: route its queued messages before any newer ones. */
-  placed(rootPath: string): void {
-    for (const marker of this.#routeAllTo(rootPath)) this.route(marker)
-  }
-
-  /**
-   * Routes the queued messages for a root and its descendants. Returns the flush markers, which must follow them
-   * all.
-   */
-  #routeAllTo(rootPath: string): RoutedMessage[] {
-    const markers: RoutedMessage[] = []
-    for (const [path, queued] of this.#lookups.under(rootPath)) {
-      // An earlier message may stop the root and thereby complete the other lookups.
-      if (!this.#lookups.close(path, queued)) continue
-      for (const one of queued)
-        if (one.type === 'flush') markers.push(one)
-        else this.route(one)
+  /** Counts a message that is about to be sent on an open route. */
+  countSent(route: Route, sender: string | undefined): void {
+    route.sent++
+    if (sender === undefined) return
+    if (sender !== route.sender) {
+      route.hasOtherSenders ||= route.sender !== undefined
+      route.sender = sender
     }
-    return markers
+    if (this.observers.size > 0) for (const observer of this.observers) observer.sent(route, sender)
   }
 
-  /**
-   * Invalidates the route to a root that stopped in another thread, possibly after an unobserved move. Its next
-   * incarnation may be on another node.
-   */
-  endedAt({ top: rootPath, epoch }: Home): void {
-    const route = this.map.get(rootPath)
-    if (route === undefined || route.home.epoch > epoch) return
-    const { link } = route
-    if (!route.isOpen || link === undefined) route.isLeaving = true
-    else if (!isNode(link.thread)) this.flushes.leave(route, link)
+  /** Handles a message from another runtime that could not be put straight into a mailbox. */
+  receive(link: Link, routed: RoutedMessage): void {
+    const { path } = routed.to
+    if (routed.type !== 'kill' && link.rejected.has(path)) this.#reject(link, routed)
+    else if (this.#isRelay) this.route(routed)
+    else if (this.local.has(path)) deliverLocally(this.#deps.host, routed)
+    else this.#reject(link, routed)
   }
 
-  /** Whether local sends to the target are being queued. */
-  isHeld(to: RemoteAddress): boolean {
-    return this.map.to(to)?.isOpen === false
+  /** Handles a message that came back on `link`, or that was still unsent when `link` closed. */
+  takeBack(link: Link, routed: RoutedMessage): void {
+    const route = this.routes.get(routed.to.path)
+    if (route?.link !== link) {
+      // A kill uses the signal lane, so it can return after the fence. For other messages the peer is at fault.
+      if (routed.type === 'kill') this.route(routed)
+      else this.dispatch.refuse(routed, 'sender-elsewhere')
+      return
+    }
+    if (this.held < heldReturnedMax) this.routes.hold(route, 'returned', routed)
+    else this.dispatch.refuse(routed, 'wire-full')
+    if (!link.isClosed) this.drain(route)
   }
 
-  /** Whether a message returned by `from` must be queued. */
-  holdsBack(to: RemoteAddress, from: number | undefined): boolean {
-    return this.map.to(to)?.holdsBack(this.#deps.thread, from) === true
+  /** Acknowledges a fence once each earlier message for the path is in a mailbox, a dead letter or returned. */
+  fence(link: Link, to: RemoteAddress): void {
+    const route = this.routes.get(to.path)
+    const acknowledge = (): void => {
+      const held = route === undefined ? [] : this.routes.take(route, ({ upstream }) => upstream === link)
+      for (const routed of held) this.dispatch.sendBack(link, routed)
+      link.rejected.delete(to.path)
+      link.acknowledgeFence(to)
+    }
+    if (route?.link === undefined || !mayRelay(link, route.link)) acknowledge()
+    else this.whenDrained(route, link, acknowledge)
   }
 
-  /** Applies a home update. The highest epoch wins. */
-  moved(home: Home): void {
-    const route = this.map.get(home.top)
-    if (route === undefined || home.epoch <= route.home.epoch || home.thread === this.#deps.thread) return
-    route.home = home
-    route.notified.clear()
-    if (!route.isOpen || route.link === undefined) return
-    if (route.isIdle) this.open(route)
-    else this.flushes.begin(route, route.link)
+  /** Handles the acknowledgement of a fence. */
+  acknowledged(link: Link, path: string): void {
+    const route = this.routes.get(path)
+    if (route?.state === 'draining' && route.link === link) this.#drained(route)
   }
 
-  /** A flush was acknowledged: everything sent on the old link has arrived. */
-  flushed(id: number, home: Home | undefined): void {
-    const route = this.flushes.take(id)
-    if (route === undefined) return
-    if (home !== undefined && home.epoch > route.home.epoch) route.home = home
-    this.#settle(route, home !== undefined && !route.isLeaving)
+  /** Queues an open route's messages until those in flight are accepted or back, then resolves it again. */
+  drain(route: Route): void {
+    if (route.state !== 'open') return
+    route.state = 'draining'
+    if (route.unconfirmed === 0) this.#drained(route)
+    else route.link?.fence(route)
+  }
+
+  /** Drains a route that has a link, and calls `run` while nothing is in flight. */
+  whenDrained(route: Route, key: object, run: () => void): void {
+    route.onDrained ??= new Map()
+    route.onDrained.set(key, run)
+    this.drain(route)
+  }
+
+  /** Resolves the routes to a root and its descendants again. */
+  invalidate(rootPath: string): void {
+    for (const route of this.routes.under(rootPath))
+      if (route.state === 'resolving') this.#resolve(route)
+      else this.drain(route)
+  }
+
+  /** Drains a route if the directory now gives another home, or skips its retry delay. */
+  revalidate(route: Route): void {
+    if (route.backoff !== undefined) this.#resolve(route)
+    else if (route.state === 'open')
+      this.resolve(route.path, (home) => {
+        if (!isSameHome(home, route.home)) this.drain(route)
+      })
+  }
+
+  /** A root has started here, moved in, or resumed after an aborted move. */
+  host(home: Home): void {
+    this.local.add(home)
+    this.invalidate(home.top)
+    this.local.setSettling(home.top, this.routes.under(home.top).length > 0)
   }
 
   linked(link: Link): void {
     this.links.set(link)
-    for (const route of this.map.values()) {
-      const isWaiting = !route.isOpen && route.flushId === undefined
-      if (isWaiting && route.home.thread === link.thread) this.open(route)
+    for (const route of this.routes.waiting.values().toArray())
+      if (route.backoff !== undefined && route.home?.thread === link.thread) this.#resolve(route)
+  }
+
+  /** Treats the fences of a closed link as acknowledged. Its messages in flight are lost. */
+  lost(link: Link): void {
+    if (this.links.get(link.thread) === link) this.links.delete(link.thread)
+    for (const route of this.routes.values().toArray()) if (route.link === link) this.#drained(route)
+  }
+
+  /** At shutdown, after the workers have exited: returns all held and later messages to their origins. */
+  stopRelaying(): void {
+    this.#isRelay = false
+    for (const route of this.routes.waiting.values().toArray())
+      for (const routed of this.routes.take(route, ({ upstream }) => upstream !== undefined))
+        if (routed.upstream !== undefined) this.#reject(routed.upstream, routed)
+  }
+
+  #create(routed: RoutedMessage): void {
+    const { path } = routed.to
+    if (this.routes.size >= routesMax) this.#evict()
+    // A descendant shares its ancestor's home. A stale guess only causes a return.
+    const above = findInAncestors(path, (ancestor) => this.routes.get(ancestor))
+    const route = this.routes.add(path)
+    this.routes.hold(route, 'queue', routed)
+    if (routed.upstream === undefined && above?.openLink !== undefined) {
+      route.home = above.home
+      this.#open(route, above.openLink)
+    } else this.#resolve(route)
+  }
+
+  #evict(): void {
+    // A route that is in use reopens, so evict more than one while the table is over its limit.
+    const open = this.routes.values().filter(({ state }) => state === 'open')
+    for (const route of open.take(this.routes.size > routesMax ? 2 : 1).toArray()) {
+      this.routes.moveToBack(route)
+      this.drain(route)
     }
   }
 
-  /** Retries blocked offers after a link has drained. */
-  room(link: Link): void {
-    if (link.isFull) return
-    for (const routed of this.dispatch.takeBlockedOffers(link)) this.route(routed)
+  #drained(route: Route): void {
+    const { returned, onDrained } = route
+    const hasFailed = returned.length > 0 && returned.length >= route.unconfirmed
+    if (!hasFailed) route.failedAttempts = route.homesTried = 0
+    route.state = 'resolving'
+    route.link = route.sender = route.onDrained = undefined
+    route.hasOtherSenders = false
+    this.routes.requeueReturned(route)
+    for (const run of onDrained?.values() ?? []) run()
+    if (hasFailed) this.#retry(route)
+    else this.#resolve(route)
   }
 
-  /** Resolves the routes of a closed link again. Its unsent messages go first. */
-  lost(link: Link, unsent: readonly RoutedMessage[]): void {
-    this.links.delete(link.thread)
-    for (const route of this.map.values()) {
-      if (route.link !== link) continue
-      route.hold()
-      this.flushes.forget(route)
-      route.link = undefined
+  /** Directories can disagree for a while, so the delay doubles from the second failure on. */
+  #retry(route: Route): void {
+    if (++route.failedAttempts < 2 || route.queue.length === 0) return this.#resolve(route)
+    const { timers, clock } = this.#deps.host
+    route.backoff = new Deadline(() => this.#resolve(route))
+    timers.add(route.backoff, clock.now() + Math.min(2 ** (route.failedAttempts - 2), routeRetryMsMax))
+  }
+
+  #resolve(route: Route): void {
+    const { host, resolver } = this.#deps
+    // A callback may have resolved it already.
+    if (route.state !== 'resolving') return
+    if (route.backoff !== undefined) host.timers.remove(route.backoff)
+    route.backoff = undefined
+    if (route.queue.length === 0 || this.local.has(route.path)) return this.#close(route)
+    const lookup = (route.lookup = [...route.queue])
+    // Only a message activates an entity, and only an offer waits for capacity.
+    const first = lookup.find(({ envelope }) => envelope !== undefined)
+    const answer = (found: Home | DeadReason | undefined): void => {
+      if (route.lookup !== lookup) return
+      route.lookup = undefined
+      if (this.local.has(route.path)) this.#close(route)
+      else if (typeof found === 'object') this.#found(route, found)
+      else {
+        // The answer may be stale for messages that were queued later, and other offers have their own deadlines.
+        const waits = (one: RoutedMessage): boolean =>
+          found === 'entities-full' && one.type === 'offer' && one !== first
+        this.#fail(route, new Set(lookup.filter((one) => !waits(one))), found ?? 'actor-unknown')
+      }
     }
-    const others = this.map.holdFirst(unsent)
-    this.#resolveRoutesTo(link.thread)
-    for (const routed of [...others, ...this.dispatch.takeBlockedOffers(link)]) this.route(routed)
+    const waitMs = first?.type === 'offer' ? Math.max(0, first.offer.dueMs - host.clock.now()) : 0
+    if (first === undefined || resolver.awaken === undefined) resolver.resolve(route.path, answer)
+    else resolver.awaken(route.path, waitMs, answer)
   }
 
-  /** Resolves the routes to a lost thread again, once the main thread has decided where its roots go. */
-  threadLost(thread: number): void {
-    this.links.lose(thread)
-    this.#resolveRoutesTo(thread)
+  #found(route: Route, home: Home): void {
+    if (!isSameHome(home, route.home)) route.homesTried++
+    route.home = home
+    const link = this.links.get(home.thread)
+    if (route.homesTried > homesTriedMax) this.#fail(route, new Set(route.queue), 'actor-unknown')
+    // The link is not connected yet, or the answer is stale.
+    else if (link === undefined || link.isClosed) this.#retry(route)
+    else this.#open(route, link)
   }
 
-  /** Opens a route, or holds it until a link to its home exists. */
-  open(route: Route): void {
-    const link = this.links.get(route.home.thread)
-    if (link === undefined || link.isClosed) {
-      route.hold()
-      // The thread was lost while the lookup response was in flight.
-      if (this.links.isLost(route.home.thread)) this.#resolveAgain(route)
-      return
+  #fail(route: Route, failed: ReadonlySet<RoutedMessage>, reason: DeadReason): void {
+    route.failedAttempts = route.homesTried = 0
+    for (const routed of this.routes.take(route, (one) => failed.has(one)))
+      this.dispatch.refuse(routed, reason)
+    this.#resolve(route)
+  }
+
+  #open(route: Route, link: Link): void {
+    route.state = 'open'
+    route.link = link
+    route.sentBeforeOpen = route.sent
+    for (const routed of this.routes.take(route)) {
+      const { upstream } = routed
+      // A write can close the link.
+      if (route.openLink !== link) this.route(routed)
+      else if (upstream === undefined || mayRelay(upstream, link)) this.#send(route, link, routed)
+      else this.#reject(upstream, routed)
     }
-    route.open(link)
-    route.notified.clear()
-    for (const routed of this.map.release(route)) this.#send(route, link, routed)
   }
 
-  /** Removes a route and reroutes its queued messages. */
-  end(route: Route | undefined): void {
-    if (route === undefined) return
-    route.isOver = true
-    route.isOpen = false
-    this.flushes.forget(route)
-    const held = this.map.delete(route)
-    endSettling(this.#deps.host, route.top)
-    for (const routed of held) this.route(routed)
-    for (const run of route.whenOver.splice(0)) run()
-  }
-
-  #resolveRoutesTo(thread: number): void {
-    for (const route of this.map.values().toArray())
-      if (route.link === undefined || route.home.thread === thread) this.#resolveAgain(route)
-  }
-
-  #resolveAgain(route: Route): void {
-    this.#deps.guide.resolve(route.top, (home) => {
-      if (route.isOver || route.isOpen) return
-      if (home !== undefined && home.epoch >= route.home.epoch) route.home = home
-      // Flush even for a passivated entity: messages on the old link activate it and must arrive first.
-      const isOnOldLink = home === undefined || route.link?.thread !== route.home.thread
-      if (route.link?.isClosed === false && isOnOldLink) this.flushes.begin(route, route.link)
-      else this.#settle(route, home !== undefined)
-    })
-  }
-
-  /** Opens or removes a route, after flushing any bypass links. */
-  #settle(route: Route, isNeeded: boolean): void {
-    const isOpening = isNeeded && route.home.thread !== this.#deps.thread
-    const past = route.takeBypassLink(isOpening ? this.links.get(route.home.thread) : undefined)
-    if (past !== undefined) {
-      route.link = past
-      this.flushes.begin(route, past)
-    } else if (isOpening) this.open(route)
-    else this.end(route)
-  }
-
-  #sendOrQueue(route: Route, routed: RoutedMessage): void {
-    const link = route.linkFor(routed, this.#deps.thread, this.links)
-    if (route.mustAnswer(routed, this.#deps.thread)) this.#answer(route, routed)
-    else if (link !== undefined) this.#send(route, link, routed)
-    else if (isMarkerAmong(route.held, routed)) return
-    // Markers are exempt from the limit: there is one per route, and it must arrive.
-    else if (this.held < heldMax || routed.type === 'flush')
-      this.map.hold(route, routed, route.queueIndexFor(routed, this.#deps.thread))
-    else this.dispatch.refuse(routed, 'wire-full')
-  }
-
-  /** Handles a marker that must not be queued. It may be our own, returned by a runtime that is waiting for us. */
-  #answer(route: Route, routed: RoutedMessage): void {
-    const { link, home, flushId } = route
-    const here = this.#deps.thread
-    const isOwn = routed.type === 'flush' && routed.replyTo === here && routed.id === flushId
-    const send = (one: RoutedMessage, back: Link): void => this.#send(route, back, one)
-    if (isOwn && giveBack(route, { map: this.map, here, send }))
-      this.flushed(flushId, home.thread === link?.thread ? undefined : home)
-    else this.#deliverLocally(routed)
+  /** Removes a route that has nothing in flight, and delivers its queue to the local actor. */
+  #close(route: Route): void {
+    route.state = 'closed'
+    route.lookup = undefined
+    this.routes.delete(route)
+    const rootPath = this.local.settlingRootOf(route.path)
+    if (rootPath !== undefined) this.local.setSettling(rootPath, this.routes.under(rootPath).length > 0)
+    for (const routed of this.routes.take(route)) if (!this.#isOrphan(routed)) this.route(routed)
   }
 
   #send(route: Route, link: Link, routed: RoutedMessage): void {
-    // Answer a marker at the node boundary, because its owner cannot be identified beyond it.
-    if (routed.type === 'flush' && crossesNodeBoundary(routed.replyTo, link.thread)) {
-      if (route.isLeaving) this.answers.nobody(routed)
-      else this.answers.here(routed.to.path, routed)
-      return
-    }
-    route.count(routed, link)
+    if (this.#isOrphan(routed)) return
+    this.countSent(route, localSenderOf(routed))
     this.dispatch.send(link, routed)
   }
 
-  #lookUp(path: string, routed: RoutedMessage): void {
-    if (this.held >= heldMax) return this.dispatch.refuse(routed, 'wire-full')
-    if (this.#lookups.join(path, routed)) return
-    const queued = this.#lookups.open(path, routed)
-    const { guide, host, thread } = this.#deps
-    lookUpHome(guide, routed, host.clock.now(), (found) => {
-      // The lookup was already completed by another event.
-      if (!this.#lookups.close(path, queued)) return
-      const markers = typeof found === 'object' && found.thread !== thread ? this.#createRoute(found) : []
-      let asksAgain = false
-      for (const one of [...queued, ...markers].toSorted(markersLast)) {
-        const route = this.map.to(one.to)
-        // A marker stays behind messages that need another lookup.
-        const asks: boolean = one.type === 'flush' ? asksAgain : needsOwnLookup(one, routed, found)
-        asksAgain ||= asks
-        if (route !== undefined) this.#sendOrQueue(route, notifyPreviousHop(route, one, this.links))
-        else if (asks) this.route(one)
-        else if (typeof found === 'string' && one.type !== 'flush') this.dispatch.refuse(one, found)
-        else this.#deliverLocally(one)
-      }
-    })
+  /** Fails a message whose origin is lost: its sender may already be sending from elsewhere. */
+  #isOrphan(routed: RoutedMessage): boolean {
+    const { upstream } = routed
+    if (upstream?.isClosed !== true) return false
+    this.dispatch.refuse(routed, isNode(upstream.thread) ? 'node-lost' : 'thread-lost')
+    return true
   }
 
-  /** Creates a route if none exists. Returns the markers to send after all other messages. */
-  #createRoute(home: Home): RoutedMessage[] {
-    if (this.map.get(home.top) !== undefined) return []
-    const route = new Route(home)
-    if (this.map.isFull) this.#evictOldest()
-    this.map.add(route)
-    this.open(route)
-    // Messages queued for other paths under this root must precede newer ones.
-    return this.#routeAllTo(home.top)
+  #reject(link: Link, routed: RoutedMessage): void {
+    if (routed.type !== 'kill') link.rejected.add(routed.to.path)
+    this.dispatch.sendBack(link, routed)
+    // A correct peer fences each rejected path, and has one route per path.
+    if (link.rejected.size > routesMax + heldReturnedMax) link.wire.cut()
   }
+}
 
-  /** Flushes before eviction, so that messages on a new route cannot overtake those in flight. */
-  #evictOldest(): void {
-    const oldest = this.map.oldestOpen()
-    if (oldest !== undefined) this.flushes.leave(oldest.route, oldest.link)
-  }
+/** A message from another runtime may only be passed into or out of this node. */
+function mayRelay(upstream: Link | undefined, next: Link): boolean {
+  return upstream === undefined || crossesNodeBoundary(upstream.thread, next.thread)
+}
 
-  #giveWay(route: Route): void {
-    giveWay(this.#deps, route, this, (one, link) => {
-      if (link === undefined) this.#deliverLocally(one)
-      else this.#send(route, link, one)
-    })
-  }
-
-  /** The path has no remote home: deliver locally or to dead letters. */
-  #deliverLocally(routed: RoutedMessage): void {
-    const { host } = this.#deps
-    const cell = cellFor(host, routed.to)
-    if (deliverLocally(host, cell, routed) || routed.type !== 'flush') return
-    if (cell !== undefined) this.answers.here(cell.path, routed)
-    else this.answers.nobody(routed)
-  }
+function isSameHome(one: Home | undefined, other: Home | undefined): boolean {
+  return one?.thread === other?.thread && one?.epoch === other?.epoch
 }

@@ -3,7 +3,6 @@ import { Deadline } from '../../runtime/scheduling/timer-queue.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { deadLetterFault } from '../../runtime/messaging/router.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
-import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { ReplyTable } from './reply-table.ts'
 import type { RemoteOffer } from '../routing/routed-message.ts'
@@ -14,11 +13,11 @@ export const offerGraceMsMax = 1_000
 /** Resolves when the message is accepted; otherwise rejects with a fault. */
 export async function makeRemoteOffer(
   deps: { readonly host: Host; readonly replies: ReplyTable; readonly thread: number },
-  message: { readonly to: RemoteAddress; readonly envelope: Envelope; readonly timeoutMs: number },
+  envelope: Envelope,
+  timeoutMs: number,
   send: (offer: RemoteOffer) => void,
 ): Promise<void> {
   const { host, replies, thread } = deps
-  const { to, envelope, timeoutMs } = message
   if (replies.isFull) throw deadLetterFault(envelope, 'wire-full')
   const dueMs = host.clock.now() + timeoutMs
   await new Promise<void>((resolve, reject) => {
@@ -34,23 +33,23 @@ export async function makeRemoteOffer(
       ended()
       resolve()
     }
-    const deadline = new Deadline(() => refuse(expired(to, envelope.name, timeoutMs)))
+    const deadline = new Deadline(() => refuse(expired(envelope, timeoutMs)))
     const id = replies.open({ settle, refuse }, thread)
     host.timers.add(deadline, dueMs + offerGraceMsMax)
-    send({ to, envelope, dueMs, replyTo: thread, id, settle, refuse })
+    send({ dueMs, replyTo: thread, id, settle, refuse })
   })
 }
 
 /** The fault for an offer that expired before it could be sent. */
-export function offerLate({ to, envelope }: RemoteOffer): Fault {
+export function offerLate({ to, name }: Envelope): Fault {
   return new Fault(
     'offer-expired',
-    `Cannot offer "${envelope.name}" to "${to.path}": timed out waiting for a route to its thread`,
+    `Cannot offer "${name}" to "${to.path}": timed out waiting for a route to its thread`,
     { hint: 'Run "threads" to see why that thread is slow, or increase the timeout.' },
   )
 }
 
-function expired(to: RemoteAddress, name: string, timeoutMs: number): Fault {
+function expired({ to, name }: Envelope, timeoutMs: number): Fault {
   return new Fault(
     'offer-expired',
     `Cannot offer "${name}" to "${to.path}": no answer from its thread within ${timeoutMs} ms, the outcome is unknown`,

@@ -34,7 +34,7 @@ export class ReplyRouter implements ReplySender {
     return this.#host.scheduler.recordMs
   }
 
-  /** The reply target of a received ask: a remote origin, or the local ask if the message came back. */
+  /** The reply target of an ask in a moved mailbox: a remote origin, or the local ask if it was sent from here. */
   originOf(ask: RemoteAsk): RemoteOrigin | Ask {
     return (ask.thread === this.#thread ? this.ownAsk(ask.id) : undefined) ?? new RemoteOrigin(ask, this)
   }

@@ -1,5 +1,6 @@
 // A runtime's pending requests, by request id.
 import { isNode } from '../link/id-translation.ts'
+import type { Ask } from '../../runtime/messaging/ask.ts'
 
 /** Maximum pending requests per runtime. */
 export const repliesOpenMax = 1_000_000
@@ -54,6 +55,17 @@ export class ReplyTable {
     return this.#last
   }
 
+  /** Registers a local ask, which removes itself when it settles, or updates its registration. */
+  track(ask: Ask, thread: number): void {
+    if (ask.table === this) return this.sentTo(ask.id, thread)
+    ask.id = this.open(ask, thread)
+    ask.table = this
+  }
+
+  isSentTo(id: number, thread: number): boolean {
+    return this.#open.get(id)?.thread === thread
+  }
+
   /** Records that the request was resent to another runtime. */
   sentTo(id: number, thread: number): void {
     const open = this.#open.get(id)
@@ -80,9 +92,9 @@ export class ReplyTable {
     this.#open.delete(id)
   }
 
-  /** Removes all requests sent to a runtime, except the ids in `kept`. */
-  takeAll(thread: number, kept: ReadonlySet<number>): PendingRequest[] {
-    const found = [...this.#open].filter(([id, open]) => open.thread === thread && !kept.has(id))
+  /** Removes all requests sent to a runtime. */
+  takeAll(thread: number): PendingRequest[] {
+    const found = [...this.#open].filter(([, open]) => open.thread === thread)
     for (const [id] of found) this.#open.delete(id)
     return found.map(([, open]) => open.waiting)
   }

@@ -2,7 +2,7 @@
 import type { Lane } from '../../runtime/contracts/wire.ts'
 
 /** Supported protocol versions. */
-export const versions = { min: 1, max: 1 } as const
+export const versions = { min: 2, max: 2 } as const
 
 /** The first four bytes of each direction of a stream, "TRPE". */
 export const magic = 0x45_50_52_54

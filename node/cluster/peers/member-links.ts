@@ -58,10 +58,6 @@ export class MemberLinks {
     if (member() === 0) return
     const living = new Map([...facts().members()].map((one) => [one.number, one]))
     for (const number of this.members) if (!living.has(number)) this.end(number)
-    // Removals were missed while this node was not a member.
-    const { roads } = this.#deps.endpoint
-    const led = new Set([...roads.all()].map(({ home }) => -home.thread))
-    for (const number of led) if (number > 0 && number !== member() && !living.has(number)) this.end(number)
     for (const one of living.values()) this.begin(one)
   }
 

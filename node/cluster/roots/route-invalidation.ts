@@ -1,6 +1,4 @@
-// Invalidates cached routes to other nodes when a root or shard changes owner.
-import { doubtTheWay } from '../../../transports/routing/doubt.ts'
-import { isNode } from '../../../transports/link/id-translation.ts'
+// Revalidates cached routes when a root or shard changes owner, so that messages do not depend on its former node.
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterEntityTypes } from './cluster-entity-types.ts'
@@ -10,16 +8,15 @@ import type { RemoteRouter } from '../../../transports/routing/remote-router.ts'
 export interface RouteInvalidationDeps {
   readonly clock: Clock
   /** The main thread's router. */
-  readonly roads: RemoteRouter
+  readonly router: RemoteRouter
   readonly kinds: Pick<ClusterEntityTypes, 'isEntity'>
 }
 
 export class RouteInvalidation {
   readonly #deps: RouteInvalidationDeps
-  /** Reassigned shards awaiting invalidation. */
-  #movedShards = new Set<number>()
-  /** Moved roots awaiting invalidation. */
-  #movedRoots = new Set<string>()
+  readonly #shards = new Set<number>()
+  readonly #routes = new Set<Route>()
+  #isScheduled = false
 
   constructor(deps: RouteInvalidationDeps) {
     this.#deps = deps
@@ -27,44 +24,42 @@ export class RouteInvalidation {
 
   /** A shard handoff has completed. */
   shardMoved(shard: number): void {
-    this.#scheduleFlush()
-    this.#movedShards.add(shard)
+    this.#shards.add(shard)
+    this.#schedule()
   }
 
-  /**
-   * A root has a new home. Stale routes to an earlier root of the same name would misdirect messages, and two of
-   * them could form a loop.
-   */
   rootMoved(rootPath: string): void {
-    if (this.#deps.roads.map.get(rootPath) === undefined) return
-    this.#scheduleFlush()
-    this.#movedRoots.add(rootPath)
+    this.#add(this.#deps.router.routes.under(rootPath))
   }
 
-  /** Invalidates all routes after a snapshot. */
+  /** After a snapshot has skipped changes. */
   invalidateAll(): void {
-    for (const { top: rootPath } of this.#deps.roads.all()) this.rootMoved(rootPath)
+    this.#add([...this.#deps.router.routes.values()])
   }
 
-  /** Batches changes so that the routes are scanned once. */
-  #scheduleFlush(): void {
-    if (this.#movedShards.size + this.#movedRoots.size === 0) this.#deps.clock.later(() => this.#flush())
+  #add(routes: readonly Route[]): void {
+    for (const route of routes) this.#routes.add(route)
+    if (routes.length > 0) this.#schedule()
   }
 
-  #flush(): void {
-    const { roads, kinds } = this.#deps
-    const [passed, moved] = [this.#movedShards, this.#movedRoots]
-    this.#movedShards = new Set()
-    this.#movedRoots = new Set()
-    for (const rootPath of moved) this.#invalidate(roads.map.get(rootPath))
-    if (passed.size === 0) return
-    for (const route of roads.all())
-      if (passed.has(shardOf(route.top)) && kinds.isEntity(route.top)) this.#invalidate(route)
+  /** Waits until the change is applied, and batches changes so that the routes are scanned once. */
+  #schedule(): void {
+    if (!this.#isScheduled) this.#deps.clock.later(() => this.#revalidate())
+    this.#isScheduled = true
   }
 
-  #invalidate(route: Route | undefined): void {
-    const { roads } = this.#deps
-    if (route !== undefined && isNode(route.home.thread))
-      doubtTheWay({ guide: roads, thread: 0 }, route, roads.flushes, (home) => roads.moved(home))
+  #revalidate(): void {
+    const { router, kinds } = this.#deps
+    const routes = [...this.#routes]
+    if (this.#shards.size > 0)
+      for (const route of router.routes.values()) {
+        const rootPath = route.home?.top
+        if (rootPath !== undefined && this.#shards.has(shardOf(rootPath)) && kinds.isEntity(rootPath))
+          routes.push(route)
+      }
+    this.#shards.clear()
+    this.#routes.clear()
+    this.#isScheduled = false
+    for (const route of routes) router.revalidate(route)
   }
 }

@@ -43,7 +43,7 @@ export class MessageFilters implements InboundFilter {
 
   /** A node can host actors before its apps have started, so it denies untrusted nodes until their filters are set. */
   install({ coordinator, definitions }: Pick<ClusterDeps, 'coordinator' | 'definitions'>): void {
-    coordinator.rootHost.endpoint.arrivals.filter = this
+    coordinator.rootHost.endpoint.inbound.filter = this
     for (const { name, spec } of definitions.apps.values())
       if (spec.filtersMessages === true)
         this.set(name, ({ kind }) => kind === 'initial' || kind === 'trusted')
@@ -63,21 +63,18 @@ export class MessageFilters implements InboundFilter {
     return Array.from(this.#cluster.facts.members(), (member) => this.#describe(member))
   }
 
-  /** An untrusted forwarder could invent the origin, so it must be allowed to send the message itself. */
-  allows(origin: number, forwarder: number, path: string, message: Message): boolean {
+  /** An untrusted node could invent a return, so it must be allowed to send the message itself. */
+  allows(node: number, path: string, message: Message, isReturned: boolean): boolean {
     if (this.#filters.size === 0) return true
     // These continue an exchange that was allowed, and name it by its ID.
     if (isControl(message.name) || message.name === ackName) return true
-    const { facts } = this.#cluster
     const name = innermostName(message)
-    const lastHop = facts.member(-forwarder)
-    if (name === undefined || lastHop === undefined) return false
-    if (origin !== forwarder && !isTrusted(lastHop) && !this.#accepts(lastHop, path, name)) return false
-    return origin === 0 || this.#accepts(facts.member(-origin), path, name)
+    const sender = this.#cluster.facts.member(-node)
+    if (name === undefined || sender === undefined) return false
+    return (isReturned && isTrusted(sender)) || this.#accepts(sender, path, name)
   }
 
-  #accepts(sender: Member | undefined, path: string, message: string): boolean {
-    if (sender === undefined) return false
+  #accepts(sender: Member, path: string, message: string): boolean {
     const remote = { path, message, ...this.#describe(sender) }
     try {
       return this.#filters.values().every((filter) => Object.is(filter(remote), true))

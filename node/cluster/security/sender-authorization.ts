@@ -1,4 +1,4 @@
-// Authorizes the sender of remote messages. A node may send for the actors it hosts; a trusted node may also forward.
+// Authorizes the sender of remote messages. A node may send only for the actors that it hosts.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -8,8 +8,6 @@ export interface SenderAuthorizationDeps {
   /** This node's member number. */
   member(): number
   isEntity(path: string): boolean
-  /** Whether a definition (`name@version`) may run on untrusted nodes. */
-  goesAnywhere(definition: string): boolean
   /** Reports an unauthorized sender. */
   refused(reason: string): void
 }
@@ -23,26 +21,16 @@ export class SenderAuthorization {
 
   /**
    * Whether a message may claim this sender. Remote nodes are negative numbers; this node is 0.
-   * @param node the claimed origin node
-   * @param sentOnBy the node that delivered the message
-   * @param to the recipient's path
+   * @param isPassedOn an offer that waited for room in a mailbox follows it to its new node
    */
-  maySendAs(node: number, sender: string, sentOnBy: number, to: string): boolean {
-    const { member, refused } = this.#deps
-    const mayForward = node === sentOnBy || this.#mayForward(-sentOnBy, to)
-    if (mayForward && this.#isFrom(node === 0 ? member() : -node, sender)) return true
+  maySendAs(node: number, sender: string, isPassedOn = false): boolean {
+    const { facts, member, refused } = this.#deps
+    const source = node === 0 ? member() : -node
+    if (this.#isFrom(source, sender)) return true
+    const forwarder = isPassedOn ? facts().member(source) : undefined
+    if (forwarder !== undefined && isTrusted(forwarder)) return true
     refused('sender-forged')
     return false
-  }
-
-  /** An untrusted node may forward only to actors that it could have hosted. */
-  #mayForward(forwarder: number, to: string): boolean {
-    const { facts, goesAnywhere } = this.#deps
-    const member = facts().member(forwarder)
-    if (member === undefined) return false
-    if (isTrusted(member)) return true
-    const home = facts().under(to)
-    return home !== undefined && goesAnywhere(home.definition)
   }
 
   /**
@@ -51,7 +39,7 @@ export class SenderAuthorization {
    */
   mayReportExit(node: number, path: string): boolean {
     const { facts, isEntity } = this.#deps
-    if (!this.maySendAs(node, path, node, '')) return false
+    if (!this.maySendAs(node, path)) return false
     if (facts().under(path) !== undefined || !isEntity(path)) return true
     const shard = facts().shards()[shardOf(path)]
     return shard === undefined || shard.owner === -node || shard.from === -node

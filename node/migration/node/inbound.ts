@@ -8,6 +8,7 @@ import { inboundOutcome } from './inbound-outcome.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { journalMissing } from '../../../runtime/durable/recovery.ts'
 import { definitionName, hosting } from '../../../runtime/cluster/placement/hosting.ts'
+import { originOfCarried } from '../carried-asks.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { restore } from '../../../runtime/migration/restore.ts'
 import { restoreContextOf } from '../move-context.ts'
@@ -16,7 +17,7 @@ import { deserializeSubtree } from './serialized-subtree.ts'
 import type { RestoredSubtree } from '../../../runtime/migration/restored-subtree.ts'
 import type { ReserveRequest, TransferRequest } from './move-protocol.ts'
 import type { Cell } from '../../../runtime/cell.ts'
-import type { CarriedAsk } from './carried-asks.ts'
+import type { CarriedAsk } from '../carried-asks.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Definitions } from '../../definitions.ts'
 import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
@@ -211,11 +212,9 @@ export class InboundMoves {
     const { coordinator } = this.#deps
     const { endpoint } = coordinator.rootHost
     // Produced by `CarriedAsks` and checked by `validateCapture`.
-    const { id, remainingMs, ...beside } = data as CarriedAsk
-    const { replyTo = -source, chain = [] } = coordinator.border.extensionIn(beside, -source)
-    if (replyTo === endpoint.thread) ownAsks.push(id)
-    const dueMs = endpoint.runtime.host.clock.now() + remainingMs
-    return endpoint.askers.originOf({ thread: replyTo, id, dueMs, chain })
+    const carried = data as CarriedAsk
+    if (endpoint.ids?.in(carried.replyTo) === endpoint.thread) ownAsks.push(carried.id)
+    return originOfCarried(endpoint, -source, carried)
   }
 
   #validate({ order: { path }, actors, definitions }: ReserveRequest): Fault | undefined {

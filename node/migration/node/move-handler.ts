@@ -7,6 +7,7 @@ import {
   isStringArray,
   parseMoveRequest,
 } from './move-protocol.ts'
+import { parseHandoffMessage } from '../handoff-mail.ts'
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
 import { notOwnerFault } from '../../mirrors/ownership.ts'
 import { trafficSampleMsMax, sampleTraffic } from './traffic-sample.ts'
@@ -50,6 +51,9 @@ export class MoveHandler {
       'move-return': rpcMethod('any', parseTexts, (definitions) => this.#checkDowngrade(definitions)),
       'move-landed': rpcMethod('any', textInput, (rootPath) => this.#awaitHandoff(rootPath)),
       // These concern roots that the caller does not own.
+      'handoff-mail': rpcMethod('trusted', parseHandoffMessage, (message, member) =>
+        coordinator.rootHost.handoffMail.receive(-member, message),
+      ),
       'move-talk': rpcMethod('trusted', parseSampleMs, (ms) => sampleTraffic(coordinator, ms)),
       'move-nameless': rpcMethod('trusted', anyInput, () => this.nameless()),
       'move-trace': rpcMethod(

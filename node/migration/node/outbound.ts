@@ -1,32 +1,25 @@
-// The source side of a node move: reserve, capture, transfer, commit, and forward the remaining messages.
-import { captureContextOf } from '../move-context.ts'
+// The source side of a node move: the reservation, and the commit strategy that goes through the council.
 import { capturedPaths } from '../../../runtime/migration/captured.ts'
-import { CarriedAsks } from './carried-asks.ts'
 import { withTargetVersions, lowerVersions } from './downgrade-check.ts'
-import { findUnmovableFault } from '../../../runtime/migration/capture-validation.ts'
 import { downgraded } from '../../../runtime/migration/downgrade.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { explainEncodingFault, isSubtreeIdle } from '../thread/mover.ts'
 import { keepsJournal } from '../../../runtime/cluster/state/member.ts'
 import { serializeSubtree, sizeOf, deserializeSubtree } from './serialized-subtree.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { commitMove } from './commit.ts'
-import { rootAt, RootDetacher } from '../root-detacher.ts'
-import { threadEpochs } from '../../threads/directory/cluster-directory.ts'
+import { moveRoot, rootEnded } from '../root-move.ts'
 import { subtree, unpause } from '../../../runtime/migration/quiesce.ts'
 import { withTimeout } from '../../../runtime/scheduling/timeout.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
-import type { Cell } from '../../../runtime/cell.ts'
 import type { MoveTracker } from './progress.ts'
 import type { SerializedSubtree } from './serialized-subtree.ts'
 import type { CommitMoveDeps } from './commit.ts'
 import type { Definitions } from '../../definitions.ts'
 import type { LowerVersions } from './downgrade-check.ts'
-import type { CapturedSubtree } from '../../../runtime/migration/captured-subtree.ts'
 import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
 import type { JournalTransfer } from './journal-transfer.ts'
-import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { HomeEntry } from '../../threads/directory/home-table.ts'
+import type { MoveDecision } from '../root-move.ts'
 import type { MoveStep } from './move-step.ts'
 import type { PreflightReport } from '../preflight.ts'
 
@@ -55,37 +48,23 @@ export interface OutboundMove {
 export interface MoveStats {
   readonly actors: number
   readonly bytes: number
-  /** Time from the capture until the commit was applied here. */
+  /** Time from the start of quiescing until the commit was applied here. */
   readonly pausedMs: number
-}
-
-/** A quiesced and captured root. */
-interface DetachedRoot {
-  readonly root: Cell
-  readonly departure: CapturedSubtree
-  readonly asks: CarriedAsks
-  readonly epoch: number
-  readonly startMs: number
-  readonly bytes: number
 }
 
 /** The serialized subtree and its home epoch. */
 interface Transfer {
-  readonly crate: SerializedSubtree
+  readonly serialized: SerializedSubtree
   readonly epoch: number
   readonly bytes: number
 }
 
 export class OutboundMoves {
   readonly #deps: OutboundMovesDeps
-  readonly #detacher: RootDetacher
   #last = 0
 
   constructor(deps: OutboundMovesDeps) {
     this.#deps = deps
-    this.#detacher = new RootDetacher(deps.coordinator.rootHost, (step, rootPath) =>
-      deps.failpoint?.(step, rootPath),
-    )
   }
 
   /** Moves a root to another node. @throws {Fault} on any failure before the commit, which leaves the root here */
@@ -150,33 +129,42 @@ export class OutboundMoves {
   }
 
   async #transferAndCommit(id: number, move: OutboundMove): Promise<MoveStats> {
-    const { entry, target } = move
-    if (this.#deps.coordinator.threadMoves.movable(entry.top) !== entry) throw ended(entry.top)
+    const { entry, target, deadlineMs, course: tracker } = move
+    const { coordinator, failpoint } = this.#deps
+    const { rootHost, directory } = coordinator
+    if (coordinator.threadMoves.movable(entry.top) !== entry) throw rootEnded(entry.top)
     entry.state = 'moving'
-    const detached = await this.#captureAndTransfer(id, move)
-    const decided = await commitMove(this.#deps, { top: entry.top, epoch: detached.epoch }, target)
-    this.#deps.failpoint?.('decided', entry.top)
-    if (decided?.type === 'gone') return this.#complete(move, detached, decided.home)
-    // This node is shutting down with the outcome unknown, so the root must not resume here.
-    if (decided === undefined) throw undecided(entry.top)
-    this.#abort(entry, detached)
-    throw decided.fault
-  }
-
-  /** Captures the root and restores it on the target. On failure it resumes here. */
-  async #captureAndTransfer(id: number, move: OutboundMove): Promise<DetachedRoot> {
-    let detached: DetachedRoot | undefined
+    let bytes = 0
     try {
-      const epoch = await this.#epochOf(move.entry)
-      detached = await this.#detach(move, epoch)
-      const serialized = this.#downgrade(move, pack(detached))
-      const bytes = sizeOf(serialized)
-      await this.#transfer(id, move, { crate: serialized, epoch, bytes })
-      return { ...detached, bytes }
+      const epoch = await this.#epochOf(entry)
+      const request = { home: entry.home, target: -target, deadlineMs, signal: tracker.signal, failpoint }
+      const outcome = await moveRoot(rootHost, request, {
+        transfer: async (captured) => {
+          const serialized = this.#downgrade(move, pack(captured))
+          bytes = sizeOf(serialized)
+          await this.#transfer(id, move, { serialized, epoch, bytes })
+        },
+        decide: (fault) => (fault === undefined ? this.#commit(move, epoch) : { type: 'aborted', fault }),
+        committed: (captured) => this.#complete(move, captured),
+      })
+      return { ...outcome, bytes }
     } catch (fault) {
-      this.#abort(move.entry, detached)
+      // Without a local root the outcome is unknown, and lookups must not point here.
+      const root = rootHost.endpoint.runtime.cellAt(entry.top)
+      if (root !== undefined && directory.homes.get(entry.top) === entry) {
+        // It may have been paused in transit from a worker.
+        unpause(subtree(root))
+        entry.settle()
+      }
       throw fault
     }
+  }
+
+  async #commit({ entry, target }: OutboundMove, epoch: number): Promise<MoveDecision> {
+    const decided = await commitMove(this.#deps, { top: entry.top, epoch }, target)
+    this.#deps.failpoint?.('decided', entry.top)
+    if (decided === undefined) return { type: 'unknown', fault: undecided(entry.top) }
+    return decided.type === 'gone' ? { type: 'committed' } : { type: 'aborted', fault: decided.fault }
   }
 
   /** Definitions for which the target has an older version. */
@@ -200,30 +188,7 @@ export class OutboundMoves {
     return home?.epoch ?? (await this.#deps.claim(entry))
   }
 
-  async #detach(
-    { entry, target, deadlineMs, course: tracker }: OutboundMove,
-    epoch: number,
-  ): Promise<DetachedRoot> {
-    const { coordinator, clock } = this.#deps
-    const { rootHost, border } = coordinator
-    const order = { home: entry.home, deadlineMs, signal: tracker.signal }
-    await this.#detacher.settled(order)
-    const root = rootAt(rootHost.endpoint, order.home)
-    const problem = isSubtreeIdle(root) ? undefined : findUnmovableFault(root)
-    if (problem !== undefined) throw problem
-    const asks = new CarriedAsks(rootHost.endpoint, border, -target)
-    const context = captureContextOf(rootHost, (origin) => asks.take(origin))
-    const startMs = clock.now()
-    // The target registers the root's watches itself.
-    const departure = await this.#detacher.detach(root, order, { ...context, watches: () => undefined })
-    return { root, departure, asks, epoch, startMs, bytes: 0 }
-  }
-
-  async #transfer(
-    id: number,
-    move: OutboundMove,
-    { crate: serialized, epoch, bytes }: Transfer,
-  ): Promise<void> {
+  async #transfer(id: number, move: OutboundMove, { serialized, epoch, bytes }: Transfer): Promise<void> {
     const { coordinator, failpoint } = this.#deps
     const { entry, target, course: tracker } = move
     tracker.check()
@@ -234,7 +199,7 @@ export class OutboundMoves {
     const loaded = this.#call(target, 'move-load', { id, epoch, ...serialized }, serialized.attachments)
     failpoint?.('sent', entry.top)
     const msMax = loadMsMax + (bytes / 2 ** 20) * loadMsPerMiB
-    const left = (): number => endpoint.roads.links.get(-target)?.bulk?.counts('messages').bytesLeft ?? 0
+    const left = (): number => endpoint.router.links.get(-target)?.bulk?.counts('messages').bytesLeft ?? 0
     tracker.startTransfer(bytes, left)
     await tracker.unlessCancelled(withTimeout(host, msMax, loaded))
     failpoint?.('loaded', entry.top)
@@ -242,36 +207,16 @@ export class OutboundMoves {
     tracker.check()
   }
 
-  /** After the commit: forwards buffered messages and turns local watches into remote ones. */
-  #complete({ entry, target }: OutboundMove, detached: DetachedRoot, home: Home | undefined): MoveStats {
-    const { departure, startMs, bytes } = detached
-    const { coordinator, clock, failpoint } = this.#deps
-    const { directory, rootHost } = coordinator
+  /** After the commit: turns local watches into remote ones, and releases the waiting lookups and the journals. */
+  #complete({ entry }: OutboundMove, captured: Captured): void {
+    const { directory, rootHost } = this.#deps.coordinator
     const { durability } = rootHost.endpoint.runtime.host
-    const { top: rootPath } = entry
-    const { captured } = departure
-    const owner = home?.member ?? 0
-    const thread = owner === 0 ? -target : -owner
-    this.#detacher.commit({ top: rootPath, thread, epoch: (home?.epoch ?? 0) * threadEpochs }, departure)
     directory.movedAway(entry, captured)
     for (const [index, path] of capturedPaths(captured).entries()) {
       const durable = captured.cells[index]?.durable
       if (durable !== undefined) durability?.journal.release(path, durable.epoch)
     }
-    rootHost.endpoint.flush(thread)
-    failpoint?.('left', rootPath)
-    return { actors: captured.cells.length, bytes, pausedMs: clock.now() - startMs }
-  }
-
-  #abort(entry: HomeEntry, detached: DetachedRoot | undefined): void {
-    const { directory, rootHost } = this.#deps.coordinator
-    const { homes } = directory
-    const root = rootHost.endpoint.runtime.cellAt(entry.top)
-    detached?.asks.rollBack()
-    if (detached !== undefined) this.#detacher.abort(entry.home, detached.departure)
-    // It was paused in transit from a worker.
-    else if (root !== undefined) unpause(subtree(root))
-    if (homes.get(entry.top) === entry) entry.settle()
+    this.#deps.failpoint?.('left', entry.top)
   }
 
   #call(target: number, verb: string, input: unknown, transfer?: readonly ArrayBuffer[]): Promise<unknown> {
@@ -279,18 +224,13 @@ export class OutboundMoves {
   }
 }
 
-/** @throws {Fault} `state-unmovable` */
-function pack({ root, departure: { captured } }: DetachedRoot): SerializedSubtree {
+/** On the target, a generated name is treated as an ordinary one. */
+function pack(captured: Captured): SerializedSubtree {
   const [first, ...others] = captured.cells
-  try {
-    // On the target, a generated name is treated as an ordinary one.
-    return serializeSubtree({
-      ...captured,
-      cells: first === undefined ? [] : [{ ...first, key: captured.path }, ...others],
-    })
-  } catch (fault) {
-    throw explainEncodingFault(root, fault as Fault)
-  }
+  return serializeSubtree({
+    ...captured,
+    cells: first === undefined ? [] : [{ ...first, key: captured.path }, ...others],
+  })
 }
 
 function undecided(rootPath: string): Fault {
@@ -302,10 +242,4 @@ function undecided(rootPath: string): Fault {
       outcome: 'unknown',
     },
   )
-}
-
-function ended(rootPath: string): Fault {
-  return new Fault('actor-unknown', `Cannot move "${rootPath}": it has ended`, {
-    hint: 'List the running actors with "tree".',
-  })
 }

@@ -1,6 +1,7 @@
 // Validates a captured subtree received from another node.
 import { Fault } from '../../../runtime/fault.ts'
 import { isPath } from '../../../runtime/path.ts'
+import type { CarriedAsk } from '../carried-asks.ts'
 import type { Captured } from '../../../runtime/migration/captured.ts'
 
 type Fields = Readonly<Record<string, unknown>>
@@ -75,8 +76,11 @@ function isMail(value: unknown): boolean {
 function isOrigin(value: unknown): boolean {
   const { kind, key, data } = fieldsOf(value)
   if (kind === 'tick') return isText(key)
-  if (kind !== 'ask') return kind === 'unwanted'
-  const { replyTo, id, remainingMs, chain } = fieldsOf(data)
+  return kind === 'ask' ? isCarriedAsk(data) : kind === 'unwanted'
+}
+
+export function isCarriedAsk(value: unknown): value is CarriedAsk {
+  const { replyTo, id, remainingMs, chain } = fieldsOf(value)
   return Number.isSafeInteger(replyTo) && isWhole(id) && isNumber(remainingMs) && isListOf(chain, isNumber)
 }
 

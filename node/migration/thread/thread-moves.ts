@@ -32,6 +32,8 @@ export interface ThreadMovesDeps {
   readonly workerPool: WorkerPool
   readonly returns: Respawner
   nowMs(): number
+  /** Lets threads deliver what they queued during a root's last move, or back-to-back moves could starve them. */
+  letSendersCatchUp(): Promise<unknown>
   isHosted(definition: string): boolean
   leave(thread: number, order: ThreadMoveRequest): Promise<MoveOutcome>
 }
@@ -65,6 +67,7 @@ export class ThreadMoves {
     entry.state = 'moving'
     entry.move = order
     try {
+      if (entry.wasAwaited) await this.#deps.letSendersCatchUp()
       const outcome = await leave(entry.thread, order)
       entry.movedMs = nowMs()
       directory.homes.change(entry, order.home.epoch, target)

@@ -20,6 +20,8 @@ export interface DirectoryClient {
   tellEnd(watcher: string, path: string, exit: Exit): void
   /** Reports that a root can receive messages. */
   placed(rootPath: string): void
+  /** Reports that a moving root no longer accepts messages. */
+  captured(home: Home): void
   /** A root has ended. */
   gone(home: Home, exit: Exit): void
 }

@@ -1,7 +1,7 @@
 // The authoritative table of which thread hosts each root, kept on the main thread.
 import { Fault } from '../../../runtime/fault.ts'
 import { invariant } from '../../../runtime/invariant.ts'
-import { findInAncestors } from '../../../runtime/path.ts'
+import { findInAncestors, prefixesOf } from '../../../runtime/path.ts'
 import type { Exit } from '../../../runtime/lifecycle/exit.ts'
 import type { RestartType } from '../../../runtime/supervision.ts'
 import type { Home } from '../../../transports/link/record.ts'
@@ -40,6 +40,10 @@ export class HomeEntry {
   claimed: number | undefined = undefined
   /** The move in progress. */
   move: ThreadMoveRequest | undefined = undefined
+  /** The move in progress has captured it, so its old home returns messages. */
+  isCaptured = false
+  /** Whether lookups waited for its last move. */
+  wasAwaited = false
   /** When it was moved last, by the main thread's clock. */
   movedMs: number | undefined = undefined
   losses: LossRecord = { losses: [], strikes: [] }
@@ -84,6 +88,8 @@ export class HomeEntry {
 
   settle(): void {
     this.state = 'settled'
+    this.wasAwaited = this.isCaptured && this.#waiting.length > 0
+    this.isCaptured = false
     for (const run of this.#waiting.splice(0)) run()
   }
 }
@@ -167,9 +173,9 @@ export class HomeTable {
     else entry.whenSettled(() => this.resolve(path, answer))
   }
 
-  /** A moving root resolves to its old home: it may be waiting for a flush marker that needs this lookup. */
-  #isThere({ state, thread }: HomeEntry): boolean {
-    return state === 'settled' || (state === 'moving' && this.isRunning(thread))
+  /** A moving root accepts messages until it is captured. Two movers could otherwise wait for each other. */
+  #isThere({ state, thread, isCaptured }: HomeEntry): boolean {
+    return state === 'settled' || (state === 'moving' && !isCaptured && this.isRunning(thread))
   }
 
   /** Roots whose path is a prefix or an extension of this path. They all share a thread. */
@@ -219,11 +225,4 @@ export function nameTaken(path: string): Fault {
   return new Fault('name-taken', `Cannot spawn "${path}": an actor lives there already`, {
     hint: 'Choose another name, or stop the one that lives there and wait for its end.',
   })
-}
-
-/** `a`, `a/b` of `a/b/c`. */
-function prefixesOf(path: string): string[] {
-  const found: string[] = []
-  for (let cut = path.indexOf('/'); cut > 0; cut = path.indexOf('/', cut + 1)) found.push(path.slice(0, cut))
-  return found
 }

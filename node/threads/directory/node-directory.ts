@@ -147,13 +147,30 @@ export class NodeDirectory implements DirectoryClient {
   placed(rootPath: string): void {
     const entry = this.homes.get(rootPath)
     if (entry === undefined || entry.state === 'moving') return
-    const { roads } = this.#rootHost().endpoint
-    // Replace any cached route to a previous root of this name, because other threads follow it.
-    roads.moved(entry.home)
+    // A route may lead to a previous root of this name, or wait for a cluster lookup. An entity is placed on behalf of
+    // a route that is already resolving.
+    if (!entry.isEntity) this.#rootHost().endpoint.router.invalidate(rootPath)
     entry.settle()
-    // Release messages that wait for a cluster lookup: they may include a flush marker that the root needs before it
-    // can move. Entities skip this, because the activator responds directly and the scan would be quadratic.
-    if (!entry.isEntity) roads.placed(rootPath)
+  }
+
+  captured({ top: rootPath, epoch }: Home): void {
+    const entry = this.homes.get(rootPath)
+    if (entry?.state === 'moving' && entry.epoch === epoch) entry.isCaptured = true
+  }
+
+  /**
+   * Activates an entity whose handoff mail is stored here, as soon as its shard opens. If the shard goes to another
+   * node, the handoff has taken the mail by then.
+   */
+  deliverHandoffMail(entity: string): void {
+    const awaken = (): void =>
+      this.awaken(entity, 0, (found) =>
+        this.#rootHost().handoffMail.fail(entity, typeof found === 'string' ? found : 'node-lost'),
+      )
+    const entry = this.homes.get(entity)
+    if (entry !== undefined && this.clusterDirectory?.keeps(entity) === false) entry.whenGone(awaken)
+    // This node's replica may not show the handoff yet.
+    else this.clusterDirectory?.catchUp(awaken)
   }
 
   gone({ top: rootPath, thread, epoch }: Home, exit: Exit): void {
@@ -210,6 +227,9 @@ export class NodeDirectory implements DirectoryClient {
       case 'placed':
         this.placed(input as ThreadNotifications['placed'])
         return
+      case 'captured':
+        this.captured(input as ThreadNotifications['captured'])
+        return
       case 'gone':
         this.gone((input as ThreadNotifications['gone']).home, (input as ThreadNotifications['gone']).exit)
     }
@@ -234,9 +254,9 @@ export class NodeDirectory implements DirectoryClient {
   }
 
   #leave(entry: HomeEntry, exit: Exit): void {
-    const { home } = entry
     this.#release(entry, exit)
-    this.#rootHost().endpoint.roads.endedAt(home)
+    const { router } = this.#rootHost().endpoint
+    for (const route of router.routes.under(entry.top)) router.drain(route)
   }
 
   #release(entry: HomeEntry, exit: Exit): void {

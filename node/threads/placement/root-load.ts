@@ -32,9 +32,11 @@ export function threadLoadOf({ guardian, host }: Runtime): ThreadLoad {
     if (roots.length >= sharesMax) break
     roots.push(rootLoadOf(root))
   }
-  const roads = elsewhere instanceof OutboundHandler ? [...elsewhere.router.all()] : []
-  const sent = roads.slice(0, sharesMax).map(({ top: rootPath, sent: count }) => [rootPath, count] as const)
-  return { nowMs: clock.now(), roots, sent }
+  const sent = new Map<string, number>()
+  const routes = elsewhere instanceof OutboundHandler ? elsewhere.router.routes.values().take(sharesMax) : []
+  for (const { home, sent: count } of routes)
+    if (home !== undefined) sent.set(home.top, (sent.get(home.top) ?? 0) + count)
+  return { nowMs: clock.now(), roots, sent: [...sent] }
 }
 
 function rootLoadOf(root: Cell): RootLoad {

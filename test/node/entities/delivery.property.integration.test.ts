@@ -184,9 +184,9 @@ function leftovers(node: TestNode): string[] {
       problems.push(`"${cell.path}" never slept in ${index}: ${cell.flags} ${String(isThere)}`)
     }
     const { remoting: elsewhere } = runtime.host
-    const roads = elsewhere as { held?: number; flushing?: number } | undefined
-    if ((roads?.held ?? 0) > 0) problems.push(`${roads?.held} are held in ${index}`)
-    if ((roads?.flushing ?? 0) > 0) problems.push(`${roads?.flushing} flushes are open in ${index}`)
+    const router = elsewhere as { held?: number; flushing?: number } | undefined
+    if ((router?.held ?? 0) > 0) problems.push(`${router?.held} are held in ${index}`)
+    if ((router?.flushing ?? 0) > 0) problems.push(`${router?.flushing} flushes are open in ${index}`)
     problems.push(...runtime.audit().differences)
   }
   return problems

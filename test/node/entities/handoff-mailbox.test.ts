@@ -1,9 +1,8 @@
-// Tests that a shard handoff forwards all unhandled messages.
+// Tests that a shard handoff collects all unhandled messages.
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { MigrationHarness } from '../../runtime/migration/harness.ts'
 import { defineActor } from 'troupe'
 import { stopForHandoff, handoffStopMsMax } from '../../../node/entities/handoff-stop.ts'
-import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 
 let carrier = new MigrationHarness()
 let ending = Promise.withResolvers<void>()
@@ -26,23 +25,14 @@ const hoarder = defineActor('hoarder', {
   },
 })
 
-/** The next incarnation, on the other node. */
-const heir = defineActor('heir', {
-  state: () => ({ notes: [] as string[] }),
-  on: {
-    note: (self, what: string) => void self.state.notes.push(what),
-    notes: (self) => self.state.notes,
-  },
-})
-
-async function spawnBoth(): Promise<{ readonly old: LocalRef; readonly notes: () => Promise<unknown> }> {
-  const old = await carrier.spawn(hoarder, 'gate')
-  const next = await carrier.b.spawn(heir, 'gate')
-  return { old, notes: () => next.ask('notes') }
+async function spawnHoarder() {
+  const mail: unknown[] = []
+  const stop = () => stopForHandoff(carrier.cell('gate'), ({ payload }) => mail.push(payload))
+  return { old: await carrier.spawn(hoarder, 'gate'), mail, stop }
 }
 
-test('forwards stashed messages in order, except timer ticks', async () => {
-  const { old, notes } = await spawnBoth()
+test('collects stashed messages in order, except timer ticks', async () => {
+  const { old, mail, stop } = await spawnHoarder()
   old.tell('beat', 1)
   old.tell('note', 'one')
   await carrier.clock.advance(2)
@@ -51,20 +41,20 @@ test('forwards stashed messages in order, except timer ticks', async () => {
   expect(carrier.books().stashed).toBe(3)
   old.tell('note', 'three')
   ending.resolve()
-  stopForHandoff(carrier.cell('gate'))
+  stop()
   await carrier.clock.settle()
-  expect(await notes()).toEqual(['one', 'two', 'three'])
+  expect(mail).toEqual(['one', 'two', 'three'])
 })
 
-test('forwards messages received during the stopping hook, despite repeated handoff requests', async () => {
-  const { old, notes } = await spawnBoth()
-  stopForHandoff(carrier.cell('gate'))
+test('collects messages received during the stopping hook, despite repeated handoff requests', async () => {
+  const { old, mail, stop } = await spawnHoarder()
+  stop()
   await carrier.clock.settle()
   old.tell('note', 'one')
-  stopForHandoff(carrier.cell('gate'))
+  stop()
   await carrier.clock.advance(handoffStopMsMax + 1)
   old.tell('note', 'two')
   ending.resolve()
   await carrier.clock.settle()
-  expect(await notes()).toEqual(['one', 'two'])
+  expect(mail).toEqual(['one', 'two'])
 })

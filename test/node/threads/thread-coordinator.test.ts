@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { defineActor, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { arriveMsMax } from '../../../node/migration/root-detacher.ts'
+import { arriveMsMax } from '../../../node/migration/root-move.ts'
 import { homeless } from './fixtures/empty-cluster-directory.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'

@@ -129,10 +129,10 @@ function leftovers({ stage, node, moving }: ThreadSimulation): string[] {
     if (endpoint === undefined) continue
     if (endpoint.replies.count > 0)
       violations.push(`${endpoint.replies.count} replies are open in thread ${thread}`)
-    if (endpoint.roads.held > 0)
-      violations.push(`${endpoint.roads.held} messages are held in thread ${thread}`)
-    if (endpoint.roads.flushing > 0)
-      violations.push(`${endpoint.roads.flushing} flushes are open in thread ${thread}`)
+    if (endpoint.router.held > 0)
+      violations.push(`${endpoint.router.held} messages are held in thread ${thread}`)
+    for (const path of endpoint.router.blocked)
+      violations.push(`the route to "${path}" is blocked in thread ${thread}`)
     if (runtime.host.quiescence !== undefined) violations.push(`somebody is paused in thread ${thread}`)
     for (const difference of runtime.audit().differences) violations.push(`thread ${thread}: ${difference}`)
   }

@@ -34,52 +34,19 @@ test('both nodes resolve an id to the same runtime', () => {
   const other = borderOf(9)
   expect(other.in(own.out(3, -9))).toBe(-4)
   expect(other.in(own.out(-9, -9))).toBe(0)
-  expect(other.homeIn(own.homeOut({ top: 'x', thread: 2, epoch: 5 }, -9))).toEqual({
-    top: 'x',
-    thread: -4,
-    epoch: 5,
-  })
-})
-
-test.each([
-  [null],
-  ['x'],
-  [{}],
-  [{ top: 1, thread: -4, epoch: 1 }],
-  [{ top: 'x', thread: -1.5, epoch: 1 }],
-  [{ top: 'x', thread: -4, epoch: '1' }],
-  [{ top: 'x', thread: 0, epoch: 1 }],
-  [{ top: 'x', thread: 3, epoch: 1 }],
-])('rejects the home %j', (value) => {
-  expect(own.homeIn(value)).toBe(undefined)
+  expect(own.homeOut({ top: 'x', thread: -9, epoch: 5 }, 2)).toEqual({ top: 'x', thread: 0, epoch: 5 })
 })
 
 test('translates the runtime ids of a call chain but not its request ids', () => {
-  const said = { replyTo: 3, chain: [2, 77, -9, 4], via: [0, -9] }
-  expect(own.extensionOut(said, -2)).toEqual({ replyTo: -4, chain: [-4, 77, -9, 4], via: [-4, -9] })
-  expect(borderOf(9).extensionIn({ replyTo: -4, chain: [-4, 77, -9, 4], via: [-4, -9] }, -4)).toEqual({
-    replyTo: -4,
-    chain: [-4, 77, 0, 4],
-    via: [-4, 0],
-  })
+  expect(own.chainOut([2, 77, -9, 4], -2)).toEqual([-4, 77, -9, 4])
+  expect(borderOf(9).chainIn([-4, 77, -9, 4], -4)).toEqual([-4, 77, 0, 4])
 })
 
-test('replaces a thread id in replyTo with the sending node', () => {
-  expect(own.extensionIn({ replyTo: 2, chain: [3, 1], via: [1] }, -8)).toEqual({
-    replyTo: -8,
-    chain: [-8, 1],
-    via: [-8],
-  })
+test('replaces a thread id from another node with that node', () => {
+  expect(own.chainIn([3, 1], -8)).toEqual([-8, 1])
 })
 
 test('truncates an overlong remote chain', () => {
   const chain = Array.from({ length: remoteChainMax * 4 }, () => -9)
-  const read = own.extensionIn({ chain, via: chain }, -9)
-  expect([read.chain?.length, (read.via?.length ?? 0) <= remoteChainMax]).toEqual([remoteChainMax * 2, true])
-})
-
-test('keeps absent fields absent and drops the large message id', () => {
-  expect(own.extensionOut({}, -2)).toEqual({})
-  expect(own.extensionOut({ parcel: 5 }, -2)).toEqual({ parcel: 5 })
-  expect(own.extensionIn({ parcel: 5 }, -2)).toEqual({})
+  expect(own.chainIn(chain, -9)).toHaveLength(remoteChainMax * 2)
 })

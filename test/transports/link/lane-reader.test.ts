@@ -41,10 +41,10 @@ test('reuses the object for a path while its id is valid', async () => {
   expect(new Set(pair.arrived.map(({ to }) => to)).size).toBe(1)
 })
 
-test('decodes hops, id, timeout and header extension', async () => {
+test('decodes flags, id, timeout and header extension', async () => {
   const pair = new LanePair()
   pair.read()
-  const beside = { replyTo: 4, chain: [1, 2, 3, 4] }
+  const beside = { parcel: 4, chain: [1, 2, 3, 4] }
   pair.writer.addExtension(beside)
   const route = {
     to: new RemoteAddress('a'),
@@ -52,7 +52,7 @@ test('decodes hops, id, timeout and header extension', async () => {
     from: new RemoteAddress('b'),
     id: 9,
     timeoutMs: 70,
-    hops: 16,
+    flags: 16,
   }
   pair.writer.add(record.offer, route, [1])
   pair.writer.add(record.stop, { to: new RemoteAddress('a') })
@@ -60,7 +60,7 @@ test('decodes hops, id, timeout and header extension', async () => {
   const { to, from, ...others } = route
   expect(pair.arrived).toMatchObject([
     { ...others, kind: record.offer, to: { path: to.path }, from: { path: from.path }, payload: [1], beside },
-    { kind: record.stop, hops: 0, id: 0, timeoutMs: 0, name: '', from: undefined, beside: undefined },
+    { kind: record.stop, flags: 0, id: 0, timeoutMs: 0, name: '', from: undefined, beside: undefined },
   ])
 })
 
@@ -111,7 +111,7 @@ describe('does not accept', () => {
   test('invalid header extension fields', () => {
     const arrived = take(
       [[record.define, 1], [record.beside], [record.tell, 1], [record.beside], [record.tell, 1]],
-      ['a', { replyTo: 'x', chain: [1, 'y'] }, null, null, null],
+      ['a', { parcel: 'x', chain: [1, 'y'] }, null, null, null],
     )
     expect(arrived.map(({ beside }) => beside)).toEqual([{}, {}])
   })

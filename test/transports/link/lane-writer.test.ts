@@ -102,7 +102,7 @@ test('does not apply the header extension of a dropped message to the next', asy
   const pair = new LanePair()
   pair.read()
   const changed: unknown[] = []
-  pair.writer.addExtension({ replyTo: 7 })
+  pair.writer.addExtension({ parcel: 7 })
   pair.writer.add(record.ask, { to: new RemoteAddress('a'), name: 'get', id: 1 }, changed)
   pair.writer.add(record.ask, { to: new RemoteAddress('a'), name: 'get', id: 2 }, 'mine')
   changed.push(changed)
@@ -122,7 +122,7 @@ test('returns unsent records in order', async () => {
       from: new RemoteAddress('me'),
       id: 5,
       timeoutMs: 50,
-      hops: 3,
+      flags: 3,
     },
     'last',
   )
@@ -137,7 +137,7 @@ test('returns unsent records in order', async () => {
     from: 'me',
     id: 5,
     timeoutMs: 50,
-    hops: 3,
+    flags: 3,
     payload: 'last',
   })
   expect(pair.writer.waiting).toBe(0)

@@ -17,7 +17,7 @@ interface To {
 
 function arrival(kind: number, path: string, id: number, parcel?: number): InboundRecord<To> {
   const beside = parcel === undefined ? undefined : { parcel }
-  return { kind, hops: 0, to: { path }, name: 'm', from: undefined, id, timeoutMs: 0, payload: id, beside }
+  return { kind, flags: 0, to: { path }, name: 'm', from: undefined, id, timeoutMs: 0, payload: id, beside }
 }
 
 test('a placeholder blocks only messages to the same target', () => {
@@ -43,11 +43,11 @@ test('a large message waits for its placeholder, and a missing one unblocks the 
   expect(got).toEqual([10, 11])
 })
 
-test('a barrier waits for all earlier large messages', () => {
+test('a fence waits for the earlier large messages of its path', () => {
   const got: number[] = []
   const parcels = new LargeMessageSequencer<To>(({ id }) => got.push(id))
   parcels.take(arrival(record.parcel, 'a', 1))
-  parcels.take(arrival(record.echo, '', 99))
+  parcels.take(arrival(record.fence, 'a', 99))
   expect(got).toEqual([])
   parcels.takeLarge(arrival(record.tell, 'a', 10, 1))
   expect(got).toEqual([10, 99])
@@ -64,7 +64,7 @@ test('delivers once and in order for any interleaving of the two wires', async (
       const main = memoryWires(clock, { delayMs })
       const bulk = memoryWires(clock, { delayMs })
       const got: Record<string, number[]> = { a: [], b: [], c: [] }
-      const listener = { closed: () => undefined, room: () => undefined, encodeFailed: () => undefined }
+      const listener = { closed: () => undefined, encodeFailed: () => undefined }
       const deps = (end: 0 | 1): ConstructorParameters<typeof Link>[0] => ({
         thread: -1,
         wire: main[end],

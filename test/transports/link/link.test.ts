@@ -99,7 +99,7 @@ describe('when the link is full', () => {
     const log = await mesh.root(1, 'a')
     mesh.ref(0, 'a').tell('note', -1)
     await mesh.settle()
-    const link = mesh.endpoint(0).roads.links.get(1)!
+    const link = mesh.endpoint(0).router.links.get(1)!
     const ref = mesh.ref(0, 'a')
     let told = 0
     while (!link.isFull) ref.tell('note', told++)
@@ -153,8 +153,8 @@ describe('a frame that is malformed', () => {
     const all = Int32Array.from([...words, 0, 0, 0, 0, 0, 0].slice(0, recordWords))
     mesh.wire(0, 1).write('messages', { words: all, count: 1, body: bytes, attachments: [] })
     await mesh.settle()
-    expect(mesh.endpoint(0).roads.links.has(1)).toBe(false)
-    expect(mesh.endpoint(1).roads.links.has(0)).toBe(false)
+    expect(mesh.endpoint(0).router.links.has(1)).toBe(false)
+    expect(mesh.endpoint(1).router.links.has(0)).toBe(false)
     mesh.ref(0, 'b').tell('note', 'still')
     mesh.ref(1, 'b').tell('note', 'there')
     expect(await asked).toBe(0)
@@ -171,7 +171,7 @@ describe('a frame that is malformed', () => {
       attachments: [],
     })
     await mesh.settle()
-    expect(mesh.endpoint(1).roads.links.size).toBe(0)
+    expect(mesh.endpoint(1).router.links.size).toBe(0)
   })
 })
 

@@ -26,7 +26,7 @@ test('passes undefined to current and later callbacks for a lost thread', () => 
   links.when(1, (found) => void heard.push(found))
   links.lose(1)
   links.when(1, (found) => void heard.push(found))
-  expect([heard, links.isLost(1), links.isLost(2)]).toEqual([[undefined, undefined], true, false])
+  expect(heard).toEqual([undefined, undefined])
 })
 
 test('reconnecting clears the lost state', () => {
@@ -36,7 +36,16 @@ test('reconnecting clears the lost state', () => {
   const again = link(-1)
   links.set(again)
   links.when(-1, (found) => void heard.push(found))
-  expect([heard, links.isLost(-1)]).toEqual([[again], false])
+  expect(heard).toEqual([again])
+})
+
+test('a replaced link loses its tag, and live links keep theirs when the tags wrap', () => {
+  const links = new LinkRegistry()
+  const [kept, node, first] = [link(1), link(-1), link(2)]
+  for (const one of [kept, node, first, link(2)]) links.set(one)
+  expect(links.withTag(first.tag)).toBe(undefined)
+  for (let count = 0; count < 600; count++) links.set(link(2))
+  expect([links.withTag(kept.tag), links.withTag(node.tag), kept.tag & node.tag]).toEqual([kept, node, 0])
 })
 
 test('limits queued callbacks and keeps the oldest', () => {

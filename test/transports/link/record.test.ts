@@ -12,6 +12,8 @@ test('docs/internals/wire.md has all kinds of records, with their numbers', () =
     const own = numbers.split(',').map(Number)
     return names.split(',').map((name, index) => [name.trim(), own[index]])
   })
-  const kinds = Object.entries(record).filter(([, value]) => typeof value === 'number')
+  const kinds = Object.entries(record).filter(
+    ([name, value]) => typeof value === 'number' && !/Flag|Mask/.test(name),
+  )
   expect(Object.fromEntries(told)).toEqual(Object.fromEntries(kinds))
 })

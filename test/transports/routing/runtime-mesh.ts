@@ -71,7 +71,7 @@ export class RuntimeMesh {
     const home = { top: path, thread, epoch: (this.homes.get(path)?.epoch ?? 0) + 1 }
     this.homes.set(path, home)
     const ref = await this.endpoint(thread).runtime.spawn({ definition, options: path, args })
-    this.endpoint(thread).roads.local.movedIn(home)
+    this.endpoint(thread).router.host(home)
     return ref
   }
 
@@ -96,21 +96,20 @@ export class RuntimeMesh {
     for (const answer of answers) answer()
   }
 
-  /** Detaches a root as a move does, so that its messages are queued. */
+  /** Detaches a root as a move does, so that its messages are returned. */
   leave(from: number, path: string): void {
-    const { runtime, roads } = this.endpoint(from)
+    const { runtime, router } = this.endpoint(from)
     const cell = runtime.cellAt(path)!
-    roads.local.moveStarted(this.homes.get(path)!)
+    router.local.delete(path)
     cell.flags |= detached
     runtime.host.registry.delete(path)
     cell.parent!.unlink(cell)
   }
 
-  /** Attaches the root at its new home. The test decides when the old home is notified. */
+  /** Attaches the root at its new home. */
   async come(to: number, path: string, log: unknown[]): Promise<Home> {
     await this.root(to, path, log)
     const home = this.homes.get(path)!
-    this.endpoint(to).roads.local.movedIn(home)
     return home
   }
 
@@ -130,12 +129,12 @@ export class RuntimeMesh {
     const endpoint = new Endpoint({
       thread,
       runtime,
-      guide: {
+      resolver: {
         resolve: (path, answer) => this.#resolve(thread, path, answer),
         watch: () => () => undefined,
         ended: () => undefined,
       },
-      desk: {
+      rpc: {
         call: (_link, verb, input) => {
           if (verb === 'echo') return input
           throw new Error(`cannot ${verb}`)

@@ -33,14 +33,15 @@ test('wraps ids at 31 bits and skips pending ones', () => {
   expect([table.open(waiting(), 1), table.open(waiting(), 1)]).toEqual([1, 2])
 })
 
-test('takes the requests sent to a lost thread, except unsent ones', () => {
+test('takes the requests sent to a lost thread', () => {
   const table = new ReplyTable()
   const [lost, kept, other, forwarded] = [waiting(), waiting(), waiting(), waiting()]
   table.open(lost, 1)
   const keptId = table.open(kept, 1)
+  table.sentTo(keptId, 0)
   const otherId = table.open(other, 2)
   table.sentTo(table.open(forwarded, 2), 1)
-  expect(table.takeAll(1, new Set([keptId]))).toEqual([lost, forwarded])
+  expect(table.takeAll(1)).toEqual([lost, forwarded])
   expect([table.peek(keptId), table.peek(otherId), table.count]).toEqual([kept, other, 2])
 })
 

@@ -9,7 +9,7 @@ class Switchboard {
   readonly town = new StateFixture('a', 'b', 'c')
   member = 1
   readonly heard: string[] = []
-  roads: { home: { thread: number } }[] = []
+  router: { home: { thread: number } }[] = []
   readonly bindings: MemberLinks
 
   constructor() {
@@ -18,7 +18,7 @@ class Switchboard {
       endpoint: {
         link: (thread: number) => this.heard.push(`link ${thread}`),
         threadLost: (thread: number) => this.heard.push(`lost ${thread}`),
-        roads: { all: () => this.roads },
+        router: { all: () => this.router },
       },
       directory: {
         watches: {
@@ -71,19 +71,6 @@ test('closes routes, connection and watches once, in that order, when a member e
   board.bindings.sync()
   expect(board.take()).toEqual(['lost -3', 'end 3', 'gone -3'])
   expect([board.bindings.members, board.bindings.connection(3)]).toEqual([[2], undefined])
-})
-
-test('drops routes to a member whose removal was missed', () => {
-  const board = new Switchboard()
-  board.town.remove(3)
-  board.roads = [
-    { home: { thread: -3 } },
-    { home: { thread: -2 } },
-    { home: { thread: 0 } },
-    { home: { thread: -1 } },
-  ]
-  board.bindings.sync()
-  expect(board.take()).toEqual(['lost -3', 'gone -3', 'link -2'])
 })
 
 test('drops all links on removal and recreates them after rejoining', () => {

@@ -13,32 +13,31 @@ const create = () => new MessageFilters({ id: 'test', facts: { member: (number) 
 const read = { name: 'read' }
 
 test.each([
-  [edge, edge, true],
-  [edge, core, true],
-  [other, core, false],
-  [edge, other, false],
-  [0, other, false],
-  [0, core, true],
-  [gone, core, false],
-])('judges the origin %i and, if it is untrusted, the forwarder %i', (origin, forwarder, isAllowed) => {
+  [edge, false, true],
+  [core, false, false],
+  [other, false, false],
+  [gone, false, false],
+  [other, true, false],
+  [core, true, true],
+])('judges a message from node %i; returned: %s', (node, isReturned, isAllowed) => {
   const filters = create()
   filters.set('test', ({ node }) => node === 'edge')
-  expect(filters.allows(origin, forwarder, 'a', read)).toBe(isAllowed)
+  expect(filters.allows(node, 'a', read, isReturned)).toBe(isAllowed)
 })
 
 test('unwraps reliable messages, and denies malformed ones', () => {
   const filters = create()
   filters.set('test', ({ message }) => message !== 'write')
   const allows = (payload) =>
-    filters.allows(edge, edge, 'a', { name: '$reliable', payload: { name: '$call', payload } })
+    filters.allows(edge, 'a', { name: '$reliable', payload: { name: '$call', payload } })
   expect([read, { name: 'write' }, null].map(allows)).toEqual([true, false, false])
 })
 
 test('denies untrusted senders until a declared filter is set', () => {
   const filters = create()
   const apps = [{ name: 'guard', spec: { filtersMessages: true } }]
-  filters.install({ coordinator: { rootHost: { endpoint: { arrivals: {} } } }, definitions: { apps } })
-  const allowed = () => [core, edge].map((node) => filters.allows(node, node, 'a', read))
+  filters.install({ coordinator: { rootHost: { endpoint: { inbound: {} } } }, definitions: { apps } })
+  const allowed = () => [core, edge].map((node) => filters.allows(node, 'a', read))
   expect(allowed()).toEqual([true, false])
   filters.set('guard', () => true)
   expect(allowed()).toEqual([true, true])

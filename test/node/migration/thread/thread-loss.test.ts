@@ -1,7 +1,7 @@
 // Tests of threads that die in the middle of a move: at each step, the source, the target or both.
 import { describe, expect, test } from 'vitest'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
-import { rootAt } from '../../../../node/migration/root-detacher.ts'
+import { rootAt } from '../../../../node/migration/root-move.ts'
 import { startTestNode } from 'troupe/testing'
 import { moveSteps } from '../../../../node/migration/thread/mover.ts'
 import { dawdler, narrow, traveller } from '../../threads/fixtures/movable-actors.ts'
@@ -60,7 +60,7 @@ async function run(step: MoveStep, whom: Victims, restart: 'permanent' | 'tempor
   await moved
   const replies = (await Promise.all(asks)).reduce<number>((sum, one) => sum + one, 0)
   expect(node.coordinator?.rootHost.endpoint.replies.count).toBe(0)
-  expect(node.coordinator?.rootHost.endpoint.roads.held).toBe(0)
+  expect(node.coordinator?.rootHost.endpoint.router.held).toBe(0)
   const isThere = homesOf(node, 'a').length > 0
   const count = isThere ? await (refAt(node.runtime.host, 'a') as unknown as Ref).ask('count') : undefined
   return { node, count: count as number | undefined, replies, downs, move }

@@ -1,0 +1,154 @@
+// The messages that follow an entity to its shard's new owner: its mailbox, and what it sent that is still undelivered.
+// Each runtime on the way stores them here, and the last one delivers them before the entity accepts anything else.
+import { Ask } from '../../runtime/messaging/ask.ts'
+import { CarriedAsks, originOfCarried } from './carried-asks.ts'
+import { Envelope } from '../../runtime/messaging/envelope.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
+import { RemoteOrigin } from '../../transports/rpc/remote-origin.ts'
+import { SenderFence } from '../../transports/routing/sender-fence.ts'
+import { isCarriedAsk } from './node/validate-capture.ts'
+import { isNode } from '../../transports/link/id-translation.ts'
+import { isPath } from '../../runtime/path.ts'
+import { deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
+import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
+import type { CarriedAsk } from './carried-asks.ts'
+import type { Cell } from '../../runtime/cell.ts'
+import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
+import type { Endpoint } from '../threads/endpoint.ts'
+
+/** The wire form. */
+export interface HandoffMessage {
+  readonly entity: string
+  readonly to: string
+  readonly name: string
+  readonly payload: unknown
+  readonly from: string | undefined
+  readonly isFromPeer: boolean
+  readonly ask: CarriedAsk | undefined
+}
+
+/** Selects the entities of some shards. */
+export interface ShardSelection {
+  readonly shards: readonly number[]
+  readonly types: readonly string[]
+}
+
+export class HandoffMail {
+  readonly #endpoint: Endpoint
+  readonly #byEntity = new Map<string, Envelope[]>()
+  /** Main thread only: called with an entity's first message. */
+  onStored: (entity: string) => void = () => undefined
+
+  constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint
+  }
+
+  get entities(): string[] {
+    return [...this.#byEntity.keys()]
+  }
+
+  /** Collects a departing entity's message on the main thread. */
+  collect(entity: string, envelope: Envelope): void {
+    if (this.#endpoint.thread === 0) this.#store(entity, envelope)
+    else void this.#send(0, entity, envelope)
+  }
+
+  /** Collects what departed entities have sent from this runtime, unless it is already in a mailbox. */
+  async collectSent({ shards, types }: ShardSelection): Promise<void> {
+    const { router } = this.#endpoint
+    const fence = new SenderFence(router, (sender) => {
+      const [type = '', key] = sender.split('/', 2)
+      const isSelected = types.includes(type) && shards.includes(shardOf(`${type}/${key}`))
+      return isSelected && !router.local.has(sender)
+    })
+    try {
+      await fence.withdraw((envelope) => {
+        this.collect(envelope.from?.path.split('/', 2).join('/') ?? '', envelope)
+      })
+    } finally {
+      fence.close()
+    }
+  }
+
+  /** Passes an entity's messages on to a thread or node. Those that fail become dead letters. */
+  async sendTo(target: number, entity: string): Promise<void> {
+    await Promise.all(this.#take(entity).map((envelope) => this.#send(target, entity, envelope)))
+  }
+
+  /** @param source a node, or any thread of this one */
+  receive(source: number, { entity, to, name, payload, from, isFromPeer, ask }: HandoffMessage): void {
+    const origin = ask === undefined ? undefined : originOfCarried(this.#endpoint, source, ask)
+    // This node's own ask may have been waiting for a reply from the source.
+    if (origin instanceof Ask) this.#endpoint.replies.track(origin, this.#endpoint.thread)
+    const sender = from === undefined ? undefined : new RemoteAddress(from)
+    this.#store(entity, new Envelope(new RemoteAddress(to), name, payload, sender, origin, isFromPeer))
+  }
+
+  /** Activates an entity after resending its undelivered messages, and restores its mailbox. */
+  activate(entity: string, start: () => Cell): Cell {
+    if (!this.#byEntity.has(entity)) return start()
+    const { host } = this.#endpoint.runtime
+    const { mailbox = [], sent = [] } = Object.groupBy(this.#take(entity), ({ to }) =>
+      to.path === entity ? 'mailbox' : 'sent',
+    )
+    for (const envelope of sent) host.remoting?.send(new RemoteAddress(envelope.to.path), envelope)
+    let cell: Cell | undefined
+    try {
+      return (cell = start())
+    } finally {
+      for (const envelope of mailbox) {
+        const { name, payload, from, origin, isFromPeer } = envelope
+        if (cell === undefined) rejectUndeliverable(host, envelope, 'actor-failed')
+        else deliver(cell, new Envelope(cell, name, payload, from, origin, isFromPeer))
+      }
+    }
+  }
+
+  fail(entity: string, reason: DeadReason): void {
+    for (const envelope of this.#take(entity))
+      rejectUndeliverable(this.#endpoint.runtime.host, envelope, reason)
+  }
+
+  #store(entity: string, envelope: Envelope): void {
+    const stored = this.#byEntity.get(entity)
+    if (stored !== undefined) stored.push(envelope)
+    else {
+      this.#byEntity.set(entity, [envelope])
+      this.onStored(entity)
+    }
+  }
+
+  #take(entity: string): Envelope[] {
+    const stored = this.#byEntity.get(entity) ?? []
+    this.#byEntity.delete(entity)
+    return stored
+  }
+
+  /** One call per message, so that the mailbox has no size limit and a bad payload fails alone. */
+  async #send(target: number, entity: string, envelope: Envelope): Promise<void> {
+    const { to, name, payload, from, origin, isFromPeer } = envelope
+    const { host } = this.#endpoint.runtime
+    if (origin?.wanted === false) return rejectUndeliverable(host, envelope, 'message-unwanted')
+    const isAsk = origin instanceof Ask || origin instanceof RemoteOrigin
+    const ask = isAsk ? new CarriedAsks(this.#endpoint, target).take(origin) : undefined
+    const message: HandoffMessage = { entity, to: to.path, name, payload, from: from?.path, isFromPeer, ask }
+    try {
+      await this.#endpoint.callInBulk(target, 'handoff-mail', message)
+    } catch (error) {
+      const isLost = Fault.is(error) && error.outcome === 'unknown'
+      const reason = isLost ? (isNode(target) ? 'node-lost' : 'thread-lost') : 'payload-unencodable'
+      rejectUndeliverable(host, envelope, reason, Fault.is(error) ? error : undefined)
+    }
+  }
+}
+
+/** Validates a message from another node. */
+export function parseHandoffMessage(input: unknown): HandoffMessage | undefined {
+  const { entity, to, name, payload, from, ask } = Object(input) as Record<string, unknown>
+  if (typeof entity !== 'string' || !isPath(entity) || typeof to !== 'string' || typeof name !== 'string')
+    return undefined
+  if ((from !== undefined && typeof from !== 'string') || (ask !== undefined && !isCarriedAsk(ask)))
+    return undefined
+  return { entity, to, name, payload, from, ask, isFromPeer: true }
+}
