@@ -5,7 +5,7 @@ import { Fault } from 'troupe'
 import { parseJson, valueAt } from '../data/json.ts'
 import { encodeValue, RecordWriter } from '../data/records.ts'
 import { documentBytesMax } from '../formats/format.ts'
-import { jsonLines, recordsIn } from '../formats/json.ts'
+import { jsonLines, recordsIn, reportRecordsChoice } from '../formats/json.ts'
 import type { Driver } from './connector.ts'
 
 /** Pages that one task reads from an HTTP API. */
@@ -47,6 +47,7 @@ export const http: Driver<HttpOptions> = {
       }
       seen.add(digest)
       const document = response.status === 204 ? [] : parseJson(text)
+      if (seen.size === 1 && options.records === undefined) reportRecordsChoice(workspace, document)
       const records = recordsIn(document, options.records)
       for (const record of records) writer.add(record)
       url = nextUrl(options, url, response, document, records.length)

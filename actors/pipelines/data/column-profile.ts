@@ -30,6 +30,7 @@ export class ColumnProfile {
   readonly #firstValues: string[] = []
   /** The value that ruled out the last notation. */
   #misfit: string | undefined
+  #assumptions: string[] = []
   #fitsDouble = true
   #fitsBigint = true
   readonly #digits = { '.': { whole: 0, scale: 0 }, ',': { whole: 0, scale: 0 } }
@@ -73,13 +74,20 @@ export class ColumnProfile {
     if (this.#matches.size === 0) this.#misfit = value
   }
 
+  /** What the user should check about the latest choice. Each sentence continues the name of the column. */
+  get warnings(): readonly string[] {
+    if (!this.#isNearlyTyped()) return this.#assumptions
+    const misfit = this.#misfit?.slice(0, 40)
+    return [`is read as text, because of values such as "${misfit}"; declare its type to reject such rows`]
+  }
+
   /** Whether a column of a file is text although most values are amounts or dates. Codes with leading zeros do not count. */
-  get isNearlyTyped(): boolean {
-    if (this.#misfit === undefined || this.plan.families !== undefined || /^[+0]\d/.test(this.#misfit))
+  #isNearlyTyped(): boolean {
+    if (this.#misfit === undefined || this.plan.families !== undefined || /^[+0]\d+$/.test(this.#misfit))
       return false
     const bare = this.#firstValues.map((value) => value.normalize('NFKC').replace(/ ?[\p{Sc}%] ?/u, ''))
     return (
-      bare.filter((value) => notations.some(({ pattern }) => pattern.test(value))).length > bare.length / 2
+      bare.filter((value) => notations.some(({ pattern }) => pattern.test(value))).length >= bare.length / 2
     )
   }
 
@@ -96,7 +104,11 @@ export class ColumnProfile {
    * @param evidence what the other columns follow
    * @param usualDecimal decides values such as `1.234` that contain this separator
    */
-  choose(evidence: Conventions, usualDecimal: string): { notation: Notation; type: string } | undefined {
+  choose(
+    evidence: Conventions,
+    usualDecimal: string | false,
+  ): { notation: Notation; type: string } | undefined {
+    this.#assumptions = []
     // IPv4 addresses can look like numbers with thousands separators.
     if (
       this.declared === undefined &&
@@ -106,13 +118,20 @@ export class ColumnProfile {
     let best = this.#best()
     for (const kind of ['decimal', 'dateOrder'] as const) {
       if (this.conventions(kind).length < 2) continue
-      const isUsual = kind === 'decimal' && this.#example?.includes(usualDecimal) === true
+      const isUsual =
+        kind === 'decimal' && usualDecimal !== false && this.#example?.includes(usualDecimal) === true
       const chosen = evidence[kind] ?? (isUsual ? usualDecimal : undefined)
       if (chosen === undefined) throw this.#ambiguous(kind)
+      if (evidence[kind] === undefined)
+        this.#assumptions.push(
+          `is read with a decimal separator in "${this.#example}"; set decimal if it separates thousands`,
+        )
       best = best.filter((notation) => notation[kind] === chosen)
     }
     const [notation] = best
     if (notation === undefined) return undefined
+    if (notation.hasShortYear === true)
+      this.#assumptions.push('has two-digit years, which are read as 1969 to 2068')
     const type = this.declared ?? (notation.family === 'number' ? this.#numberType(notation) : notation.type)
     return type === undefined ? undefined : { notation, type }
   }

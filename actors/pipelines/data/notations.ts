@@ -12,6 +12,7 @@ export interface Notation {
   readonly dateOrder?: 'day-first' | 'month-first'
   /** Only text files and spreadsheets use this notation. */
   readonly isLocal?: boolean
+  readonly hasShortYear?: boolean
   /** SQL that rewrites a matching value so that it can be cast. */
   normalize(value: string): string
 }
@@ -62,6 +63,7 @@ function localDates(date: string, formats: readonly string[], dateOrder?: Notati
   const common = {
     family: 'time',
     isLocal: true,
+    hasShortYear: formats.some((format) => format.includes('%y')),
     ...(dateOrder && { dateOrder }),
     normalize: (value: string) => `try_strptime(regexp_replace(${value}, '[-./, ]+', ' ', 'g'), [${list}])`,
   } as const
@@ -91,6 +93,14 @@ export const notations: readonly Notation[] = [
     pattern: whole(`-?(?:${integer}(?:\\.\\d+(?:e[-+]?\\d+)?|e[-+]\\d+)?|inf|infinity|nan)`),
     normalize: unchanged,
   },
+  {
+    family: 'number',
+    type: 'DOUBLE',
+    decimal: ',',
+    isLocal: true,
+    pattern: whole(`-?${integer}(?:,\\d+)?(?:e[-+]\\d+)?`),
+    normalize: (value) => `replace(${value}, ',', '.')`,
+  },
   { family: 'boolean', type: 'BOOLEAN', pattern: whole('true|false'), normalize: unchanged },
   { family: 'time', type: 'DATE', pattern: whole(isoDate), normalize: unchanged },
   { family: 'time', type: 'TIMESTAMP', pattern: whole(`${isoDate}(?:[T ]${clock})?`), normalize: unchanged },
@@ -104,6 +114,8 @@ export const notations: readonly Notation[] = [
   ...localDates(`${day}[-./]${month}[-./]\\d{4}`, ['%d %m %Y'], 'day-first'),
   ...localDates(`${month}[-/]${day}[-/]\\d{4}`, ['%m %d %Y'], 'month-first'),
   ...localDates(`${day}/${month}/\\d\\d`, ['%d %m %y'], 'day-first'),
+  // With fewer digits, it is more likely a version.
+  ...localDates('(?:0[1-9]|[12]\\d|3[01])\\.(?:0[1-9]|1[0-2])\\.\\d\\d', ['%d %m %y'], 'day-first'),
   ...localDates(`${month}/${day}/\\d\\d`, ['%m %d %y'], 'month-first'),
   ...localDates(`${day}[- ]${monthName}[- ]\\d{4}`, ['%d %b %Y', '%d %B %Y']),
   ...localDates(`${monthName} ${day},? \\d{4}`, ['%b %d %Y', '%B %d %Y']),

@@ -12,7 +12,8 @@ import type { Workspace } from './workspace.ts'
 export interface TypingOptions extends Conventions {
   /** Types by column name, or `*` for all other columns. Rows that do not fit are rejected. */
   readonly types?: Readonly<Record<string, string>> | undefined
-  readonly usualDecimal?: string | undefined
+  /** Decides columns with only values such as `1.234`, or false to refuse them. Default: the point. */
+  readonly usualDecimal?: string | false | undefined
   /** The columns of the previous run, which give types to columns without values. */
   readonly previous?: readonly Column[] | undefined
 }
@@ -50,10 +51,8 @@ export async function typeColumns(
   )
 
   const table = await convert(workspace, relation, profiles, options)
-  for (const { plan } of profiles.filter(({ isNearlyTyped }) => isNearlyTyped)) {
-    workspace.log(
-      `${quoteName(plan.name)} is read as text, because it has units or values that are not numbers or dates`,
-    )
+  for (const profile of profiles) {
+    for (const warning of profile.warnings) workspace.log(`${quoteName(profile.plan.name)} ${warning}`)
   }
   return table
 }

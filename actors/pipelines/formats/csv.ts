@@ -7,7 +7,7 @@ import { Fault } from 'troupe'
 import { familyOf, quoteName, quoteText, scan, toText } from '../data/columns.ts'
 import { rowBytesMax } from '../data/spool.ts'
 import { typeColumns } from '../data/typing.ts'
-import { decodeFile, detectEncoding } from './encoding.ts'
+import { chooseEncoding, decodeFile, detectEncoding } from './encoding.ts'
 import {
   bodyRows,
   dropEmptyColumns,
@@ -16,6 +16,7 @@ import {
   isValue,
   mostCommon,
   totalLabel,
+  totalRowsFromEndMax,
 } from './layout.ts'
 import type { Options } from 'csv-parse'
 import type { Table, TextRow } from '../data/columns.ts'
@@ -31,6 +32,8 @@ interface Dialect {
 }
 
 const headBytes = 256 * 1024
+/** Files with tabs or bars come from every locale, so their delimiter says nothing about their numbers. */
+const usualDecimals: Readonly<Record<string, string>> = { ',': '.', ';': ',' }
 const formulaStart = /^(\s*[=+\-@]|[\t\r])/
 
 export const csv: Format = {
@@ -41,7 +44,7 @@ export const csv: Format = {
       const { relation, kept } = await dropEmptyColumns(workspace, text, dialect.layout)
       return typeColumns(workspace, relation, kept, {
         ...options,
-        usualDecimal: dialect.delimiter === ';' ? ',' : '.',
+        usualDecimal: usualDecimals[dialect.delimiter] ?? false,
       })
     }
 
@@ -93,6 +96,11 @@ async function detectDialect(workspace: Workspace, file: string, options: Format
     head += text
     if (head.length >= headBytes / 4) break
   }
+  if (/^\s*<(!doctype|html|table|\?xml)\b/i.test(head)) {
+    throw new Fault('file-invalid', 'The file is HTML or XML, not CSV', {
+      hint: 'Export it again as CSV or XLSX. A failed download often leaves a web page.',
+    })
+  }
   const announced = /^"?sep=(.)"?(?=[\r\n])/i.exec(head)
   head = head.slice(announced?.[0].length)
   const sample = (delimiter: string, ltrim = false): string[][] =>
@@ -142,14 +150,20 @@ async function mayEndInTotal(file: string): Promise<boolean> {
   await using handle = await open(file)
   const { buffer } = await handle.read(Buffer.alloc(1024), 0, 1024, (await handle.stat()).size - 1024)
   const lines = buffer.toString().split(/[\r\n]/)
-  const cells = lines.map((line) => line.split(/[,;\t|"]/)).findLast((row) => row.some(isFilled))
-  return totalLabel(cells ?? []) !== undefined
+  return lines
+    .map((line) => line.split(/[,;\t|"]/))
+    .filter((cells) => cells.some(isFilled))
+    .slice(-totalRowsFromEndMax)
+    .some((cells) => totalLabel([cells.find(isFilled) ?? null]) !== undefined)
 }
 
 function nativeRelation(file: string, { delimiter, layout }: Dialect, limit: number | undefined): string {
   const names = layout.names.map((_, index) => `c${index}`)
-  // The comparison decides almost every row, and is much cheaper than the trim.
-  const hasValue = `CASE WHEN c0 >= '!' THEN true ELSE trim(concat(${names.join(', ')}), ' \t') <> '' END`
+  // A repeated header is left to the tolerant parser. The comparisons decide almost every row, and are much cheaper than the trim.
+  const labels =
+    layout.header?.flatMap((cell, index) => (cell ? [`c${index} = ${quoteText(cell)}`] : [])) ?? []
+  const hasValue = `CASE ${labels.length > 1 ? `WHEN ${labels.slice(0, 2).join(' AND ')} THEN error('repeated header')` : ''}
+    WHEN c0 >= '!' THEN true ELSE trim(concat(${names.join(', ')}), ' \t') <> '' END`
   return `(FROM read_csv(${quoteText(file)}, auto_detect = false, header = false, skip = ${layout.start},
     delim = ${quoteText(delimiter)}, quote = '"', escape = '"', allow_quoted_nulls = false, hive_partitioning = false,
     columns = {${names.map((name) => `${name}: 'VARCHAR'`).join(', ')}})
@@ -165,12 +179,14 @@ async function parsedRelation(
   const { names, unnamed } = dialect.layout
   const required = names.findLastIndex((_, position) => !unnamed.includes(position)) + 1
   const spool = workspace.spool()
-  for await (const { cells, number } of bodyRows(
-    workspace,
-    parseRows(file, dialect, options.encoding),
-    options,
-  )) {
-    if (cells.length >= required && !cells.slice(names.length).some(isFilled)) spool.add(cells)
+  const rows = parseRows(file, dialect, await chooseEncoding(workspace, file, options.encoding))
+  for await (const { cells, number, raw } of bodyRows(workspace, rows, dialect.layout, options)) {
+    if (hasUnclosedQuote(cells, raw, dialect))
+      workspace.reject(
+        `Row ${number} has a quote that is not closed, and so includes the following lines`,
+        raw,
+      )
+    else if (cells.length >= required && !cells.slice(names.length).some(isFilled)) spool.add(cells)
     else
       workspace.reject(
         `Row ${number} has ${cells.length} fields instead of ${names.length}`,
@@ -180,12 +196,23 @@ async function parsedRelation(
   return spool.relation(names.length)
 }
 
+/** The tolerant parser ends such a field at the next stray quote, and keeps the opening one. */
+function hasUnclosedQuote(cells: TextRow, raw: string, { delimiter, isPadded }: Dialect): boolean {
+  if (!cells.some((cell) => cell?.startsWith('"') === true && /[\r\n]/.test(cell))) return false
+  try {
+    parseText(raw, { ...parserOptions(delimiter), ltrim: isPadded, relax_quotes: false })
+    return false
+  } catch {
+    return true
+  }
+}
+
 /** An empty field is null, and a quoted empty field is empty text. */
 async function* parseRows(
   file: string,
   dialect: Dialect,
-  encoding: string | undefined,
-): AsyncGenerator<{ cells: TextRow; number: number }> {
+  encoding: string,
+): AsyncGenerator<{ cells: TextRow; number: number; raw: string }> {
   const options = { ...parserOptions(dialect.delimiter), ltrim: dialect.isPadded }
   const parser = parse({ ...options, raw: true })
   const text = Readable.from(decodeFile(file, encoding)).on('error', (error) => parser.destroy(error))
@@ -204,7 +231,7 @@ async function* parseRows(
               cast: (cell, { quoting }) => (cell === '' && !quoting ? null : cell),
             })
           : []
-      yield { cells: exact ?? record.map((cell) => (cell === '' ? null : cell)), number }
+      yield { cells: exact ?? record.map((cell) => (cell === '' ? null : cell)), number, raw }
     }
   } catch (error) {
     if (!(error instanceof CsvError)) throw error

@@ -1,20 +1,49 @@
 // Detects the encoding of a text file and decodes it.
+import { isAscii } from 'node:buffer'
 import { createReadStream } from 'node:fs'
 import { Fault } from 'troupe'
+import type { Workspace } from '../data/workspace.ts'
 
-/** Distinguishes UTF-8, UTF-16, Windows-1251 and Windows-1252 by the first `byteCount` bytes. */
+/** Distinguishes UTF-8, UTF-16, Windows-1251 and Windows-1252 by the first `byteCount` bytes. Throws `file-invalid`. */
 export async function detectEncoding(file: string, byteCount = Infinity): Promise<string> {
   const decoder = new TextDecoder('utf-8', { fatal: true })
   let isFirst = true
   let last: Buffer = Buffer.alloc(0)
+  let hasUtf8 = false
   for await (const chunk of createReadStream(file, { end: byteCount }) as AsyncIterable<Buffer>) {
     const marked = isFirst ? unicodeEncoding(chunk) : undefined
     if (marked !== undefined) return marked
     isFirst = false
     last = chunk
-    if (!succeeds(() => decoder.decode(chunk, { stream: true }))) return legacyEncoding(chunk)
+    if (!succeeds(() => decoder.decode(chunk, { stream: true }))) return encodingOfInvalid(chunk, hasUtf8)
+    hasUtf8 ||= !isAscii(chunk.subarray(0, -1))
   }
-  return byteCount < Infinity || succeeds(() => decoder.decode()) ? 'utf-8' : legacyEncoding(last)
+  return byteCount < Infinity || succeeds(() => decoder.decode()) ? 'utf-8' : encodingOfInvalid(last, hasUtf8)
+}
+
+/** The given encoding, or the detected one. A code page is only a guess, so it is logged. */
+export async function chooseEncoding(
+  workspace: Workspace,
+  file: string,
+  given: string | undefined,
+): Promise<string> {
+  if (given !== undefined) return given
+  const encoding = await detectEncoding(file)
+  if (encoding.startsWith('windows'))
+    workspace.log(`The file is not UTF-8 and is read as ${encoding}; set encoding if its letters look wrong`)
+  return encoding
+}
+
+/** Reading a partly valid UTF-8 file in a code page would garble its valid letters. */
+function encodingOfInvalid(bytes: Buffer, followsUtf8: boolean): string {
+  const text = bytes.toString()
+  const invalid = text.match(/\uFFFD/g)?.length ?? 0
+  const valid = text.match(/[\u0080-\uFFFC]/g)?.length ?? 0
+  if (!followsUtf8 && valid * 4 < invalid) return legacyEncoding(bytes)
+  const place = /[^\r\n]{0,30}\uFFFD[^\r\n]{0,10}/.exec(text)?.[0] ?? ''
+  throw new Fault('file-invalid', `The file is only partly UTF-8: it has invalid bytes in "${place}"`, {
+    hint: 'Save all of it as UTF-8, or set encoding, such as windows-1250 or shift_jis.',
+  })
 }
 
 /** The text of a file in pieces, without its byte order mark. */

@@ -1,12 +1,13 @@
 // Reads and writes JSON documents and JSON Lines.
 import { writeFile } from 'node:fs/promises'
 import { Fault } from 'troupe'
+import { nameList } from '../data/columns.ts'
 import { exactNumber, isRecord, parseJson, rowDecoder, valueAt } from '../data/json.ts'
 import { messageOf } from '../data/libraries.ts'
 import { RecordWriter } from '../data/records.ts'
-import { decodeFile, readText } from './encoding.ts'
+import { chooseEncoding, decodeFile, readText } from './encoding.ts'
 import { checkDocumentSize, documentBytesMax } from './format.ts'
-import type { Table } from '../data/columns.ts'
+import type { Row, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Format, FormatOptions } from './format.ts'
 
@@ -55,10 +56,38 @@ export function recordsIn(document: unknown, path: string | undefined): unknown[
       hint: 'Set records to the path of the list, such as data.items.',
     })
   }
-  if (!isRecord(document)) return Array.isArray(document) ? document : [document]
+  const list = isRecord(document) ? document[listName(document) ?? ''] : document
+  return Array.isArray(list) ? list : [document]
+}
+
+function listName(document: Row): string | undefined {
   const keys = Object.keys(document)
   const names = keys.length === 1 ? keys : ['data', 'items', 'results', 'records', 'rows', 'value']
-  return names.map((name) => document[name]).find((value) => Array.isArray(value)) ?? [document]
+  return names.find((name) => Array.isArray(document[name]))
+}
+
+/** The paths of the lists of objects in the first three levels of a document. */
+function listPaths(value: unknown, path: readonly string[] = []): string[] {
+  if (Array.isArray(value)) return isRecord(value[0]) ? [path.join('.')] : []
+  if (!isRecord(value) || path.length === 3) return []
+  return Object.entries(value).flatMap(([key, item]) => listPaths(item, [...path, key]))
+}
+
+/** Logs a choice of rows that leaves out part of the document, or that is probably not what the user wants. */
+export function reportRecordsChoice(workspace: Workspace, document: unknown): void {
+  if (!isRecord(document)) return
+  const name = listName(document)
+  if (name === undefined) {
+    const [path] = listPaths(document)
+    if (path !== undefined)
+      workspace.log(`The document is read as one row; set records to "${path}" to read that list instead`)
+    return
+  }
+  const others = Object.keys(document).filter((key) => key !== name)
+  if (others.length > 0)
+    workspace.log(
+      `Reading the list "${name}" and ignoring ${nameList(others)}; set records to choose the list`,
+    )
 }
 
 /** The content decides between a document and lines, because the two extensions are often confused. */
@@ -68,18 +97,19 @@ async function readRecords(
   options: FormatOptions,
   expectsLines: boolean,
 ): Promise<Table> {
+  const encoding = await chooseEncoding(workspace, file, options.encoding)
   const head = []
-  for await (const line of linesOf(file, options.encoding)) {
+  for await (const line of linesOf(file, encoding)) {
     if (line.trim() !== '' && head.push(line.trim()) === 2) break
   }
   const [first = '', second] = head
   const hasLines = expectsLines
-    ? !/^\[|^\{$/.test(first)
+    ? !/^\[|^\{$/.test(first) || (first.endsWith(']') && second?.startsWith('[') === true)
     : /^\{.*\}$/s.test(first) && second?.startsWith('{') === true
   const writer = new RecordWriter(workspace)
   if (hasLines) {
     let number = 0
-    for await (const line of linesOf(file, options.encoding)) {
+    for await (const line of linesOf(file, encoding)) {
       workspace.signal.throwIfAborted()
       number++
       if (line.trim() !== '') writer.addJson(line, `Line ${number}`)
@@ -87,7 +117,8 @@ async function readRecords(
     }
   } else {
     await checkDocumentSize(file)
-    const document = parseDocument(await readText(file, options.encoding))
+    const document = parseDocument(await readText(file, encoding))
+    if (options.records === undefined) reportRecordsChoice(workspace, document)
     for (const record of recordsIn(document, options.records).slice(0, options.limit)) writer.add(record)
   }
   return writer.finish(options)
@@ -103,7 +134,7 @@ function parseDocument(text: string): unknown {
   }
 }
 
-async function* linesOf(file: string, encoding: string | undefined): AsyncGenerator<string> {
+async function* linesOf(file: string, encoding: string): AsyncGenerator<string> {
   let rest = ''
   for await (const text of decodeFile(file, encoding)) {
     const lines = text.split(/\r\n?|\n/)

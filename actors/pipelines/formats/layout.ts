@@ -10,6 +10,8 @@ export interface Layout {
   /** The index of the first data row. */
   readonly start: number
   readonly names: readonly string[]
+  /** The cells of the header as they were read. */
+  readonly header?: Readonly<TextRow>
   /** The positions of columns without a name. */
   readonly unnamed: readonly number[]
 }
@@ -42,11 +44,24 @@ export function findLayout(workspace: Workspace, sample: readonly TextRow[], opt
   if (options.header === undefined && header.some(isValue)) {
     workspace.log('The header contains numbers or dates; set header to false if the file has none')
   }
+  const hasUnits = isUnitsRow(sample[index + 1] ?? [], sample[index + 2] ?? [])
+  if (hasUnits) workspace.log(`Row ${index + 2} has the units of the columns and is skipped`)
   return {
-    start: index + 1,
+    start: index + (hasUnits ? 2 : 1),
+    header,
     names: uniqueNames(header.map((cell) => cell?.trim().normalize() ?? null)),
     unnamed: header.flatMap((cell, position) => (isFilled(cell) ? [] : [position])),
   }
+}
+
+/** A row of nothing but signs or bracketed words, each above a number or date. */
+function isUnitsRow(row: TextRow, next: TextRow): boolean {
+  const isUnit = (cell: string, position: number): boolean =>
+    /^([\p{Sc}%-]|[[(][^\d\])]{1,12}[\])])$/u.test(cell.trim()) && isValue(next[position] ?? null)
+  return (
+    row.some((cell) => isFilled(cell) && cell !== '-') &&
+    row.every((cell, position) => !isFilled(cell) || isUnit(cell ?? '', position))
+  )
 }
 
 const extent = (row: TextRow): number => row.findLastIndex(isFilled) + 1
@@ -69,32 +84,67 @@ function headerIndex(sample: readonly TextRow[]): number {
   return isData && (filled[wide - 1] ?? 0) > 1 ? wide - 1 : wide
 }
 
+/** Last rows of a CSV file or sheet that are searched for a total, which notes may follow. */
+export const totalRowsFromEndMax = 5
+
+const totalWord =
+  /^((grand |sub-?)?totals?|(gesamt|zwischen)?summe|gesamt|итого?|всего|общий итог)(:?$|[ :])/i
+
+/** A longer label, such as "Total sales", counts only if all other cells are numbers or dates. */
 export function totalLabel(cells: Readonly<TextRow>): string | undefined {
-  return /^((grand )?totals?|summe|gesamt|итого|всего):?$/i.exec(cells.find(isFilled)?.trim() ?? '')?.[0]
+  const label = cells.find(isFilled)?.trim() ?? ''
+  const word = totalWord.exec(label)?.[0]
+  if (word === undefined) return undefined
+  return word === label || cells.filter(isFilled).slice(1).every(isValue) ? label : undefined
 }
 
-/** Drops blank rows and the footer. Throws `value-ambiguous` if the last row looks like a total. */
+function isHeader(cells: TextRow, { header = [] }: Layout): boolean {
+  const matches = (cell: string | null, position: number): boolean =>
+    (cell ?? '').trim() === (cells[position] ?? '').trim()
+  return header.every(matches) && header.filter(isFilled).length > 1
+}
+
+/** Drops blank rows, repeated headers and the footer. Throws `value-ambiguous` if the table seems to end in a total. */
 export async function* bodyRows<T extends { cells: TextRow }>(
   workspace: Workspace,
   rows: AsyncIterable<T> | Iterable<T>,
+  layout: Layout,
   options: FormatOptions,
 ): AsyncGenerator<T> {
   const held: T[] = []
-  let last: T | undefined
+  let total: { label: string; count: number } | undefined
+  let subtotal: string | undefined
   let count = 0
+  let headers = 0
   for await (const row of rows) {
     workspace.signal.throwIfAborted()
     if (!row.cells.some(isFilled)) continue
+    if (isHeader(row.cells, layout)) {
+      if (headers++ === 0) workspace.log('The header is repeated among the rows, where it is skipped')
+      continue
+    }
     held.push(row)
-    last = held.length > (options.footerRows ?? 0) ? held.shift() : undefined
-    if (last === undefined) continue
-    yield last
+    const next = held.length > (options.footerRows ?? 0) ? held.shift() : undefined
+    if (next === undefined) continue
+    const label = totalLabel(next.cells)
+    if (label !== undefined) total ??= { label, count }
+    else if (
+      total !== undefined &&
+      (next.cells.filter(isFilled).length > 1 || count - total.count >= totalRowsFromEndMax)
+    ) {
+      if (subtotal === undefined)
+        workspace.log(
+          `A row that starts with "${total.label}" is read as data; filter it out if it is a subtotal`,
+        )
+      subtotal = total.label
+      total = undefined
+    }
+    yield next
     if (++count >= (options.limit ?? Infinity)) return
   }
-  const label = totalLabel(last?.cells ?? [])
-  if (options.footerRows === undefined && label !== undefined) {
-    throw new Fault('value-ambiguous', `The last row starts with "${label}" and may be a total`, {
-      hint: 'Set footerRows (--footer-rows) to 1 to skip it, or to 0 to keep it.',
+  if (options.footerRows === undefined && total !== undefined) {
+    throw new Fault('value-ambiguous', `A row at the end starts with "${total.label}" and may be a total`, {
+      hint: `Set footerRows (--footer-rows) to ${count - total.count} to skip it, or to 0 to keep it.`,
     })
   }
 }

@@ -5,6 +5,7 @@ import { loadLibrary, messageOf } from '../data/libraries.ts'
 import { typeColumns } from '../data/typing.ts'
 import { checkDocumentSize } from './format.ts'
 import { bodyRows, dropEmptyColumns, findLayout } from './layout.ts'
+import { prepareWorkbook } from './xlsx-archive.ts'
 import type { Cell } from 'write-excel-file/node'
 import type { Workspace } from '../data/workspace.ts'
 import type { Format } from './format.ts'
@@ -21,7 +22,7 @@ export const xlsx: Format = {
     const sample = rows.slice(0, 100 + (options.skipRows ?? 0)).map(({ cells }) => cells)
     const layout = findLayout(workspace, sample, options)
     const spool = workspace.spool()
-    const body = await Array.fromAsync(bodyRows(workspace, rows.slice(layout.start), options))
+    const body = await Array.fromAsync(bodyRows(workspace, rows.slice(layout.start), layout, options))
     const isNumeric = layout.names.map((_, position) =>
       body.every(({ values }) => isNumber(values[position]) || (values[position] ?? null) === null),
     )
@@ -40,7 +41,7 @@ export const xlsx: Format = {
       name,
       families: isNumeric[position] === true ? (['number'] as const) : undefined,
     }))
-    return typeColumns(workspace, relation, plans, options)
+    return typeColumns(workspace, relation, plans, { ...options, usualDecimal: false })
   },
 
   async write(workspace, table, { sheet = 'Sheet1' }) {
@@ -76,9 +77,10 @@ async function readSheet(
 ): Promise<SheetCell[][]> {
   await checkDocumentSize(file)
   const library = await loadLibrary('read-excel-file', () => import('read-excel-file/node'))
-  const sheets = await library
-    .default(file, { trim: false, parseNumber: (digits) => ({ digits }) })
+  const sheets = await prepareWorkbook(workspace, file)
+    .then((bytes) => library.default(bytes, { trim: false, parseNumber: (digits) => ({ digits }) }))
     .catch((error: unknown) => {
+      if (Fault.is(error)) throw error
       throw new Fault('file-invalid', `The file cannot be read as XLSX: ${messageOf(error)}`, {
         hint: 'Save it as an Excel workbook (.xlsx) without a password.',
       })

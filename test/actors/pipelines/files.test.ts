@@ -1,5 +1,6 @@
 // Files as people save them.
 import { readFileSync } from 'node:fs'
+import { strFromU8, strToU8, unzipSync, zipSync } from 'fflate'
 import writeWorkbook from 'write-excel-file/node'
 import { expect, test } from 'vitest'
 import { project } from './fixtures.ts'
@@ -20,6 +21,10 @@ test.each(
     'Windows-1252': Buffer.from(clean, 'latin1'),
     'title and empty rows': `Sales, by city\nExported:,2024-03-01,,\n\n${clean.replaceAll('\n', '\n,,,\n  \n')}`,
     'a sep line and trailing separators': `sep=|\n${clean.replaceAll(',', '|').replaceAll('\n', '|\n')}`,
+    'a repeated header': clean.replace('\n10115', '\nzip,city,amount,day\n10115'),
+    'a row of units': clean.replace('\n', '\n,,[EUR],\n'),
+    'short years and exponents':
+      'zip;city;amount;day\n01067;Köln;1,2345E+03;31.01.24\n10115;Berlin;-2;01.02.24',
     'German conventions': 'zip;city;amount;day\n01067;Köln;1.234,50;31.01.2024\n10115;Berlin;-2;01.02.2024',
     'US conventions':
       'zip, city, amount, day\n01067, Köln, "1,234.50", 1/31/2024\n10115, Berlin, (2), 2/1/2024',
@@ -36,7 +41,9 @@ test('reads Windows-1251, and a single column of decimal commas', async () => {
 test.each([
   ['id,x\n1,01/02/2024', { dateOrder: 'day-first' }, '2024-02-01'],
   ['id;x\n1;1.234', { decimal: ',' }, 1234],
+  ['id\tx\n1\t1.234', { decimal: ',' }, 1234],
   ['id,x\n1,5\nTotal,5', { footerRows: 1 }, 5],
+  ['id,x\n1,5\nИтого по отчёту,5\n\nExported today,', { footerRows: 2 }, 5],
 ])('asks about %j instead of guessing', async (content, option, x) => {
   await expect(read(content)).rejects.toMatchObject({
     code: 'value-ambiguous',
@@ -66,6 +73,29 @@ test('keeps codes as text, and reports amounts that stay text', async () => {
   expect(logs).toEqual([expect.stringContaining('"price" is read as text')])
 })
 
+test.each([
+  ['a.csv', 'id,x\n1,1.250', 'set decimal'],
+  ['a.csv', 'id,x\n1,13/02/65', 'two-digit years'],
+  ['a.csv', 'id,x\n1,13/02/2024\n2,02/13/2024', 'such as "02/13/2024"'],
+  ['a.csv', 'id,x\na,1\nSubtotal,1\nb,2', '"Subtotal" is read as data'],
+  ['a.csv', Buffer.from('id,x\n1,Köln', 'latin1'), 'read as windows-1252'],
+  ['a.json', '{"data":{"orders":[{"a":1}]}}', 'set records to "data.orders"'],
+  ['a.json', '{"id":1,"items":[{"a":1}]}', 'ignoring "id"'],
+])('logs its assumption about %s with %j', async (path, content, message) => {
+  expect((await read(content, {}, path)).logs).toEqual([expect.stringContaining(message)])
+})
+
+test('skips a repeated header in a large file', async () => {
+  const part = `a,b\n${`x,${'y'.repeat(300)}\n`.repeat(500)}`
+  expect((await read(part + part)).rows).toHaveLength(1000)
+})
+
+test('rejects the lines that an unclosed quote takes in', async () => {
+  const { rows, rejected } = await read('id,t\n1,"open\n2,x\n3,"y"\n4,"""a""\nb"\n')
+  expect(rows).toEqual([{ id: 4, t: '"a"\nb' }])
+  expect(rejected).toEqual([{ reason: expect.stringContaining('not closed'), row: '1,"open\n2,x\n3,"y"\n' }])
+})
+
 test('rejects rows of the wrong width or type, with reasons', async () => {
   const { rows, rejected } = await read('id,n\n1,N/A\n2,2,2\n3,1.5\n4,many\n5,007\n', {
     types: { n: 'INTEGER' },
@@ -85,6 +115,8 @@ test.each([
   ['a.csv', '', 'no header'],
   ['a.csv', 'a,b\n1,"open', 'Quote Not Closed'],
   ['a.csv', 'PK\u0003\u0004', 'not text'],
+  ['a.csv', '<!DOCTYPE html>\n<p>Sign in</p>', 'HTML'],
+  ['a.csv', Buffer.concat([Buffer.from('a\ncafé\n'), Buffer.from('café\n', 'latin1')]), 'only partly UTF-8'],
   ['a.json', '[{"a": 1},]', 'not valid JSON'],
   ['a.xlsx', 'a,b', 'cannot be read as XLSX'],
   ['a.parquet', 'a,b', 'cannot be read as Parquet'],
@@ -121,6 +153,23 @@ test('reads workbook columns that mix numbers and text', async () => {
     { a: 1.234, b: '1.2340' },
     { a: -1000.5, b: '5,5' },
   ])
+})
+
+test('shows the errors of a workbook, and reports formulas without a result', async () => {
+  const parts = unzipSync(
+    await writeWorkbook([
+      ['a', 'b'],
+      [101, { type: 'Formula', value: '1+1' }],
+      [2, 2],
+    ]).toBuffer(),
+  )
+  const sheet = 'xl/worksheets/sheet1.xml'
+  parts[sheet] = strToU8(
+    strFromU8(parts[sheet]!).replace(/<c r="A2"[^>]*><v>101/, '<c r="A2" t="e"><v>#DIV/0!'),
+  )
+  const { rows, logs } = await read(zipSync(parts), {}, 'a.xlsx')
+  expect(rows[0]).toEqual({ a: '#DIV/0!', b: null })
+  expect(logs[0]).toContain('1 formulas in the workbook have no stored result')
 })
 
 test('never writes text as a formula', async () => {
