@@ -125,6 +125,17 @@ export function connectorContract(
   }
 
   if (kind === 'table') {
+    behaviour(
+      'refuses to drop leading zeros, and keeps the old rows',
+      'zips',
+      async ({ read, write, source }) => {
+        const sink = { ...source, mode: 'replace' }
+        await write(sink, [{ zip: 10115 }])
+        await expect(write(sink, [{ zip: '01067' }])).rejects.toMatchObject({ code: 'value-invalid' })
+        expect((await read(source)).rows).toEqual([{ zip: 10115 }])
+      },
+    )
+
     behaviour('upserts, adds columns and replaces', 'odd "table"; --', async ({ read, write, source }) => {
       const upsert = { ...source, mode: 'upsert', key: ['id'] }
       await write(upsert, numbered(1, 2))

@@ -2,14 +2,24 @@
 import { hash, randomUUID } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { Fault } from 'troupe'
-import { changeColumn, hasChanges, instantType, isInteger, scaleOf, scan } from '../data/columns.ts'
+import {
+  changeColumn,
+  familyOf,
+  hasChanges,
+  instantType,
+  isInteger,
+  quoteName,
+  scaleOf,
+  scan,
+} from '../data/columns.ts'
 import { loadLibrary } from '../data/libraries.ts'
 import { typeColumns } from '../data/typing.ts'
-import { planLoad } from './load-plan.ts'
+import { checkValuesFit, isCode, planLoad } from './load-plan.ts'
 import type { ClickHouseClient } from '@clickhouse/client'
 import type { Column, Table, TextRow } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
 import type { Driver, WriteContext } from './connector.ts'
-import type { SinkOptions } from './load-plan.ts'
+import type { LoadPlan, SinkOptions } from './load-plan.ts'
 
 interface ClickHouseOptions extends SinkOptions {
   readonly url: string
@@ -115,7 +125,7 @@ export const clickhouse: Driver<ClickHouseOptions> = {
     await using session = await Session.open(options, workspace.signal)
     const isModern = parseInt(await session.value('SELECT version()'), 10) >= 23
     const target = identifier(options.table)
-    await createColumns(session, target, rows.columns, key, isModern)
+    await createColumns(workspace, session, target, { rows, key }, isModern)
     if (!clears) {
       await insert(session, target, rows, context, isModern)
       return
@@ -190,12 +200,13 @@ function clickHouseType(type: string, isModern: boolean): string {
 }
 
 async function createColumns(
+  workspace: Workspace,
   session: Session,
   target: string,
-  columns: readonly Column[],
-  key: readonly string[],
+  { rows: table, key }: Pick<LoadPlan, 'rows' | 'key'>,
   isModern: boolean,
 ): Promise<void> {
+  const { columns } = table
   function declare({ name, type }: Column): string {
     const mapped = clickHouseType(type, isModern)
     return `${identifier(name)} ${key.includes(name) ? mapped : `Nullable(${mapped})`}`
@@ -216,20 +227,22 @@ async function createColumns(
   const existing = await session.describe(target)
   for (const column of columns) {
     const found = existing.find(({ name }) => name === column.name)
-    if (found === undefined) await session.run(`ALTER TABLE ${target} ADD COLUMN ${declare(column)}`)
-    else if (
-      engineType(found.type).startsWith('DECIMAL') &&
-      scaleOf(engineType(found.type)) < scaleOf(column.type)
-    ) {
-      throw new Fault(
-        'value-invalid',
-        `The ${found.type} column "${column.name}" would round ${column.type} values`,
-        {
-          hint: 'Widen the column, or cast the value in SQL.',
-        },
+    if (found === undefined)
+      await session.run(
+        `ALTER TABLE ${target} ADD COLUMN ${isModern ? 'IF NOT EXISTS' : ''} ${declare(column)}`,
       )
-    }
+    else await checkValuesFit(workspace, table, column, found.type, changedBy(found.type, column))
   }
+}
+
+/** A condition for the values that ClickHouse would round or shorten without an error. */
+function changedBy(targetType: string, { name, type }: Column): string | undefined {
+  const value = quoteName(name)
+  const target = engineType(targetType)
+  if (type === 'VARCHAR' && familyOf(target) === 'number') return isCode(name)
+  if (target.startsWith('DECIMAL') && scaleOf(target) < scaleOf(type))
+    return `round(${value}, ${scaleOf(target)}) <> ${value}`
+  return target === 'DATE' && type.startsWith('TIMESTAMP') ? `${value} <> ${value}::DATE` : undefined
 }
 
 async function insert(

@@ -1,7 +1,15 @@
 // What a database sink has to do for a table: clear the target, delete keys, and insert or update rows.
 import { Fault } from 'troupe'
-import { changeColumn, hasChanges, nameList, quoteName, requireColumn, scan } from '../data/columns.ts'
-import type { Table } from '../data/columns.ts'
+import {
+  changeColumn,
+  hasChanges,
+  nameList,
+  quoteName,
+  requireColumn,
+  scan,
+  toText,
+} from '../data/columns.ts'
+import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 
 export interface SinkOptions {
@@ -55,6 +63,31 @@ export async function planLoad(
     deletes: await workspace.table(`SELECT ${nameList(key)} ${from} WHERE ${change} = 'delete'`),
     rows: await workspace.table(`SELECT ${nameList(columns)} ${from} WHERE ${change} = 'upsert'`),
   }
+}
+
+/** A condition for text that a numeric column would store without its leading zeros or plus sign. */
+export function isCode(name: string): string {
+  return `regexp_matches(${quoteName(name)}, '^(\\+|0\\d)')`
+}
+
+/** Throws `value-invalid` if a value meets `changes`, the condition under which the target would alter it. */
+export async function checkValuesFit(
+  workspace: Workspace,
+  table: Table,
+  column: Column,
+  targetType: string,
+  changes: string | undefined,
+): Promise<void> {
+  if (changes === undefined) return
+  const value = await workspace.value(`SELECT ${toText(column)} FROM ${scan(table)} WHERE ${changes} LIMIT 1`)
+  if (value === null) return
+  throw new Fault(
+    'value-invalid',
+    `The ${targetType} column ${quoteName(column.name)} cannot store ${value} unchanged`,
+    {
+      hint: 'Change the type of the column, or cast the value in SQL.',
+    },
+  )
 }
 
 /** The clause that makes an insert an upsert, in SQLite and PostgreSQL. */

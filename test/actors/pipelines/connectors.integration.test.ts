@@ -1,6 +1,7 @@
 // The connector contract, and what is particular to each connector, against real files and servers.
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
+import kafkajs from 'kafkajs'
 import { describeSource } from 'troupe/pipelines'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Workspace } from '../../../actors/pipelines/data/workspace.ts'
@@ -18,14 +19,6 @@ describe.each(['csv', 'json', 'jsonl.gz', 'parquet', 'xlsx'])('%s', (extension) 
 
 describe('sqlite', () => {
   connectorContract({ kind: 'table', endpoint: (table) => ({ path: project().path('data.sqlite'), table }) })
-
-  test('refuses a value that the column would change, and keeps the old rows', async () => {
-    const { write, sql } = project()
-    const sink = { path: 'a.db', table: 't', mode: 'replace' }
-    await write(sink, [{ zip: 10115 }])
-    await expect(write(sink, [{ zip: '01067' }])).rejects.toMatchObject({ code: 'value-invalid' })
-    expect(sql('a.db', 'SELECT * FROM t')).toEqual([{ zip: 10115 }])
-  })
 })
 
 describe('http', () => {
@@ -164,6 +157,20 @@ describe('postgres', () => {
     ])
   })
 
+  serverTest('refuses values that an existing column would change', async (connection, { query }) => {
+    await query('CREATE TABLE narrow (price numeric(9,2), code numeric, day date, at timestamp(0))')
+    const write = (row: object) => project().write({ ...connection, table: 'narrow', mode: 'append' }, [row])
+    for (const row of [
+      { price: 1.005 },
+      { code: '007' },
+      { day: '2024-01-31 10:15:00' },
+      { at: '2024-01-31 10:15:00.5' },
+    ])
+      await expect(write(row), JSON.stringify(row)).rejects.toMatchObject({ code: 'value-invalid' })
+    await write({ price: 1.5, code: '7', day: '2024-01-31 00:00:00', at: '2024-01-31 10:15:00' })
+    expect(await query('SELECT price, code FROM narrow')).toEqual([{ price: '1.50', code: '7' }])
+  })
+
   serverTest('does not let a source query write', async (connection, { query }) => {
     await query('CREATE SEQUENCE counter')
     await expect(project().read({ ...connection, query: `SELECT nextval('counter')` })).rejects.toThrow(
@@ -216,4 +223,22 @@ describe('s3', () => {
 
 describe('redis', () => void withServer('redis', 'stream', (stream) => ({ stream })))
 describe('mqtt', () => void withServer('mqtt', 'stream', (topic) => ({ topic }), true))
-describe('kafka', () => void withServer('kafka', 'stream', (topic) => ({ topic }), true))
+describe('kafka', () => {
+  const serverTest = withServer('kafka', 'stream', (topic) => ({ topic }), true)
+
+  serverTest('reads gzip and zstd batches', async (connection) => {
+    const { read, write } = project()
+    const source = { ...connection, topic: 'compressed' }
+    await write(source, [{ id: 0 }])
+    const producer = new kafkajs.Kafka({ ...connection, logLevel: kafkajs.logLevel.NOTHING }).producer()
+    await producer.connect()
+    for (const compression of [kafkajs.CompressionTypes.GZIP, kafkajs.CompressionTypes.ZSTD])
+      await producer.send({
+        topic: 'compressed',
+        compression,
+        messages: [{ value: `{"id":${compression}}` }],
+      })
+    await producer.disconnect()
+    expect(new Set((await read(source)).rows.map(({ id }) => id))).toEqual(new Set([0, 1, 4]))
+  })
+})

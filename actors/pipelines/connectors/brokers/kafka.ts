@@ -1,8 +1,11 @@
 // Kafka topics with JSON values. The offsets of a source are stored with the pipeline, not in the broker.
 import { randomUUID } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
+import { promisify } from 'node:util'
+import { zstdCompress, zstdDecompress } from 'node:zlib'
 import { requireColumn } from '../../data/columns.ts'
 import { exactNumber, rowDecoder } from '../../data/json.ts'
-import { loadLibrary } from '../../data/libraries.ts'
+import { loadLibrary, messageOf } from '../../data/libraries.ts'
 import { RecordWriter } from '../../data/records.ts'
 import { abortable, brokerRowsDefault } from './broker.ts'
 import type { Consumer, Kafka, SASLOptions } from 'kafkajs'
@@ -24,6 +27,11 @@ type Offsets = Record<string, number>
 
 // Below the broker's default limit of 1 MiB for a batch.
 const requestBytes = 512 * 1024
+
+const zstdCodec = {
+  compress: ({ buffer }: { buffer: Buffer }) => promisify(zstdCompress)(buffer),
+  decompress: (buffer: Buffer) => promisify(zstdDecompress)(buffer),
+}
 
 export const kafka: Driver<KafkaOptions> = {
   async read(options, { workspace, taskId, position, limit, typing }) {
@@ -120,6 +128,7 @@ async function createClient({
   password,
 }: KafkaOptions): Promise<Kafka> {
   const { default: library } = await loadLibrary('kafkajs', () => import('kafkajs'))
+  library.CompressionCodecs[library.CompressionTypes.ZSTD] = () => zstdCodec
   return new library.Kafka({
     clientId: 'troupe',
     brokers,
@@ -159,7 +168,20 @@ async function unreadPartitions(
   }
 }
 
-async function consume(
+/** The library does not wait for a group coordinator that is starting or moving, so the consumer is started again. */
+async function consume(...request: Parameters<typeof consumeOnce>): Promise<void> {
+  const [, , , signal] = request
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await consumeOnce(...request)
+    } catch (error) {
+      if (attempt === 30 || !/coordinator/i.test(messageOf(error))) throw error
+    }
+    await setTimeout(Math.min(200 * attempt, 2000), undefined, { signal })
+  }
+}
+
+async function consumeOnce(
   client: Kafka,
   topic: string,
   groupId: string,

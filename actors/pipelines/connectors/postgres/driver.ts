@@ -2,14 +2,22 @@
 import { createReadStream } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
-import { Fault } from 'troupe'
-import { familyOf, isInteger, nameList, quoteName, quoteText, scan, toText } from '../../data/columns.ts'
+import {
+  familyOf,
+  isInteger,
+  nameList,
+  quoteName,
+  quoteText,
+  scaleOf,
+  scan,
+  toText,
+} from '../../data/columns.ts'
 import { loadLibrary } from '../../data/libraries.ts'
 import { typeColumns } from '../../data/typing.ts'
-import { conflictClause, loadsTable, planLoad } from '../load-plan.ts'
+import { checkValuesFit, conflictClause, isCode, loadsTable, planLoad } from '../load-plan.ts'
 import { connect, copyOut, planOf, plansOf, tableName } from './session.ts'
 import type { Client } from 'pg'
-import type { Table } from '../../data/columns.ts'
+import type { Column, Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { Driver, TableSchema } from '../connector.ts'
 import type { LoadPlan, SinkOptions } from '../load-plan.ts'
@@ -53,7 +61,7 @@ export const postgres: Driver<PostgresOptions & SinkOptions & { readonly query?:
       workspace.log('An earlier attempt has already written these rows')
       return
     }
-    await createColumns(client, target, plan)
+    await createColumns(workspace, client, target, plan)
     async function stage(name: string, rows: Table): Promise<void> {
       await client.query(
         `CREATE TEMP TABLE ${name} ON COMMIT DROP AS SELECT ${nameList(rows.columns)} FROM ${target} LIMIT 0`,
@@ -116,14 +124,19 @@ export async function tablesOf(client: Client, schema = 'public', only?: string)
 
 async function columnTypes(client: Client, table: string): Promise<Map<string, string>> {
   const { rows } = await client.query<{ name: string; type: string }>(
-    `SELECT attname AS name, format_type(atttypid, NULL) AS type FROM pg_attribute
+    `SELECT attname AS name, format_type(atttypid, atttypmod) AS type FROM pg_attribute
      WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped`,
     [table],
   )
   return new Map(rows.map(({ name, type }) => [name, type]))
 }
 
-async function createColumns(client: Client, target: string, { rows, key }: LoadPlan): Promise<void> {
+async function createColumns(
+  workspace: Workspace,
+  client: Client,
+  target: string,
+  { rows, key }: LoadPlan,
+): Promise<void> {
   const existing = await columnTypes(client, target)
   const added = []
   for (const { name, type } of rows.columns) {
@@ -132,15 +145,8 @@ async function createColumns(client: Client, target: string, { rows, key }: Load
       new TextDecoder().decode(Buffer.from(name).subarray(0, 63), { stream: true }),
     )
     if (targetType === undefined) added.push(`${quoteName(name)} ${postgresType(type)}`)
-    else if (type === 'VARCHAR' && rows.rows > 0 && /^(bigint|integer|smallint)$/.test(targetType)) {
-      throw new Fault(
-        'value-invalid',
-        `The ${targetType} column ${quoteName(name)} cannot store text unchanged`,
-        {
-          hint: 'Change the column to text, which keeps leading zeros, or cast the value in SQL.',
-        },
-      )
-    }
+    else
+      await checkValuesFit(workspace, rows, { name, type }, targetType, changedBy(targetType, { name, type }))
   }
   if (existing.size > 0) {
     for (const column of added) await client.query(`ALTER TABLE ${target} ADD COLUMN ${column}`)
@@ -148,6 +154,19 @@ async function createColumns(client: Client, target: string, { rows, key }: Load
   }
   if (key.length > 0) added.push(`PRIMARY KEY (${nameList(key)})`)
   await client.query(`CREATE TABLE ${target} (${added.join(', ')})`)
+}
+
+/** A condition for the values that PostgreSQL would round or shorten without an error. */
+function changedBy(targetType: string, { name, type }: Column): string | undefined {
+  const value = quoteName(name)
+  if (type === 'VARCHAR' && /^(bigint|integer|smallint|numeric|real|double)/.test(targetType))
+    return isCode(name)
+  const scale = Number(/^numeric\(\d+,(\d+)\)$/.exec(targetType)?.[1] ?? Infinity)
+  if (scale < scaleOf(type)) return `round(${value}, ${scale}) <> ${value}`
+  if (!type.startsWith('TIMESTAMP')) return undefined
+  if (targetType === 'date') return `${value} <> ${value}::DATE`
+  const digits = /^timestamp\(([0-5])\)/.exec(targetType)?.[1]
+  return digits && `microsecond(${value}) % ${10 ** (6 - Number(digits))} <> 0`
 }
 
 function postgresType(type: string): string {
