@@ -1,7 +1,7 @@
 // Finds personal data in text. Every pattern has bounded repetition, so the time is linear in the text.
 import { createRequire } from 'node:module'
 import { isCard, isIban, isInn, isSnils } from './checksums.ts'
-import { findNames } from './names.ts'
+import { findNames, isNameField } from './names.ts'
 import type * as PhoneLibrary from 'libphonenumber-js'
 import type { Span } from './names.ts'
 
@@ -29,21 +29,36 @@ const iban =
 const card = /(?<![\p{L}\d+]|\d\.)(?:\d{13,19}|\d{4}(?:[ .-]\d{3,6}){2,4})(?![\p{L}\d])/gu
 const snils = /(?<![\w+]|\d[.-])\d{3}[ -]?\d{3}[ -]?\d{3}[ -]?\d\d(?!\w|[.-]\d)/g
 const inn = /(?<![\w+]|\w[.-])\d{10}(?:\d\d)?(?!\w|[.-]\d)/g
-const phone = /(?<![\p{L}\d+]|\d[./:-]|\p{L}-)\+?\(?\d(?:[ .-]?[()]?[ -]?\d){6,16}(?![\p{L}\d])/gu
-const nationalPhone =
-  /^((1[ .-]?)?(\([2-9]\d\d\) ?|[2-9]\d\d[ .-])\d{3}[ .-]\d{4}|[78][ -]?\(?[3489]\d\d\)?[ -]\d{3}[ -]?\d\d[ -]?\d\d|[78]\(\d{3,4}\)[\d -]{6,10}|[78]9\d{9}|0[1237]\d{1,3} \d{3,4} ?\d{3,4})$/
+const phone =
+  /(?<![\p{L}\d+]|\d[./:-]|\p{L}-)\+?\(?\d(?:[ .-]?[()]?[ -]?\d){6,16}(?:x\d{1,5})?(?![\p{L}\d])/gu
+const nationalPhones = [
+  // North America
+  /^(1[ .-]?)?(\([2-9]\d\d\) ?|[2-9]\d\d[ .-])\d{3}[ .-]\d{4}$/,
+  // Russia and Kazakhstan
+  /^[78][ -]?\(?[2-9]\d\d\)?[ -]\d{3}(-?\d\d-?\d\d| ?\d\d ?\d\d)$/,
+  /^([78] ?)?\([3489]\d{2,4}\) ?\d{1,3}[ -]?\d\d[ -]?\d\d$/,
+  /^([78]9\d{9}|[78][ -]9\d\d[ -]?\d{7}|9\d\d[ -]\d{3}[ -]\d\d[ -]\d\d)$/,
+  // United Kingdom
+  /^((0[1237]\d{1,3} |\(0[1237]\d{1,3}\) ?)\d{3,4} ?\d{3,4}|07\d{9})$/,
+]
 const phoneCue =
-  /(phone|(?<!\p{L})(tel|fax|mobile|cell|call|тел|телефон\p{L}*|моб|факс)(?!\p{L})|звони)\D*$/iu
+  /(phone|(?<!\p{L})(tel|fax|mobile|cell|call|whatsapp|reach me|text me|my number|тел|телефон\p{L}*|моб|мобильный|сотовый|факс|для связи)(?!\p{L})|звони)\D*$/iu
 
 let phoneLibrary: typeof PhoneLibrary | undefined
 
-function isPhone(value: string, before: string): boolean {
-  if (value.startsWith('+')) {
+function isPhone(written: string, before: string): boolean {
+  const value = written.replace(/x\d+$/, '')
+  // Without separators, a number that starts with 00 is more likely a padded code.
+  const international = /\d $/.test(before) ? value : value.replace(/^00(?=\d{1,3}[ .-]\d)/, '+')
+  if (international.startsWith('+')) {
     phoneLibrary ??= createRequire(import.meta.url)('libphonenumber-js') as typeof PhoneLibrary
-    if (phoneLibrary.isPossiblePhoneNumber(value)) return true
+    if (phoneLibrary.isPossiblePhoneNumber(international)) return true
   }
   if (/^(\d{4}-\d\d-\d\d|\d\d\.\d\d\.\d{4})\b/.test(value)) return false
-  return nationalPhone.test(value) || (phoneCue.test(before) && /^\d{7,15}$/.test(compact(value)))
+  return (
+    nationalPhones.some((layout) => layout.test(value)) ||
+    (phoneCue.test(before) && /^\d{7,15}$/.test(compact(value)))
+  )
 }
 
 const finders: Readonly<Record<PiiType, (text: string) => Span[]>> = {
@@ -55,7 +70,8 @@ const finders: Readonly<Record<PiiType, (text: string) => Span[]>> = {
     find(
       text,
       snils,
-      (value, before) => isSnils(compact(value)) && (value.length > 12 || /снилс|snils/i.test(before)),
+      (value, before) =>
+        isSnils(compact(value)) && (value.length > 12 || /снилс|snils|страхов|пенсионн/i.test(before)),
     ),
   inn: (text) =>
     find(
@@ -71,11 +87,14 @@ const finders: Readonly<Record<PiiType, (text: string) => Span[]>> = {
 export function detectPii(text: string, { types = piiTypes, label }: DetectOptions = {}): PiiMatch[] {
   const prefix = label === undefined ? '' : `${label}: `
   const searched = prefix + normalize(text)
+  const isName = label !== undefined && isNameField(label) && text.length <= 100 && /\p{L}/u.test(text)
   const matches: PiiMatch[] = []
   const taken = new Uint8Array(text.length)
   for (const type of piiTypes) {
     if (!types.includes(type)) continue
-    for (const span of finders[type](searched)) {
+    const isWhole = type === 'name' && isName && matches.length === 0
+    const spans: Span[] = isWhole ? [[prefix.length, searched.length]] : finders[type](searched)
+    for (const span of spans) {
       const start = span[0] - prefix.length
       const end = span[1] - prefix.length
       if (start < 0 || taken.subarray(start, end).includes(1)) continue

@@ -1,6 +1,6 @@
 // Detection and redaction of personal data. All values are documentation examples or made up.
 import fc from 'fast-check'
-import { detectPii, redactPii } from 'troupe/pipelines'
+import { detectPii, redactPii, redactPiiValue } from 'troupe/pipelines'
 import { expect, test } from 'vitest'
 
 test.each([
@@ -21,6 +21,15 @@ test.each([
   ['{"text":"a\\njo@example.com\\nJane Doe"}', '{"text":"a\\n[EMAIL]\\n[NAME]"}'],
   ["Ask John Q. O'Neil or Dr. Okafor.", 'Ask [NAME] or Dr. [NAME].'],
   ['Передайте Ивану Петрову, Сидоровой Анне Сергеевне и Кузнецову А.Б.', 'Передайте [NAME], [NAME] и [NAME]'],
+  [
+    '202-555-0143x204, 001-202-555-0144, (0115) 496 0233, 07700900123, 8 (3452) 00-00-01, 900 000-00-01',
+    '[PHONE], [PHONE], [PHONE], [PHONE], [PHONE], [PHONE]',
+  ],
+  ['Стихи читали Б. Пастернак и Джон Осборн', 'Стихи читали [NAME] и [NAME]'],
+  ['страховой номер 11223344595', 'страховой номер [SNILS]'],
+  ['François Tremblay asked K. Nguyen. Ask Patel.', '[NAME] asked [NAME]. Ask [NAME].'],
+  ['Dear Oluwaseun Adeyemi, cc Thandiwe Dlamini <t@example.com>', 'Dear [NAME], cc [NAME] <[EMAIL]>'],
+  ['Курьер Ковалёв опоздал. С уважением, Вера', 'Курьер [NAME] опоздал. С уважением, [NAME]'],
 ])('redacts %s', (text, expected) => {
   expect(redactPii(text)).toBe(expected)
 })
@@ -29,9 +38,18 @@ test.each([
   '4111 1111 1111 1112 and DE89 3704 0044 0532 0130 01',
   'ИНН 7707083894, СНИЛС 112-233-445 96',
   'At 2024-01-31 10:15:00 +0300, 192.168.100.200 paid 1 234 567.89 for order 1700000000 and logo@2x.png',
-  'Mark the Bill as paid in New York. Вера в успех. Нижний Новгород',
+  'Will You Help? Людей мало. Mark the Bill as paid in New York. Вера в успех. Нижний Новгород',
+  'Dear Support Team, Customer Service sent 0012345678901 at 1920x1080. Клиент Сбербанка, 8 250 000 000 руб.',
 ])('leaves %s', (text) => {
   expect(detectPii(text)).toEqual([])
+})
+
+test('treats the whole value of a name field as a name', () => {
+  expect(redactPiiValue({ customerName: 'xiu ying', last_name: 'ng', product_name: 'Desk Lamp' })).toEqual({
+    customerName: '[NAME]',
+    last_name: '[NAME]',
+    product_name: 'Desk Lamp',
+  })
 })
 
 test('hashes equal values equally, and only with a key', () => {
