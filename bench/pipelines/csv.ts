@@ -1,22 +1,27 @@
 // CSV to Parquet. Each conversion has its own process, so that its peak memory can be measured.
 import { execFileSync } from 'node:child_process'
-import { duckdb, orders, runTasks, scratch, timeMs } from './support.ts'
+import { duckdb, median, orders, rounds, runTasks, scratch, timeMs } from './support.ts'
 import type { Report } from '../standalone.ts'
 
 export async function csvToParquet(report: Report): Promise<void> {
   for (const millions of [2, 10]) {
     using folder = scratch()
     await duckdb(`COPY (${orders(millions * 1e6)}) TO '${folder.path}/in.csv'`)
-    for (const peer of ['duckdb', 'troupe']) {
-      const output = execFileSync(process.execPath, [
-        ...process.execArgv,
-        import.meta.filename,
-        peer,
-        folder.path,
-      ])
-      for (const [metric, value, unit] of JSON.parse(output.toString()) as [string, number, string][]) {
-        report({ peer, metric: `${millions}M rows ${metric}`, value, unit })
+    const figures = []
+    for (let round = 0; round < rounds; round++) {
+      for (const peer of ['duckdb', 'troupe']) {
+        const output = execFileSync(process.execPath, [
+          ...process.execArgv,
+          import.meta.filename,
+          peer,
+          folder.path,
+        ])
+        for (const [metric, value, unit] of JSON.parse(output.toString()) as [string, number, string][])
+          figures.push({ peer, metric: `${millions}M rows ${metric}`, value, unit })
       }
+    }
+    for (const group of Map.groupBy(figures, ({ peer, metric }) => peer + metric).values()) {
+      if (group[0] !== undefined) report({ ...group[0], value: median(group.map(({ value }) => value)) })
     }
   }
 }

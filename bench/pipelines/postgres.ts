@@ -5,7 +5,7 @@ import { Client } from 'pg'
 import copy from 'pg-copy-streams'
 import { LogicalReplicationService, PgoutputPlugin } from 'pg-logical-replication'
 import { startPostgres } from '../../test/support/postgres.ts'
-import { duckdb, orders, runTasks, scratch, timeMs } from './support.ts'
+import { duckdb, median, orders, rounds, runTasks, scratch, timeMs } from './support.ts'
 import type { Report } from '../standalone.ts'
 
 const columns = 'id bigint, customer text, amount numeric(9,2), day date, country text'
@@ -18,16 +18,23 @@ export async function postgresLoad(report: Report): Promise<void> {
   await duckdb(`COPY (${orders(rows)}) TO '${folder.path}/in.csv' (HEADER false)`)
   const client = new Client(server.url)
   await client.connect()
-  const bareMs = await timeMs(() =>
+  const copyFile = (): Promise<void> =>
     pipeline(
       createReadStream(`${folder.path}/in.csv`),
       client.query(copy.from('COPY bare FROM STDIN (FORMAT csv)')),
-    ),
-  )
-  await client.end()
+    )
   const write = { connector: 'postgres', url: server.url, table: 'loaded', mode: 'append' }
-  const { tasks } = await runTasks(folder.path, { a: { sql: orders(rows) }, b: { inputs: ['a'], write } })
-  reportRates(report, rows, { copy: bareMs, troupe: tasks[1]?.durationMs ?? NaN })
+  const bareMs = []
+  const troupeMs = []
+  for (let round = 0; round < rounds; round++) {
+    await server.query('CHECKPOINT')
+    bareMs.push(await timeMs(copyFile))
+    await server.query('CHECKPOINT')
+    const { tasks } = await runTasks(folder.path, { a: { sql: orders(rows) }, b: { inputs: ['a'], write } })
+    troupeMs.push(tasks[1]?.durationMs ?? NaN)
+  }
+  await client.end()
+  reportRates(report, rows, { copy: median(bareMs), troupe: median(troupeMs) })
 }
 
 export async function changeCapture(report: Report): Promise<void> {

@@ -30,6 +30,13 @@ export async function runTasks(folder: string, tasks: Pipeline['tasks']): Promis
   return run
 }
 
+/** Peers take turns for this many rounds, so that other load on the machine affects them alike. */
+export const rounds = 3
+
+export function median(values: readonly number[]): number {
+  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN
+}
+
 export async function timeMs(action: () => Promise<unknown>): Promise<number> {
   const startMs = performance.now()
   await action()

@@ -112,7 +112,10 @@ export class Workspace implements AsyncDisposable {
       ({ name, type }, index) => `CAST(#${index + 1} AS ${type}) AS ${quoteName(name)}`,
     )
     const file = this.file('parquet')
-    const rows = await this.value(`COPY (SELECT ${list.join(', ')} FROM (${select})) TO ${quoteText(file)}`)
+    // By default DuckDB collects 24,576 values in each row group before it gives up on a column's dictionary.
+    const rows = await this.value(
+      `COPY (SELECT ${list.join(', ')} FROM (${select})) TO ${quoteText(file)} (DICTIONARY_SIZE_LIMIT 4096)`,
+    )
     return { file, columns, rows: Number(rows) }
   }
 
