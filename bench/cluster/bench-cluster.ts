@@ -1,21 +1,13 @@
 // A cluster with real keys and disks. The first node runs in this process and the others in subprocesses.
 import { join } from 'node:path'
-import { connectToJoinServer } from '../../node/cluster/security/join-client.ts'
-import { foundCluster, joinCluster, makeToken } from '../../node/trust/trust-commands.ts'
+import { foundBenchCluster, joinBenchCluster, passphrase } from './trust.ts'
 import { Subprocess } from './subprocess.ts'
-import { scryptPowerBounds } from '../../node/trust/file-cipher.ts'
 import { startBenchNode } from './bench-node.ts'
-import { SystemClock } from '../../node/platform/system-clock.ts'
-import { SystemDurableDisk } from '../../node/platform/system-durable-disk.ts'
-import { SystemPathGuard } from '../../node/trust/path-guard.ts'
 import { temporaryFolder } from '../journal/folder.ts'
 import type { BenchNode } from './bench-node.ts'
 import type { Cluster } from '../../node/cluster/cluster.ts'
 import type { Node } from 'troupe'
 
-type CallOfToken = Parameters<typeof joinCluster>[2]['call']
-
-const passphrase = 'a passphrase of the benchmarks'
 /** Timeout of `until`. */
 const untilMsMax = 60_000
 
@@ -24,17 +16,6 @@ export interface JoinOptions {
   readonly listen?: readonly string[]
   /** If set, the node gets its own network namespace, which this hook must connect. */
   readonly connect?: (pid: number) => void
-}
-
-/** Uses the lowest scrypt cost to keep startup fast. */
-function trustOptions() {
-  return {
-    clock: new SystemClock(),
-    disk: new SystemDurableDisk(),
-    guard: new SystemPathGuard(),
-    passphrase,
-    scryptPower: scryptPowerBounds[0],
-  }
 }
 
 export class BenchCluster {
@@ -54,7 +35,7 @@ export class BenchCluster {
   /** @param listen default a free port of this machine @param hasJournals whether its nodes keep durable actors */
   static async found(listen?: readonly string[], hasJournals = false): Promise<BenchCluster> {
     const base = temporaryFolder()
-    await foundCluster(join(base, 'a', 'trust'), trustOptions())
+    await foundBenchCluster(join(base, 'a'))
     const options = {
       name: 'a',
       folder: join(base, 'a'),
@@ -71,10 +52,7 @@ export class BenchCluster {
     const folder = join(this.#base, name)
     const seeds = this.#addresses()
     if (!this.#joined.has(name)) {
-      const token = await makeToken(join(this.#base, 'a', 'trust'), { ...trustOptions(), addresses: seeds })
-      const options = trustOptions()
-      const call: CallOfToken = (read) => connectToJoinServer(read, options.clock)
-      await joinCluster(join(folder, 'trust'), token, { ...options, call })
+      await joinBenchCluster(folder, join(this.#base, 'a'), seeds)
       this.#joined.add(name)
     }
     const hasOwnNetns = connect !== undefined
