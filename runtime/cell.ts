@@ -81,10 +81,9 @@ export interface RemoteWatch {
 
 /** Rarely used fields, allocated lazily to keep idle actors small. */
 export class CellExtras {
-  /** Accepted and not handled, by reason. */
-  readonly dead: Map<DeadReason, number> = new Map()
-  /** Never accepted, by reason. */
-  readonly refused: Map<DeadReason, number> = new Map()
+  /** Like `dead` and `refused`, without allocating: an empty map takes 180 bytes. */
+  deadIfAny: Map<DeadReason, number> | undefined = undefined
+  refusedIfAny: Map<DeadReason, number> | undefined = undefined
   timers: Map<string, TimerEntry & { readonly wanted: boolean; cancel(): void }> | undefined = undefined
   stash: Envelope[] | undefined = undefined
   watchers: Map<object, (exit: Exit) => void> | undefined = undefined
@@ -123,6 +122,16 @@ export class CellExtras {
   nextStart: TimerEntry | undefined = undefined
   /** CPU time that overflowed `Cell.cpu`. */
   cpuMs = 0
+
+  /** Accepted and not handled, by reason. */
+  get dead(): Map<DeadReason, number> {
+    return (this.deadIfAny ??= new Map<DeadReason, number>())
+  }
+
+  /** Never accepted, by reason. */
+  get refused(): Map<DeadReason, number> {
+    return (this.refusedIfAny ??= new Map<DeadReason, number>())
+  }
 }
 
 /** Handles actor failures and exits; implemented in supervisors/. */
@@ -182,6 +191,8 @@ export interface Host {
   }
   /** Undefined if there are no entities, or if remoting activates them. */
   activator: Activator<Cell> | undefined
+  /** Called when a root terminates, after its watchers. Unlike `whenEnded`, it takes no memory per actor. */
+  readonly rootExitListeners: ((root: Cell) => void)[]
   /** Undefined if this is the only runtime. */
   remoting: Remoting | undefined
   /** Undefined outside a cluster. */
@@ -222,9 +233,10 @@ export class Totals {
 /** A running async handler or hook; allocated on demand to keep idle actors small. */
 class InFlight {
   readonly sinceMs: number | undefined
-  envelope: Envelope | undefined = undefined
+  readonly envelope: Envelope | undefined
 
-  constructor(sinceMs: number | undefined) {
+  constructor(envelope: Envelope | undefined, sinceMs: number | undefined) {
+    this.envelope = envelope
     this.sinceMs = sinceMs
   }
 }
@@ -311,12 +323,12 @@ export class Cell implements Runnable, Addressable {
     return this.#inFlight?.envelope
   }
 
-  set current(envelope: Envelope | undefined) {
-    if (envelope === undefined) this.#inFlight = undefined
-    else {
-      this.#inFlight ??= new InFlight(undefined)
-      this.#inFlight.envelope = envelope
-    }
+  setInFlight(envelope: Envelope, sinceMs: number): void {
+    this.#inFlight = new InFlight(envelope, sinceMs)
+  }
+
+  clearInFlight(): void {
+    this.#inFlight = undefined
   }
 
   /** Scheduler record time at which `busy` was set; valid only while it is. */
@@ -325,7 +337,7 @@ export class Cell implements Runnable, Addressable {
   }
 
   set busySinceMs(sinceMs: number | undefined) {
-    this.#inFlight = new InFlight(sinceMs)
+    this.#inFlight = new InFlight(undefined, sinceMs)
   }
 
   /** Metered CPU time across all incarnations. */

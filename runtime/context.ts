@@ -16,6 +16,23 @@ export function inContextOf<T>(
   return handled.run(envelope, run, self as never, envelope.payload)
 }
 
+/**
+ * Like `inContextOf`, but discards the caller's other stores. `AsyncLocalStorage.run` copies the context on entry and
+ * again on exit, which takes four times as long.
+ */
+export function inNewContextOf<T>(
+  envelope: Envelope,
+  run: (self: never, payload: unknown) => T,
+  self: unknown,
+): T {
+  return outside.runInAsyncScope(enterAndRun<T>, undefined, envelope, run, self as never)
+}
+
+function enterAndRun<T>(envelope: Envelope, run: (self: never, payload: unknown) => T, self: never): T {
+  handled.enterWith(envelope)
+  return run(self, envelope.payload)
+}
+
 /** The message whose async handler runs now, if any. */
 export function contextMessage(): Envelope | undefined {
   return handled.getStore()
@@ -24,6 +41,11 @@ export function contextMessage(): Envelope | undefined {
 /** Runs something as if no message were being handled. */
 export function outOfContext<T>(run: () => T): T {
   return outside.runInAsyncScope(run)
+}
+
+/** Queues a microtask without the caller's context, for which Node.js would allocate an `AsyncResource`. */
+export function queueOutOfContext(run: () => void): void {
+  outside.runInAsyncScope(queueMicrotask, undefined, run)
 }
 
 /** Wraps a shared callback, such as the scheduler pump, so it does not inherit the scheduling actor's context. */

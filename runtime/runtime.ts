@@ -100,6 +100,7 @@ export class Runtime {
       durability: deps.durability,
       findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
       activator: undefined,
+      rootExitListeners: [],
       remoting: undefined,
       remoteSpawner: undefined,
       services: undefined,

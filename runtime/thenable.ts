@@ -3,7 +3,10 @@
 /** Reading `then` can run the author's code: call this where a throw is expected. */
 export function isThenable(value: unknown): value is PromiseLike<unknown> {
   const canHave = (typeof value === 'object' && value !== null) || typeof value === 'function'
-  return canHave && 'then' in value && typeof value.then === 'function'
+  if (!canHave) return false
+  // Promises get their own property access, because `in` is slow on values of many shapes.
+  if (value instanceof Promise) return typeof value.then === 'function'
+  return 'then' in value && typeof value.then === 'function'
 }
 
 // Reflect would do as well, but at half the speed.

@@ -6,7 +6,6 @@ import { defaultPassivationHooks } from './passivation-hooks.ts'
 import { passivationInputOf, sweepPeriodMs, sweepDecision, passivationBlocker } from './passivation-policy.ts'
 import { Activation, activityCount, ActivationLru } from './activation.ts'
 import { Passivator } from './passivation.ts'
-import { whenEnded } from '../../runtime/lifecycle/watches.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 import type { PassivationHooks } from './passivation-hooks.ts'
 import type { PassivationBlocker } from './passivation-policy.ts'
@@ -30,13 +29,20 @@ export interface Evicted {
 export class ActivationTable {
   readonly #host: Host
   readonly #lrus = new Map<string, ActivationLru>()
+  readonly #byCell = new Map<Cell, Activation>()
   readonly #passivator: Passivator
   readonly #deadline: Deadline
   #hooks: PassivationHooks = defaultPassivationHooks
+  /** Called once for each admitted entity, after it has terminated or moved away. */
+  onRemoved: ((cell: Cell) => void) | undefined = undefined
 
   constructor(host: Host) {
     this.#host = host
     byHost.set(host, this)
+    host.rootExitListeners.push((root) => {
+      const activation = this.#byCell.get(root)
+      if (activation !== undefined) this.#remove(activation)
+    })
     this.#deadline = new Deadline(outsideOfActors(() => this.#sweepAll()))
     this.#passivator = new Passivator({
       hooks: () => this.#hooks,
@@ -48,12 +54,8 @@ export class ActivationTable {
   inspect(
     cell: Cell,
   ): { readonly idleMs: number; readonly reason: PassivationBlocker | undefined } | undefined {
-    const lru = this.#lrus.get(cell.definition.name)
-    for (const activation of lru?.list ?? []) {
-      if (activation.cell !== cell) continue
-      return { idleMs: activation.lru.idleMs, reason: this.#blocker(activation, true) }
-    }
-    return undefined
+    const activation = this.#byCell.get(cell)
+    return activation && { idleMs: activation.lru.idleMs, reason: this.#blocker(activation, true) }
   }
 
   /** Replaces the hooks that run before passivation. */
@@ -80,7 +82,7 @@ export class ActivationTable {
     if (lru.list.count === 0) lru.sweptMs = nowMs
     const activation = new Activation(cell, lru, nowMs)
     lru.list.add(activation)
-    whenEnded(cell, () => this.#remove(activation))
+    this.#byCell.set(cell, activation)
     this.#arm(nowMs)
   }
 
@@ -216,7 +218,9 @@ export class ActivationTable {
   #remove(activation: Activation): void {
     if (activation.isGone) return
     activation.isGone = true
+    this.#byCell.delete(activation.cell)
     activation.lru.list.delete(activation)
+    this.onRemoved?.(activation.cell)
   }
 
   #arm(nowMs: number): void {

@@ -5,7 +5,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { failedExit, STOPPED } from '../../runtime/lifecycle/exit.ts'
 import { activate } from '../../runtime/lifecycle/spawn.ts'
 import { deadLetterFault } from '../../runtime/messaging/router.ts'
-import { lastExit, whenEnded } from '../../runtime/lifecycle/watches.ts'
+import { lastExit } from '../../runtime/lifecycle/watches.ts'
 import { evictScanMax } from './activation-table.ts'
 import { keyOf } from './entity-types.ts'
 import { offersFull } from './activation-queue.ts'
@@ -31,6 +31,10 @@ export class LocalActivator implements Activator<Cell> {
 
   constructor(deps: LocalActivatorDeps) {
     this.#deps = deps
+    deps.activations.onRemoved = (cell) => {
+      const kind = deps.register.get(cell.definition.name)
+      if (kind !== undefined) this.#ended(kind, cell.path, lastExit(cell))
+    }
   }
 
   activate(path: string): Cell | DeadReason | undefined {
@@ -105,7 +109,6 @@ export class LocalActivator implements Activator<Cell> {
       this.#ended(kind, path, lastExit(cell))
       return 'actor-failed'
     }
-    whenEnded(cell, (exit) => this.#ended(kind, path, exit))
     activations.admit(cell, rules.idleMs)
     // Deliver queued offers before any new ones.
     this.#deps.waiting.serve(path)

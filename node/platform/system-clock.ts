@@ -1,4 +1,7 @@
 // The `Clock` implementation backed by Node.js timers.
+// The global `performance` is a getter, which costs a third of a clock read.
+import { performance } from 'node:perf_hooks'
+import { queueOutOfContext } from '../../runtime/context.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 
@@ -25,7 +28,11 @@ export class SystemClock implements Clock {
   }
 
   soon(run: () => void): void {
-    queueMicrotask(run)
+    queueOutOfContext(run)
+  }
+
+  nowOrSoon(run: () => void): void {
+    run()
   }
 
   later(run: () => void): void {

@@ -25,6 +25,12 @@ export interface Clock {
   /** Queues `run` as a microtask, ahead of I/O and timers. */
   soon(run: () => void): void
 
+  /**
+   * Like `soon`, but may call `run` at once. Only for the last action of a promise callback. Simulated clocks omit
+   * it, because they must be able to hold back the work of a paused thread.
+   */
+  nowOrSoon?(run: () => void): void
+
   /** Queues `run` for the next event-loop iteration, after I/O and timers, in FIFO order. */
   later(run: () => void): void
 }

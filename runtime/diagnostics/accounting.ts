@@ -34,8 +34,8 @@ export function accountOf(cell: Cell): Account {
     waiting: cell.waiting,
     stashed: extras?.stash?.length ?? 0,
     inHand: isInHand ? 1 : 0,
-    dead: sum(extras?.dead),
-    refused: sum(extras?.refused),
+    dead: sum(extras?.deadIfAny),
+    refused: sum(extras?.refusedIfAny),
   }
 }
 
@@ -52,10 +52,10 @@ const harmless: ReadonlySet<DeadReason> = new Set(['actor-stopped', 'message-unw
 
 export function tallyOf({ handled, extrasIfAny: extras }: Cell): Tally {
   if (extras === undefined) return { good: handled, failed: 0 }
-  const { faults, goodBelow, failedBelow, dead, refused } = extras
+  const { faults, goodBelow, failedBelow, deadIfAny, refusedIfAny } = extras
   let failed = faults + failedBelow
-  for (const letters of [dead, refused])
-    for (const [reason, count] of letters) if (!harmless.has(reason)) failed += count
+  for (const letters of [deadIfAny, refusedIfAny])
+    for (const [reason, count] of letters ?? []) if (!harmless.has(reason)) failed += count
   return { good: handled - faults + goodBelow, failed }
 }
 

@@ -192,7 +192,7 @@ export function abandon(cell: Cell): void {
   const { onStarted } = extras
   const isStashed = (cell.flags & stashing) !== 0
   cell.incarnation++
-  cell.current = undefined
+  cell.clearInFlight()
   extras.whenIdle = undefined
   extras.onStarted = undefined
   cell.flags &= ~(busy | starting | stashing)

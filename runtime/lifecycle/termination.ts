@@ -15,7 +15,7 @@ import {
   working,
 } from '../cell-flags.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
-import { isAbnormal, KILLED, STOPPED } from './exit.ts'
+import { KILLED, STOPPED } from './exit.ts'
 import { abandon, clearIncarnation, Halt } from './halt.ts'
 import { afterActorCode } from './hook.ts'
 import { refuseOffers } from '../messaging/offer.ts'
@@ -175,7 +175,7 @@ export function finish(cell: Cell, exit: Exit, kind: EventKind = endKind(exit)):
   if ((cell.flags & ended) !== 0) return
   const { host, parent } = cell
   cell.flags |= ended | closed | down
-  if (isAbnormal(exit) || cell.extrasIfAny !== undefined) cell.extras.exit = exit
+  if (exit.cause !== 'stopped' || cell.extrasIfAny !== undefined) cell.extras.exit = exit
   cancelNextStart(cell)
   drainToDeadLetters(cell, exit)
   parent?.unlink(cell)
@@ -185,12 +185,13 @@ export function finish(cell: Cell, exit: Exit, kind: EventKind = endKind(exit)):
   if (parent !== undefined) totals.actors--
   totals.accepted += cell.accepted
   totals.handled += cell.handled
-  if (cell.extrasIfAny !== undefined)
+  if (cell.extrasIfAny?.deadIfAny !== undefined)
     for (const count of cell.extras.dead.values()) totals.deadInCells += count
   if (parent?.parent !== undefined) addChildTally(parent, cell)
   host.events.emit(kind, cell, exit)
   notifyWatchers(cell, exit)
   if (parent !== undefined) host.supervision.childRemoved(parent, cell, exit)
+  if (parent?.parent === undefined) for (const listener of host.rootExitListeners) listener(cell)
   const listeners = cell.extrasIfAny?.whenEnded
   if (listeners !== undefined) {
     cell.extras.whenEnded = undefined

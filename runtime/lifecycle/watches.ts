@@ -125,8 +125,9 @@ export function lastExit(target: Cell): Exit {
 /** Registers a termination callback that runs after all watchers. */
 export function whenEnded(cell: Cell, onExit: (exit: Exit) => void): void {
   const { extras } = cell
-  extras.whenEnded ??= []
-  extras.whenEnded.push(onExit)
+  // A push onto an empty array would reserve room for 17 elements.
+  if (extras.whenEnded === undefined) extras.whenEnded = [onExit]
+  else extras.whenEnded.push(onExit)
 }
 
 export function notifyWatchers(cell: Cell, exit: Exit): void {

@@ -13,16 +13,19 @@ export const askChainMax = 100
  * @throws {Fault} `ask-cycle`
  */
 export function checkAskCycle(cell: Cell, name: string, cause: Envelope): void {
-  const chain: string[] = []
+  let length = 0
   let step: Envelope | undefined = cause
-  while (step !== undefined && step.origin !== undefined && chain.length < askChainMax) {
+  while (step !== undefined && step.origin !== undefined && length < askChainMax) {
     if (isHandling(cell, step)) break
-    chain.push(step.to.path)
+    length++
     step = step.origin.cause
   }
-  if (step === undefined || (!isHandling(cell, step) && chain.length < askChainMax)) return
+  if (step === undefined || (!isHandling(cell, step) && length < askChainMax)) return
   // These do not wait for the running handler.
-  if (chain.length < askChainMax && (isControl(name) || cell.definition.readOnly.has(name))) return
+  if (length < askChainMax && (isControl(name) || cell.definition.readOnly.has(name))) return
+  const chain: string[] = []
+  for (let one: Envelope | undefined = cause; one !== undefined && one !== step; one = one.origin?.cause)
+    chain.push(one.to.path)
   const cycle = [...chain, cell.path].toReversed().join('" → "')
   throw new Fault(
     'ask-cycle',

@@ -65,7 +65,8 @@ export class Ask implements Origin, TimerEntry {
   /** Starts the deadline. */
   expireAt(nowMs: number, timeoutMs: number): void {
     this.#timeoutMs = timeoutMs
-    this.#timers.add(this, nowMs + timeoutMs)
+    if (timeoutMs === timeoutMsDefault) this.#timers.addInOrder(this, nowMs + timeoutMs)
+    else this.#timers.add(this, nowMs + timeoutMs)
   }
 
   get wanted(): boolean {

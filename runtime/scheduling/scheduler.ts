@@ -140,6 +140,15 @@ export class Scheduler<R extends Runnable> {
     if (!this.#isArmed) this.#arm()
   }
 
+  /** Like `ready`, as the last action of a promise callback: an idle pump starts without another microtask. */
+  readyAndRun(runnable: R): void {
+    const clock = this.#clock
+    if (this.#isArmed || this.#mustYield || clock.nowOrSoon === undefined) return this.ready(runnable)
+    this.#isArmed = true
+    this.ready(runnable)
+    clock.nowOrSoon(this.#pump)
+  }
+
   #arm(): void {
     this.#isArmed = true
     if (this.#mustYield) this.#clock.later(this.#nextPump)

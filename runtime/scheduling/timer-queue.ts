@@ -1,5 +1,6 @@
 // Keeps a runtime's timers in one heap, with a single alarm for the earliest.
 import { invariant } from '../invariant.ts'
+import { TimerRun, runIndexMin } from './timer-run.ts'
 import type { Alarm, Clock, Timers } from '../contracts/clock.ts'
 
 /** Timers fired before yielding to I/O. Expiring 512 asks takes well under a millisecond. */
@@ -21,7 +22,7 @@ export interface TimerEntry {
 
 /**
  * An indexed 4-ary heap ordered by (due time, insertion), with O(log n) add and remove. A timing wheel would round
- * times. Most entries are ask timeouts, added last and removed soon, which is cheap in a heap.
+ * times. Most entries are ask timeouts of equal length; these arrive sorted and go into a `TimerRun` instead.
  *
  * Removal leaves the alarm set; it rearms when it finds nothing due. Asks answered in time therefore cost no
  * alarms.
@@ -31,6 +32,7 @@ export class TimerQueue implements Timers {
   readonly #entries: TimerEntry[] = []
   /** Due times parallel to the entries, so comparisons read an entry only on ties. */
   #dues: Float64Array = new Float64Array(capacityMin)
+  readonly #run = new TimerRun<TimerEntry>()
   #seq = 0
   #alarm: Alarm | undefined = undefined
   /** Infinity if unarmed; -Infinity during a batch, which rearms afterwards. */
@@ -43,7 +45,7 @@ export class TimerQueue implements Timers {
   }
 
   get count(): number {
-    return this.#entries.length
+    return this.#entries.length + this.#run.count
   }
 
   now(): number {
@@ -71,10 +73,23 @@ export class TimerQueue implements Timers {
     if (dueMs < this.#alarmMs) this.#arm(dueMs)
   }
 
+  /** Like `add`, but O(1) if all callers use the same delay. */
+  addInOrder(entry: TimerEntry, dueMs: number): void {
+    if (this.#isClosed || entry.heapIndex !== -1 || !this.#run.accepts(dueMs)) return this.add(entry, dueMs)
+    entry.dueMs = dueMs
+    entry.seq = this.#seq++
+    this.#run.push(entry)
+    if (dueMs < this.#alarmMs) this.#arm(dueMs)
+  }
+
   /** Returns whether the entry was queued. */
   remove(entry: TimerEntry): boolean {
     const index = entry.heapIndex
     if (index < 0) return false
+    if (index >= runIndexMin) {
+      this.#run.remove(entry)
+      return true
+    }
     invariant(this.#entries[index] === entry, 'A timer was removed from a queue that does not hold it')
     this.#removeAt(entry, index)
     return true
@@ -86,9 +101,9 @@ export class TimerQueue implements Timers {
    */
   runDue(nowMs: number): void {
     for (let left = timerBatchMax; left > 0; left--) {
-      const first = this.#entries[0]
+      const first = this.#first()
       if (first === undefined || first.dueMs > nowMs) return
-      this.#removeAt(first, 0)
+      this.remove(first)
       first.due()
     }
   }
@@ -100,7 +115,14 @@ export class TimerQueue implements Timers {
     this.#alarm = undefined
     for (const entry of this.#entries) entry.heapIndex = -1
     this.#entries.length = 0
+    this.#run.clear()
     this.#dues = new Float64Array(0)
+  }
+
+  #first(): TimerEntry | undefined {
+    const inRun = this.#run.first
+    if (inRun === undefined) return this.#entries[0]
+    return this.#entries.length === 0 || this.#isBefore(inRun, inRun.dueMs, 0) ? inRun : this.#at(0)
   }
 
   #arm(atMs: number): void {
@@ -122,7 +144,7 @@ export class TimerQueue implements Timers {
   }
 
   #rearm(nowMs: number): void {
-    const first = this.#entries[0]
+    const first = this.#first()
     if (first === undefined || first.dueMs === Infinity) this.#alarmMs = Infinity
     else if (first.dueMs <= nowMs) this.#clock.later(this.#onAlarm)
     else this.#arm(first.dueMs)

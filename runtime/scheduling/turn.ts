@@ -14,7 +14,7 @@ import {
   replying,
   working,
 } from '../cell-flags.ts'
-import { inContextOf } from '../context.ts'
+import { inNewContextOf } from '../context.ts'
 import { endIncarnation } from '../lifecycle/termination.ts'
 import { Fault } from '../fault.ts'
 import { admitOffers } from '../messaging/offer.ts'
@@ -63,8 +63,9 @@ function serveBlocked(cell: Cell): number {
   let count = 0
   if (cell.mustReopen) reopenResources(cell)
   if ((cell.flags & working) !== 0) handleQueuedControls(cell)
+  if (cell.definition.readOnly.size === 0) return count
   const isInHandler = (cell.flags & blocked & ~paused) === busy && cell.current !== undefined
-  if (!isInHandler || cell.definition.readOnly.size === 0) return count
+  if (!isInHandler) return count
   const { accepted, host } = cell
   for (const envelope of takeQueuedReads(cell)) {
     handle(cell, envelope)
@@ -100,7 +101,7 @@ function handle(cell: Cell, envelope: Envelope, wrapped?: Handler): void {
   try {
     // Call without a receiver, so `this` is unset and stack traces show the handler's own name.
     const { run } = handler
-    result = handler.isAsync ? inContextOf(envelope, run, self) : run(self, envelope.payload)
+    result = handler.isAsync ? inNewContextOf(envelope, run, self) : run(self, envelope.payload)
     if ((typeof result === 'object' || typeof result === 'function') && isThenable(result)) {
       host.current = undefined
       awaitHandler(cell, envelope, result)
@@ -163,8 +164,7 @@ function isCall({ name, payload }: Envelope): boolean {
 
 function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknown>): void {
   cell.flags |= busy
-  cell.busySinceMs = cell.host.scheduler.recordMs
-  cell.current = envelope
+  cell.setInFlight(envelope, cell.host.scheduler.recordMs)
   const { incarnation } = cell
   whenSettled(
     result,
@@ -180,7 +180,7 @@ function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknow
         return
       }
       cell.flags &= ~busy
-      cell.current = undefined
+      cell.clearInFlight()
       failed(cell, envelope, error)
       if (!runIdleCallback(cell)) cell.wake()
     },
@@ -204,12 +204,15 @@ function isUnsettled(cell: Cell): boolean {
 
 function resume(cell: Cell, envelope: Envelope, reply: unknown): void {
   cell.flags &= ~busy
-  cell.current = undefined
+  cell.clearInFlight()
   if ((cell.flags & (stashing | traced | replying)) === 0 || !applyHandlerFlags(cell, envelope)) {
     cell.handled++
     if (envelope.origin !== undefined) sendReply(cell, envelope, envelope.origin, reply)
   }
-  if (!runIdleCallback(cell)) cell.wake()
+  if (runIdleCallback(cell)) return
+  // After an ask, the caller continues first, before the next message can change what the reply refers to.
+  if (envelope.origin === undefined && cell.wantsTurn) cell.host.scheduler.readyAndRun(cell)
+  else cell.wake()
 }
 
 function applyHandlerFlags(cell: Cell, envelope: Envelope): boolean {

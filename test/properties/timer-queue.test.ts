@@ -34,14 +34,17 @@ class Trial {
   /** Few different times, so that many are due together; some in the past. */
   #add(): void {
     const id = this.#ids++
-    const dueMs = this.#clock.now() + this.#random.integer(400) / 4 - 5
+    const isInOrder = this.#random.integer(2) === 0
+    const isUsual = isInOrder && this.#random.integer(50) > 0
+    const dueMs = this.#clock.now() + (isUsual ? 80 : this.#random.integer(400) / 4 - 5)
     const entry: TimerEntry = {
       dueMs: 0,
       seq: 0,
       heapIndex: -1,
       due: () => this.#rung.push(`${id}@${this.#clock.now()}`),
     }
-    this.#timers.add(entry, dueMs)
+    if (isInOrder) this.#timers.addInOrder(entry, dueMs)
+    else this.#timers.add(entry, dueMs)
     this.#waiting.push({ id, dueMs, entry })
   }
 

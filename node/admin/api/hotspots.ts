@@ -154,7 +154,9 @@ function readingOf(cell: Cell): Reading {
 }
 
 function failuresOf({ extrasIfAny: extras }: Cell): number {
-  return extras === undefined ? 0 : extras.faults + (extras.dead.get('handler-failed') ?? 0) + extras.restarts
+  return extras === undefined
+    ? 0
+    : extras.faults + (extras.deadIfAny?.get('handler-failed') ?? 0) + extras.restarts
 }
 
 function isPool(cell: Cell): boolean {
