@@ -33,6 +33,8 @@ const wide = /[\u0100-\uFFFF]/
 export class BodyWriter {
   readonly #shapes = new ShapeCache()
   #bytes: Buffer = emptyBuffer
+  /** The length of `#bytes`; `byteLength` is slower to read. */
+  #capacity = 0
   #view: DataView = emptyView
   #at = 0
   /** All strings, concatenated: one long string encodes and decodes much faster than many short ones. */
@@ -83,7 +85,10 @@ export class BodyWriter {
     whole[0] = (this.#isReset ? resetFlag : 0) | (isWide ? wideFlag : 0)
     this.#view.setUint32(1, textAt, true)
     whole.write(text, textAt, isWide ? 'utf16le' : 'latin1')
-    if (this.#bytes.byteLength > scratchKeptMax) this.#bytes = emptyBuffer
+    if (this.#capacity > scratchKeptMax) {
+      this.#bytes = emptyBuffer
+      this.#capacity = 0
+    }
     this.#text = ''
     this.#isReset = false
     this.#shapes.endFrame()
@@ -92,27 +97,21 @@ export class BodyWriter {
   }
 
   #value(value: unknown): void {
-    if (this.#at + valueBytes > this.#bytes.byteLength) this.#reserve(valueBytes)
-    switch (typeof value) {
-      case 'string':
-        this.#text += value
-        return this.#sized(value.length, shortText, shortTextLast, tokens.text)
-      case 'number':
-        return this.#number(value)
-      case 'object':
-        return value === null ? this.#byte(tokens.null) : this.#object(value)
-      case 'boolean':
-        return this.#byte(value ? tokens.true : tokens.false)
-      case 'undefined':
-        return this.#byte(tokens.undefined)
-      case 'bigint':
-        this.#byte(tokens.bigint)
-        this.#view.setBigInt64(this.#at, value, true)
-        this.#at += 8
-        return
-      default:
-        throw new TypeError(`a ${typeof value} cannot be packed`)
-    }
+    if (this.#at + valueBytes > this.#capacity) this.#reserve(valueBytes)
+    // Not a `switch`, which V8 compiles to a call and string comparisons.
+    if (typeof value === 'string') {
+      this.#text += value
+      this.#sized(value.length, shortText, shortTextLast, tokens.text)
+    } else if (typeof value === 'number') this.#number(value)
+    else if (value === null) this.#byte(tokens.null)
+    else if (typeof value === 'object') this.#object(value)
+    else if (typeof value === 'boolean') this.#byte(value ? tokens.true : tokens.false)
+    else if (value === undefined) this.#byte(tokens.undefined)
+    else if (typeof value === 'bigint') {
+      this.#byte(tokens.bigint)
+      this.#view.setBigInt64(this.#at, value, true)
+      this.#at += 8
+    } else throw new TypeError(`a ${typeof value} cannot be packed`)
   }
 
   #byte(byte: number): void {
@@ -252,6 +251,7 @@ export class BodyWriter {
     const old = this.#bytes
     if (needed <= old.byteLength) return
     this.#bytes = Buffer.allocUnsafeSlow(Math.max(needed, old.byteLength * 2, scratchBytes))
+    this.#capacity = this.#bytes.byteLength
     this.#view = new DataView(this.#bytes.buffer)
     old.copy(this.#bytes, 0, 0, this.#at)
   }

@@ -35,28 +35,24 @@ const previousKeys: string[] = []
 /** Keys visited so far in this payload. */
 let place = 0
 
+// V8 compiles `typeof x === '…'` to a type check, but a `switch` on `typeof` to a call and string comparisons.
 function bytesOf(value: unknown, depth: number): number {
-  switch (typeof value) {
-    case 'string':
-      return textBytes(value)
-    case 'number':
-      // The codec would lose the sign of -0.
-      return value === 0 && 1 / value < 0 ? -1 : 9
-    case 'boolean':
-    case 'undefined':
-      return 9
-    case 'bigint':
-      return value < 0x8000_0000_0000_0000 && value >= -0x8000_0000_0000_0000 ? 9 : -1
-    case 'object':
-      return value === null ? 9 : containerBytes(value, depth + 1)
-    default:
-      return -1
-  }
+  if (typeof value === 'string') return textBytes(value)
+  // The codec would lose the sign of -0.
+  if (typeof value === 'number') return value === 0 && 1 / value < 0 ? -1 : 9
+  if (typeof value === 'object') return value === null ? 9 : containerBytes(value, depth + 1)
+  if (typeof value === 'boolean' || value === undefined) return 9
+  const isInt64 = typeof value === 'bigint' && value < 0x8000_0000_0000_0000 && value >= -0x8000_0000_0000_0000
+  return isInt64 ? 9 : -1
 }
+
+/** A cheap filter, because each `isWellFormed` is a call into V8's runtime. */
+const surrogate = /[\uD800-\uDFFF]/
 
 function textBytes(text: string): number {
   const { length } = text
-  if (!text.isWellFormed() || (length >= markedMin && text.charCodeAt(0) === byteOrderMark)) return -1
+  if (surrogate.test(text) && !text.isWellFormed()) return -1
+  if (length >= markedMin && text.charCodeAt(0) === byteOrderMark) return -1
   return 9 + length * 3
 }
 

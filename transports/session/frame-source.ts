@@ -11,6 +11,7 @@ export class FrameSource {
   /** Nothing has been read. */
   isFresh = true
   readonly #parts: Uint8Array[]
+  readonly #attachments: ArrayBuffer[]
   #part = 0
   #at = 0
 
@@ -24,9 +25,10 @@ export class FrameSource {
     const first = new Int32Array(frameHeadBytes / 4)
     writeHeader(head, first, 0)
     const route = bytesOf(words.subarray(0, count * recordWords))
-    const beside = attachments.flatMap((attachment) => {
+    this.#attachments = attachments.map((attachment) => attachment.transfer())
+    const beside = this.#attachments.flatMap((attachment) => {
       const length = new Int32Array([attachment.byteLength])
-      return [bytesOf(length), new Uint8Array(attachment.transfer())]
+      return [bytesOf(length), new Uint8Array(attachment)]
     })
     this.#parts = [
       bytesOf(first),
@@ -53,6 +55,8 @@ export class FrameSource {
       this.#part++
       this.#at = 0
     }
+    // V8 answers a few megabytes of dead buffers with a full collection, which costs more than sending them.
+    if (this.left === 0) for (const attachment of this.#attachments.splice(0)) attachment.transfer(0)
   }
 }
 

@@ -3,6 +3,7 @@ import { invariant } from '../../runtime/invariant.ts'
 import { recordWords } from '../../runtime/contracts/wire.ts'
 import { RingReader } from './ring-reader.ts'
 import { RingWriter } from './ring-writer.ts'
+import { SpinPolicy } from './spin-policy.ts'
 import { WirePort } from './wire-port.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../runtime/contracts/wire.ts'
@@ -34,7 +35,7 @@ export interface RingPair {
  */
 export class ThreadWire implements Wire {
   readonly #clock: Clock
-  readonly #spinMs: number
+  readonly #spin: SpinPolicy
   readonly #reader: RingReader
   readonly #writer: RingWriter
   readonly #port: WirePort
@@ -46,12 +47,11 @@ export class ThreadWire implements Wire {
   #hasSpace = false
   /** A poll is scheduled for the next turn. */
   #isDue = false
-  #busyUntilMs = 0
   readonly #poll: () => void = () => this.#turn()
 
   constructor(rings: RingPair, port: PortHandle, clock: Clock, options: ThreadWireOptions) {
     this.#clock = clock
-    this.#spinMs = options.spinMs ?? spinMsDefault
+    this.#spin = new SpinPolicy(clock, options.spinMs ?? spinMsDefault)
     this.#reader = new RingReader(rings.incoming)
     this.#writer = new RingWriter(rings.outgoing)
     this.#port = new WirePort(port, {
@@ -109,15 +109,16 @@ export class ThreadWire implements Wire {
     // Read the flag before draining, so that all frames written before the close are seen.
     const { isEnding } = this.#reader
     if (this.#drain()) {
-      if (this.#spinMs > 0) this.#busyUntilMs = this.#clock.now() + this.#spinMs
+      this.#spin.received()
       this.#schedulePoll()
     } else if (isEnding) this.#onPeerEnd()
-    else if (this.#spinMs > 0 && this.#clock.now() < this.#busyUntilMs) this.#schedulePoll()
+    else if (this.#spin.continues()) this.#schedulePoll()
     else if (!this.#reader.sleep(false)) this.#schedulePoll()
   }
 
   /** Delivers frames within the turn's budget. Returns false if there were none. */
   #drain(): boolean {
+    if (this.#reader.isEmpty) return false
     const startMs = this.#clock.now()
     let records = 0
     let nextLook = lookRecordsMax
