@@ -19,8 +19,8 @@ export const cluster: Suite = {
 }
 
 function tells(): Program[] {
-  const goals = { '16': {}, '100': { min: 1_200_000 }, '1k': { min: 300_000 } }
-  const small = (['16', '100', '1k'] as const).map((payload): Program => ({
+  const goals = { '100': { min: 1_200_000 }, '1k': { min: 300_000 } }
+  const small = (['100', '1k'] as const).map((payload): Program => ({
     name: `tell-${payload}`,
     figures: [{ name: `tell-${payload}/msg`, unit: '/s', goal: goals[payload] }],
     warmUps: 2,

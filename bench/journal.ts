@@ -43,21 +43,22 @@ export const journal: Suite = {
 
 function appends(): Program[] {
   const shares = { minOf: { 'classic-level': 0.75 } }
-  return (['100', '1k'] as const).flatMap((size) =>
+  return (
     [
-      { writers: 1, each: 1_000 },
-      { writers: 64, each: 500 },
-      { writers: 1_024, each: size === '100' ? 200 : 50 },
-    ].map((config): Program => {
-      const name = `append-${size}-c${config.writers}`
-      return {
-        name,
-        figures: [{ name: `${name}/event`, unit: '/s', goal: shares }],
-        warmUps: 2,
-        load: async () => (await import('./journal/append.ts')).append({ size, ...config }),
-      }
-    }),
-  )
+      { size: '100', writers: 1, each: 1_000 },
+      { size: '100', writers: 64, each: 500 },
+      { size: '100', writers: 1_024, each: 200 },
+      { size: '1k', writers: 64, each: 500 },
+    ] as const
+  ).map((job): Program => {
+    const name = `append-${job.size}-c${job.writers}`
+    return {
+      name,
+      figures: [{ name: `${name}/event`, unit: '/s', goal: shares }],
+      warmUps: 2,
+      load: async () => (await import('./journal/append.ts')).append(job),
+    }
+  })
 }
 
 function recoveries(): Program[] {

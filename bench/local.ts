@@ -19,18 +19,6 @@ export const local: Suite = {
       load: async () => (await import('./local/ping-pong.ts')).pingPong,
     },
     {
-      name: 'ring',
-      figures: [{ name: 'ring/hop', unit: '/s', goal: { min: 10e6 } }],
-      warmUps: 3,
-      load: async () => (await import('./local/ring.ts')).ring,
-    },
-    {
-      name: 'big',
-      figures: [{ name: 'big/msg', unit: '/s', goal: { min: 10e6 } }],
-      warmUps: 3,
-      load: async () => (await import('./local/big.ts')).big,
-    },
-    {
       name: 'ask1',
       figures: [{ name: 'ask1/ask', unit: '/s', goal: { min: 1.5e6 } }],
       warmUps: 3,
@@ -56,12 +44,6 @@ export const local: Suite = {
       ],
       warmUps: 1,
       load: async () => (await import('./local/idle.ts')).idle,
-    },
-    {
-      name: 'skynet',
-      figures: [{ name: 'skynet/time', unit: 'ms', goal: { max: 1_200 } }],
-      warmUps: 2,
-      load: async () => (await import('./local/skynet.ts')).skynet,
     },
     {
       name: 'restart',

@@ -16,12 +16,6 @@ export const threads: Suite = {
 function tells(): Program[] {
   return [
     {
-      name: 'tell-16',
-      figures: [{ name: 'tell-16/msg', unit: '/s', goal: { minOf: { limit: 0.6 } } }],
-      warmUps: 2,
-      load: async () => (await import('./threads/tell.ts')).tell('16'),
-    },
-    {
       name: 'tell-100',
       figures: [{ name: 'tell-100/msg', unit: '/s', goal: { min: 1.5e6, minOf: { limit: 0.6 } } }],
       warmUps: 2,
@@ -44,12 +38,6 @@ function tells(): Program[] {
 
 function requests(): Program[] {
   return [
-    {
-      name: 'fan-in',
-      figures: [{ name: 'fan-in/msg', unit: '/s', goal: {} }],
-      warmUps: 2,
-      load: async () => (await import('./threads/fan-in.ts')).fanIn,
-    },
     {
       name: 'ask1',
       figures: [
@@ -112,13 +100,6 @@ function moves(): Program[] {
       figures: [{ name: 'moves/move', unit: '/s', goal: { min: 20_000 } }],
       warmUps: 2,
       load: async () => (await import('./threads/moves.ts')).moves,
-      peers: troupeOnly,
-    },
-    {
-      name: 'moves-10k',
-      figures: [{ name: 'moves-10k/time', unit: 'ms', goal: {} }],
-      warmUps: 1,
-      load: async () => (await import('./threads/moves.ts')).moves10k,
       peers: troupeOnly,
     },
   ]

@@ -1,4 +1,4 @@
-// The workloads `tell-16` to `tell-64k`: an actor in one process tells one in another as fast as credit allows.
+// The workloads `tell-100` to `tell-64k`: an actor in one process tells one in another as fast as credit allows.
 import { BarePair } from './bare-pair.ts'
 import { BenchCluster } from './bench-cluster.ts'
 import { Collector } from '../threads/collector.ts'
@@ -9,15 +9,16 @@ import type { BarePeer } from '../limit/cluster/pipe.ts'
 import type { PayloadName } from '../threads/payload.ts'
 import type { Repetition, Sample, Workload } from '../workload.ts'
 
+type Size = Exclude<PayloadName, '16'>
+
 /** Messages of one repetition; a whole number of credits. */
-const messagesOf: Readonly<Record<PayloadName, number>> = {
-  '16': 8_192 * 64,
+const messagesOf: Readonly<Record<Size, number>> = {
   '100': 8_192 * 48,
   '1k': 1_024 * 48,
   '64k': 64 * 64,
 }
 
-export function tell(payload: PayloadName): Workload {
+export function tell(payload: Size): Workload {
   return {
     troupe: () => troupe(payload),
     limit: () => bare(payload, 'limit'),
@@ -25,7 +26,7 @@ export function tell(payload: PayloadName): Workload {
   }
 }
 
-async function troupe(payload: PayloadName): Promise<Repetition> {
+async function troupe(payload: Size): Promise<Repetition> {
   const messages = messagesOf[payload]
   const cluster = await BenchCluster.found()
   await cluster.join('b')
@@ -44,13 +45,13 @@ async function troupe(payload: PayloadName): Promise<Repetition> {
   })
 }
 
-async function bare(payload: PayloadName, peer: BarePeer): Promise<Repetition> {
+async function bare(payload: Size, peer: BarePeer): Promise<Repetition> {
   const pair = await BarePair.open(peer)
   return repetition(payload, () => pair.ready({ payload, messages: messagesOf[payload] }))
 }
 
 /** @param ready prepares the sink, and returns a function that runs the source and resolves with the checksum */
-function repetition(payload: PayloadName, ready: () => Promise<() => Promise<number>>): Repetition {
+function repetition(payload: Size, ready: () => Promise<() => Promise<number>>): Repetition {
   const messages = messagesOf[payload]
   const expected = sumOf(payloads[payload], messages)
   return async (): Promise<Sample> => {

@@ -6,7 +6,8 @@ import type { Comparison } from './comparisons.ts'
 import type { Job } from './job.ts'
 import type { Processes } from './setups.ts'
 
-const warmUps = 2
+/** V8 optimizes a function after some thousands of calls, so slow jobs need more repetitions to reach a steady state. */
+const warmUp = { repetitionsMin: 2, repetitionsMax: 16, operations: 30_000 }
 const runs = 5
 
 interface Sample {
@@ -28,17 +29,25 @@ export async function compare({ setups, jobs }: Comparison, report: Report): Pro
     const peers = [...started]
       .filter(([peer]) => job.kind !== 'offer' || peer === 'troupe')
       .map(([peer, processes]) => ({ peer, processes, samples: [] as Sample[] }))
-    for (let round = -warmUps; round < runs; round++) {
-      for (const { processes, samples } of round % 2 === 0 ? peers : peers.toReversed()) {
-        const sample = await measure(processes, job)
-        if (round >= 0) samples.push(sample)
-      }
+    for (const { processes } of peers) await warm(processes, job)
+    for (let round = 0; round < runs; round++) {
+      for (const { processes, samples } of round % 2 === 0 ? peers : peers.toReversed())
+        samples.push(await measure(processes, job))
     }
     const column = (key: keyof Sample): Column[] =>
       peers.map(({ peer, samples }) => ({ peer, values: samples.map((sample) => sample[key]) }))
     const isHeap = job.kind.endsWith('-heap')
     reportMedians(column('value'), metric, isHeap ? 'B' : '/s', report)
     if (!isHeap) reportMedians(column('perCpuSecond'), `${metric}-cpu`, '/CPU s', report)
+  }
+}
+
+async function warm([first]: Processes, job: Job): Promise<void> {
+  let operations = 0
+  for (let done = 0; done < warmUp.repetitionsMax; done++) {
+    if (done >= warmUp.repetitionsMin && operations >= warmUp.operations) return
+    const [amount] = await first.run(job)
+    operations += amount
   }
 }
 

@@ -1,27 +1,19 @@
-// The workloads `moves` and `moves-10k`: many small actors go from one thread to the other, a thousand of them at a time.
+// The workload `moves`: many small actors go from one thread to the other, a thousand of them at a time.
 import { sampleState } from './sample-state.ts'
 import { perSecond } from '../workload.ts'
 import { startThreadedNode } from './troupe-node.ts'
 import { movable } from './actors.ts'
-import type { Repetition, Sample, Workload } from '../workload.ts'
+import type { Repetition, Workload } from '../workload.ts'
 
 /** A small actor's state. */
 const stateBytes = 100
 /** Concurrent moves. A node accepts several thousand. */
 const placesMax = 1_000
+const actors = 2_000
 
-export const moves: Workload = {
-  troupe: () => troupe(2_000, (count, startMs) => ({ 'moves/move': perSecond(count, startMs) })),
-}
+export const moves: Workload = { troupe }
 
-export const moves10k: Workload = {
-  troupe: () => troupe(10_000, (_count, startMs) => ({ 'moves-10k/time': performance.now() - startMs })),
-}
-
-async function troupe(
-  actors: number,
-  sample: (count: number, startMs: number) => Sample,
-): Promise<Repetition> {
+async function troupe(): Promise<Repetition> {
   const node = await startThreadedNode(2)
   const state = sampleState(stateBytes)
   const refs = await Promise.all(
@@ -38,6 +30,6 @@ async function troupe(
       for (const ref of waiting) await node.move(ref, { thread })
     }
     await Promise.all(Array.from({ length: placesMax }, place))
-    return sample(actors, startMs)
+    return { 'moves/move': perSecond(actors, startMs) }
   }
 }

@@ -12,14 +12,11 @@ test('the figures of the suite "local" keep their names', () => {
   expect(local.programs.flatMap(({ figures }) => figures.map(({ name }) => name))).toEqual([
     'tell/msg',
     'ping-pong/roundtrip',
-    'ring/hop',
-    'big/msg',
     'ask1/ask',
     'ask64/ask',
     'spawn/actor',
     'idle/heap',
     'spawn/alive',
-    'skynet/time',
     'restart/restart',
     'fairness/echo-p50',
     'fairness/echo-p99',
@@ -30,11 +27,9 @@ test('the figures of the suite "local" keep their names', () => {
 
 test('the figures of the suite "threads" keep their names', () => {
   expect(threads.programs.flatMap(({ figures }) => figures.map(({ name }) => name))).toEqual([
-    'tell-16/msg',
     'tell-100/msg',
     'tell-1k/msg',
     'tell-64k/msg',
-    'fan-in/msg',
     'ask1/p50',
     'ask1/p99',
     'ask64/ask',
@@ -46,7 +41,6 @@ test('the figures of the suite "threads" keep their names', () => {
     'move-1m/p50',
     'move-1m/p99',
     'moves/move',
-    'moves-10k/time',
     'replace-blocked/time',
     'replace-crashed/time',
     'thread/ready',
@@ -60,9 +54,7 @@ test('the figures of the suite "journal" keep their names', () => {
     'append-100-c1/event',
     'append-100-c64/event',
     'append-100-c1024/event',
-    'append-1k-c1/event',
     'append-1k-c64/event',
-    'append-1k-c1024/event',
     'ack-100-c64/p50',
     'ack-100-c64/p99',
     'replay-100/event',
@@ -78,7 +70,6 @@ test('the figures of the suite "journal" keep their names', () => {
 
 test('the figures of the suite "cluster" keep their names', () => {
   expect(cluster.programs.flatMap(({ figures }) => figures.map(({ name }) => name))).toEqual([
-    'tell-16/msg',
     'tell-100/msg',
     'tell-1k/msg',
     'tell-64k/MB',

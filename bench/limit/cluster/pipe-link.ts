@@ -38,46 +38,55 @@ export class PipeLink implements Link {
     const count = this.#payloads.length
     this.#columns[count * columnWords] = to
     this.#columns[count * columnWords + 1] = kind
+    const isLarge = payload instanceof Uint8Array && payload.byteLength >= slabBytes
+    if (isLarge) return this.#sendBinary(to, kind, payload)
     if (this.#payloads.push(payload) === frameMessagesMax) this.#seal()
     if (this.#isFlushDue) return
     this.#isFlushDue = true
     setImmediate(this.#flush)
   }
 
+  /** Sends the bytes without packing or copying them, as a frame whose count is zero. */
+  #sendBinary(to: number, kind: number, payload: Uint8Array): void {
+    this.#seal()
+    this.#send()
+    const head = Buffer.alloc(headBytes + columnWords * 2)
+    head.writeUInt32LE(head.byteLength + payload.byteLength, 0)
+    head.writeUInt16LE(to, headBytes)
+    head.writeUInt16LE(kind, headBytes + 2)
+    this.#pipe.write(head)
+    this.#pipe.write(payload)
+  }
+
   listen(onMessage: MessageHandler): void {
-    let left: Buffer = Buffer.alloc(0)
-    let missing = 0
-    let parts: Buffer[] = []
+    let buffer = Buffer.allocUnsafeSlow(slabBytes)
+    let used = 0
     this.#pipe.listen((bytes) => {
-      // Copy: the chunk is valid only during the callback.
-      parts.push(Buffer.from(bytes))
-      missing -= bytes.byteLength
-      if (missing > 0) return
-      left = this.#takeAll(
-        left.byteLength === 0 && parts.length === 1 ? parts[0] : Buffer.concat([left, ...parts]),
-        onMessage,
-      )
-      parts = []
-      missing = left.byteLength < headBytes ? 0 : left.readUInt32LE(0) - left.byteLength
+      const needed = used + bytes.byteLength
+      if (needed > buffer.byteLength) buffer = Buffer.concat([buffer], needed * 2)
+      buffer.set(bytes, used)
+      const taken = this.#takeAll(buffer.subarray(0, needed), onMessage)
+      if (taken > 0) buffer.copyWithin(0, taken, needed)
+      used = needed - taken
     })
   }
 
-  /** @returns the incomplete trailing frame */
-  #takeAll(bytes: Buffer = Buffer.alloc(0), onMessage: MessageHandler): Buffer {
+  /** @returns the length of the complete frames */
+  #takeAll(bytes: Buffer, onMessage: MessageHandler): number {
     let at = 0
     while (at + headBytes <= bytes.byteLength) {
       const end = at + bytes.readUInt32LE(at)
       if (end > bytes.byteLength) break
       const count = bytes.readUInt32LE(at + 4)
       const columns = at + headBytes
-      const body = bytes.subarray(columns + count * columnWords * 2, end)
+      const body = bytes.subarray(columns + Math.max(count, 1) * columnWords * 2, end)
       // The other end packs nothing but lists.
-      const payloads = this.#unpackr.unpack(body) as unknown[]
-      for (let i = 0; i < count; i++)
+      const payloads = count === 0 ? [new Uint8Array(body)] : (this.#unpackr.unpack(body) as unknown[])
+      for (let i = 0; i < payloads.length; i++)
         onMessage(bytes.readUInt16LE(columns + i * 4), bytes.readUInt16LE(columns + i * 4 + 2), payloads[i])
       at = end
     }
-    return bytes.subarray(at)
+    return at
   }
 
   /** Writes the pending messages to the slab as one frame. */
