@@ -42,7 +42,8 @@ function bytesOf(value: unknown, depth: number): number {
   if (typeof value === 'number') return value === 0 && 1 / value < 0 ? -1 : 9
   if (typeof value === 'object') return value === null ? 9 : containerBytes(value, depth + 1)
   if (typeof value === 'boolean' || value === undefined) return 9
-  const isInt64 = typeof value === 'bigint' && value < 0x8000_0000_0000_0000 && value >= -0x8000_0000_0000_0000
+  const isInt64 =
+    typeof value === 'bigint' && value < 0x8000_0000_0000_0000 && value >= -0x8000_0000_0000_0000
   return isInt64 ? 9 : -1
 }
 

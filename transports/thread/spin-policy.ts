@@ -35,7 +35,8 @@ export class SpinPolicy {
     if (this.#state === 'spinning') {
       if (this.#clock.now() < this.#untilMs) return true
       this.#misses++
-      if (this.#misses > missesTolerated) this.#skips = Math.min(2 ** (this.#misses - missesTolerated), skipsMax)
+      if (this.#misses > missesTolerated)
+        this.#skips = Math.min(2 ** (this.#misses - missesTolerated), skipsMax)
     } else if (this.#skips === 0) {
       this.#state = 'spinning'
       this.#untilMs = this.#clock.now() + this.#spinMs

@@ -9,7 +9,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Done } from './group.ts'
 import type { LogTail } from './log-tail.ts'
 
-/** A group this large is written at once; a smaller one waits a turn for the writers just acknowledged. */
+/** A group this large is written at once; a smaller one waits for the writers just acknowledged. */
 const groupCountMin = 256
 
 /**
@@ -97,11 +97,32 @@ export class GroupCommit {
     while (this.#waiting.length > 0 || this.#gathering.doneCallbacks.length > 0) {
       if (this.#waiting.length === 0) this.#gatherNext()
       const group = this.#waiting.shift()
-      if (group !== undefined) await this.#commit(group)
-      if (this.#waiting.length === 0 && this.#gathering.count < groupCountMin) await this.#turn()
+      if (group === undefined) continue
+      const { count } = group
+      const startMs = this.#clock.now()
+      await this.#commit(group)
+      if (this.#isSmall) await this.#gather(count, this.#clock.now() - startMs)
     }
     this.#isRunning = false
     for (const idle of this.#whenIdle.splice(0)) idle()
+  }
+
+  get #isSmall(): boolean {
+    return this.#waiting.length === 0 && this.#gathering.count < groupCountMin
+  }
+
+  /**
+   * The scheduler spreads the acknowledged writers over several turns. Waits while each turn brings more of them, but
+   * no longer than the sync that a late writer would otherwise wait for.
+   */
+  async #gather(acknowledged: number, commitMs: number): Promise<void> {
+    const expected = this.#gathering.count + acknowledged
+    const untilMs = this.#clock.now() + commitMs
+    for (let before = -1; this.#gathering.count > before;) {
+      before = this.#gathering.count
+      await this.#turn()
+      if (!this.#isSmall || this.#gathering.count >= expected || this.#clock.now() >= untilMs) return
+    }
   }
 
   #turn(): Promise<void> {
