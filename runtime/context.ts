@@ -25,12 +25,12 @@ export function inNewContextOf<T>(
   run: (self: never, payload: unknown) => T,
   self: unknown,
 ): T {
-  return outside.runInAsyncScope(enterAndRun<T>, undefined, envelope, run, self as never)
+  return outside.runInAsyncScope(enterAndRun<T>, undefined, envelope, run, self)
 }
 
-function enterAndRun<T>(envelope: Envelope, run: (self: never, payload: unknown) => T, self: never): T {
+function enterAndRun<T>(envelope: Envelope, run: (self: never, payload: unknown) => T, self: unknown): T {
   handled.enterWith(envelope)
-  return run(self, envelope.payload)
+  return run(self as never, envelope.payload)
 }
 
 /** The message whose async handler runs now, if any. */

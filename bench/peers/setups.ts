@@ -41,10 +41,10 @@ export function troupeCluster(shape: { nodes: number; threads: number; isDurable
         receivers: { node: isDurable ? 'n0' : 'n1' },
       }))(stack)
     await foundBenchCluster(join(base, 'n0'))
-    let processes = await start('n0', [seed])
+    const processes: [PeerProcess, ...PeerProcess[]] = [...(await start('n0', [seed]))]
     for (let index = 1; index < nodes; index++) {
       await joinBenchCluster(join(base, `n${index}`), join(base, 'n0'), [seed])
-      processes = [...processes, ...(await start(`n${index}`))]
+      processes.push(...(await start(`n${index}`)))
     }
     return processes
   }
@@ -64,11 +64,11 @@ export const erlangCluster: Setup = async (stack) => {
   const tls = join(temporaryFolder(), 'tls.conf')
   execFileSync('erl', [...loaded, '-run', 'peers', 'write_tls_options', tls])
   const common = [
-    ...loaded,
-    ...['-proto_dist', 'inet_tls', '-ssl_dist_optfile', tls, '-setcookie', randomUUID()],
-    ...['-start_epmd', 'false', '-kernel', 'erl_epmd_node_listen_port', String(await freePort())],
-    ...['-kernel', 'inet_dist_use_interface', '{127,0,0,1}'],
-  ]
+    loaded,
+    ['-proto_dist', 'inet_tls', '-ssl_dist_optfile', tls, '-setcookie', randomUUID()],
+    ['-start_epmd', 'false', '-kernel', 'erl_epmd_node_listen_port', String(await freePort())],
+    ['-kernel', 'inet_dist_use_interface', '{127,0,0,1}'],
+  ].flat()
   const receiver = 'receiver@127.0.0.1'
   const second = stack.use(
     await PeerProcess.start('erl', [...common, '-name', receiver, '-s', 'peers', 'main']),

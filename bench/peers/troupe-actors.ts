@@ -3,6 +3,7 @@ import { defineActor } from 'troupe'
 import { concurrentRateOf, expectEqual, rateOf } from './job.ts'
 import { payloadFactory } from './payload.ts'
 import type { Ref, RefOf, ReplyId } from 'troupe'
+import type { Note } from '../journal/note.ts'
 import type { Job } from './job.ts'
 
 export const sink = defineActor('sink', {
@@ -115,7 +116,7 @@ export const starter = defineActor('starter', {
     },
     size: (self) => self.children.length,
     finished(self) {
-      if (--self.state.left === 0 && self.state.reply !== undefined) self.reply(self.state.reply)
+      if (--self.state.left === 0 && self.state.reply !== undefined) self.reply(self.state.reply, undefined)
     },
   },
 })
@@ -123,12 +124,12 @@ export const starter = defineActor('starter', {
 export const notebook = defineActor('notebook', {
   state: () => ({ count: 0 }),
   events: {
-    noted(state, _note: unknown) {
+    noted(state, _note: Note) {
       state.count++
     },
   },
   on: {
-    async note(self, note: unknown) {
+    async note(self, note: Note) {
       await self.persist('noted', note)
     },
     take: (self) => self.state.count,
