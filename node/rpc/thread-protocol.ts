@@ -16,7 +16,7 @@ import type { RootSpawnRequest } from '../threads/directory/spawn-request.ts'
 import type { HandoffMessage, ShardSelection } from '../migration/handoff-mail.ts'
 import type { PreflightReport } from '../migration/preflight.ts'
 import type { UnavailableUnits } from '../mirrors/failover/unavailable.ts'
-import type { RemoteWatcher } from '../watches/watch-broker.ts'
+import type { RemoteWatcher } from '../watches/watch-table.ts'
 
 export interface ThreadMoveRequest {
   /** The source home. */

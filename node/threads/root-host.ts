@@ -33,7 +33,7 @@ import type { Definitions } from '../definitions.ts'
 import type { DirectoryClient } from './directory/directory-client.ts'
 import type { ThreadNotifications } from '../rpc/thread-protocol.ts'
 import type { RootSpawnRequest } from './directory/spawn-request.ts'
-import type { RemoteWatcher } from '../watches/watch-broker.ts'
+import type { RemoteWatcher } from '../watches/watch-table.ts'
 
 export interface RootHostDeps {
   readonly thread: number

@@ -1,12 +1,12 @@
 // Manages a node's remote watches and tracks which thread or node must report each exit.
 import { isNode } from '../../transports/link/id-translation.ts'
 import { NEVER_EXISTED, NODE_LOST } from '../../runtime/lifecycle/exit.ts'
-import { WatchBroker } from './watch-broker.ts'
+import { WatchTable } from './watch-table.ts'
 import type { ClusterDirectory } from '../threads/directory/cluster-directory.ts'
 import type { PendingClaims } from '../threads/directory/pending-claims.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { ThreadedActivator } from '../entities/threaded-activator.ts'
-import type { RemoteWatcher } from './watch-broker.ts'
+import type { RemoteWatcher, WatchedPath } from './watch-table.ts'
 import type { Home } from '../../transports/link/record.ts'
 import type { HomeEntry, HomeTable } from '../threads/directory/home-table.ts'
 import type { ThreadNotifications } from '../rpc/thread-protocol.ts'
@@ -29,23 +29,9 @@ export interface NodeWatchesDeps {
   order<V extends WatchMethod>(thread: number, method: V, input: ThreadNotifications[V]): void
 }
 
-/** The thread or node that must report an exit. */
-interface Reporter {
-  readonly thread: number
-  /** Request id, used to discard stale responses. */
-  readonly id: number
-  /** The claim of the observed incarnation. */
-  readonly claim: number | undefined
-}
-
 export class NodeWatches {
   readonly #deps: NodeWatchesDeps
-  readonly #broker: WatchBroker = new WatchBroker({
-    observe: (path, last) => this.#observe(path, last),
-    tell: (...told) => this.#notify(...told),
-  })
-  /** By path. */
-  readonly #observing = new Map<string, Reporter>()
+  readonly #table = new WatchTable()
   #lastId = 0
 
   constructor(deps: NodeWatchesDeps) {
@@ -54,16 +40,16 @@ export class NodeWatches {
 
   /** Number of active watches. */
   get count(): number {
-    return this.#broker.count
+    return this.#table.count
   }
 
   /** The watched paths that match a predicate. */
   watched(of: (path: string) => boolean): string[] {
-    return this.#broker.watched(of)
+    return this.#table.list().flatMap(({ path }) => (of(path) ? [path] : []))
   }
 
   watch(path: string, watcher: RemoteWatcher): void {
-    this.#broker.watch(path, watcher, this.#claimOf(path))
+    if (this.#table.add(path, watcher, this.#claimOf(path))) this.#observe(path)
   }
 
   #claimOf(path: string): number | undefined {
@@ -75,17 +61,18 @@ export class NodeWatches {
    * cluster before resolving again, or the two nodes would keep asking each other.
    */
   watchFor(node: number, { path, id, claim }: ThreadNotifications['observe']): void {
-    this.#broker.watch(path, { thread: node, id }, claim)
-    if (this.#observing.get(path)?.thread !== node) return
-    this.#observing.delete(path)
+    if (this.#table.add(path, { thread: node, id }, claim)) this.#observe(path)
+    const watched = this.#table.get(path)
+    if (watched?.reporter?.thread !== node) return
+    watched.reporter = undefined
     this.#deps.clusterDirectory()?.catchUp(() => {
-      if (this.#broker.has(path) && !this.#observing.has(path)) this.#observe(path)
+      if (this.#table.get(path)?.reporter === undefined) this.reobserve(path)
     })
   }
 
   unwatch(path: string, watcher: RemoteWatcher): void {
-    this.#broker.unwatch(path, watcher)
-    if (!this.#broker.has(path)) this.#unobserve(path)
+    const watched = this.#table.get(path)
+    if (watched !== undefined && this.#table.remove(watched, watcher)) this.#unobserve(watched)
   }
 
   /** @param claim the ended actor's claim; the name may have been reused */
@@ -96,28 +83,39 @@ export class NodeWatches {
   }
 
   #ended(path: string, exit: Exit, claim?: number): void {
-    this.#observing.delete(path)
-    this.#broker.ended(path, exit, claim)
+    const watchers = this.#table.takeEnded(path, exit, claim)
+    const hasLater = this.#table.get(path) !== undefined
+    for (const watcher of watchers) this.#notify(watcher, path, exit, claim)
+    if (hasLater) this.#observe(path, exit.cause === 'never-existed' ? undefined : exit)
   }
 
   /** Drops a lost thread's watches and reports its actors as ended, except roots that may respawn. */
   threadLost(thread: number, lost: readonly HomeEntry[]): void {
-    this.#broker.forgetThread(thread)
+    const { homes } = this.#deps
     const rootPaths = new Set(lost.map(({ top: rootPath }) => rootPath))
-    const wasThere = (path: string): boolean => rootPaths.has(this.#deps.homes.under(path)?.top ?? '')
-    this.#broker.forgetActors(wasThere)
-    for (const path of this.#observing.keys()) if (!this.#broker.has(path)) this.#unobserve(path)
-    for (const path of this.#broker.watched((watched) => wasThere(watched) && !rootPaths.has(watched)))
-      this.ended(path, NODE_LOST)
-    // Actors that it was observing and that no longer have a home.
-    for (const [path, reporter] of this.#observing)
-      if (reporter.thread === thread && this.#deps.homes.under(path) === undefined)
-        this.ended(path, NODE_LOST)
+    const wasThere = (path: string): boolean => rootPaths.has(homes.under(path)?.top ?? '')
+    this.#dropWatchers((watcher) =>
+      watcher.path === undefined ? watcher.thread === thread : wasThere(watcher.path),
+    )
+    for (const { path, reporter } of this.#table.list()) {
+      const isHomeless = reporter?.thread === thread && homes.under(path) === undefined
+      if (isHomeless || (wasThere(path) && !rootPaths.has(path))) this.ended(path, NODE_LOST)
+    }
+  }
+
+  #dropWatchers(isGone: (watcher: RemoteWatcher) => boolean): void {
+    for (const { path, watches } of this.#table.list())
+      for (const { watcher } of watches.values()) if (isGone(watcher)) this.unwatch(path, watcher)
+  }
+
+  /** The watched paths whose reporter is one of these threads or nodes. */
+  #reportedBy(matches: (thread: number) => boolean): WatchedPath[] {
+    return this.#table.list().filter(({ reporter }) => reporter !== undefined && matches(reporter.thread))
   }
 
   /** Subscribes again after a watched actor has changed homes. */
   reobserve(path: string): void {
-    if (this.#broker.has(path)) this.#observe(path)
+    if (this.#table.get(path) !== undefined) this.#observe(path)
   }
 
   /**
@@ -126,8 +124,9 @@ export class NodeWatches {
    */
   began(entry: HomeEntry): void {
     const { top: rootPath } = entry
-    const reporter = this.#observing.get(rootPath)
-    if (reporter === undefined ? !this.#broker.has(rootPath) : !isNode(reporter.thread)) return
+    const watched = this.#table.get(rootPath)
+    const reporter = watched?.reporter
+    if (watched === undefined || (reporter !== undefined && !isNode(reporter.thread))) return
     entry.whenSettled(() => {
       if (this.#deps.homes.get(rootPath) !== entry) return
       if (reporter === undefined) this.reobserve(rootPath)
@@ -138,7 +137,7 @@ export class NodeWatches {
   /** Subscribes again for a subtree that left its thread just before that thread was lost. */
   outlived(rootPath: string): void {
     const isHere = (path: string): boolean => this.#deps.homes.under(path)?.top === rootPath
-    for (const path of this.#broker.watched(isHere)) this.#observe(path)
+    for (const path of this.watched(isHere)) this.#observe(path)
   }
 
   /** @param last the exit to report if no actor exists; defaults to the last local exit */
@@ -161,9 +160,9 @@ export class NodeWatches {
       this.#observeInactive(path)
       return
     }
-    const claim = this.#broker.claimFor(path)
+    const claim = this.#table.claimFor(path)
     const found = (home: Home | undefined): void => {
-      if (!this.#broker.has(path)) return
+      if (this.#table.get(path) === undefined) return
       const again = (): void => this.#observe(path, last)
       if (this.#deps.homes.under(path) !== undefined) again()
       else if (home !== undefined) this.#subscribe(path, home.thread)
@@ -174,66 +173,72 @@ export class NodeWatches {
   }
 
   #subscribe(path: string, thread: number): void {
+    const watched = this.#table.get(path)
+    if (watched === undefined) return
     const id = ++this.#lastId
     const claim = this.#claimOf(path)
-    this.#observing.set(path, { thread, id, claim })
+    watched.reporter = { thread, id, claim }
     this.#deps.order(thread, 'observe', { path, id, claim })
   }
 
   /** Handles an exit report from a peer. */
   reported(node: number, { path, exit, id, claim }: ThreadNotifications['ended']): void {
-    const reporter = this.#observing.get(path)
+    const reporter = this.#table.get(path)?.reporter
     if (reporter?.thread === node && reporter.id === id) this.ended(path, exit, claim)
   }
 
-  /** Ends all watches on local actors with `node-lost`, after this node has disowned them. */
+  /**
+   * Ends this node's watches on local actors with `node-lost`, after it has disowned them. Peers are not notified:
+   * the actors may restart elsewhere, which peers learn from the council when this node's membership ends.
+   */
   disowned(): void {
-    for (const [path, { thread }] of this.#observing) if (!isNode(thread)) this.ended(path, NODE_LOST)
+    this.#dropWatchers(({ thread = 0 }) => isNode(thread))
+    for (const { path } of this.#reportedBy((thread) => !isNode(thread))) this.ended(path, NODE_LOST)
   }
 
   /** Redirects watches on disowned local actors to their new homes. */
   handedOn(): void {
-    for (const [path, reporter] of this.#observing) if (!isNode(reporter.thread)) this.#seek(path, reporter)
+    for (const watched of this.#reportedBy((thread) => !isNode(thread))) this.#seek(watched)
   }
 
   /** Resends all subscriptions to a node, in case a report was lost. */
   observeAgain(node: number): void {
-    for (const [path, { thread, id, claim }] of this.#observing)
-      if (thread === node) this.#deps.order(node, 'observe', { path, id, claim })
+    for (const { path, reporter } of this.#table.list())
+      if (reporter?.thread === node)
+        this.#deps.order(node, 'observe', { path, id: reporter.id, claim: reporter.claim })
   }
 
   /** Drops a lost node's watches and relocates the actors that it was observing. */
   nodeLost(node: number): void {
-    this.#broker.forgetThread(node)
-    for (const [path, reporter] of this.#observing) if (reporter.thread === node) this.#seek(path, reporter)
+    this.#dropWatchers(({ thread }) => thread === node)
+    for (const watched of this.#reportedBy((thread) => thread === node)) this.#seek(watched)
   }
 
   /** After this node's removal, relocates the actors observed through a peer once membership is restored. */
   parted(node: number): void {
-    this.#broker.forgetThread(node)
-    for (const [path, { thread }] of this.#observing) {
-      if (thread !== node) continue
-      this.#observing.delete(path)
-      this.#observeInCluster(path, NODE_LOST)
+    this.#dropWatchers(({ thread }) => thread === node)
+    for (const watched of this.#reportedBy((thread) => thread === node)) {
+      watched.reporter = undefined
+      this.#observeInCluster(watched.path, NODE_LOST)
     }
   }
 
   /** Handles the loss of a reporter. */
-  #seek(path: string, { claim }: Reporter): void {
-    this.#observing.delete(path)
+  #seek(watched: WatchedPath): void {
+    const { path, reporter } = watched
+    watched.reporter = undefined
     if (this.#deps.clusterDirectory()?.outlives(path) === true) this.#observeInCluster(path, NODE_LOST)
-    else this.ended(path, NODE_LOST, claim)
+    else this.ended(path, NODE_LOST, reporter?.claim)
   }
 
   /** Cancels the subscription, because a watched entity cannot passivate. */
-  #unobserve(path: string): void {
-    const { thread: reporter } = this.#observing.get(path) ?? { thread: 0 }
-    this.#observing.delete(path)
-    if (isNode(reporter)) this.#deps.order(reporter, 'unobserve', path)
+  #unobserve({ path, reporter }: WatchedPath): void {
+    if (reporter !== undefined && isNode(reporter.thread))
+      this.#deps.order(reporter.thread, 'unobserve', path)
     if (this.#deps.sleepers()?.owns(path) !== true) return
     const entry = this.#deps.homes.get(path)
     entry?.whenSettled(() => {
-      const isHere = this.#deps.homes.get(path) === entry && !this.#broker.has(path)
+      const isHere = this.#deps.homes.get(path) === entry && this.#table.get(path) === undefined
       if (isHere) this.#deps.order(entry.thread, 'unobserve', path)
     })
   }

@@ -76,9 +76,11 @@ export class OutboundMoves {
     const { number: _, epoch: _epoch, ...order } = entry.order
     const { actors } = survey
     const definitions = withTargetVersions(survey.definitions, this.#lowerOf(move))
-    await this.#call(target, 'move-book', { id, order, actors, definitions, thread })
-    failpoint?.('booked', entry.top)
+    const { host } = this.#deps.coordinator.rootHost.endpoint.runtime
     try {
+      const booked = this.#call(target, 'move-book', { id, order, actors, definitions, thread })
+      await tracker.unlessCancelled(withTimeout(host, loadMsMax, booked))
+      failpoint?.('booked', entry.top)
       await this.#transferRecords(move)
       return await this.#moveViaMainThread(id, move)
     } catch (fault) {

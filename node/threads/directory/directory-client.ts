@@ -2,7 +2,7 @@
 import type { DeadReason } from '../../../runtime/messaging/dead-letters.ts'
 import type { Exit } from '../../../runtime/lifecycle/exit.ts'
 import type { Home } from '../../../transports/link/record.ts'
-import type { RemoteWatcher } from '../../watches/watch-broker.ts'
+import type { RemoteWatcher } from '../../watches/watch-table.ts'
 
 export interface DirectoryClient {
   /** Resolves a path; undefined if no root is a prefix of it. May call back synchronously. */

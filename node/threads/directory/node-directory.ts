@@ -20,7 +20,7 @@ import type { HomeEntry } from './home-table.ts'
 import type { DirectoryClient } from './directory-client.ts'
 import type { ThreadNotifications } from '../../rpc/thread-protocol.ts'
 import type { RootHost } from '../root-host.ts'
-import type { RemoteWatcher } from '../../watches/watch-broker.ts'
+import type { RemoteWatcher } from '../../watches/watch-table.ts'
 
 export class NodeDirectory implements DirectoryClient {
   readonly homes: HomeTable = new HomeTable()

@@ -69,7 +69,7 @@ test('retries a start that fails after placement without notifying watchers', as
   await node.advance(triesMs)
   expect([moods, heard]).toEqual([[], []])
   expect(await ref.ask('ping')).toBe('pong')
-  await expect(asked).rejects.toMatchObject({ code: 'actor-failed' })
+  expect(await asked).toBe('pong')
   ref.stop()
   await node.settle()
   expect(heard).toEqual(['stopped', 'stopped'])
