@@ -38,6 +38,8 @@ const createKey = defineCommand({
       throw new Fault('gateway-key-invalid', 'The semantic cache needs an embedding model', {
         hint: 'Set gateway.cache.embedder.model, for example to Xenova/all-MiniLM-L6-v2.',
       })
+    // Reports a missing library or model now. Later, a failed lookup is only a miss.
+    if (cache === 'semantic') await app.state.cache.embedder?.embed(['test'])
     for (const alias of model) app.state.routeOf(alias, internalKey)
     const key = await app.state.keys.create(
       { name, tenant, models: model, cache, redact },
@@ -121,11 +123,12 @@ const chat = defineCommand({
     model: param.text('model alias'),
     prompt: param.words('the prompt'),
     fresh: param.flag('bypass the cache'),
+    tokens: param.option(param.count('the output limit', { min: 1, max: 10_000_000 })),
   },
-  run: ({ model, prompt, fresh }, { app, signal }: Context) =>
+  run: ({ model, prompt, fresh, tokens }, { app, signal }: Context) =>
     complete(
       app.state,
-      { model, messages: [{ role: 'user', content: prompt }] },
+      { model, max_tokens: tokens, messages: [{ role: 'user', content: prompt }] },
       { signal, skipsCache: fresh },
     ),
   render: ({ message }) => (typeof message.content === 'string' ? message.content : JSON.stringify(message)),

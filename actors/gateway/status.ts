@@ -27,12 +27,15 @@ export function gatewayStatus({ routes, statistics, cache }: Gateway): GatewaySt
   }
 }
 
-export function renderStatus({ totals, p50Ms, p95Ms, targets }: GatewayStatus): string {
+export function renderStatus({ totals, p50Ms, p95Ms, cache, targets }: GatewayStatus): string {
   if (targets.length === 0)
     return 'No models are configured. Set gateway.providers; see docs/guides/gateway.md.'
   return [
     `${totals.requests} requests, ${totals.failures} failed, ${totals.exactHits + totals.semanticHits} cached, $${totals.spentUsd.toFixed(4)} spent`,
     `Latency: median ${Math.round(p50Ms)} ms, p95 ${Math.round(p95Ms)} ms`,
+    ...(cache.embeddingFailures > 0
+      ? [`${cache.embeddingFailures} semantic lookups failed. Check gateway.cache.embedder.`]
+      : []),
     ...targets.map((target) =>
       `${target.alias} → ${target.provider}/${target.model}: circuit ${target.circuit}, ${target.failures} of ${target.requests} failed ${target.lastError}`.trim(),
     ),

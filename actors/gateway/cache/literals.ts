@@ -5,14 +5,23 @@ export const cacheSimilarityDefault = 0.99
 
 const negation = /^(no|not|never|none|nor|without|except|cannot|\p{L}+n['’]t|не|нет|ни|без|кроме|никогда)$/iu
 
-/** Numbers, operators, negations and capitalized words after the first, in order. */
+/** Prepositions, conjunctions and pronouns that change the question but hardly move its vector. */
+const relationWords = new Set(
+  `from by before after since until above below over under between and or my our your his her its their he she they
+   из от до после перед над под между и или мой наш твой ваш его её их он она они`.split(/\s+/),
+)
+/** Any other character may be unknown to the embedding model, which then gives different words one vector. */
+const plainWord = /^[\p{sc=Latin}\p{sc=Cyrillic}'’]+$/u
+
+/** Numbers, symbols, negations, relation words, words in other scripts and capitalized words after the first, in order. */
 export function literalsOf(prompt: string): string {
-  const words = prompt.match(/[\p{L}\p{N}'’_@]+|[-+*/<>=%^#$€£]/gu) ?? []
+  const words = prompt.normalize().match(/[\p{L}\p{M}\p{N}'’_@]+|[-*/%#&\p{S}]/gu) ?? []
   return words
     .flatMap((word, index) => {
       if (negation.test(word)) return 'not'
+      if (relationWords.has(word.toLowerCase())) return word.toLowerCase()
       const isName = index > 0 && word !== 'I' && /\p{Lu}/u.test(word)
-      return isName || /[^\p{L}'’]/u.test(word) ? word : []
+      return isName || !plainWord.test(word) ? word : []
     })
     .join(' ')
 }

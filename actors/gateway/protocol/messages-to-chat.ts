@@ -108,7 +108,7 @@ export function response(body: unknown, tokens: Tokens): Json {
 
 /** Chunks of parallel tool calls can interleave and blocks cannot, so tool calls are sent whole after the text. */
 export function stream(): StreamEncoder {
-  const calls = new Map<number, { id: string; name: string; json: string }>()
+  const calls: { index: number; id: string; name: string; json: string }[] = []
   let hasStarted = false
   let hasText = false
   let finishReason = ''
@@ -125,13 +125,17 @@ export function stream(): StreamEncoder {
       hasStarted = true
       finishReason = choice.finish_reason ?? finishReason
       for (const part of choice.delta?.tool_calls ?? []) {
-        const call = calls.get(part.index) ?? {
-          id: part.id ?? `call_${part.index}`,
-          name: part.function?.name ?? '',
-          json: '',
-        }
-        call.json += part.function?.arguments ?? ''
-        calls.set(part.index, call)
+        const { name, arguments: json } = part.function ?? {}
+        const call = calls.findLast(({ index }) => index === part.index)
+        // Some compatible servers give every call the same index, and only the id tells them apart.
+        if (call && !(name && part.id && part.id !== call.id)) call.json += json ?? ''
+        else
+          calls.push({
+            index: part.index,
+            id: part.id ?? `call_${calls.length}`,
+            name: name ?? '',
+            json: json ?? '',
+          })
       }
       if (!choice.delta?.content) return text
       if (!hasText)
@@ -149,14 +153,14 @@ export function stream(): StreamEncoder {
     end(tokens) {
       const events: Json[] = hasText ? [{ type: 'content_block_stop', index: 0 }] : []
       let index = events.length
-      for (const { id, name, json } of calls.values()) {
+      for (const { id, name, json } of calls) {
         events.push(
           { type: 'content_block_start', index, content_block: { type: 'tool_use', id, name, input: {} } },
           { type: 'content_block_delta', index, delta: { type: 'input_json_delta', partial_json: json } },
           { type: 'content_block_stop', index: index++ },
         )
       }
-      const delta = { stop_reason: stopReason(finishReason, calls.size > 0), stop_sequence: null }
+      const delta = { stop_reason: stopReason(finishReason, calls.length > 0), stop_sequence: null }
       events.push({ type: 'message_delta', delta, usage: usageOf(tokens) }, { type: 'message_stop' })
       return events.map(frame).join('')
     },

@@ -118,8 +118,8 @@ export class Attempt {
 }
 
 function httpFault({ statusCode: status = 502, headers }: IncomingMessage, text: string): Fault {
+  const { message, code } = errorOf(text)
   if ([400, 413, 422].includes(status)) {
-    const { message, code } = errorOf(text)
     return new Fault(
       'model-request-rejected',
       `The provider rejected the request: ${(typeof message === 'string' ? message : text).slice(0, 1_000)}`,
@@ -133,13 +133,22 @@ function httpFault({ statusCode: status = 502, headers }: IncomingMessage, text:
   const pauseMs = /^[\d.]+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now()
   return new Fault('provider-failed', `HTTP ${status}`, {
     hint: "Check the provider's url, key and model name.",
-    details: pauseMs >= 0 ? { status, retryAfterMs: Math.min(pauseMs, providerPauseMsMax) } : { status },
+    details: {
+      status,
+      ...(pauseMs >= 0 && { retryAfterMs: Math.min(pauseMs, providerPauseMsMax) }),
+      // Authentication errors quote part of the provider's key.
+      ...(typeof message === 'string' &&
+        status !== 401 &&
+        status !== 403 && { reason: message.slice(0, 300) }),
+    },
   })
 }
 
 function errorOf(text: string): Json {
   try {
-    return (JSON.parse(text) as { error?: Json }).error ?? {}
+    const body = JSON.parse(text) as Json
+    const { error = body } = body
+    return isObject(error) ? error : { message: error }
   } catch {
     return {}
   }

@@ -16,6 +16,8 @@ export async function callWithFallback(
   onCurrent: (attempt?: Attempt) => void,
 ): Promise<string> {
   const usable = new Set(targets)
+  // A provider's message can quote the request, so it goes only to this caller and not into shared health.
+  const messages = new Map<Target, string>()
   const waitMs = () => Math.min(...Array.from(usable, ({ breaker }) => breaker.waitMs))
   for (let round = 0; round < 2 && waitMs() <= fallbackWaitMsMax; round++) {
     if (round > 0) await sleep(waitMs() + 50 + Math.random() * 100, undefined, { signal: call.signal })
@@ -42,7 +44,12 @@ export async function callWithFallback(
         const fault = Fault.is(error)
           ? error
           : badResponse((error as { code?: string }).code ?? 'it is malformed')
-        if (fault.code === 'model-request-rejected') throw fault
+        if (fault.code === 'model-request-rejected') {
+          target.breaker.succeed()
+          throw fault
+        }
+        const reason = fault.details?.['reason']
+        if (typeof reason === 'string') messages.set(target, `${fault.message}, ${reason}`)
         target.breaker.fail(statusOf(fault) === 429, fault.details?.['retryAfterMs'] as number | undefined)
         target.health.failures++
         target.health.lastError = fault.message
@@ -50,7 +57,10 @@ export async function callWithFallback(
       }
     }
   }
-  const reasons = Array.from(usable, ({ provider, health }) => `${provider.name}: ${health.lastError}`)
+  const reasons = Array.from(
+    usable,
+    (target) => `${target.provider.name}: ${messages.get(target) ?? target.health.lastError}`,
+  )
   throw new Fault(
     'model-unavailable',
     `No provider of "${call.body.model}" is available (${reasons.join('; ')})`,

@@ -78,6 +78,8 @@ export class Provider {
         response = incoming.setEncoding('utf8')
         resolve(response)
       })
+      // A pooled socket still has the idle timeout from the provider's Keep-Alive header, often 5 s.
+      if (request.reusedSocket) request.setTimeout(this.#options.timeout ?? 0)
       const stop = (problem: string) => (response ?? request).destroy(badResponse(problem))
       signal.addEventListener('abort', () => stop('the request was cancelled'))
       request.on('timeout', () => stop(`no data for ${this.#options.timeout} ms`))

@@ -45,7 +45,7 @@ export default function GatewayPage() {
                 <Notice tone="info">
                   No models are configured. Add a provider, for example a local Ollama:
                 </Notice>
-                <Code>{`troupe serve --app gateway --set 'gateway.providers={local:{url:"http://localhost:11434/v1",models:["qwen3"]}}'`}</Code>
+                <Code>{`troupe serve --app gateway --set 'gateway.providers={"local":{"url":"http://localhost:11434/v1","models":["qwen3"]}}'`}</Code>
               </Stack>
             )}
             <Tabs

@@ -1,8 +1,11 @@
 // The gateway between both official SDKs and scripted providers.
+import { readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import Anthropic from '@anthropic-ai/sdk'
 import OpenAI from 'openai'
 import { startScriptedProvider } from 'troupe/gateway'
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
+import { appConfiguration } from '../../../node/service/configuration.ts'
 import { serveInProcess } from '../../support/serve.ts'
 
 vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 })
@@ -97,7 +100,7 @@ beforeAll(async () => {
     ),
   }
   const providers = {
-    open: { url, apiKey: 'sk-upstream', models: ['limited', 'cut'] },
+    open: { url, apiKey: 'sk-upstream', models: ['limited', 'cut', 'absent'] },
     short: { url, timeoutMs: 100 },
     anthropic: { type: 'anthropic', url },
   }
@@ -275,6 +278,42 @@ test('routes by cost, complexity and weight', async () => {
   expect(new Set(seen.map(({ model }) => model)).size).toBe(2)
 })
 
+test('waits longer than the Keep-Alive timeout for a response on a pooled connection', async () => {
+  const { ask } = await client()
+  const sockets = new Set()
+  script = async (_, response) => {
+    sockets.add(response.setHeader('connection', 'keep-alive').setHeader('keep-alive', 'timeout=2').socket)
+    if (seen.length > 1) await sleep(1_300)
+    return 'Slow'
+  }
+  await ask()
+  await ask()
+  expect([seen.length, sockets.size]).toEqual([2, 1])
+})
+
+test('tells only the caller why a provider failed', async () => {
+  const { ask } = await client()
+  script = (_, response) => void response.writeHead(404).end('{"error":"pull the model first"}')
+  await expect(ask('a', { model: 'absent' })).rejects.toThrow('HTTP 404, pull the model first')
+  expect(JSON.stringify(await service.call('gateway status', {}))).not.toContain('pull the model')
+})
+
+test('keeps streamed tool calls apart when they share an index', async () => {
+  const { anthropic } = await client()
+  const choices = [
+    ...['a', 'b'].map((id) => ({
+      delta: { tool_calls: [{ index: 0, id, function: { name: 'weather', arguments: `{"city":"${id}"}` } }] },
+    })),
+    { delta: {}, finish_reason: 'tool_calls' },
+  ]
+  const events = [...choices.map((choice) => JSON.stringify({ choices: [choice] })), '[DONE]']
+  script = (_, response) => void response.end(events.map((data) => `data: ${data}\n\n`).join(''))
+  const { content } = await anthropic.messages
+    .stream({ model: 'gpt', max_tokens: 9, messages })
+    .finalMessage()
+  expect(content.map(({ input }) => input.city)).toEqual(['a', 'b'])
+})
+
 test('honours Retry-After', async () => {
   const { ask } = await client()
   script = (_, response) => void response.writeHead(429, { 'retry-after': '120' }).end()
@@ -337,7 +376,10 @@ test('scopes the caches by tenant, model, parameters and literals', async () => 
     ask(prompt, { temperature: 1 }),
     ask(prompt, { model: 'claude' }),
     ask('Who won in 2025?'),
+    ask('Who won before 2024?'),
     ask('Who never won in 2024?'),
+    ask('Who won 🏀 in 2024?'),
+    ask('Who won ฟุตบอล in 2024?'),
   ]
   for (const request of misses) expect(await cacheOf(request)).toBe('miss')
 })
@@ -347,4 +389,18 @@ test('starts with an empty configuration and says how to add a model', async () 
   await expect(empty.call('gateway chat', { model: 'gpt', prompt: 'a' })).rejects.toMatchObject({
     hint: expect.stringContaining('gateway.providers'),
   })
+})
+
+test('accepts the flags that its hints, page and guides suggest', async () => {
+  const files = [
+    'actors/agents/config.ts',
+    'actors/gateway/gateway.ts',
+    'actors/gateway/web/gateway.page.tsx',
+    'docs/guides/agents.md',
+    'docs/guides/gateway.md',
+  ]
+  const flags = new Set(files.map((file) => /--set '(gateway[^']+)'/.exec(readFileSync(file, 'utf8'))[1]))
+  expect(flags.size).toBe(1)
+  await using configured = await serveInProcess({ apps: ['gateway'], ...appConfiguration([...flags], {}) })
+  expect((await configured.call('gateway status', {})).targets).toMatchObject([{ alias: 'qwen3' }])
 })
