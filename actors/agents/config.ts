@@ -6,6 +6,7 @@ export interface AgentsConfig {
   readonly model?: string | undefined
   readonly rounds: number
   readonly spendUsd: number
+  readonly outputTokens: number
   readonly adversarialCases: number
   readonly embedder?: EmbedderConfig | undefined
 }
@@ -14,13 +15,14 @@ export const config = {
   model: param.option(param.text('the gateway alias of the model')),
   rounds: param.optionOr(param.count('drafts per request', { min: 1, max: 10 }), 3),
   spendUsd: param.optionOr(param.number('dollars per request', { min: 0, max: 100 }), 2),
+  outputTokens: param.optionOr(param.count('output tokens per model call', { min: 16, max: 200_000 }), 4_096),
   adversarialCases: param.optionOr(param.count('generated inputs per draft', { min: 1, max: 50 }), 50),
   embedder: param.option(
     param.json<EmbedderConfig>('finds approved pipelines by meaning; default: by words'),
   ),
 }
 
-export const setupFlags = `--set agents.model=qwen3 --set 'gateway.providers={local:{url:"http://localhost:11434/v1",models:["qwen3"]}}'`
+export const setupFlags = `--set agents.model=qwen3 --set 'gateway.providers={"local":{"url":"http://localhost:11434/v1","models":["qwen3"]}}'`
 
 export function requireModel({ model }: AgentsConfig): string {
   if (model) return model

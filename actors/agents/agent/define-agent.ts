@@ -11,7 +11,7 @@ import type { AgentNote, AgentProtocol, AgentRun, AgentSpec, AgentTask } from '.
 
 /** Characters in an agent's prompt, or in a message to it. */
 const agentPromptLengthMax = 200_000
-/** A durable timer at this interval activates an interrupted agent, even if nobody sends it a message. */
+/** A durable timer at this interval activates an interrupted agent, even if it receives no message. */
 const resumeMs = 5_000
 const pollMs = 100
 

@@ -15,6 +15,7 @@ export interface AgentState {
 export interface Step {
   readonly message: ChatMessage
   readonly costUsd: number
+  readonly isTruncated?: boolean
 }
 
 export function agentEvents(memoryMax: number) {
@@ -31,7 +32,7 @@ export function agentEvents(memoryMax: number) {
       })
       if (tasks.size > agentTasksMax) tasks.delete(tasks.keys().next().value ?? '')
     },
-    stepped(state: AgentState, { id, message, costUsd }: Step & { id: string }): void {
+    stepped(state: AgentState, { id, message, costUsd, isTruncated }: Step & { id: string }): void {
       const { task, run } = state.tasks.get(id) ?? {}
       if (task === undefined || run === undefined) return
       run.transcript.push(message)
@@ -40,6 +41,7 @@ export function agentEvents(memoryMax: number) {
       run.spentUsd += costUsd
       if (message.tool_calls) return
       run.status = 'completed'
+      if (isTruncated) run.isTruncated = true
       run.answer = typeof message.content === 'string' ? message.content : ''
       const text = `Task: ${task.prompt.slice(0, 1_000)}\nAnswer: ${run.answer.slice(0, 4_000)}`
       remembered(state, { id: `task ${id}`, from: 'your earlier work', text: text.toWellFormed() })

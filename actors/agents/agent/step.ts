@@ -40,7 +40,11 @@ export async function performStep(input: StepInput, context: ToolContext): Promi
   const { self, signal } = context
   for (let attempt = 1; ; attempt++) {
     try {
-      const { message, costUsd } = await chat(self, request, { signal, costUsdMax, skipsCache: true })
+      const { message, costUsd, finishReason } = await chat(self, request, {
+        signal,
+        costUsdMax,
+        skipsCache: true,
+      })
       const calls = message.tool_calls
         ?.slice(0, toolCallsMax)
         .map((item): ToolCall => ({ id: item.id, type: 'function', function: item.function }))
@@ -51,6 +55,7 @@ export async function performStep(input: StepInput, context: ToolContext): Promi
           ...(calls?.length ? { tool_calls: calls } : {}),
         },
         costUsd,
+        isTruncated: finishReason === 'length',
       }
     } catch (error) {
       if (
@@ -77,6 +82,17 @@ async function requestOf(
         { type: 'image_url', image_url: { url: task.image } },
       ]
     : text
+  const request: ChatRequest = {
+    model: task.model ?? spec.model ?? '',
+    max_tokens: task.outputTokensMax ?? spec.outputTokensMax ?? 2_048,
+    messages: [{ role: 'system', content: spec.instructions }, { role: 'user', content }, ...run.transcript],
+  }
+  // Local servers constrain the output to a schema or to tool calls, but not to both.
+  if (task.schema)
+    return {
+      ...request,
+      response_format: { type: 'json_schema', json_schema: { name: 'answer', schema: task.schema } },
+    }
   const tools = Array.from(
     await toolbox.tools(),
     ([name, { description, parameters = { type: 'object', properties: {} } }]) => ({
@@ -84,10 +100,5 @@ async function requestOf(
       function: { name, description, parameters },
     }),
   )
-  return {
-    model: task.model ?? spec.model ?? '',
-    max_tokens: spec.outputTokensMax ?? 2_048,
-    messages: [{ role: 'system', content: spec.instructions }, { role: 'user', content }, ...run.transcript],
-    ...(tools.length > 0 ? { tools, tool_choice: mustAnswer ? 'none' : 'auto' } : {}),
-  }
+  return tools.length === 0 ? request : { ...request, tools, tool_choice: mustAnswer ? 'none' : 'auto' }
 }

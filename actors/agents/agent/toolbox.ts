@@ -44,6 +44,8 @@ export class Toolbox {
       ])
       text = typeof result === 'string' ? result : JSON.stringify(result ?? null)
     } catch (error) {
+      // An interrupted call has no result, and is repeated when the agent resumes.
+      context.signal.throwIfAborted()
       text = `Error: ${error instanceof Error ? error.message : String(error)}`
     }
     return text.length > toolResultLengthMax

@@ -57,6 +57,10 @@ export interface AgentTask<C = unknown> {
   readonly image?: string | undefined
   /** Can only lower the agent's limit. */
   readonly spendUsdMax?: number
+  /** Replaces the agent's limit per model call. */
+  readonly outputTokensMax?: number | undefined
+  /** A JSON Schema for the answer, sent as structured output. Such a task has no tools. */
+  readonly schema?: object | undefined
 }
 
 export interface AgentNote {
@@ -69,6 +73,8 @@ export interface AgentNote {
 export interface AgentRun {
   status: 'running' | 'completed' | 'failed'
   answer: string
+  /** Whether the answer was cut off at the output limit. */
+  isTruncated?: boolean
   steps: number
   spentUsd: number
   /** The model's messages and the tools' results. */

@@ -4,7 +4,7 @@ import { dryRunPipeline, redactPii } from 'troupe/pipelines'
 import { adversarialCases } from './adversarial.ts'
 import { assemble, tablesOf } from './draft.ts'
 import type { Column, DryRun, DryRunTask, InspectOptions, Row, SourceTable } from 'troupe/pipelines'
-import type { CaseColumn } from './adversarial.ts'
+import type { AdversarialCase, CaseColumn } from './adversarial.ts'
 import type { Draft } from './draft.ts'
 
 /** The sample output of a generated pipeline, in characters of JSON. */
@@ -18,8 +18,17 @@ export interface CheckReport {
   output?: { readonly columns: readonly Column[]; readonly rows: Row[]; readonly rowCount: number }
 }
 
+interface Sample {
+  /** The task that reads the table. */
+  readonly name: string
+  readonly columns: readonly CaseColumn[]
+  readonly sample: Row[]
+}
+
 function errorOf({ tasks }: DryRun): string | undefined {
   const failed = tasks.find(({ fault }) => fault)
+  // No draft can repair a missing package.
+  if (failed?.fault?.code === 'library-missing') throw Fault.from(failed.fault)
   return failed && redactPii(`Task "${failed.name}" failed: ${failed.fault?.message}`.slice(0, 2_000))
 }
 
@@ -48,14 +57,10 @@ export async function checkDraft(
         report.warnings.push(`The sample output uses only the first ${task.rowCount} rows of ${table.name}`)
       return table ? sampleOf(task, table, tables) : []
     })
-    for (const test of adversarialCases.slice(0, caseCount)) {
-      const given = Object.fromEntries(
-        samples.map(({ name, columns, sample }, index) => [
-          name,
-          { columns, rows: test.rows(sample, columns, index) },
-        ]),
-      )
-      const error = errorOf(await dryRunPipeline(pipeline, { ...options, given, limit: 1 }))
+    const cases = adversarialCases.slice(0, caseCount)
+    const errors = await runCases(draft, tables, samples, cases, options)
+    for (const test of cases) {
+      const error = errors.get(test)
       if (error === undefined) report.casesPassed++
       else if (test.isExtreme) report.warnings.push(`With ${test.name}: ${error}`)
       else return { ...report, error: `With ${test.name}: ${error}` }
@@ -67,8 +72,55 @@ export async function checkDraft(
   }
 }
 
+/** The errors by case, up to the first one that is not a warning. */
+async function runCases(
+  draft: Draft,
+  tables: readonly SourceTable[],
+  samples: readonly Sample[],
+  cases: readonly AdversarialCase[],
+  options: InspectOptions,
+): Promise<Map<AdversarialCase, string>> {
+  const errors = new Map<AdversarialCase, string>()
+  const outputs: { test: AdversarialCase; rows: Row[]; columns: readonly Column[] }[] = []
+  const pipeline = assemble(draft.script ? { sql: draft.sql } : draft, tables)
+  for (const test of cases) {
+    const given = Object.fromEntries(
+      samples.map(({ name, columns, sample }, index) => [
+        name,
+        { columns, rows: test.rows(sample, columns, index) },
+      ]),
+    )
+    const result = await dryRunPipeline(pipeline, { ...options, given })
+    const error = errorOf(result)
+    const { rows = [], columns = [] } = result.tasks.at(-1) ?? {}
+    if (error === undefined) outputs.push({ test, rows, columns })
+    else errors.set(test, error)
+    if (error !== undefined && !test.isExtreme) break
+  }
+  if (draft.script === undefined) return errors
+
+  // A Python sandbox needs seconds to start, so the row function gets the rows of all cases in one run.
+  // A failing run is halved until it has one case.
+  const full = assemble(draft, tables)
+  const sources = Object.fromEntries(samples.map(({ name, columns }) => [name, { columns, rows: [] }]))
+  const passes = async (group: typeof outputs): Promise<boolean> => {
+    const [first] = group
+    if (first === undefined) return true
+    const query = { columns: first.columns, rows: group.flatMap(({ rows }) => rows) }
+    const error = errorOf(await dryRunPipeline(full, { ...options, given: { ...sources, query }, limit: 1 }))
+    if (error === undefined) return true
+    const half = group.length >> 1
+    if (half > 0) return (await passes(group.slice(0, half))) && passes(group.slice(half))
+    errors.set(first.test, error)
+    return first.test.isExtreme === true
+  }
+  if (await passes(outputs.filter(({ test }) => !test.isExtreme)))
+    await passes(outputs.filter(({ test }) => test.isExtreme))
+  return errors
+}
+
 /** Keys are renumbered alike in every table, so that the generated rows pass through joins. */
-function sampleOf(task: DryRunTask, table: SourceTable, tables: readonly SourceTable[]) {
+function sampleOf(task: DryRunTask, table: SourceTable, tables: readonly SourceTable[]): Sample {
   const referenced = tables
     .flatMap(({ foreignKeys }) => foreignKeys)
     .filter((key) => key.table === table.name)

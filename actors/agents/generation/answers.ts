@@ -7,8 +7,17 @@ export interface Plan {
   readonly redact: boolean
 }
 
+export interface AnswerFormat<T> {
+  /** The prompt and the JSON Schema of a second attempt. */
+  readonly retryPrompt: string
+  readonly schema: object
+  read(answer: string): T | undefined
+}
+
 export function withoutReasoning(answer: string): string {
-  return (answer.split('</think>').at(-1) ?? '').trim()
+  const text = (answer.split('</think>').at(-1) ?? '').trim()
+  // Reasoning that reaches the output limit has no closing tag and no answer after it.
+  return text.startsWith('<think>') ? '' : text
 }
 
 /** The last fenced block that is not an example of output, or else the whole answer. */
@@ -31,20 +40,50 @@ function objectOf(answer: string): Record<string, unknown> | undefined {
   }
 }
 
-export function planOf(answer: string): Plan | undefined {
-  const plan = objectOf(answer)
-  if (plan === undefined) return undefined
-  const { name, code, redact } = plan
-  return {
-    name: typeof name === 'string' && namePattern.test(name) ? name : undefined,
-    language: code === 'javascript' || code === 'python' ? code : undefined,
-    redact: redact === true,
-  }
+/** Whether an answer that was cut off at the output limit still has a closed code block and no open one. */
+export function hasCompleteCode(answer: string): boolean {
+  const fences = answer.split('```').length - 1
+  return fences > 0 && fences % 2 === 0
 }
 
-/** An unclear answer is an abstention, which does not count towards two thirds. */
-export function choiceOf(answer: string): 'yes' | 'no' | 'abstain' {
-  const word = /\p{L}+/u.exec(answer)?.[0].toLowerCase()
-  if (word === 'yes' || word === 'да') return 'yes'
-  return word === 'no' || word === 'нет' ? 'no' : 'abstain'
+const objectSchema = (properties: object): object => ({
+  type: 'object',
+  properties,
+  required: Object.keys(properties),
+  additionalProperties: false,
+})
+
+export const planInstructions =
+  'Reply with one JSON object: "name" (short, ASCII, no spaces), "steps" (a list of sentences), "code" ("none", "javascript" or "python"), "redact" (true if the user wants personal data masked).'
+
+export const planFormat: AnswerFormat<Plan> = {
+  retryPrompt:
+    'Give your decisions as one JSON object: "code" ("none", "javascript" or "python"), "redact" (true or false), "name".',
+  schema: objectSchema({
+    code: { type: 'string', enum: ['none', 'javascript', 'python'] },
+    redact: { type: 'boolean' },
+    name: { type: 'string' },
+  }),
+  read(answer) {
+    const { name, code, redact } = objectOf(answer) ?? {}
+    const language = String(code).toLowerCase()
+    if ([name, code, redact].every((field) => field === undefined)) return undefined
+    return {
+      name: typeof name === 'string' && namePattern.test(name) ? name : undefined,
+      language: language === 'javascript' || language === 'python' ? language : undefined,
+      redact: redact === true || redact === 'true',
+    }
+  },
+}
+
+export const voteFormat: AnswerFormat<'yes' | 'no'> = {
+  retryPrompt: 'Does the latest draft answer the request? Reply with {"vote": "yes"} or {"vote": "no"}.',
+  schema: objectSchema({ vote: { type: 'string', enum: ['yes', 'no'] } }),
+  read(answer) {
+    const { vote } = objectOf(answer) ?? {}
+    const text = typeof vote === 'string' && /^[`{]/.test(answer) ? vote : answer
+    const word = /\p{L}+/u.exec(text)?.[0].toLowerCase()
+    if (word === 'yes' || word === 'да') return 'yes'
+    return word === 'no' || word === 'нет' ? 'no' : undefined
+  },
 }

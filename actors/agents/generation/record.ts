@@ -13,6 +13,7 @@ export interface GenerationRequest extends DataScope {
   readonly model: string
   readonly rounds: number
   readonly spendUsd: number
+  readonly outputTokens?: number
   readonly caseCount: number
 }
 
@@ -32,6 +33,8 @@ export interface Generation {
   tables: SourceTable[]
   readonly messages: TeamMessage[]
   spentUsd: number
+  /** While running: the role that is working, or `checks`. */
+  working?: string
   /** Whether the user chose the name, which allows a new version of an existing pipeline. */
   isNamed?: boolean
   pipeline?: Pipeline

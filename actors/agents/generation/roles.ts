@@ -14,7 +14,8 @@ function role(name: string, job: string, tools: (keyof typeof dataTools)[]): Age
     instructions: `You are the ${name}. ${job}\n${common}`,
     tools: Object.fromEntries(tools.map((tool) => [tool, dataTools[tool]])),
     stepsMax: 6,
-    memoryMax: 64,
+    // Holds the messages of ten rounds, so that the schema and the request are never evicted.
+    memoryMax: 128,
     // The request's remaining budget is the effective limit.
     spendUsdMax: Infinity,
   })

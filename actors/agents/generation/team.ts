@@ -5,6 +5,8 @@ import { withoutReasoning } from './answers.ts'
 import { generationRecord } from './record.ts'
 import { roleNames, roles } from './roles.ts'
 import type { Flow, StepContext } from 'troupe'
+import type { AgentTask } from '../agent/types.ts'
+import type { AnswerFormat } from './answers.ts'
 import type { Generation, GenerationRequest } from './record.ts'
 import type { Role } from './roles.ts'
 
@@ -12,10 +14,16 @@ const retry = {
   attemptsMax: 6,
   delayMs: 1_000,
   factor: 1.5,
-  when: ({ code }: { code: string }) => !code.endsWith('-invalid'),
+  when: ({ code }: { code: string }) => !/-(invalid|missing)$/.test(code),
 }
 
 type Recipients = 'all' | readonly Role[]
+
+export interface Answer {
+  readonly text: string
+  readonly isTruncated: boolean
+  readonly tools: string[]
+}
 
 /** Rebuilt by replay after a crash, so its counters give the same ids again. */
 export class Team {
@@ -33,29 +41,45 @@ export class Team {
     return this.#flow.step(name, run, { retry })
   }
 
-  /** Runs a task and sends the answer to the recipients. */
-  async ask(role: Role, to: Recipients, prompt: string, image?: string): Promise<string> {
-    const { project, source, model, spendUsd } = this.#input
-    const task = {
-      id: String(++this.#count),
-      prompt,
-      image,
-      model,
-      context: { project, source },
-      spendUsdMax: spendUsd - this.#spentUsd,
-    }
-    const result = await this.step(role, async ({ entity, signal }) => {
-      const { transcript, ...run } = await runAgent(entity(roles[role], this.#flow.id), task, { signal })
-      return {
-        ...run,
-        tools: transcript.flatMap((message) => message.tool_calls ?? []).map((call) => call.function.name),
-      }
+  /** A step that shows the user who is working. */
+  work<T>(name: string, run: (context: StepContext) => Promise<T>): Promise<T> {
+    return this.step(name, async (context) => {
+      await context
+        .entity(generationRecord, this.#flow.id)
+        .ask('change', { from: ['running'], set: { working: name } })
+      return run(context)
     })
-    this.#spentUsd += result.spentUsd
-    if (result.fault) throw Fault.from(result.fault)
-    const answer = withoutReasoning(result.answer)
-    await this.send(role, to, answer, result.tools)
+  }
+
+  /** Runs a task and sends the answer to the recipients. */
+  async ask(role: Role, to: Recipients, prompt: string, image?: string): Promise<Answer> {
+    const answer = await this.#run(role, { prompt, image })
+    await this.send(role, to, answer.text, answer.tools)
     return answer
+  }
+
+  /**
+   * Asks again with structured output if the answer cannot be read. The first attempt is plain text,
+   * because it can use tools and not every provider has structured output.
+   */
+  async askFor<T>(
+    role: Role,
+    to: Recipients,
+    prompt: string,
+    format: AnswerFormat<T>,
+  ): Promise<T | undefined> {
+    const first = await this.#run(role, { prompt })
+    let { text } = first
+    if (format.read(text) === undefined) {
+      try {
+        text = (await this.#run(role, { prompt: format.retryPrompt, schema: format.schema })).text
+      } catch (error) {
+        if (!Fault.is(error) || error.code !== 'model-request-rejected') throw error
+        text = (await this.#run(role, { prompt: format.retryPrompt })).text
+      }
+    }
+    await this.send(role, to, text, first.tools)
+    return format.read(text)
   }
 
   async send(from: string, to: Recipients, text: string, tools: string[] = []): Promise<void> {
@@ -76,5 +100,31 @@ export class Team {
     await this.step('finish', ({ entity }) =>
       entity(generationRecord, this.#flow.id).ask('change', { from: ['running'], set }),
     )
+  }
+
+  async #run(role: Role, fields: Pick<AgentTask, 'prompt' | 'image' | 'schema'>): Promise<Answer> {
+    const { project, source, model, spendUsd, outputTokens } = this.#input
+    const task = {
+      ...fields,
+      id: String(++this.#count),
+      model,
+      context: { project, source },
+      spendUsdMax: spendUsd - this.#spentUsd,
+      outputTokensMax: outputTokens,
+    }
+    const result = await this.work(role, async ({ entity, signal }) => {
+      const { transcript, ...run } = await runAgent(entity(roles[role], this.#flow.id), task, { signal })
+      return {
+        ...run,
+        tools: transcript.flatMap((message) => message.tool_calls ?? []).map((call) => call.function.name),
+      }
+    })
+    this.#spentUsd += result.spentUsd
+    if (result.fault) throw Fault.from(result.fault)
+    return {
+      text: withoutReasoning(result.answer),
+      isTruncated: result.isTruncated === true,
+      tools: result.tools,
+    }
   }
 }

@@ -5,7 +5,7 @@ import { redactPiiValue } from 'troupe/pipelines'
 import { checker, checkerPath } from '../data/checker.ts'
 import { assemble, lastTask, tablesOf } from '../data/draft.ts'
 import { schemaText, suggestSettings } from '../data/schema.ts'
-import { choiceOf, codeOf, planOf } from './answers.ts'
+import { codeOf, hasCompleteCode, planFormat, planInstructions, voteFormat } from './answers.ts'
 import { history } from './history.ts'
 import { reviewers } from './roles.ts'
 import { Team } from './team.ts'
@@ -13,11 +13,12 @@ import type { CheckReport } from '../data/check.ts'
 import type { Draft } from '../data/draft.ts'
 import type { Plan } from './answers.ts'
 import type { Generation, GenerationRequest } from './record.ts'
+import type { Answer } from './team.ts'
 
 /** Time for all checks of one generated draft. */
 const draftCheckMsMax = 900_000
-const planFormat =
-  'Reply with one JSON object: "name" (short, ASCII, no spaces), "steps" (a list of sentences), "code" ("none", "javascript" or "python"), "redact" (true if the user wants personal data masked).'
+const truncatedError =
+  'The code was cut off at the output limit. Reply with less text, or raise the setting agents.outputTokens'
 
 export const generationWorkflow = defineWorkflow(
   'agents-generation',
@@ -37,13 +38,15 @@ async function generate(team: Team, input: GenerationRequest): Promise<Partial<G
   const plan = await prepare(team, input)
   for (let round = 1; ; round++) {
     const draft = await writeDraft(team, plan, request)
-    const check = await team.step('check', ({ lookup, node, signal }) =>
-      lookup(checker, `${checkerPath}/${node.name}`).ask(
-        'check',
-        { project, source, draft, caseCount },
-        { signal, timeoutMs: draftCheckMsMax },
-      ),
-    )
+    const check: CheckReport = draft.isTruncated
+      ? { error: truncatedError, warnings: [], casesPassed: 0 }
+      : await team.work('checks', ({ lookup, node, signal }) =>
+          lookup(checker, `${checkerPath}/${node.name}`).ask(
+            'check',
+            { project, source, draft, caseCount },
+            { signal, timeoutMs: draftCheckMsMax },
+          ),
+        )
     await team.send(
       'checks',
       'all',
@@ -84,28 +87,34 @@ async function prepare(team: Team, { request, project, tables, image }: Generati
     `Name the tables, columns and joins that the request needs.${diagram}`,
     image,
   )
-  for (const prompt of ['Plan the pipeline.', 'Your answer was not valid JSON.']) {
-    const plan = planOf(await team.ask('planner', 'all', `${prompt} ${planFormat}`))
-    if (plan) return plan
-  }
+  const plan = await team.askFor('planner', 'all', `Plan the pipeline. ${planInstructions}`, planFormat)
+  if (plan) return plan
   throw new Fault('plan-invalid', 'The model did not return a plan as JSON in two attempts', {
-    hint: 'Use a stronger model.',
+    hint: 'Use a stronger model, or raise the setting agents.outputTokens.',
   })
 }
 
-async function writeDraft(team: Team, { language, redact }: Plan, request: string): Promise<Draft> {
-  const sql = codeOf(
-    await team.ask('sql-expert', 'all', `Write the query for: ${request}\nReply with one sql code block.`),
+/** Code that was cut off can still run, for example a query without its last condition. */
+const isCutOff = ({ text, isTruncated }: Answer) => isTruncated && !hasCompleteCode(text)
+
+async function writeDraft(
+  team: Team,
+  { language, redact }: Plan,
+  request: string,
+): Promise<Draft & { isTruncated: boolean }> {
+  const query = await team.ask(
+    'sql-expert',
+    'all',
+    `Write the query for: ${request}\nReply with one sql code block.`,
   )
-  if (language === undefined) return { sql, redact }
-  const code = codeOf(
-    await team.ask(
-      'coder',
-      'all',
-      `Write transform(row) for the rows of the latest query. Reply with one ${language} code block.`,
-    ),
+  const draft = { sql: codeOf(query.text), redact, isTruncated: isCutOff(query) }
+  if (language === undefined || draft.isTruncated) return draft
+  const code = await team.ask(
+    'coder',
+    'all',
+    `Write transform(row) for the rows of the latest query. Reply with one ${language} code block.`,
   )
-  return { sql, redact, script: { language, code } }
+  return { ...draft, script: { language, code: codeOf(code.text) }, isTruncated: isCutOff(code) }
 }
 
 /** Returns the reason if the vote fails. Reviewers do not see each other's votes. */
@@ -114,8 +123,9 @@ async function vote(team: Team, request: string, { output }: CheckReport): Promi
   const prompt = `The latest draft returns ${output?.rowCount} rows, starting with ${sample}\nDoes it answer "${request}"? Begin with YES or NO, then give one reason.`
   const ballots = []
   for (const voter of reviewers) {
-    const reason = await team.ask(voter, ['reflector'], prompt)
-    ballots.push({ voter, choice: choiceOf(reason), votes: 1, reason })
+    // An abstention does not count towards two thirds.
+    const choice = (await team.askFor(voter, ['reflector'], prompt, voteFormat)) ?? ('abstain' as const)
+    ballots.push({ voter, choice, votes: 1, reason: '' })
   }
   const { status, reason } = applyRule(
     { rule: 'two-thirds', quorumPercent: 100 },

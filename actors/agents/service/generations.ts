@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { authorizeProject, retryUnavailable } from 'troupe/identity'
-import { describeSource, projectEnvironment } from 'troupe/pipelines'
+import { describeSource, projectEnvironment, querySource } from 'troupe/pipelines'
 import { requireModel } from '../config.ts'
 import { namePattern } from '../data/draft.ts'
 import { inferRelationships } from '../data/schema.ts'
@@ -78,8 +78,10 @@ export class Generations {
     const source = file ? { path: await this.upload(file) } : sourceEndpoint(input.source ?? '')
     const tables = inferRelationships(await describeSource(source, { environment, signal }))
     if (tables.every(({ columns }) => columns.length === 0)) throw invalidInput('the source has no tables')
+    // Reports a missing query engine before any model call is paid for.
+    await querySource(source, 'SELECT 1', { environment, signal, limit: 0 })
     const target = targetEndpoint(input, tables, environment)
-    const { rounds, spendUsd, adversarialCases: caseCount } = app.config
+    const { rounds, spendUsd, outputTokens, adversarialCases: caseCount } = app.config
     const id = `g${randomBytes(5).toString('hex')}`
     const project = this.#project
     await this.#change(id, {
@@ -98,6 +100,7 @@ export class Generations {
         model,
         rounds,
         spendUsd,
+        outputTokens,
         caseCount,
       }),
     )

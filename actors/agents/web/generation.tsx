@@ -43,6 +43,7 @@ export function GenerationDetails({ id, project }: { id: string; project: string
             <Stack>
               <Row>
                 <Status status={record.status} />
+                {record.status === 'running' && record.working && <span>Working: {record.working}</span>}
                 <span className="muted">${record.spentUsd.toFixed(4)} spent</span>
                 {record.check && (
                   <span className="muted">{record.check.casesPassed} adversarial inputs passed</span>

@@ -1,7 +1,11 @@
 // defineAgent against a scripted provider: tools, memory, limits and recovery.
+import { once } from 'node:events'
 import { mkdtempDisposableSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { McpServer } from '@modelcontextprotocol/sdk/server/mcp.js'
+import { StreamableHTTPServerTransport } from '@modelcontextprotocol/sdk/server/streamableHttp.js'
 import { defineApp, startNode } from 'troupe'
 import { defineAgent, runAgent } from 'troupe/agents'
 import { startScriptedProvider } from 'troupe/gateway'
@@ -118,6 +122,25 @@ test('uses only the listed tools of an MCP server', async () => {
   script = useTool('double', { n: 21 })
   expect(await runAgent(node.entity(remote, 'a'), task)).toMatchObject({ answer: '42' })
   expect(seen[0].tools).toHaveLength(1)
+})
+
+test('uses an MCP server over HTTP with its headers', async () => {
+  await using http = createServer(async (request, response) => {
+    if (request.headers.authorization !== 'Bearer test') return void response.writeHead(401).end()
+    if (request.method !== 'POST') return void response.writeHead(405).end()
+    const server = new McpServer({ name: 'test', version: '1' })
+    server.registerTool('ping', {}, () => ({ content: [{ type: 'text', text: 'pong' }] }))
+    const transport = new StreamableHTTPServerTransport({ enableJsonResponse: true })
+    await server.connect(transport)
+    await transport.handleRequest(request, response)
+  })
+  await once(http.listen(0, '127.0.0.1'), 'listening')
+  const server = { url: `http://127.0.0.1:${http.address().port}/mcp`, tools: ['ping'] }
+  const run = (name, headers) =>
+    runAgent(node.entity(defineAgent(name, { ...base, mcp: [{ ...server, headers }] }), 'a'), task)
+  script = useTool('ping', {})
+  expect(await run('authorized', { authorization: 'Bearer test' })).toMatchObject({ answer: 'pong' })
+  expect(await run('anonymous', {})).toMatchObject({ fault: { code: 'mcp-unavailable' } })
 })
 
 test('says how to configure a model', async () => {

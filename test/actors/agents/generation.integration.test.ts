@@ -24,9 +24,9 @@ let service, provider, config, replies, seen
 const file = (name) => join(service.data, 'apps/pipelines/files/default', name)
 
 beforeAll(async () => {
-  provider = await startScriptedProvider((body) => {
+  provider = await startScriptedProvider((body, response) => {
     seen.push(body)
-    return (replies[senderOf(body)] ?? scriptedTeam)(body)
+    return (replies[senderOf(body)] ?? scriptedTeam)(body, response)
   })
   config = {
     gateway: { providers: { p: { url: provider.url, models: ['m'] } } },
@@ -105,6 +105,46 @@ test('needs two of three votes', async () => {
   expect((await generate()).error).toContain('1 of 3')
 })
 
+test('asks again for an unreadable plan or vote, with structured output if the provider has it', async () => {
+  replies = {
+    planner: ({ response_format }) => (response_format ? '{"code":"none","name":"second"}' : 'First, sum.'),
+    'sql-expert': () => revenueSql,
+    vote: () => 'It depends.',
+    'qa-validator': () => '{"vote":"yes"}',
+    'schema-analyst': ({ response_format }, response) =>
+      response_format ? void response.writeHead(400).end() : '```json\n{"vote":"yes"}\n```',
+  }
+  const { pipeline, messages } = await generate()
+  expect(pipeline.name).toBe('second')
+  expect(messages.at(-1).text).toContain('2 of 3')
+  expect(seen.filter((body) => body.response_format && body.tools)).toEqual([])
+})
+
+test('does not accept a query that was cut off at the output limit, even if it runs', async () => {
+  const choices = [{ message: { content: '```sql\nSELECT * FROM invoices' }, finish_reason: 'length' }]
+  replies = { 'sql-expert': (_, response) => void response.end(JSON.stringify({ choices })) }
+  expect((await generate()).error).toContain('agents.outputTokens')
+})
+
+test('generates Python over a connection and loads a database table', async () => {
+  await service.call('connector save', {
+    name: 'shop',
+    connector: 'sqlite',
+    options: { path: 'shop.sqlite' },
+  })
+  replies = {
+    planner: () => '{"name":"doubled","code":"Python","redact":true}',
+    'sql-expert': () => 'SELECT email, n FROM "Наши заказы"',
+    coder: () => '```python\ndef transform(row):\n    return {**row, "n": (row["n"] or 0) * 2}\n```',
+  }
+  const { id, error } = await generate({ source: 'shop', target: 'result.sqlite', table: 'doubled' })
+  expect([error, existsSync(file('result.sqlite'))]).toEqual([undefined, false])
+  await service.call('pipeline approve', { id })
+  await service.call('pipeline run', { name: 'doubled', wait: true })
+  using database = new DatabaseSync(file('result.sqlite'))
+  expect(database.prepare('SELECT * FROM doubled').all()).toEqual([{ email: '[EMAIL]', n: 4 }])
+})
+
 test('refuses bad input and callers without the role, and stops on rejection', async () => {
   const input = { request, source: 'invoices.csv' }
   for (const bad of [
@@ -122,6 +162,7 @@ test('refuses bad input and callers without the role, and stops on rejection', a
   replies = { 'schema-analyst': () => undefined }
   const started = await service.call('agents start', input)
   await expect.poll(() => seen.length, { timeout: 60_000 }).toBe(1)
+  expect(await service.call('agents show', started)).toMatchObject({ working: 'schema-analyst' })
   await service.call('pipeline reject', started)
   await expect
     .poll(async () => (await service.call('gateway requests', {}))[0].outcome, { timeout: 60_000 })
@@ -171,11 +212,23 @@ test('runs fifty adversarial inputs and only warns about overflow', async () => 
   expect(warnings[0]).toMatch(/largest numbers.*overflow/is)
 })
 
+test('names the adversarial input that breaks a row function', async () => {
+  const code = `function transform({ email, paid }) {
+    if (email === '') throw new Error('empty address')
+    return { email, paid }
+  }`
+  const tables = await describeSource({ path: file('shop.sqlite') })
+  expect(await checkDraft({ sql, script: { language: 'javascript', code } }, tables, 17, {})).toMatchObject({
+    casesPassed: 15,
+    error: expect.stringMatching(/^With empty text: .*empty address/),
+  })
+})
+
 test.skipIf(!existsSync(chinook))('judges Chinook tasks by their rows', async () => {
   const sizes = referenceRows(chinook, 30).map(({ expected }) => expected.length)
   expect(sizes.filter((size) => size > 0 && size <= 100)).toHaveLength(30)
   replies = {
-    '': () => 'SELECT 1',
+    '': () => 'Here it is:\n```sql\nSELECT count(*) FROM "Track";\n```',
     'sql-expert': ({ messages }) =>
       messages[1].content.includes('Выручка по')
         ? 'SELECT sum(Total), BillingCountry FROM Invoice GROUP BY 2'
@@ -183,7 +236,7 @@ test.skipIf(!existsSync(chinook))('judges Chinook tasks by their rows', async ()
   }
   const source = { name: 'chinook.sqlite', base64: readFileSync(chinook, 'base64') }
   const scores = await Array.fromAsync(service.node.apps.stream('agents eval', { source, tasks: 2 }))
-  expect(scores.at(-1)).toEqual({ task: 'Total', agents: '2/2', singlePrompt: '0/2' })
+  expect(scores.at(-1)).toEqual({ task: 'Total', agents: '2/2', singlePrompt: '1/2' })
 })
 
 test('generates from the CLI without a server', async () => {
