@@ -1,104 +1,104 @@
-// Gateway throughput against a bare Node.js proxy, memory with open streams, and semantic cache accuracy.
-import { fork } from 'node:child_process'
-import { once } from 'node:events'
-import { mkdtempDisposableSync } from 'node:fs'
+// Gateway throughput beside its peers, memory with open streams, a provider outage, and semantic cache accuracy.
 import { createRequire } from 'node:module'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { startScriptedProvider } from 'troupe/gateway'
+import { startPeer } from './peers.ts'
 import { semantic } from './semantic.ts'
 import type { ServerResponse } from 'node:http'
 import type { Workloads } from '../standalone.ts'
+import type { Peer, PeerName } from './peers.ts'
 
 const autocannon = createRequire(import.meta.url)('autocannon') as (
   options: object,
 ) => Promise<{ duration: number; '2xx': number }>
 const prompt = { model: 'm', messages: [{ role: 'user', content: 'What is the capital of Austria?' }] }
-const amount = 6_400
 const runs = 3
+/** Requests per run, so that no peer needs more than a few seconds. */
+const amounts = new Map<PeerName, number>([
+  ['bare proxy', 12_800],
+  ['troupe', 12_800],
+  ['portkey', 1_920],
+  ['litellm', 384],
+])
 const chunk = (choice: object) => `data: ${JSON.stringify({ choices: [choice] })}\n\n`
+const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0
 
-async function startServer(peer: string, upstream: string, cleanup: DisposableStack) {
-  const folder = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-')))
-  const child = cleanup.adopt(
-    fork(new URL('server.ts', import.meta.url), [peer, upstream, folder.path]),
-    (one) => one.disconnect(),
-  )
-  const [{ url, key }] = (await once(child, 'message')) as [{ url: string; key: string }]
-  return {
-    peer,
-    request: {
-      url: `${url}/v1/chat/completions`,
-      method: 'POST',
-      headers: { 'content-type': 'application/json', authorization: `Bearer ${key}` },
-    },
-    rates: [] as number[],
-    async peakMiB() {
-      child.send('usage')
-      const [usage] = (await once(child, 'message')) as [NodeJS.ResourceUsage]
-      return usage.maxRSS / 1024
-    },
-  }
+function load({ request }: Peer, amount: number) {
+  return autocannon({
+    ...request,
+    body: JSON.stringify(prompt),
+    connections: 64,
+    amount,
+    sampleInt: 20,
+    timeout: 60,
+  })
 }
 
 export const workloads: Workloads = {
   async throughput(report) {
     await using upstream = await startScriptedProvider(() => 'Vienna')
-    using cleanup = new DisposableStack()
-    const servers = await Promise.all(
-      ['bare proxy', 'troupe'].map((peer) => startServer(peer, upstream.url, cleanup)),
-    )
-    // The first run warms up. Runs are interleaved, so that a change in load affects both servers.
+    await using cleanup = new AsyncDisposableStack()
+    const results = []
+    for (const [name, amount] of amounts) {
+      const peer = await startPeer(name, [upstream.url], cleanup)
+      results.push({ peer, amount, rates: [] as number[], cpuMs: [] as number[] })
+    }
+    // The first run warms up. Runs are interleaved, so that a change in load affects all peers.
     for (let run = 0; run <= runs; run++) {
-      for (const { peer, request, rates } of servers) {
-        const result = await autocannon({
-          ...request,
-          body: JSON.stringify(prompt),
-          connections: 128,
-          amount,
-          sampleInt: 20,
-          timeout: 60,
-        })
+      for (const { peer, amount, rates, cpuMs } of results) {
+        const beforeMs = peer.cpuMs()
+        const result = await load(peer, amount)
         if (result['2xx'] !== amount)
-          throw new Error(`${peer} answered ${result['2xx']} of ${amount} requests`)
-        if (run > 0) rates.push(amount / result.duration)
+          throw new Error(`${peer.name} answered ${result['2xx']} of ${amount} requests`)
+        if (run === 0) continue
+        rates.push(amount / result.duration)
+        cpuMs.push((peer.cpuMs() - beforeMs) / amount)
       }
     }
-    for (const { peer, rates } of servers)
-      report({
-        peer,
-        runs,
-        metric: 'rate',
-        value: rates.toSorted((a, b) => a - b)[runs >> 1] ?? 0,
-        unit: 'requests/s',
-      })
+    for (const { peer, rates, cpuMs } of results) {
+      report({ peer: peer.name, runs, metric: 'rate', value: median(rates), unit: 'requests/s' })
+      report({ peer: peer.name, runs, metric: 'cpu', value: median(cpuMs), unit: 'ms/request' })
+    }
   },
 
+  /** All streams are open at once, and each then gets 200 events. */
   async streams(report) {
+    const event = chunk({ delta: { content: 'word ' } })
     const open: ServerResponse[] = []
     await using upstream = await startScriptedProvider((_, response) => {
       open.push(response)
-      response.write(chunk({ delta: { content: 'word ' } }).repeat(20))
+      response.write(event)
       return undefined
     })
-    using cleanup = new DisposableStack()
-    const { peer, request, peakMiB } = await startServer('troupe', upstream.url, cleanup)
-    const responses = await Promise.all(
-      Array.from({ length: 1_000 }, () =>
-        fetch(request.url, { ...request, body: JSON.stringify({ ...prompt, stream: true }) }),
-      ),
-    )
-    for (const response of open)
-      response.end(`${chunk({ delta: {}, finish_reason: 'stop' })}data: [DONE]\n\n`)
-    const texts = await Promise.all(responses.map((response) => response.text()))
-    report({
-      peer,
-      runs: 1,
-      metric: 'completed',
-      value: texts.filter((text) => text.includes('[DONE]')).length,
-      unit: 'streams',
+    await using cleanup = new AsyncDisposableStack()
+    const peer = await startPeer('troupe', [upstream.url], cleanup)
+    const init = { ...peer.request, body: JSON.stringify({ ...prompt, stream: true }) }
+    const responses = await Promise.all(Array.from({ length: 1_000 }, () => fetch(peer.request.url, init)))
+    const texts = Promise.all(responses.map((response) => response.text()))
+    for (let round = 0; round < 50; round++) {
+      for (const response of open) response.write(event.repeat(4))
+      await sleep(100)
+    }
+    const end = `${chunk({ delta: {}, finish_reason: 'stop' })}data: [DONE]\n\n`
+    for (const response of open) response.end(end)
+    const complete = (await texts).filter((text) => text === event.repeat(201) + end)
+    report({ peer: 'troupe', metric: 'completed', value: complete.length, unit: 'streams' })
+    report({ peer: 'troupe', metric: 'peak memory', value: peer.peakMiB(), unit: 'MiB' })
+  },
+
+  /** The first of two providers drops its connections and its port under load. */
+  async outage(report) {
+    const amount = 6_400
+    let received = 0
+    await using backup = await startScriptedProvider(() => 'Vienna')
+    await using primary = await startScriptedProvider(async () => {
+      if (++received === amount / 2) void primary.close()
+      return sleep(5, 'Vienna')
     })
-    report({ peer, runs: 1, metric: 'peak memory', value: await peakMiB(), unit: 'MiB' })
+    await using cleanup = new AsyncDisposableStack()
+    const result = await load(await startPeer('troupe', [primary.url, backup.url], cleanup), amount)
+    report({ peer: 'troupe', metric: 'sent to the first provider', value: received, unit: 'requests' })
+    report({ peer: 'troupe', metric: 'failed', value: amount - result['2xx'], unit: `of ${amount} requests` })
   },
 
   semantic,

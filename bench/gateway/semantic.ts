@@ -1,34 +1,48 @@
 // Hit rate and false hits of the semantic cache at several thresholds, with a real embedding model.
 import { readFileSync } from 'node:fs'
 import { ResponseCache } from '../../actors/gateway/cache/response-cache.ts'
-import type { Workloads } from '../standalone.ts'
+import type { SemanticKey } from '../../actors/gateway/cache/response-cache.ts'
+import type { Report } from '../standalone.ts'
 
-export const semantic: Workloads[string] = async (report) => {
+/** For each line: the keys of its prompt, its rewording and its near misses. */
+async function readSet(name: string, embedding: ResponseCache): Promise<SemanticKey[][]> {
+  const keyOf = async (content: string) => {
+    const key = await embedding.semanticKeyOf('', { model: '', messages: [{ role: 'user', content }] })
+    if (key === undefined) throw new Error(`Cannot embed "${content}"`)
+    return key
+  }
+  const text = readFileSync(new URL(`prompts/${name}.txt`, import.meta.url), 'utf8')
+  const groups = []
+  for (const line of text.trim().split('\n').slice(1))
+    groups.push(await Promise.all(line.split(' | ').map(keyOf)))
+  return groups
+}
+
+export async function semantic(report: Report): Promise<void> {
   const embedding = new ResponseCache({
     embedder: { model: process.env['EMBEDDING_MODEL'] ?? 'Xenova/all-MiniLM-L6-v2' },
   })
-  const keyOf = async (content: string) => {
-    const key = await embedding.semanticKeyOf('', { model: '', messages: [{ role: 'user', content }] })
-    if (key === undefined) throw new Error('Cannot load the embedding model')
-    return key
-  }
-  const lines = readFileSync(new URL('prompts.txt', import.meta.url), 'utf8')
-    .trim()
-    .split('\n')
-    .slice(1)
-  const groups = []
-  for (const line of lines) groups.push(await Promise.all(line.split(' | ').map(keyOf)))
-  for (const similarityMin of [0.9, 0.95, 0.96, 0.97, 0.98, 0.99]) {
-    const cache = new ResponseCache({ similarityMin })
-    for (const [index, [key]] of groups.entries())
-      cache.put(String(index), { text: '', costUsd: 0, semantic: key })
+  // The first call downloads the model.
+  await embedding.embedder?.embed(['test'])
+  for (const set of ['tuning', 'held-out', 'russian']) {
+    const groups = await readSet(set, embedding)
     const queries = {
       hits: groups.flatMap((keys) => keys.slice(1, 2)),
       'false hits': groups.flatMap((keys) => keys.slice(2)),
     }
-    for (const [name, keys] of Object.entries(queries)) {
-      const value = (100 * keys.filter((key) => cache.nearest(key)).length) / keys.length
-      report({ peer: 'troupe', metric: `${name} at ${similarityMin}`, value, unit: '%', runs: 1 })
+    for (const similarityMin of [0.95, 0.97, 0.98, 0.99]) {
+      const cache = new ResponseCache({ similarityMin })
+      for (const [index, [key]] of groups.entries())
+        cache.put(String(index), { text: '', costUsd: 0, semantic: key })
+      for (const [name, keys] of Object.entries(queries)) {
+        const hits = keys.filter((key) => cache.nearest(key))
+        report({
+          peer: 'troupe',
+          metric: `${set} ${name} at ${similarityMin}`,
+          value: (100 * hits.length) / keys.length,
+          unit: `% of ${keys.length}`,
+        })
+      }
     }
   }
 }
