@@ -2,22 +2,19 @@
 import { detached, ended, halting, paused, quiescePending } from '../../runtime/cell-flags.ts'
 import { drop } from '../../runtime/messaging/router.ts'
 import { quiesce, subtree, unpause } from '../../runtime/migration/quiesce.ts'
-import { finish, halt, requestStop } from '../../runtime/lifecycle/termination.ts'
+import { finish, halt } from '../../runtime/lifecycle/termination.ts'
 import { STOPPED } from '../../runtime/lifecycle/exit.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
 
-/** How long to wait for the running handler. After that the mailbox closes and the entity stops when it can. */
+/** How long to wait for the running handler. After that the entity resumes until the handoff tries again. */
 export const handoffStopMsMax = 1_000
 
 export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void): void {
   // Already stopping or moving to another thread.
   if ((cell.flags & (ended | halting | paused | quiescePending | detached)) !== 0) return
   quiesce(cell, { deadlineMs: handoffStopMsMax, keepsResources: true }, (result) => {
-    if (result !== 'still') {
-      requestStop(cell)
-      return
-    }
+    if (result !== 'still') return
     unpause(subtree(cell))
     // The mailbox accepts messages until the entity halts, so drain it only then, stashed messages first.
     halt(cell, STOPPED, (exit) => {

@@ -195,7 +195,8 @@ class Quiescence {
 
   #isAwaited(envelope: Envelope): boolean {
     let step: Envelope | undefined = envelope
-    let sender = envelope.from
+    // A handler cannot be waiting for a tell to its own actor.
+    let sender = envelope.from === envelope.to && envelope.origin === undefined ? undefined : envelope.from
     for (let steps = 0; steps < askChainMax; steps++) {
       if (this.#isPendingInSubtree(sender)) return true
       step = step.origin?.cause
