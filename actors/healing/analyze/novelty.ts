@@ -4,6 +4,8 @@
 const memorySamples = 16_384
 /** Values closer than this share of the range count as the same. */
 const resolution = 0.03
+const jumpBlockSamples = 64
+const jumpBlocks = 64
 
 /** Few samples understate the range, so they need a larger distance. */
 function allowance(count: number): number {
@@ -75,6 +77,36 @@ export class AverageNovelty {
     const high = Math.max(this.#current.high, this.#previous.high)
     const excess = Math.max(this.#average - high, low - this.#average) / Math.max(rangeOf(low, high), noise)
     return Math.max(0, excess - allowance(this.#count))
+  }
+}
+
+/** By what share a jump exceeds the usual large ones. It finds spikes on a trend, and spikes that have occurred once or twice. */
+export class JumpNovelty {
+  /** The largest jump of each block of samples. */
+  readonly #peaks: number[] = []
+  #peak = 0
+  #usual = 0
+  #level: number | undefined
+  #count = 0
+
+  /** The change across missing samples is no jump. */
+  markGap(): void {
+    this.#level = undefined
+  }
+
+  /** `noise` is the smallest jump that counts. */
+  next(value: number, noise: number): number {
+    const level = this.#level ?? value
+    const jump = Math.abs(value - level)
+    const novelty = this.#peaks.length < 5 ? 0 : jump / Math.max(this.#usual, noise, Number.MIN_VALUE) - 1
+    this.#level = (level + value) / 2
+    this.#peak = Math.max(this.#peak, jump)
+    if (++this.#count % jumpBlockSamples === 0) {
+      if (this.#peaks.push(this.#peak) > jumpBlocks) this.#peaks.shift()
+      this.#peak = 0
+      this.#usual = this.#peaks.toSorted((a, b) => b - a)[2] ?? 0
+    }
+    return Math.max(0, novelty)
   }
 }
 

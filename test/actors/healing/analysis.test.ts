@@ -24,6 +24,28 @@ test.each([1e-9, 1, -1e12])('finds a spike and nothing else at scale %d', (scale
   expect([...scores.keys()].filter((index) => scores[index] >= anomalyThreshold)).toEqual([700])
 })
 
+const noisy = (index: number) => wave(index) + Math.sin(index ** 2) / 2
+const during = (index: number) => index >= 700 && index < 740
+
+test.each([
+  ['a value that sticks', (index) => (during(index) ? 100 : noisy(index)), [700]],
+  ['a faster rhythm', (index) => noisy(during(index) ? 2 * index : index), [700]],
+  ['a dip on a trend', (index) => noisy(index) + index / 5 - (index === 700 ? 50 : 0), [700]],
+  ['a spike that recurs', (index) => (index === 400 || index === 700 ? 160 : noisy(index)), [400, 700]],
+])('finds %s', (_, value, starts) => {
+  const scores = scoreSeries(series(1_000, value))
+  // The start of a trend is a drift, which is reported too.
+  const found = [...scores.keys()].filter((index) => index > 300 && scores[index] >= anomalyThreshold)
+  const startOf = (index: number) => starts.find((start) => index >= start && index < start + 50) ?? index
+  expect([...new Set(found.map(startOf))]).toEqual(starts)
+})
+
+test('missing rows are no anomaly', () => {
+  const detector = new AnomalyDetector()
+  const kept = series(1_000, (index) => index).filter((index) => index !== 500 && !during(index))
+  expect(Math.max(...kept.map((index) => detector.score(wave(index), index * 1_000)))).toBeLessThan(0.5)
+})
+
 test('scores stay between 0 and 1 for any values and times', () => {
   const property = fc.property(fc.array(fc.tuple(fc.double(), fc.double()), { minLength: 150 }), (points) => {
     const detector = new AnomalyDetector({ warmup: 0 })
