@@ -1,11 +1,14 @@
 // The academy under load: many avatars, many terminals, runaway scripts and moves.
+import { fork } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { on } from 'node:events'
 import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { startNode, startService } from 'troupe'
-import { connect } from 'troupe/client'
+import { identity } from 'troupe/identity'
 import { emptyState, loadProgram, runHandler, testEnvironment } from '../../actors/academy/avatar/program.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
 import { SystemClock } from '../../node/platform/system-clock.ts'
@@ -14,6 +17,7 @@ import { plain } from './plain-actor.ts'
 import type { Node } from 'troupe'
 import type { Service } from '../../actors/academy/service/service.ts'
 import type { Workloads } from '../standalone.ts'
+import type { Classroom } from './terminals-entry.ts'
 
 const peer = 'troupe'
 const seconds = 10
@@ -51,51 +55,28 @@ export const workloads: Workloads = {
     report({ peer, metric: 'script errors', value: counters.errors, unit: 'calls' })
   },
 
-  /** Each terminal follows its feed and types a line every two seconds. The clients share the server's thread. */
+  /** The terminals run in another process, each with its own player's token. */
   async terminals(report) {
     await using cleanup = new AsyncDisposableStack()
-    const { node, url, token, names } = await startAcademy(200, cleanup)
+    const { node, url } = await startAcademy(0, cleanup)
     const rooms = Array.from({ length: 20 }, (_, index) => `room${index}`)
-    for (const name of rooms)
-      await node.apps.call('academy entity put', {
-        type: 'location',
-        name,
-        file: JSON.stringify({ name, description: name }),
-        shared: true,
-      })
-    const room = (index: number) => rooms[index % rooms.length] ?? ''
-    const terminals = await Promise.all(
-      names.map(async (name, index) => {
-        const client = cleanup.use(connect(url, { token }))
-        await client.call('avatar do', { name, line: `go ${room(index)}` })
-        return { name, client }
-      }),
-    )
-    // The streams end with an error when their clients close.
-    for (const { name, client } of terminals)
-      Array.fromAsync(client.stream('avatar watch', { name, after: Date.now() * 1_000 })).catch(
-        () => undefined,
-      )
-    await sleep(2_000)
-    const latenciesMs: number[] = []
+    for (const name of rooms) {
+      const file = JSON.stringify({ name, description: name })
+      await node.apps.call('academy entity put', { type: 'location', name, file, shared: true })
+    }
+    const tokens: string[] = []
+    for (let index = 0; index < 200; index++) tokens.push(await playerToken(node, `player${index}`))
+    const clients = fork(fileURLToPath(new URL('terminals-entry.ts', import.meta.url)))
+    cleanup.defer(() => void clients.kill())
+    clients.send({ url, rooms, tokens } satisfies Classroom)
+    const messages = on(clients, 'message', { close: ['exit'] })
+    await messages.next()
     const cpu = process.cpuUsage()
-    const sessions = terminals.map(async ({ name, client }, index) => {
-      await sleep(10 * index)
-      for (let turn = 0; turn < seconds; turn++) {
-        const line = ['look', 'say hello', 'inventory', `go ${room(index + turn + 1)}`][(index + turn) % 4]
-        latenciesMs.push(await timeMs(() => client.call('avatar do', { name, line })))
-        await sleep(2_000)
-      }
-    })
-    await Promise.all(sessions)
-    for (const percent of [50, 95])
+    const [latenciesMs] = (await messages.next()).value as [number[]]
+    const cpuMs = totalMs(process.cpuUsage(cpu))
+    for (const percent of [50, 95, 99])
       report({ peer, metric: `p${percent}`, value: quantile(latenciesMs, percent / 100), unit: 'ms' })
-    report({
-      peer,
-      metric: 'cpu per command',
-      value: totalMs(process.cpuUsage(cpu)) / latenciesMs.length,
-      unit: 'ms',
-    })
+    report({ peer, metric: 'server cpu per command', value: cpuMs / latenciesMs.length, unit: 'ms' })
   },
 
   async runaway(report) {
@@ -141,13 +122,17 @@ export const workloads: Workloads = {
 
 async function startAcademy(avatars: number, cleanup: AsyncDisposableStack) {
   const data = cleanup.use(mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-'))).path
-  const { node, url, token } = cleanup.use(
+  const { node, url } = cleanup.use(
     await startService({ apps: ['academy'], data, threads: 1, log: false, http: { listen: '127.0.0.1:0' } }),
   )
   await node.apps.call('academy quota', { name: 'system', avatars, cpuMs: 1e9, networkBytes: 1e12 })
   const names = Array.from({ length: avatars }, (_, index) => `avatar${index}`)
   await inBatches(names, (name) => node.apps.call('avatar create', { name }))
-  return { node, url, token, names }
+  return { node, url, names }
+}
+
+async function playerToken(node: Node, name: string): Promise<string> {
+  return (await identity(node).register({ name, password: randomUUID(), roles: ['player'] })).token
 }
 
 async function startPair(cleanup: AsyncDisposableStack): Promise<Node> {

@@ -1,6 +1,8 @@
 // Drives one avatar's actor: places it, sends it events one at a time, and applies the actions that it returns.
+import { clusterKey } from 'troupe/identity'
 import { avatar as definition } from '../avatar/actor.ts'
 import { avatarMemoryBytesMax, avatarPath } from '../avatar/protocol.ts'
+import { withMac } from '../avatar/signing.ts'
 import { clean, fail, messageOf } from '../text.ts'
 import { actions, checkArguments } from '../world/actions.ts'
 import { activeVersion } from '../world/avatars.ts'
@@ -127,9 +129,11 @@ export class AvatarDriver {
     const path = avatarPath(this.#id)
     try {
       if (host === undefined) throw new Error('its node is offline')
-      return await node
-        .lookup(path)
-        .ask(message, signer.sign([host.name, path, message], request), { timeoutMs: askTimeoutMs })
+      const target = [host.name, path, message] as const
+      const signed = isTrusted(host)
+        ? withMac(clusterKey(node), target, request)
+        : signer.sign(target, request)
+      return await node.lookup(path).ask(message, signed, { timeoutMs: askTimeoutMs })
     } catch (error) {
       return fail(
         'avatar-unavailable',

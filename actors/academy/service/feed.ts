@@ -23,7 +23,7 @@ export class Feed {
   }
 
   after(cursor: number): FeedLine[] {
-    return this.#lines.filter((line) => line.cursor > cursor)
+    return this.#lines.slice(this.#lines.findLastIndex((line) => line.cursor <= cursor) + 1)
   }
 
   /** Waits a few seconds if there is nothing new. */

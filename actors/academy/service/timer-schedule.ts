@@ -3,6 +3,8 @@ import type { Timer } from '../avatar/protocol.ts'
 
 /** Keeps a delay within the range of `setTimeout`. */
 const longestWaitMs = 3_600_000
+/** The timers of all avatars fire on this grid, so that their events share thread wake-ups and journal writes. */
+const tickMs = 20
 
 export class TimerSchedule {
   readonly #fire: (name: string) => void
@@ -26,7 +28,8 @@ export class TimerSchedule {
 
   #wait(): void {
     clearTimeout(this.#timeout)
-    const delayMs = Math.min(...this.#entries.map(({ nextMs }) => nextMs)) - Date.now()
+    const dueMs = Math.min(...this.#entries.map(({ nextMs }) => nextMs))
+    const delayMs = Math.ceil(dueMs / tickMs) * tickMs - Date.now()
     if (delayMs !== Infinity)
       this.#timeout = setTimeout(() => this.#fireDue(), Math.max(1, Math.min(delayMs, longestWaitMs)))
   }

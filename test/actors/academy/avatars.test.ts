@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import wabt from 'wabt'
 import { clusterKey } from 'troupe/identity'
-import { Signer } from '../../../actors/academy/avatar/signing.ts'
+import { Signer, withMac } from '../../../actors/academy/avatar/signing.ts'
 import { checkRunResult } from '../../../actors/academy/service/run-result.ts'
 import { capabilitiesOn } from '../../../actors/academy/world/nodes.ts'
 import { eventually, solution, startAcademy, ticker } from './support.ts'
@@ -122,6 +122,9 @@ test('actors refuse requests that are unsigned or signed for another node', asyn
   const requests = [
     null,
     signer.sign(['other', path, 'erase'], {}),
+    withMac(clusterKey(node), ['other', path, 'erase'], {}),
+    withMac(clusterKey(node), [node.name, path, 'read'], {}),
+    { json: '{}', mac: '' },
     new Signer(Buffer.alloc(32)).sign([node.name, path, 'erase'], {}),
   ]
   for (const request of requests)
