@@ -15,7 +15,15 @@ import type { MetricRule, Sensor } from './monitor/metric-rules.ts'
 import type { NodeProvider } from './providers/provider.ts'
 
 /** The loop depends on these apps, so it leaves their actors to their supervisors. */
-const ownSubtrees = ['healing', 'identity', 'ledger', 'governance']
+const ownSubtrees = [
+  'healing',
+  'identity',
+  'ledger',
+  'ledger-tile',
+  'governance',
+  'governance-proposal',
+  'governance-voter',
+]
 const warningIntervalMs = 60_000
 
 /** Keyed by the configuration object, which an app shares with its actors on the main thread. */

@@ -59,15 +59,17 @@ export const workloads: Workloads = {
   },
 
   async overhead(report) {
-    const runs = Object.entries({ 'with healing': 'healing', without: 'governance' }).map(
-      async ([peer, app]) => {
-        const args = ['--conditions=troupe-source', join(import.meta.dirname, 'overhead-entry.ts'), app]
-        const { stdout } = await promisify(execFile)(process.execPath, args)
-        const { cpuPercent, rssMiB } = JSON.parse(stdout) as { cpuPercent: number; rssMiB: number }
-        report({ peer, metric: 'cpu', value: cpuPercent, unit: '% of a core' })
-        report({ peer, metric: 'memory', value: rssMiB, unit: 'MiB' })
-      },
-    )
+    const runs = Object.entries({
+      healing: ['healing'],
+      'its dependencies': ['governance'],
+      'no app': [],
+    }).map(async ([peer, apps]) => {
+      const args = ['--conditions=troupe-source', join(import.meta.dirname, 'overhead-entry.ts'), ...apps]
+      const { stdout } = await promisify(execFile)(process.execPath, args)
+      const { cpuPercent, rssMiB } = JSON.parse(stdout) as { cpuPercent: number; rssMiB: number }
+      report({ peer, metric: 'cpu', value: cpuPercent, unit: '% of a core' })
+      report({ peer, metric: 'memory', value: rssMiB, unit: 'MiB' })
+    })
     await Promise.all(runs)
   },
 }

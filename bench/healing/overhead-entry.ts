@@ -1,4 +1,4 @@
-// Prints the CPU share and memory of a node with 1,000 actors and the app that the argument names.
+// Prints the CPU share and mean memory of a node with 1,000 actors and the apps that the arguments name.
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,11 +23,15 @@ const refs = await Promise.all(Array.from({ length: 1_000 }, (_, index) => node.
 using _ = setInterval(() => refs.map((ref) => ref.tell('add')), 1_000)
 await sleep(durationMs)
 const before = process.cpuUsage()
-await sleep(durationMs)
+let rssBytes = 0
+for (let sample = 0; sample < 10; sample++) {
+  await sleep(durationMs / 10)
+  rssBytes += process.memoryUsage.rss() / 10
+}
 const { user, system } = process.cpuUsage(before)
 console.log(
   JSON.stringify({
     cpuPercent: (user + system) / durationMs / 10,
-    rssMiB: process.memoryUsage.rss() / 2 ** 20,
+    rssMiB: rssBytes / 2 ** 20,
   }),
 )

@@ -6,6 +6,11 @@ import type { FeedLine } from '../service/feed.ts'
 
 const colours: Record<FeedLine['kind'], number> = { world: 36, script: 32, log: 33, error: 31 }
 
+/** Breaks a row at spaces. The terminal itself would break it inside words. */
+function wrap(row: string, columns: number): string {
+  return plainText(row).replaceAll(new RegExp(`(?=.{${columns + 1}})(.{1,${columns}}) `, 'gu'), '$1\n')
+}
+
 export function WorldTerminal({ name }: { name: string }): ReactNode {
   const [screen, setScreen] = useState<{ write(text: string): void }>()
   const { records } = useStream<FeedLine>('avatar watch', { name })
@@ -26,12 +31,12 @@ export function WorldTerminal({ name }: { name: string }): ReactNode {
       height={400}
       onReady={setScreen}
       complete={(line) => call('avatar complete', { name, line })}
-      onLine={async (line, { write }) => {
+      onLine={async (line, { write, columns }) => {
         const { text } = await call<{ text: string }>('avatar do', { name, line })
         write(
           text
             .split('\n')
-            .map((row) => plainText(row))
+            .map((row) => wrap(row, columns))
             .join('\n'),
         )
       }}

@@ -1,4 +1,4 @@
-// Draws a series with its forecast, and its anomaly score below.
+// Draws a series with its forecast, and its anomaly score below unless that is 0 throughout, as in a new series.
 import { Chart, Stack, formatBytes, formatDuration, formatNumber, formatPercent } from 'troupe/inspector'
 import type { ReactNode } from 'react'
 import type { SeriesData } from '../monitor/history.ts'
@@ -28,13 +28,15 @@ export function SeriesChart({
   return (
     <Stack>
       <Chart key={name} label={name} times={times} series={series} format={formatOf(name)} height={170} />
-      <Chart
-        label="Anomaly score"
-        times={times}
-        series={[{ label: 'Anomaly score', values: [...data.scores, ...future] }]}
-        format={formatPercent}
-        height={100}
-      />
+      {data.scores.some((score) => score > 0) && (
+        <Chart
+          label="Anomaly score"
+          times={times}
+          series={[{ label: 'Anomaly score', values: [...data.scores, ...future] }]}
+          format={formatPercent}
+          height={100}
+        />
+      )}
     </Stack>
   )
 }

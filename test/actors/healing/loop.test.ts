@@ -1,5 +1,6 @@
 // The healing loop on one node, through its commands and extension points.
 import { defineActor, defineApp, definePool } from 'troupe'
+import { governance } from 'troupe/governance'
 import { healingSetting } from 'troupe/healing'
 import { ledger } from 'troupe/ledger'
 import { expect, test } from 'vitest'
@@ -56,6 +57,24 @@ test('restarts a leaking actor, verifies it, records it and cites it later', asy
     citations: [{ id: 'runbook:tls' }],
     summaryError: expect.stringContaining('HTTP 500'),
   })
+})
+
+test('refused ballots are no symptom', async () => {
+  await using loop = await startHealing()
+  const { id } = await governance(loop.node).propose({ title: 'Lunch' })
+  const untilMs = performance.now() + 1_000
+  while (performance.now() < untilMs) {
+    const ballot = {
+      proposal: id,
+      voter: 'stranger',
+      choice: 'yes',
+      votes: 1,
+      reason: '',
+      signature: 'x',
+    } as const
+    await expect(governance(loop.node).submit(ballot)).rejects.toMatchObject({ code: 'ballot-ineligible' })
+  }
+  expect(await loop.call('healing incidents')).toEqual([])
 })
 
 test('a protected actor needs a vote, and an ignored one is left alone', async () => {
