@@ -28,8 +28,9 @@ const latenciesMs: number[] = []
 setTimeout(() => process.send?.('warm'), warmupTurns * lineIntervalMs)
 const sessions = players.map(async ({ client, name }, index) => {
   await sleep((lineIntervalMs * index) / players.length)
-  using _list = setInterval(() => void client.call('avatar list'), 1_000)
-  using _memory = setInterval(() => void client.call('avatar show', { name }), 2_000)
+  using polling = new DisposableStack()
+  polling.use(setInterval(() => void client.call('avatar list'), 1_000))
+  polling.use(setInterval(() => void client.call('avatar show', { name }), 2_000))
   // People do not type in step with the page's requests.
   await sleep((index * 337) % 1_000)
   for (let turn = 0; turn < turns; turn++) {
