@@ -1,5 +1,7 @@
 // The peer handshake: two nodes exchange process identities on a dedicated stream.
+import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { versions } from '../../../transports/session/packet.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../runtime/contracts/transport.ts'
 
@@ -19,6 +21,11 @@ export interface PeerHello {
   readonly cluster: string
 }
 
+/** A received hello, with the highest wire version of its sender. */
+interface ReceivedHello extends PeerHello {
+  readonly wire: number
+}
+
 const uidPattern = /^[0-9a-f]{32}$/
 
 /** Whether the bytes received so far could be the start of a hello. */
@@ -28,7 +35,7 @@ export function isHelloPrefix(bytes: Uint8Array): boolean {
 
 /**
  * Sends this node's hello and waits for the peer's.
- * @throws {Fault} `peer-unreachable` `peer-refused`
+ * @throws {Fault} `peer-unreachable` `peer-refused` `wire-incompatible`
  */
 export function initiateHandshake(stream: PeerStream, own: PeerHello, clock: Clock): Promise<PeerHello> {
   return new Promise((resolve, reject) => {
@@ -58,7 +65,8 @@ export function initiateHandshake(stream: PeerStream, own: PeerHello, clock: Clo
         late.cancel()
         if (hello.cluster !== own.cluster)
           return fail('peer-refused', `it belongs to the cluster "${hello.cluster}"`)
-        resolve(hello)
+        if (hello.wire < versions.min) reject(wireIncompatible(hello))
+        else resolve({ uid: hello.uid, name: hello.name, cluster: hello.cluster })
         stream.close()
       },
       drained: () => undefined,
@@ -86,28 +94,38 @@ export function acceptHandshake(
   }
   stream.write(encodeHello(own))
   stream.close()
-  return hello.cluster === own.cluster ? hello : undefined
+  const { uid, name, cluster } = hello
+  return cluster === own.cluster ? { uid, name, cluster } : undefined
 }
 
 function encodeHello({ uid, name, cluster }: PeerHello): Uint8Array {
-  return new TextEncoder().encode(`${magic} ${JSON.stringify({ uid, name, cluster })}\n`)
+  return new TextEncoder().encode(`${magic} ${JSON.stringify({ uid, name, cluster, wire: versions.max })}\n`)
 }
 
 /** Returns undefined if the hello is incomplete. */
-function decodeHello(bytes: Uint8Array): PeerHello | 'malformed' | undefined {
+function decodeHello(bytes: Uint8Array): ReceivedHello | 'malformed' | undefined {
   if (bytes.byteLength > peerHelloBytesMax) return 'malformed'
   const end = bytes.indexOf(10)
   if (end < 0) return undefined
   const text = new TextDecoder().decode(bytes.subarray(0, end))
   if (!text.startsWith(`${magic} `)) return 'malformed'
   try {
-    const { uid, name, cluster } = Object(JSON.parse(text.slice(magic.length + 1))) as Record<string, unknown>
+    const { uid, name, cluster, wire = 1 } = Object(JSON.parse(text.slice(magic.length + 1))) as Record<string, unknown>
     if (typeof uid !== 'string' || !uidPattern.test(uid)) return 'malformed'
-    if (typeof name !== 'string' || typeof cluster !== 'string') return 'malformed'
-    return { uid, name, cluster }
+    if (typeof name !== 'string' || typeof cluster !== 'string' || typeof wire !== 'number') return 'malformed'
+    return { uid, name, cluster, wire }
   } catch {
     return 'malformed'
   }
+}
+
+/** The newer node reports the mismatch. The sessions of both refuse each other. */
+function wireIncompatible({ name, wire }: ReceivedHello): Fault {
+  return new Fault(
+    'wire-incompatible',
+    `Cannot connect to node "${escapeText(name, 80)}": it speaks wire version ${wire}, and this node needs ${versions.min}`,
+    { hint: 'Stop all nodes, then start them with the same release; see docs/operations/upgrade.md.' },
+  )
 }
 
 function joined(one: Uint8Array, other: Uint8Array): Uint8Array<ArrayBuffer> {

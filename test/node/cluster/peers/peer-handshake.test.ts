@@ -13,7 +13,7 @@ import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 
 const own = { uid: '0'.repeat(32), name: 'a', cluster: 'one' }
 const other = { uid: 'f'.repeat(32), name: 'b', cluster: 'one' }
-const helloOf = (hello: object): string => `meet1 ${JSON.stringify(hello)}\n`
+const helloOf = (hello: object): string => `meet1 ${JSON.stringify({ ...hello, wire: 2 })}\n`
 
 interface Meeting {
   readonly clock: ManualClock
@@ -33,6 +33,13 @@ test('reassembles a hello byte by byte and cancels the timeout', async () => {
   stream.come(helloOf(other), 1)
   expect(await end).toEqual(other)
   expect([stream.end, clock.nextAlarmMs]).toEqual(['closed', Infinity])
+})
+
+test('refuses a peer with an older wire version, naming both versions', async () => {
+  const { stream, end } = begin()
+  stream.come(`meet1 ${JSON.stringify(other)}\n`)
+  const message = 'Cannot connect to node "b": it speaks wire version 1, and this node needs 2'
+  expect(await end).toMatchObject({ code: 'wire-incompatible', message })
 })
 
 test('round-trips a hello', async () => {
