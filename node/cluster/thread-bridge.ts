@@ -30,7 +30,7 @@ export class ThreadBridge {
 
   /** Sets this process's member number. */
   setMember(number: number): void {
-    this.#deps.coordinator.border.member = number
+    this.#deps.coordinator.ids.member = number
   }
 
   /** Called when the lease is extended or expires, or the node starts leaving. */
@@ -50,7 +50,7 @@ export class ThreadBridge {
   /** Drops local actors after removal: they have been reassigned, and the member number is invalid. */
   disown(): void {
     const { coordinator } = this.#deps
-    coordinator.border.member = 0
+    coordinator.ids.member = 0
     coordinator.handWatchesOn()
     coordinator.disown()
   }

@@ -8,7 +8,7 @@ import type { JournalServer } from '../journal/proxy/journal-server.ts'
 
 export interface MainThreadHandlerDeps {
   readonly directory: NodeDirectory
-  readonly border: IdTranslator
+  readonly ids: IdTranslator
   readonly host: Host
   /** Undefined on a node without a journal. */
   readonly journal: JournalServer | undefined
@@ -45,6 +45,6 @@ export class MainThreadHandler {
 
   /** Translates a home for a worker, which reaches other nodes through the main thread. */
   #homeFor(thread: number, home: Home | undefined): Home | null {
-    return home === undefined ? null : this.#deps.border.homeOut(home, thread)
+    return home === undefined ? null : this.#deps.ids.homeOut(home, thread)
   }
 }

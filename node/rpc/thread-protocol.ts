@@ -86,13 +86,13 @@ export interface ThreadCalls extends JournalCalls {
   /** Passivates idle entities of one or any definition; returns the count. */
   evict: { readonly input: { readonly name: string | null; readonly count: number }; readonly answer: number }
   /** Passivates the eligible entities of these shards. */
-  lull: { readonly input: readonly number[]; readonly answer: null }
+  'passivate-shards': { readonly input: readonly number[]; readonly answer: null }
   /** Hands the undelivered messages of these shards' former entities to the main thread. */
   'collect-sent': { readonly input: ShardSelection; readonly answer: null }
   /** Stores a message that follows an entity through a shard handoff. */
   'handoff-mail': { readonly input: HandoffMessage; readonly answer: null }
   /** Reports active entities by type. */
-  wards: { readonly input: null; readonly answer: readonly ActivationStats[] }
+  'activation-stats': { readonly input: null; readonly answer: readonly ActivationStats[] }
   /** Runs an admin command on this thread; returns JSON text. */
   verb: { readonly input: CommandRequest; readonly answer: string }
   /** Returns the message counters. */
@@ -172,7 +172,7 @@ export interface ThreadNotifications {
   /** Delivers an exit to a watch callback. */
   heard: { readonly id: number; readonly exit: Exit }
   /** Stops an entity between messages and hands its mailbox to the main thread. */
-  oust: string
+  'hand-off': string
   /** A thread was lost. */
   lost: number
   /** Main thread only: releases a journal claim. */

@@ -217,8 +217,8 @@ export class RootHost {
         this.notifyCallback(id, exit)
         return true
       }
-      case 'oust': {
-        const cell = this.endpoint.runtime.cellAt(input as ThreadNotifications['oust'])
+      case 'hand-off': {
+        const cell = this.endpoint.runtime.cellAt(input as ThreadNotifications['hand-off'])
         if (cell !== undefined)
           stopForHandoff(cell, (envelope) => this.handoffMail.collect(cell.path, envelope))
         return true

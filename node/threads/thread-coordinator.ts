@@ -38,7 +38,7 @@ const catchUpMsMax = 5
 
 export class ThreadCoordinator {
   /** Translates thread ids for other nodes. */
-  readonly border: IdTranslator = new IdTranslator()
+  readonly ids: IdTranslator = new IdTranslator()
   /** Allows everything on a standalone node. */
   isSenderAuthorized: SenderCheck = () => true
   /** Handles RPCs from other nodes. */
@@ -66,9 +66,9 @@ export class ThreadCoordinator {
     this.directory = new NodeDirectory(() => this.rootHost)
     this.directory.homes.isRunning = (thread) => thread === 0 || this.workerPool.member(thread) !== undefined
     this.directory.homes.emptied = (thread) => this.#emptied(thread)
-    this.directory.sleepers = this.#createActivator(deps.entities)
-    const { directory, border } = this
-    const inquiries = new MainThreadHandler({ directory, border, host: runtime.host, journal: this.#journal })
+    this.directory.activator = this.#createActivator(deps.entities)
+    const { directory, ids } = this
+    const inquiries = new MainThreadHandler({ directory, ids, host: runtime.host, journal: this.#journal })
     this.#handler = new ThreadRpcHandler(() => ({
       rootHost: this.rootHost,
       mover,
@@ -149,7 +149,7 @@ export class ThreadCoordinator {
         call: (link, method, input) => this.#handlerFor(link).call(link, method, input),
         control: (link, method, input) => this.#handlerFor(link).control(link, method, input),
       },
-      ids: this.border,
+      ids: this.ids,
       isSenderAuthorized: (node, sender, isPassedOn) => this.isSenderAuthorized(node, sender, isPassedOn),
       lost: (thread) => this.#losses.expect(thread),
     })
@@ -249,7 +249,9 @@ export class ThreadCoordinator {
   async passivateShards(shards: readonly number[]): Promise<void> {
     const threads = [0, ...this.workerPool.members.map(({ id }) => id)]
     // A lost thread has no active entities.
-    await Promise.all(threads.map((thread) => this.call(thread, 'lull', shards).catch(() => null)))
+    await Promise.all(
+      threads.map((thread) => this.call(thread, 'passivate-shards', shards).catch(() => null)),
+    )
   }
 
   /**
@@ -278,8 +280,8 @@ export class ThreadCoordinator {
   /** Stops an entity between messages and keeps its mailbox for its new node. */
   handOffEntity(path: string): void {
     const thread = this.directory.homes.get(path)?.thread
-    if (thread === 0) this.rootHost.handleNotification('oust', path)
-    else if (thread !== undefined) this.rootHost.endpoint.control(thread, 'oust', path)
+    if (thread === 0) this.rootHost.handleNotification('hand-off', path)
+    else if (thread !== undefined) this.rootHost.endpoint.control(thread, 'hand-off', path)
   }
 
   /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */

@@ -19,7 +19,7 @@ export interface NodeWatchesDeps {
   /** The cluster directory; undefined on a standalone node. */
   clusterDirectory(): ClusterDirectory | undefined
   /** The entity activator, if any. */
-  sleepers(): ThreadedActivator<Home> | undefined
+  activator(): ThreadedActivator<Home> | undefined
   /** The exit of the last local root at this path, unless the name was reused here. */
   endOf(rootPath: string): Exit | undefined
   /** How the last one at a path ended. */
@@ -78,7 +78,7 @@ export class NodeWatches {
   /** @param claim the ended actor's claim; the name may have been reused */
   ended(path: string, exit: Exit, claim?: number): void {
     // The entity passivated before it was observed: reactivate it.
-    if (exit.cause === 'never-existed' && this.#deps.sleepers()?.owns(path) === true) this.#observe(path)
+    if (exit.cause === 'never-existed' && this.#deps.activator()?.owns(path) === true) this.#observe(path)
     else this.#ended(path, exit, claim)
   }
 
@@ -235,7 +235,7 @@ export class NodeWatches {
   #unobserve({ path, reporter }: WatchedPath): void {
     if (reporter !== undefined && isNode(reporter.thread))
       this.#deps.order(reporter.thread, 'unobserve', path)
-    if (this.#deps.sleepers()?.owns(path) !== true) return
+    if (this.#deps.activator()?.owns(path) !== true) return
     const entry = this.#deps.homes.get(path)
     entry?.whenSettled(() => {
       const isHere = this.#deps.homes.get(path) === entry && this.#table.get(path) === undefined
@@ -245,11 +245,11 @@ export class NodeWatches {
 
   /** Activates an entity in order to observe it; for other paths, reports the last exit. */
   #observeInactive(path: string, last: Exit = this.#deps.lastExitAt(path), claim?: number): void {
-    const sleepers = this.#deps.sleepers()
+    const activator = this.#deps.activator()
     // Late and repeated watches get the recorded exit.
-    if (sleepers?.owns(path) !== true) this.#ended(path, last, claim)
+    if (activator?.owns(path) !== true) this.#ended(path, last, claim)
     else
-      sleepers.activate(path, 0, (found) => {
+      activator.activate(path, 0, (found) => {
         if (typeof found === 'object') this.#observe(path)
         else this.#ended(path, NEVER_EXISTED)
       })

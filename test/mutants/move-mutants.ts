@@ -8,7 +8,7 @@ const tests = {
   durable: ['test/node/migration/node/durable-moves.test.ts'],
   fate: ['test/node/migration/node/inbound-outcome.test.ts'],
   rehoming: ['test/node/migration/node/commit.test.ts'],
-  crate: ['test/node/migration/node/serialized-subtree.test.ts'],
+  serialized: ['test/node/migration/node/serialized-subtree.test.ts'],
 } as const satisfies Record<string, readonly string[]>
 
 export const moveMutants: readonly Mutant[] = [
@@ -88,14 +88,14 @@ export const moveMutants: readonly Mutant[] = [
     file: 'node/migration/node/serialized-subtree.ts',
     find: 'if (checksumOf(body, attachments) !== checksum) {',
     plant: 'if (checksum < 0) {',
-    tests: tests.crate,
+    tests: tests.serialized,
   },
   {
     name: 'a failed restore leaves a partial subtree',
     file: 'runtime/migration/restore.ts',
     find: 'for (const cell of populated) removeRestoredCell(cell)',
     plant: '',
-    tests: tests.crate,
+    tests: tests.serialized,
   },
   {
     name: 'an actor writes where its records were before',

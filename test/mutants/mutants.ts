@@ -83,8 +83,8 @@ const asks: readonly Mutant[] = [
   {
     name: 'the deadline of an ask is twice as long',
     file: 'runtime/messaging/ask.ts',
-    find: 'nowMs + timeoutMs)',
-    plant: 'nowMs + timeoutMs * 2)',
+    find: 'this.#timeoutMs = timeoutMs\n',
+    plant: 'this.#timeoutMs = timeoutMs\n    nowMs += timeoutMs\n',
   },
   {
     name: 'an ask cycle is not seen after an await',

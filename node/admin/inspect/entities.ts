@@ -60,8 +60,8 @@ export const entities: MainThreadCommand<EntitiesInput, EntityList> = {
   across: { unasked: () => 'own', merge: entitiesOfNodes },
   async run(node) {
     const { register, waiting } = node.entityManager
-    const wards = await entityStats(node)
-    const lines = [...register.kinds()].map((kind) => lineOf(kind, wards))
+    const stats = await entityStats(node)
+    const lines = [...register.kinds()].map((kind) => lineOf(kind, stats))
     return {
       entities: lines.toSorted((a, b) => (a.definition < b.definition ? -1 : 1)),
       resident: register.resident,
@@ -92,7 +92,11 @@ async function entityStats({
   const answers = await Promise.all(
     threads.map(async (thread) => {
       try {
-        return await withTimeout(runtime.host, statsTimeoutMs, coordinator.call(thread, 'wards', null))
+        return await withTimeout(
+          runtime.host,
+          statsTimeoutMs,
+          coordinator.call(thread, 'activation-stats', null),
+        )
       } catch (error) {
         if (Fault.is(error)) return []
         throw error
@@ -104,9 +108,9 @@ async function entityStats({
 
 function lineOf(
   { definition, rules, resident, tally }: EntityType,
-  wards: readonly ActivationStats[],
+  stats: readonly ActivationStats[],
 ): EntityLine {
-  const own = wards.filter(({ name }) => name === definition.name)
+  const own = stats.filter(({ name }) => name === definition.name)
   const revived = own.reduce((sum, lru) => sum + lru.revived, 0)
   return {
     definition: definition.name,

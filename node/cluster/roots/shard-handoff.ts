@@ -74,10 +74,10 @@ export class ShardHandoff {
   }
 
   async #passivate(due: readonly Shard[], isLate: (shard: Shard) => boolean): Promise<void> {
-    const { entities, passivate: lull, stop } = this.#deps
+    const { entities, passivate, stop } = this.#deps
     const shards = due.map(({ shard }) => shard)
     if (this.#activeShards(due).size === 0) return
-    await lull(shards)
+    await passivate(shards)
     const late = new Set(due.filter(isLate).map(({ shard }) => shard))
     for (const path of entities()) if (late.has(shardOf(path))) stop(path)
   }

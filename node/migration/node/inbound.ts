@@ -43,9 +43,9 @@ export interface InboundMovesDeps {
 /** Held until the source cancels or the council log decides the owner. */
 interface Reservation {
   readonly source: number
-  readonly booking: ReserveRequest
+  readonly request: ReserveRequest
   /** The restored, paused subtree. */
-  cargo:
+  restored:
     | { readonly epoch: number; readonly arrival: RestoredSubtree; readonly ownAsks: readonly number[] }
     | undefined
 }
@@ -70,11 +70,11 @@ export class InboundMoves {
    * @throws {Fault} why the root cannot come: `node-draining` `definition-unhosted` `actors-full` `moves-full`
    * `journal-missing`
    */
-  reserve(source: number, booking: ReserveRequest): void {
-    const fault = this.#validate(booking) ?? this.#checkTrust(source, booking.order.path, booking.definitions)
+  reserve(source: number, request: ReserveRequest): void {
+    const fault = this.#validate(request) ?? this.#checkTrust(source, request.order.path, request.definitions)
     if (fault !== undefined) throw fault
-    this.#reservations.set(keyOf(source, booking.id), { source, booking, cargo: undefined })
-    this.#actors += booking.actors
+    this.#reservations.set(keyOf(source, request.id), { source, request, restored: undefined })
+    this.#actors += request.actors
   }
 
   /**
@@ -83,12 +83,12 @@ export class InboundMoves {
    */
   load(source: number, { id, epoch, ...serialized }: TransferRequest): void {
     const reservation = this.#reservations.get(keyOf(source, id))
-    if (reservation === undefined || reservation.cargo !== undefined) throw cancelled()
-    const { path: rootPath } = reservation.booking.order
+    if (reservation === undefined || reservation.restored !== undefined) throw cancelled()
+    const { path: rootPath } = reservation.request.order
     try {
       // A new transfer implies that any earlier move of this root was aborted.
       this.#free(this.#restored.get(rootPath))
-      this.#restore(reservation, { epoch, crate: serialized })
+      this.#restore(reservation, { epoch, serialized })
       this.#restored.set(rootPath, reservation)
       this.#deps.failpoint?.('restored', rootPath)
     } catch (error) {
@@ -121,23 +121,23 @@ export class InboundMoves {
   /** Applies the outcome according to the current council state. */
   #recheck(reservation: Reservation): void {
     const { facts, member } = this.#deps
-    const { source, booking, cargo } = reservation
-    const home = facts().home(booking.order.path)
+    const { source, request, restored } = reservation
+    const home = facts().home(request.order.path)
     const isSourceThere = facts().member(source) !== undefined
-    const outcome = inboundOutcome(home, { self: member(), epoch: cargo?.epoch ?? 0, isSourceThere })
+    const outcome = inboundOutcome(home, { self: member(), epoch: restored?.epoch ?? 0, isSourceThere })
     if (outcome === 'goes') this.#free(reservation)
-    else if (outcome === 'comes' && home !== undefined && cargo !== undefined)
-      this.#activate(reservation, cargo, home)
+    else if (outcome === 'comes' && home !== undefined && restored !== undefined)
+      this.#activate(reservation, restored, home)
   }
 
   #activate(
     reservation: Reservation,
-    { arrival, ownAsks }: NonNullable<Reservation['cargo']>,
+    { arrival, ownAsks }: NonNullable<Reservation['restored']>,
     home: Home,
   ): void {
     const { coordinator, definitions, failpoint, landed } = this.#deps
     const { rootHost, directory } = coordinator
-    const { order, thread } = reservation.booking
+    const { order, thread } = reservation.request
     this.#remove(reservation)
     const epoch = home.epoch * threadEpochs
     // Respawns use the locally loaded version.
@@ -183,11 +183,11 @@ export class InboundMoves {
 
   #restore(
     reservation: Reservation,
-    { epoch, crate: serialized }: { epoch: number; crate: Omit<TransferRequest, 'id' | 'epoch'> },
+    { epoch, serialized }: { epoch: number; serialized: Omit<TransferRequest, 'id' | 'epoch'> },
   ): void {
     const { rootHost } = this.#deps.coordinator
     const { host, guardian } = rootHost.endpoint.runtime
-    const { path } = reservation.booking.order
+    const { path } = reservation.request.order
     const captured = validateCapture(
       deserializeSubtree(serialized, (at) => refAt(host, at)),
       path,
@@ -205,7 +205,7 @@ export class InboundMoves {
     const context = restoreContextOf(rootHost, (data) => this.#originOf(data, reservation.source, ownAsks))
     const arrival = restore(host, guardian, captured, context)
     arrival.hide()
-    reservation.cargo = { epoch, arrival, ownAsks }
+    reservation.restored = { epoch, arrival, ownAsks }
   }
 
   #originOf(data: unknown, source: number, ownAsks: number[]): Origin {
@@ -264,15 +264,15 @@ export class InboundMoves {
   #free(reservation: Reservation | undefined): void {
     if (reservation === undefined) return
     this.#remove(reservation)
-    reservation.cargo?.arrival.dispose()
+    reservation.restored?.arrival.dispose()
   }
 
-  #remove({ source, booking }: Reservation): void {
-    const key = keyOf(source, booking.id)
+  #remove({ source, request }: Reservation): void {
+    const key = keyOf(source, request.id)
     const reservation = this.#reservations.get(key)
     if (!this.#reservations.delete(key)) return
-    this.#actors -= booking.actors
-    if (this.#restored.get(booking.order.path) === reservation) this.#restored.delete(booking.order.path)
+    this.#actors -= request.actors
+    if (this.#restored.get(request.order.path) === reservation) this.#restored.delete(request.order.path)
   }
 }
 

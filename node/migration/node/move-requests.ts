@@ -119,7 +119,7 @@ export class MoveRequests {
     const survey = await this.#preflight(entry, false)
     const problem = this.#validate(entry, target, survey)
     if (problem !== undefined) throw problem
-    const move = { entry, target: target.number, thread, deadlineMs, survey, course: tracker }
+    const move = { entry, target: target.number, thread, deadlineMs, survey, tracker }
     const stats = await this.#outbound.send(move)
     return { ...ends, ...stats, stranded: await landed(target.number, path) }
   }
@@ -129,10 +129,10 @@ export class MoveRequests {
   }
 
   #validate(entry: HomeEntry, target: Member, survey: PreflightReport): Fault | undefined {
-    const hasFreight = this.#deps.journalTransfer() !== undefined
+    const hasJournalTransfer = this.#deps.journalTransfer() !== undefined
     const { top: path, isEntity } = entry
     const { definitions: loaded } = this.#deps
-    return checkNodeMove({ path, isEntity, own: this.#own, target, survey, loaded, hasFreight })
+    return checkNodeMove({ path, isEntity, own: this.#own, target, survey, loaded, hasJournalTransfer })
   }
 
   get #own(): Member | undefined {

@@ -42,7 +42,7 @@ export interface OutboundMove {
   readonly thread: number | null
   readonly deadlineMs: number
   readonly survey: PreflightReport
-  readonly course: MoveTracker
+  readonly tracker: MoveTracker
 }
 
 export interface MoveStats {
@@ -69,7 +69,7 @@ export class OutboundMoves {
 
   /** Moves a root to another node. @throws {Fault} on any failure before the commit, which leaves the root here */
   async send(move: OutboundMove): Promise<MoveStats> {
-    const { entry, target, thread, survey, course: tracker } = move
+    const { entry, target, thread, survey, tracker } = move
     const { failpoint } = this.#deps
     const id = ++this.#last
     tracker.check()
@@ -95,7 +95,7 @@ export class OutboundMoves {
    * Transfers all records below the root. The durable actors cannot be listed in advance: some are spawned during
    * the move, and stopped ones may restart on the target.
    */
-  async #transferRecords({ entry, target, course: tracker }: OutboundMove): Promise<void> {
+  async #transferRecords({ entry, target, tracker }: OutboundMove): Promise<void> {
     const { facts, journalTransfer } = this.#deps
     const member = facts().member(target)
     // Such a target cannot host durable actors.
@@ -116,7 +116,7 @@ export class OutboundMoves {
       isPassing: true,
     })
     try {
-      await move.course.unlessCancelled(passing)
+      await move.tracker.unlessCancelled(passing)
     } catch (fault) {
       // The thread move may still be in flight.
       void passing.then(goBack, () => undefined)
@@ -131,7 +131,7 @@ export class OutboundMoves {
   }
 
   async #transferAndCommit(id: number, move: OutboundMove): Promise<MoveStats> {
-    const { entry, target, deadlineMs, course: tracker } = move
+    const { entry, target, deadlineMs, tracker } = move
     const { coordinator, failpoint } = this.#deps
     const { rootHost, directory } = coordinator
     if (coordinator.threadMoves.movable(entry.top) !== entry) throw rootEnded(entry.top)
@@ -192,7 +192,7 @@ export class OutboundMoves {
 
   async #transfer(id: number, move: OutboundMove, { serialized, epoch, bytes }: Transfer): Promise<void> {
     const { coordinator, failpoint } = this.#deps
-    const { entry, target, course: tracker } = move
+    const { entry, target, tracker } = move
     tracker.check()
     const { endpoint } = coordinator.rootHost
     const { host } = endpoint.runtime

@@ -16,12 +16,12 @@ export interface NodeMoveInput {
   readonly survey: PreflightReport
   readonly loaded: Definitions
   /** Whether journal transfer is available. */
-  readonly hasFreight: boolean
+  readonly hasJournalTransfer: boolean
 }
 
 /** @returns undefined if the move may proceed */
 export function checkNodeMove(facts: NodeMoveInput): Fault | undefined {
-  const { path, isEntity, own, target, survey, hasFreight } = facts
+  const { path, isEntity, own, target, survey, hasJournalTransfer } = facts
   if (survey.flaw !== null) return Fault.from(survey.flaw)
   if (isEntity)
     return refused(
@@ -39,7 +39,7 @@ export function checkNodeMove(facts: NodeMoveInput): Fault | undefined {
       "Move between initial and trusted nodes, or set moves: 'anywhere' in the definitions.",
     )
   const [durable] = survey.durable
-  if (durable !== undefined && !hasFreight)
+  if (durable !== undefined && !hasJournalTransfer)
     return refused(path, `"${durable}" is durable, and its journal is here`, 'Leave it on this node.')
   return checkTarget(facts)
 }

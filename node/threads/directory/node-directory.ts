@@ -27,7 +27,7 @@ export class NodeDirectory implements DirectoryClient {
   readonly pendingClaims: PendingClaims = new PendingClaims()
   readonly decisions: CommitFlags = new CommitFlags()
   /** The entity activator, if any. */
-  sleepers: ThreadedActivator<Home> | undefined = undefined
+  activator: ThreadedActivator<Home> | undefined = undefined
   /** The cluster directory; undefined on a standalone node. */
   clusterDirectory: ClusterDirectory | undefined = undefined
   readonly #rootHost: () => RootHost
@@ -42,7 +42,7 @@ export class NodeDirectory implements DirectoryClient {
       homes: this.homes,
       pendingClaims: this.pendingClaims,
       clusterDirectory: () => this.clusterDirectory,
-      sleepers: () => this.sleepers,
+      activator: () => this.activator,
       endOf: (rootPath) => this.lastExits.at(rootPath),
       lastExitAt: (path) => this.lastExits.at(path) ?? rootHost().lastExitAt(path),
       tellEnd: (watcher, path, exit) => this.tellEnd(watcher, path, exit),
@@ -76,7 +76,7 @@ export class NodeDirectory implements DirectoryClient {
 
   awaken(path: string, waitMs: number, answer: (found: Home | DeadReason | undefined) => void): void {
     if (this.#canActivate(path))
-      this.sleepers?.activate(path, waitMs, (found) => {
+      this.activator?.activate(path, waitMs, (found) => {
         // The shard may have moved while the activation waited for capacity.
         if (found === undefined && this.clusterDirectory?.keeps(path) === false)
           this.awaken(path, waitMs, answer)
@@ -94,7 +94,7 @@ export class NodeDirectory implements DirectoryClient {
   /** True for a locally owned entity path that is not below another root. */
   #canActivate(path: string): boolean {
     const isHere = this.clusterDirectory?.keeps(path) !== false
-    return isHere && this.sleepers?.owns(path) === true && (this.homes.under(path)?.top ?? path) === path
+    return isHere && this.activator?.owns(path) === true && (this.homes.under(path)?.top ?? path) === path
   }
 
   /**

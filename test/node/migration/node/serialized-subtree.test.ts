@@ -44,9 +44,9 @@ async function captured(node: TestNode): Promise<Captured> {
 test('round-trips a capture with attachments', async () => {
   await using node = await startTestNode({ threads: 1, load })
   const root = await captured(node)
-  const crate = serializeSubtree(root)
-  expect(crate.attachments).toHaveLength(1)
-  const copy = validateCapture(deserializeSubtree(crate, refAt), 'ada')
+  const serialized = serializeSubtree(root)
+  expect(serialized.attachments).toHaveLength(1)
+  const copy = validateCapture(deserializeSubtree(serialized, refAt), 'ada')
   expect(copy.cells.map(({ definition, key }) => [definition, key])).toEqual([
     ['traveller', 'ada'],
     ['kid', 'kid'],
@@ -70,21 +70,21 @@ test('accepts a capture from an older node with fewer counters', async () => {
 
 test('detects a flipped bit', async () => {
   await using node = await startTestNode({ threads: 1, load })
-  const crate = serializeSubtree(await captured(node))
-  const body = crate.body.slice()
+  const serialized = serializeSubtree(await captured(node))
+  const body = serialized.body.slice()
   body[body.length >> 1]! ^= 4
-  expect(() => deserializeSubtree({ ...crate, body }, refAt)).toThrow('their checksum differs')
+  expect(() => deserializeSubtree({ ...serialized, body }, refAt)).toThrow('their checksum differs')
 })
 
 test('a mutated capture is either rejected or can be restored and disposed', async () => {
   await using node = await startTestNode({ threads: 1, load })
-  const crate = serializeSubtree(await captured(node))
+  const serialized = serializeSubtree(await captured(node))
   const { host, guardian } = node.runtime
   const context = restoreContextOf(node.coordinator!.rootHost, () => ({}) as never)
   const random = seededRandom('crates')
   let restored = 0
   for (let round = 0; round < 3_000; round++) {
-    const value = deserializeSubtree(crate, refAt) as Record<string, unknown>
+    const value = deserializeSubtree(serialized, refAt) as Record<string, unknown>
     spoil(value, random)
     try {
       restore(host, guardian, validateCapture(value, 'ada'), context).dispose()

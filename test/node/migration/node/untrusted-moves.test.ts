@@ -64,8 +64,8 @@ test('rejects moving a restricted actor to or from an untrusted node', async () 
   await expect(cluster.through(home.node.move(others, { node: 'laptop' }))).rejects.toMatchObject(refusal)
   // An untrusted source that skips its own check.
   const order = { path: 'clicks', definition: 'counter', version: 1, args: [], options: {} }
-  const booking = { id: 7, order, actors: 1, definitions: ['counter@1'], thread: null }
+  const request = { id: 7, order, actors: 1, definitions: ['counter@1'], thread: null }
   const { endpoint } = laptop.node.coordinator!.rootHost
-  const booked = endpoint.call(-home.cluster.member, 'move-book', booking)
+  const booked = endpoint.call(-home.cluster.member, 'move-book', request)
   await expect(cluster.through(booked)).rejects.toMatchObject({ code: 'move-refused' })
 })
