@@ -21,8 +21,8 @@ const remoteJobs = {
   'tell-64k': job('tell', 100, { payload: '64k' }),
   'tell-mixed-await': job('tell', 1_000, { payload: 'mixed', handler: 'await' }),
   'offer-100': job('offer', 100),
-  'ask-1': job('ask', 1),
   'ask-64': job('ask', 64),
+  'ask-1': job('ask', 1),
 }
 
 const appendJobs = {

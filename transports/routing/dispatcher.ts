@@ -1,6 +1,6 @@
 // Writes routed messages to links as records, forwards or back, or fails them if they cannot be sent.
 import { Ask } from '../../runtime/messaging/ask.ts'
-import { chainOf, RemoteOrigin } from '../rpc/remote-origin.ts'
+import { chainOf, noChain, RemoteOrigin } from '../rpc/remote-origin.ts'
 import { Encoder } from '../codec/encoder.ts'
 import { isNode } from '../link/id-translation.ts'
 import { offerLate } from '../rpc/remote-offer.ts'
@@ -13,6 +13,8 @@ import type { Fault } from '../../runtime/fault.ts'
 import type { Body, Link, RequestFields } from '../link/link.ts'
 import type { ReplyRouterDeps } from '../rpc/reply-router.ts'
 import type { RoutedMessage } from './routed-message.ts'
+
+const noRequest: RequestFields = { id: 0, timeoutMs: 0, chain: noChain }
 
 export class Dispatcher {
   readonly #deps: ReplyRouterDeps
@@ -48,8 +50,11 @@ export class Dispatcher {
     const body = this.#bodyOf(link, routed, routed.envelope)
     if (body === undefined) return
     const kind = kindOf(routed)
-    const request = kind === record.tell ? {} : this.#register(link, routed)
-    if (request !== undefined) link.message(kind, routed.envelope, body, { flags, ...request })
+    const request = kind === record.tell ? noRequest : this.#register(link, routed)
+    if (request === undefined) return
+    // A spread would cost more than the rest of this method.
+    const { id, timeoutMs, chain = noChain } = request
+    link.message(kind, routed.envelope, body, { id, timeoutMs, chain, flags })
   }
 
   /** Returns a message on the link that it came from. */

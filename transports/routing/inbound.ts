@@ -66,7 +66,7 @@ export class InboundHandler {
 
   #takeMessage(link: Link, to: RemoteAddress, received: InboundRecord<RemoteAddress>): void {
     const { host, router, ids } = this.#deps
-    const { kind, name, payload, from, flags } = received
+    const { kind, name, payload, from, flags, id, timeoutMs } = received
     const isPeer = isNode(link.thread)
     if (isPeer && !this.#isSenderValid(link.thread, received)) {
       // No reply, and no record of the claimed sender.
@@ -82,9 +82,19 @@ export class InboundHandler {
       deliver(cell, new Envelope(cell, name, payload, from, undefined, isFromPeer))
       return
     }
-    const { chain } = received.beside ?? {}
+    const chain = received.beside?.chain
     const localChain = chain !== undefined && isPeer ? ids?.chainIn(chain, link.thread) : chain
-    const routed = decodeReceived(this.#deps, link, { ...received, to, chain: localChain })
+    const routed = decodeReceived(this.#deps, link, {
+      kind,
+      flags,
+      to,
+      name,
+      payload,
+      from,
+      id,
+      timeoutMs,
+      chain: localChain,
+    })
     if (reason) router.dispatch.refuse(routed, reason)
     else if (cell !== undefined) deliverLocally(host, routed, cell)
     else router.receive(link, routed)

@@ -5,7 +5,7 @@ import { Encoder } from '../codec/encoder.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
 import { ProxiedAsk, ProxiedOffer } from '../rpc/request-proxy.ts'
 import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
-import { RemoteOrigin } from '../rpc/remote-origin.ts'
+import { noChain, RemoteOrigin } from '../rpc/remote-origin.ts'
 import { isNode } from '../link/id-translation.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { rejectUndeliverable } from '../../runtime/messaging/router.ts'
@@ -37,7 +37,7 @@ export function decodeReceived(
   link: Link,
   received: MessageRecord,
 ): RoutedMessage {
-  const { kind, id, flags, chain = [] } = received
+  const { kind, id, flags, chain = noChain } = received
   const { thread } = link
   const dueMs = kind === record.ask || kind === record.offer ? link.frameMs + received.timeoutMs : 0
   const tags = flags & (isNode(thread) ? record.workerTagMask : record.workerTagMask | record.nodeTagMask)

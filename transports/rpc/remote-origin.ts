@@ -61,7 +61,7 @@ export const remoteChainMax = 64
 export function chainOf(cause: Envelope | undefined): readonly number[] {
   let origin = queuedOrigin(cause)
   while (origin instanceof Ask) origin = queuedOrigin(origin.cause)
-  if (!(origin instanceof RemoteOrigin)) return none
+  if (!(origin instanceof RemoteOrigin)) return noChain
   const { thread, id, chain } = origin.ask
   return [thread, id, ...chain].slice(0, remoteChainMax * 2)
 }
@@ -70,4 +70,4 @@ function queuedOrigin(envelope: Envelope | undefined): Origin | undefined {
   return (envelope?.call?.wrapper ?? envelope)?.origin
 }
 
-const none: readonly number[] = Object.freeze([])
+export const noChain: readonly number[] = Object.freeze([])
