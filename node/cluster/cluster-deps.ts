@@ -6,6 +6,7 @@ import type { Definitions } from '../definitions.ts'
 import type { DialTarget, NodeKind, PeerStream, Transport } from '../../runtime/contracts/transport.ts'
 import type { EntityManager } from '../entities/entity-manager.ts'
 import type { ThreadCoordinator } from '../threads/thread-coordinator.ts'
+import type { MeshOptions } from '../../transports/mesh/mesh-options.ts'
 import type { NodeUsage } from '../../runtime/contracts/usage.ts'
 import type { MoveStep } from '../migration/node/move-step.ts'
 import type { Peers } from './peers/peers.ts'
@@ -25,6 +26,7 @@ export interface ClusterDeps {
   readonly clock: Clock
   readonly random: Random
   readonly transport: Transport
+  readonly mesh?: MeshOptions | undefined
   /** For the embedded council. */
   readonly storage?: CouncilStorage
   /** Starts a council on an external store instead. */

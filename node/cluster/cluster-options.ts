@@ -1,4 +1,5 @@
 // Options for discovering, founding or joining a cluster.
+import type { MeshOptions } from '../../transports/mesh/mesh-options.ts'
 
 export interface ClusterOptions {
   /** Folder for the node's keys and council log; see `troupe cluster`. */
@@ -18,6 +19,8 @@ export interface ClusterOptions {
   readonly mirrors?: number
   /** Relay multiaddrs, including peer ids, for a node that joined as `local`. */
   readonly relays?: readonly string[]
+  /** Routing around broken links, and compression. */
+  readonly mesh?: MeshOptions
   /** Enables mDNS discovery on the local network. Default false. */
   readonly isDiscovered?: boolean
   /**

@@ -25,7 +25,7 @@ import { Trust } from '../trust/trust.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
-import type { DialTarget } from '../../runtime/contracts/transport.ts'
+import type { DialTarget, Transport } from '../../runtime/contracts/transport.ts'
 import type { EventKind } from '../../runtime/diagnostics/event-log.ts'
 import type { Libp2pTransport } from '../../transports/libp2p/libp2p-transport.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
@@ -138,7 +138,9 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   resources.defer(() => book.close())
   await book.open()
 
-  const control = new ControlClient(transport, clock)
+  // Once the node has joined, certificate renewals can take a route around a broken link.
+  let dialer: Pick<Transport, 'dial'> = transport
+  const control = new ControlClient({ dial: (...args) => dialer.dial(...args) }, clock)
   const common = { ...opened, name, clock, control, book, seeds, sharesAuthority, emit, warn }
   const restoredMarker = join(folder, restoredMarkerName)
   const isRestored = await exists(storage.disk, restoredMarker)
@@ -164,6 +166,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     kind: trust.kind,
     labels: options.labels ?? [],
     mirrors: options.mirrors,
+    mesh: options.mesh,
     transport,
     storage,
     book,
@@ -182,6 +185,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     ? (await import('../postgres/untrusted/untrusted-cluster.ts')).openUntrustedCluster(clusterDeps)
     : Cluster.open(clusterDeps)
   const cluster = await reportWhileJoining(joining, { ...common, voters })
+  dialer = cluster.peerNetwork.mesh
   cluster.joinTokens = folderJoinTokens(
     trust.folder,
     clock,

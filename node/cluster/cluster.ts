@@ -314,6 +314,7 @@ export class Cluster {
       groups: () => this.groups,
       copies: (from, bytes) => this.mirrors?.take(from, bytes),
       readdressed: () => void this.#readdressed(),
+      log: (message) => this.note('log', undefined, { level: 'info', message }),
       ended: (connection) => this.#links.lost(connection),
       rejectedByMajority: (why) => this.#lifecycle.rejectedByMajority(why),
     })

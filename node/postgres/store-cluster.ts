@@ -62,6 +62,7 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
     cluster: authority.cluster,
     kind: 'trusted',
     labels: options.labels ?? [],
+    mesh: options.mesh,
     transport,
     openCouncil: councilOpener(database, identity.peer, deps),
     guest: (stream, request) => handleJoinRequest(joinServer, stream, request),

@@ -12,9 +12,10 @@ export type NodeKind = 'initial' | 'trusted' | 'local' | 'proxy'
 
 /**
  * `main`: one long-lived stream per node pair for signals and messages. `bulk`: large payloads on a separate
- * connection, to avoid head-of-line blocking. `foyer`: one join request and response.
+ * connection, to avoid head-of-line blocking. `foyer`: one join request and response. `mesh`: one hop of a
+ * connection through other nodes, or a link probe.
  */
-export type Purpose = 'main' | 'bulk' | 'foyer'
+export type Purpose = 'main' | 'bulk' | 'foyer' | 'mesh'
 
 /** Callbacks must not throw. */
 export interface StreamListener {
@@ -35,7 +36,11 @@ export interface PeerStream {
   readonly purpose: Purpose
   /** Whether this side has opened it. */
   readonly isDialled: boolean
-  readonly way: 'direct' | 'relayed'
+  /** `relayed` goes through a proxy to a node behind NAT, and `routed` through the mesh relays in `via`. */
+  readonly way: 'direct' | 'relayed' | 'routed'
+  /** The mesh relays, starting with this node's neighbour. */
+  readonly via?: readonly PeerId[] | undefined
+  readonly isCompressed?: boolean | undefined
   /** The remote address, for display. */
   readonly address: string
   /** Unsent bytes. Writers apply their own limit and wait for `drained`. */
@@ -83,6 +88,11 @@ export interface Transport {
    * is true; the relayed stream stays open. Absent on transports without relays.
    */
   connectBack?(stream: PeerStream, signal: CancelSignal): Promise<boolean>
+  /**
+   * Authenticates and encrypts a stream through relays end to end. The other end must prove that it is `stream.peer`.
+   * @throws {Fault} `peer-unreachable` `peer-refused`
+   */
+  secure(stream: PeerStream, signal: CancelSignal): Promise<PeerStream>
   /** Closes all streams and stops listening. */
   close(): Promise<void>
 }

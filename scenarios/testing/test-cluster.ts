@@ -63,6 +63,7 @@ export interface ClusterNodeOptions {
   readonly labels?: readonly string[]
   /** Journal replicas on other nodes. Default 1. */
   readonly mirrors?: number
+  readonly mesh?: ClusterDeps['mesh']
   /** Default true. A node without a journal hosts no durable actors or replicas. */
   readonly hasJournal?: boolean
   /** Reports process load. Default: none. */
@@ -332,6 +333,7 @@ export class TestCluster implements AsyncDisposable {
       kind,
       labels: options.labels ?? [],
       mirrors: options.mirrors,
+      mesh: options.mesh,
       ...(options.usage === undefined ? {} : { usage: options.usage }),
       ...(options.failpoint === undefined ? {} : { failpoint: options.failpoint }),
       runtime: node.runtime,

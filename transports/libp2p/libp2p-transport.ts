@@ -28,6 +28,7 @@ import { relayBytesPerSecondDefault } from './relay/relay-quota.ts'
 import { SecureContexts } from './tls/secure-contexts.ts'
 import { makeStack } from './stack.ts'
 import { ConnectionExpiry } from './tls/connection-expiry.ts'
+import { secureTunnel } from './tls/tunnel-tls.ts'
 import { thrownError } from './thrown-error.ts'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -107,19 +108,20 @@ export async function openLibp2pTransport(options: Libp2pTransportOptions): Prom
     refused: (error) => options.untrusted?.(error),
   })
   const joinEndpoint = options.takesGuests === true ? new JoinEndpoint(clock, refusals) : undefined
+  const expiry = new ConnectionExpiry(contexts, clock, refusals)
   const stack = await makeStack({
     identityKey: credentials.identityKey,
     announce: plan.announce.map(String),
     contexts,
     clock,
     refusals,
-    expiry: new ConnectionExpiry(contexts, clock, refusals),
+    expiry,
     joinEndpoint,
     relayBytesPerSecond:
       options.isRelay === true ? (options.relayBytesPerSecond ?? relayBytesPerSecondDefault) : undefined,
   })
   await stack.node.start()
-  const transport = new NodeTransport({ options, plan, refusals, contexts, joinEndpoint, stack })
+  const transport = new NodeTransport({ options, plan, refusals, contexts, expiry, joinEndpoint, stack })
   joinEndpoint?.listen((stream) => transport.open(stream))
   return transport
 }
@@ -135,6 +137,7 @@ interface Parts {
   readonly plan: AddressPlan
   readonly refusals: Refusals
   readonly contexts: SecureContexts
+  readonly expiry: ConnectionExpiry
   readonly joinEndpoint: JoinEndpoint | undefined
   readonly stack: Stack
 }
@@ -206,6 +209,11 @@ class NodeTransport implements Libp2pTransport {
 
   async dial(target: DialTarget, purpose: Purpose, signal: CancelSignal): Promise<PeerStream> {
     return await this.#dialer.dial(target, purpose, signal)
+  }
+
+  async secure(stream: PeerStream, signal: CancelSignal): Promise<PeerStream> {
+    const { contexts, expiry, options } = this.#deps
+    return await secureTunnel(stream, { contexts, expiry, clock: options.clock }, signal)
   }
 
   async connectBack(stream: PeerStream, signal: CancelSignal): Promise<boolean> {
@@ -283,7 +291,7 @@ class NodeTransport implements Libp2pTransport {
       maxOutboundStreams: purposeStreamsMax,
       runOnLimitedConnection: true,
     }
-    for (const purpose of ['main', 'bulk', 'foyer'] as const) {
+    for (const purpose of ['main', 'bulk', 'foyer', 'mesh'] as const) {
       await stack.node.handle(
         protocols[purpose],
         (stream, connection) => this.open(this.#adopt(stream, connection, purpose)),

@@ -8,4 +8,5 @@ export const protocols: Readonly<Record<Purpose, string>> = {
   main: '/troupe/main/1',
   bulk: '/troupe/bulk/1',
   foyer: '/troupe/foyer/1',
+  mesh: '/troupe/mesh/1',
 }

@@ -1,6 +1,7 @@
 // The transport of one node in an in-memory network.
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
+import { secureInMemory } from './memory-handshake.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type {
@@ -87,6 +88,10 @@ export class MemoryNode implements Transport {
     throw refused
       ? refusedFault(target)
       : unreachableFault(target, closed > 0 && closed === target.addresses.length)
+  }
+
+  secure(stream: PeerStream, signal: CancelSignal): Promise<PeerStream> {
+    return secureInMemory(stream, this, signal)
   }
 
   async close(): Promise<void> {

@@ -8,12 +8,17 @@ export const pipeBytesMax = 1_048_576
 /** Bytes delivered per turn. */
 export const pipeTurnBytesMax = 262_144
 
+/** TCP's shortest retransmission timeout on Linux. */
+const retransmitTimeoutMs = 200
+
 /** Network conditions in one direction. */
 export interface PipeShape {
   /** One-way latency. Default 0: bytes arrive next turn. */
   readonly latencyMs?: number | undefined
   /** Maximum random extra delay per write. */
   readonly jitterMs?: number | undefined
+  /** The share of writes that are lost once and arrive after a retransmission timeout. Needs a latency. */
+  readonly loss?: number | undefined
   /** Default: no limit. */
   readonly bytesPerMs?: number | undefined
   /** Splits data into random chunks of up to this size. */
@@ -152,13 +157,14 @@ export class MemoryPipe {
   /** Copies data into flight so that the writer can reuse its buffer. */
   #transmit(): void {
     const { clock, random, shape } = this.#deps
-    const { latencyMs = 0, jitterMs = 0, bytesPerMs = Infinity } = shape
+    const { latencyMs = 0, jitterMs = 0, loss = 0, bytesPerMs = Infinity } = shape
     if (this.#isDirectNow) return
     for (let bytes = this.#waiting.first; bytes !== undefined; bytes = this.#waiting.first) {
       if (this.#inFlightBytes >= pipeBytesMax || this.#leaveMs > clock.now()) return
       this.#leaveMs = Math.max(this.#leaveMs, clock.now()) + bytes.byteLength / bytesPerMs
       // Bytes never overtake each other.
-      const lateMs = latencyMs + random.next() * jitterMs + this.#deps.delayMs()
+      const retransmitMs = loss > 0 && random.next() < loss ? retransmitTimeoutMs : 0
+      const lateMs = latencyMs + random.next() * jitterMs + retransmitMs + this.#deps.delayMs()
       this.#arriveMs = Math.max(this.#arriveMs, this.#leaveMs + lateMs)
       this.#inFlight.push({ bytes: bytes.slice(), atMs: this.#arriveMs })
       this.#inFlightBytes += bytes.byteLength

@@ -70,6 +70,11 @@ export class SessionStream implements PacketListener {
     return this.#isOver
   }
 
+  /** Chunks received. */
+  get reads(): number {
+    return this.#chunksRead
+  }
+
   setOwner(owner: StreamOwner): void {
     this.#owner = owner
   }

@@ -67,6 +67,11 @@ export class Session implements Wire {
     return this.#lanes.isReady ? this.#current?.stream : undefined
   }
 
+  /** Chunks received on the active stream. A change shows that its path works. */
+  get reads(): number {
+    return this.#current?.reads ?? 0
+  }
+
   get ended(): 'closed' | 'cut' | undefined {
     return this.#ended
   }

@@ -114,6 +114,10 @@ export class PeerConnection {
     })
   }
 
+  get addresses(): readonly string[] {
+    return this.#addresses
+  }
+
   /** Updates the peer's addresses, and starts dialling if there were none. */
   setAddresses(addresses: readonly string[]): void {
     const wasUnknown = this.#addresses.length === 0

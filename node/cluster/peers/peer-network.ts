@@ -3,6 +3,7 @@ import { RelayUpgrade } from './relay-upgrade.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { DiscoveredNodes } from '../discovery/discovered-nodes.ts'
 import { joinMsMax } from '../membership/membership.ts'
+import { Mesh } from '../../../transports/mesh/mesh.ts'
 import { Peers } from './peers.ts'
 import { encodeLeaderHint, decodeLeaderHint } from '../discovery/leader-hint.ts'
 import { SeedDialer } from '../discovery/seed-dialer.ts'
@@ -19,7 +20,17 @@ import type { ControlKind } from './peer-wire.ts'
 
 export interface PeerNetworkDeps extends Pick<
   ClusterDeps,
-  'clock' | 'random' | 'transport' | 'cluster' | 'name' | 'guest' | 'book' | 'seeds' | 'refused'
+  | 'clock'
+  | 'random'
+  | 'transport'
+  | 'cluster'
+  | 'name'
+  | 'guest'
+  | 'book'
+  | 'seeds'
+  | 'refused'
+  | 'kind'
+  | 'mesh'
 > {
   readonly councilClient: CouncilClient
   uid(): string
@@ -30,6 +41,8 @@ export interface PeerNetworkDeps extends Pick<
   /** Handles a journal replication message. */
   copies(from: number, bytes: Uint8Array): void
   readdressed(): void
+  /** Logs a change of route. */
+  log(message: string): void
   /** A session closed. */
   ended(connection: PeerConnection): void
   /** A majority of peers rejects this node. This is the only way it learns of its exclusion. */
@@ -38,6 +51,7 @@ export interface PeerNetworkDeps extends Pick<
 
 export class PeerNetwork {
   readonly peers: Peers
+  readonly mesh: Mesh
   readonly #deps: PeerNetworkDeps
   readonly #seedDialer: SeedDialer
   readonly #relayUpgrade: RelayUpgrade
@@ -53,7 +67,8 @@ export class PeerNetwork {
     this.#deps = deps
     const { clock, random } = deps
     this.#relayUpgrade = new RelayUpgrade({ ...deps, random: random.fork('direct ways') })
-    this.peers = this.#makePeers(deps)
+    this.mesh = this.#makeMesh(deps)
+    this.peers = this.#makePeers({ ...deps, transport: this.mesh })
     this.#staleReconnect = new StaleReconnect({ clock, silent: () => this.#silent() })
     this.#seedDialer = new SeedDialer({
       clock,
@@ -133,6 +148,38 @@ export class PeerNetwork {
     }
   }
 
+  #makeMesh({ clock, transport, kind, mesh: options = {}, councilClient, log }: PeerNetworkDeps): Mesh {
+    const nameOf = (peer: PeerId): string => councilClient.facts.memberByPeer(peer)?.name ?? peer
+    return new Mesh({
+      clock,
+      transport,
+      kind,
+      options,
+      connections: () => this.peers.latest,
+      addressesOf: (peer) => this.#addressesOf(peer),
+      admits: (peer) => !councilClient.facts.isRevoked(peer),
+      sendsHeartbeats: ({ peer }) => {
+        const connection = this.peers.latestTo(peer)
+        const number = connection === undefined ? undefined : this.#numberOf(connection)
+        return number !== undefined && this.#deps.monitorDriver()?.failureMonitor.monitors(number) === true
+      },
+      refused: (reason) => this.peers.count(reason),
+      changed: (peer, via) => {
+        const path = via.length === 0 ? 'is direct again' : `now goes through ${via.map(nameOf).join(', ')}`
+        log(`The connection to "${nameOf(peer)}" ${path}`)
+      },
+    })
+  }
+
+  /** A node that dialled this one is known only from the council or the address book. */
+  #addressesOf(peer: PeerId): readonly string[] {
+    const { councilClient, book } = this.#deps
+    const own = this.peers.latestTo(peer)?.addresses ?? []
+    if (own.length > 0) return own
+    const known = councilClient.facts.memberByPeer(peer) ?? book.entries.find((entry) => entry.peer === peer)
+    return known?.addresses ?? []
+  }
+
   #makePeers({ clock, random, transport, cluster, name, guest, uid, councilClient }: PeerNetworkDeps): Peers {
     return new Peers({
       clock,
@@ -148,6 +195,7 @@ export class PeerNetwork {
         attached: (connection, stream) => {
           this.#onContact()
           this.#refusers.delete(connection.peer)
+          this.mesh.attached(connection)
           this.#relayUpgrade.attached(connection.line, stream)
           this.#withNumber(connection, (number, monitorDriver) =>
             monitorDriver.failureMonitor.connected(number),
@@ -208,6 +256,7 @@ export class PeerNetwork {
 
   #dispatch(connection: PeerConnection, kind: ControlKind, bytes: Uint8Array): void {
     const { councilClient } = this.#deps
+    if (kind === 'mesh') return this.mesh.receive(connection, bytes)
     if (kind === 'council') {
       if (councilClient.isOpen) councilClient.council.receive(voterIdOf(connection.peer), bytes)
       return

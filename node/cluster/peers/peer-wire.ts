@@ -5,7 +5,15 @@ import type { Frame, Lane, Wire, WireCounts, WireListener } from '../../../runti
 const barrierBytes = 64
 
 /** Control message tags (first body byte). `barrier` is internal to this file. */
-export const controlTags = { barrier: 0, council: 1, failure: 2, groups: 3, copies: 4, pointer: 5 } as const
+export const controlTags = {
+  barrier: 0,
+  council: 1,
+  failure: 2,
+  groups: 3,
+  copies: 4,
+  pointer: 5,
+  mesh: 6,
+} as const
 export type ControlKind = Exclude<keyof typeof controlTags, 'barrier'>
 
 /** Maximum bytes buffered behind barriers. Exceeding it closes the session. */

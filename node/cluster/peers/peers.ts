@@ -75,6 +75,15 @@ export class Peers {
     return this.#connections.values()
   }
 
+  /** One connection per node: the one to its latest process. */
+  get latest(): IterableIterator<PeerConnection> {
+    return this.#byVoterId.values()
+  }
+
+  latestTo(peer: PeerId): PeerConnection | undefined {
+    return this.#byVoterId.get(voterIdOf(peer))
+  }
+
   async open(): Promise<void> {
     await this.#deps.transport.listen({
       opened: (stream) => this.#opened(stream),

@@ -32,7 +32,7 @@ export class RelayUpgrade {
 
   /** Schedules upgrade attempts if the new stream is relayed. */
   attached(line: Reconnector, { way }: Pick<PeerStream, 'way'>): void {
-    if (way === 'direct') this.forget(line)
+    if (way !== 'relayed') this.forget(line)
     else if (!this.#upgrades.has(line)) this.#wait(line, { failures: 0, alarm: undefined, asked: undefined })
   }
 

@@ -19,10 +19,10 @@ export type ControlRequest = Readonly<Record<string, unknown>> & {
 }
 
 export class ControlClient {
-  readonly #transport: Transport
+  readonly #transport: Pick<Transport, 'dial'>
   readonly #clock: Clock
 
-  constructor(transport: Transport, clock: Clock) {
+  constructor(transport: Pick<Transport, 'dial'>, clock: Clock) {
     this.#transport = transport
     this.#clock = clock
   }

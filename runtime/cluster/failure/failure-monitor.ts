@@ -74,6 +74,11 @@ export class FailureMonitor {
     return this.#coordinator?.decisions ?? []
   }
 
+  /** Whether this node and the member exchange heartbeats. */
+  monitors(member: MemberNumber): boolean {
+    return this.#detector.peer(member)?.isMonitored === true
+  }
+
   /** Starts heartbeats and monitoring. */
   start(): void {
     this.#tick ??= this.#next()

@@ -4,7 +4,7 @@ import type { SecureConnection } from '../secure-connection.ts'
 import type { Refusals } from '../refusals.ts'
 import type { SecureContexts } from './secure-contexts.ts'
 
-export interface TrackedConnection extends SecureConnection {
+export interface TrackedConnection extends Pick<SecureConnection, 'proven'> {
   abort(why: Error): void
   addEventListener(type: 'close', listener: () => void): void
 }

@@ -32,8 +32,8 @@ import type { Refusals } from '../refusals.ts'
 import type { SecureContexts } from './secure-contexts.ts'
 import type { ConnectionExpiry } from './connection-expiry.ts'
 
-/** Inbound connections per peer. Covers `main`, `bulk` and relaying, plus a replacement for each. */
-export const peerConnectionsMax: number = 16
+/** Inbound connections per peer. 48 are for mesh streams; the rest cover `main`, `bulk`, circuits and replacements. */
+export const peerConnectionsMax: number = 64
 
 export interface TlsTransportInit {
   readonly contexts: SecureContexts
