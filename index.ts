@@ -91,4 +91,5 @@ export type {
   NodeReport,
   NodeStatistics,
   ThreadStatistics,
+  RouteLine,
 } from './node/admin/api/statistics.ts'

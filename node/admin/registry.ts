@@ -11,6 +11,7 @@ import { clusterUpgrade } from './cluster/cluster-upgrade.ts'
 import { drain } from './cluster/drain.ts'
 import { events } from './journal/events.ts'
 import { entities } from './inspect/entities.ts'
+import { filter, filterBlock, filterUnblock } from './cluster/packet-filter.ts'
 import { homes } from './cluster/homes.ts'
 import { info } from './inspect/info.ts'
 import { journalCompact } from './journal/compact.ts'
@@ -30,6 +31,8 @@ import { rebalance } from './placement/rebalance.ts'
 import { replay } from './journal/replay.ts'
 import { restart } from './actors/restart.ts'
 import { resume } from './actors/resume.ts'
+import { reroute } from './cluster/reroute.ts'
+import { routes } from './cluster/routes.ts'
 import { simulate } from './cluster/simulate-partition.ts'
 import { spawn } from './actors/spawn.ts'
 import { spread } from './placement/spread.ts'
@@ -89,6 +92,11 @@ export const adminCommands: readonly AnyAdminCommand[] = [
   views,
   homes,
   mirrors,
+  routes,
+  reroute,
+  filter,
+  filterBlock,
+  filterUnblock,
   acceptLoss,
   drain,
   definitions,

@@ -10,6 +10,7 @@ import type { MeshOptions } from '../../transports/mesh/mesh-options.ts'
 import type { NodeUsage } from '../../runtime/contracts/usage.ts'
 import type { MoveStep } from '../migration/node/move-step.ts'
 import type { Peers } from './peers/peers.ts'
+import type { PacketFilterOptions } from './filter/packet-filter.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { StateReplica } from './consensus/state-replica.ts'
@@ -27,6 +28,7 @@ export interface ClusterDeps {
   readonly random: Random
   readonly transport: Transport
   readonly mesh?: MeshOptions | undefined
+  readonly packetFilter?: PacketFilterOptions | undefined
   /** For the embedded council. */
   readonly storage?: CouncilStorage
   /** Starts a council on an external store instead. */

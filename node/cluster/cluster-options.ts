@@ -1,5 +1,6 @@
 // Options for discovering, founding or joining a cluster.
 import type { MeshOptions } from '../../transports/mesh/mesh-options.ts'
+import type { PacketFilterOptions } from './filter/packet-filter.ts'
 
 export interface ClusterOptions {
   /** Folder for the node's keys and council log; see `troupe cluster`. */
@@ -21,6 +22,8 @@ export interface ClusterOptions {
   readonly relays?: readonly string[]
   /** Routing around broken links, and compression. */
   readonly mesh?: MeshOptions
+  /** Counts packets per peer and drops blocked sources in the kernel. Needs Linux and privileges. */
+  readonly packetFilter?: PacketFilterOptions
   /** Enables mDNS discovery on the local network. Default false. */
   readonly isDiscovered?: boolean
   /**

@@ -167,6 +167,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     labels: options.labels ?? [],
     mirrors: options.mirrors,
     mesh: options.mesh,
+    packetFilter: options.packetFilter,
     transport,
     storage,
     book,

@@ -314,7 +314,7 @@ export class Cluster {
       groups: () => this.groups,
       copies: (from, bytes) => this.mirrors?.take(from, bytes),
       readdressed: () => void this.#readdressed(),
-      log: (message) => this.note('log', undefined, { level: 'info', message }),
+      log: (level, message) => this.note('log', undefined, { level, message }),
       ended: (connection) => this.#links.lost(connection),
       rejectedByMajority: (why) => this.#lifecycle.rejectedByMajority(why),
     })
@@ -406,6 +406,7 @@ export class Cluster {
   }
 
   #membersChanged(): void {
+    this.peerNetwork.packetFilter.membersChanged()
     if (this.member !== 0) this.groups.renew([...this.facts.members()].map(({ number }) => number))
   }
 

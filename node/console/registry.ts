@@ -32,6 +32,8 @@ import { journalShow } from './views/journal/show.ts'
 import { journalVerify } from './views/journal/verify.ts'
 import { ls } from './views/inspect/ls.ts'
 import { mailbox } from './views/inspect/mailbox.ts'
+import { filter, filterBlock, filterUnblock } from './views/cluster/packet-filter.ts'
+import { reroute, routes } from './views/cluster/routes.ts'
 import { acceptLoss } from './views/cluster/accept-loss.ts'
 import { mirrors } from './views/cluster/mirrors.ts'
 import { move } from './views/placement/move.ts'
@@ -95,6 +97,11 @@ export const commands: readonly AnyCommand[] = [
   views,
   homes,
   mirrors,
+  routes,
+  reroute,
+  filter,
+  filterBlock,
+  filterUnblock,
   acceptLoss,
   drain,
   definitions,

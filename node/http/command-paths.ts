@@ -2,7 +2,16 @@
 import type { AnySignature, HttpBinding } from '../admin/command.ts'
 
 /** One-word built-in commands that are not about actors. */
-const clusterCommands = new Set(['nodes', 'views', 'homes', 'mirrors', 'drain'])
+const clusterCommands = new Set([
+  'nodes',
+  'views',
+  'homes',
+  'mirrors',
+  'routes',
+  'reroute',
+  'filter',
+  'drain',
+])
 const journalCommands = new Set(['events', 'projections', 'replay'])
 
 /** Every command accepts a POST here. */

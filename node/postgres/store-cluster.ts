@@ -63,6 +63,7 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
     kind: 'trusted',
     labels: options.labels ?? [],
     mesh: options.mesh,
+    packetFilter: options.packetFilter,
     transport,
     openCouncil: councilOpener(database, identity.peer, deps),
     guest: (stream, request) => handleJoinRequest(joinServer, stream, request),

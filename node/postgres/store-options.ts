@@ -12,7 +12,10 @@ export const storeLeaseMsMin = 1_000
 /** The longest `lease_ms` of a store URL. */
 export const storeLeaseMsMax = 60_000
 
-export interface StoreOptions extends Pick<ClusterOptions, 'listen' | 'announce' | 'labels' | 'mesh'> {
+export interface StoreOptions extends Pick<
+  ClusterOptions,
+  'listen' | 'announce' | 'labels' | 'mesh' | 'packetFilter'
+> {
   /** A `postgres://` URL. Besides the parameters of `pg`, it may have `schema` (default `troupe`) and `lease_ms`. */
   readonly url: string
   /** The same on all nodes. Default: `TROUPE_CLUSTER_SECRET`, or the file that `TROUPE_CLUSTER_SECRET_FILE` names. */

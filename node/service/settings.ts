@@ -3,6 +3,8 @@ import * as param from '../apps/param.ts'
 import { clusterFrom, nodeNameFrom } from '../console/cli/cluster-input.ts'
 import { program } from '../console/cli/program.ts'
 import { storeFrom } from '../postgres/store-flags.ts'
+import { Fault } from '../../runtime/fault.ts'
+import type { ClusterOptions } from '../cluster/cluster-options.ts'
 import type { InputOf } from '../admin/parameter.ts'
 import type { ServiceOptions } from './service-options.ts'
 
@@ -60,6 +62,18 @@ export const settingTable = {
   discover,
   passphraseFile,
   mirrors: param.option(param.count('other nodes that replicate each write; default 1', { min: 0, max: 3 })),
+  mesh: param.option(
+    param.choice('routing around broken links; "no-relay" carries nothing for others; default on', [
+      'on',
+      'no-relay',
+      'off',
+    ]),
+  ),
+  compressAbove: param.option(
+    param.duration('compress traffic to nodes with at least this round-trip time', { min: 0, max: 60_000 }),
+  ),
+  packetFilter: param.option(param.text('network interface for the eBPF packet filter')),
+  block: param.repeated(param.text('address or network that the packet filter drops; repeatable')),
 }
 
 export type Settings = InputOf<typeof settingTable>
@@ -83,6 +97,7 @@ export function serviceOptionsOf(
   const nodeName = nodeNameFrom(settings)
   const store = storeFrom(settings)
   const clusterOptions = store === undefined ? clusterFrom(settings, env) : undefined
+  const network = networkOptionsOf(settings)
   const adminToken = env['TROUPE_ADMIN_TOKEN']?.trim()
   return {
     apps: settings.app,
@@ -106,7 +121,29 @@ export function serviceOptionsOf(
     ...(settings.journal !== undefined && { journal: settings.journal }),
     ...(threadStall !== undefined && { threadStallMs: threadStall }),
     ...(threadHeap !== undefined && { threadHeapMiBMax: threadHeap }),
-    ...(store && { store }),
-    ...(clusterOptions && { cluster: { ...clusterOptions, ...(mirrors !== undefined && { mirrors }) } }),
+    ...(store && { store: { ...store, ...network } }),
+    ...(clusterOptions && {
+      cluster: { ...clusterOptions, ...network, ...(mirrors !== undefined && { mirrors }) },
+    }),
+  }
+}
+
+/** @throws {Fault} `argument-invalid` for a setting that would have no effect */
+function networkOptionsOf(settings: Settings): Pick<ClusterOptions, 'mesh' | 'packetFilter'> {
+  const { mesh, compressAbove: compressAboveMs, packetFilter, block: blocked } = settings
+  const hasMesh = mesh !== undefined || compressAboveMs !== undefined
+  const problem =
+    packetFilter === undefined && blocked.length > 0
+      ? '--block requires --packet-filter'
+      : (hasMesh || packetFilter !== undefined) && (settings.cluster ?? settings.store) === undefined
+        ? '--mesh, --compress-above and --packet-filter require --cluster or --store'
+        : undefined
+  if (problem !== undefined)
+    throw new Fault('argument-invalid', `Cannot run "troupe serve": ${problem}`, {
+      hint: 'Add the missing option, or remove the other.',
+    })
+  return {
+    ...(hasMesh && { mesh: { isRouting: mesh !== 'off', isRelay: mesh !== 'no-relay', compressAboveMs } }),
+    ...(packetFilter !== undefined && { packetFilter: { interface: packetFilter, blocked } }),
   }
 }

@@ -74,6 +74,7 @@ export class AttachedEnvironment implements Environment {
   freeze = nothing
   thaw = nothing
   cut = nothing
+  cutLink = nothing
   heal = nothing
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -22,6 +22,7 @@ export const runtimeScenarios = [
   'pressure',
   'loss',
   'partition',
+  'mesh',
   'moves',
   'rolling',
   'restart',

@@ -53,6 +53,8 @@ export interface Environment extends AsyncDisposable {
   freeze(name: string): Promise<void>
   thaw(name: string): Promise<void>
   cut(names: readonly string[]): Promise<void>
+  /** Cuts one link, in addition to earlier cuts. */
+  cutLink(one: string, other: string): Promise<void>
   heal(): Promise<void>
 }
 

@@ -94,6 +94,10 @@ export class LocalEnvironment implements Environment {
     return Promise.resolve()
   }
 
+  cutLink(): Promise<void> {
+    return Promise.resolve()
+  }
+
   heal(): Promise<void> {
     return Promise.resolve()
   }

@@ -15,7 +15,7 @@ export class SimEnvironment implements Environment {
   readonly #kinds: Kinds
   readonly #signal: CancelSignal
   #own: ClusterNode | undefined
-  #heal: () => void = () => undefined
+  readonly #heals: (() => void)[] = []
 
   private constructor({ seed, count, kinds, threads, load, config = {}, signal }: EnvironmentOptions) {
     this.#cluster = new TestCluster({ seed })
@@ -91,12 +91,16 @@ export class SimEnvironment implements Environment {
 
   async cut(names: readonly string[]): Promise<void> {
     await this.heal()
-    this.#heal = this.#cluster.cutOff(names)
+    this.#heals.push(this.#cluster.cutOff(names))
+  }
+
+  cutLink(one: string, other: string): Promise<void> {
+    this.#heals.push(this.#cluster.cutOff([one], 'drop', [other]))
+    return Promise.resolve()
   }
 
   heal(): Promise<void> {
-    this.#heal()
-    this.#heal = () => undefined
+    for (const heal of this.#heals.splice(0)) heal()
     return Promise.resolve()
   }
 

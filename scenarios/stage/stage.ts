@@ -126,6 +126,13 @@ export class Stage {
     this.say(`${names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} cut off`)
   }
 
+  /** Cuts the link between two nodes, in addition to earlier cuts. One may be the script's node. */
+  async cutLink(one: string, other: string): Promise<void> {
+    const names = [one, other].filter((name) => name !== this.node.name)
+    await this.#do('cut', names, () => this.#environment.cutLink(one, other))
+    this.say(`the link between ${one} and ${other} is cut`)
+  }
+
   async heal(): Promise<void> {
     await this.#do('cut', [], () => this.#environment.heal())
     this.say('the partition is healed')

@@ -10,6 +10,7 @@ import {
   replaceNode,
   undrainNode,
 } from './node-operations.ts'
+import { reroute } from './reroute.ts'
 import type { Args } from '../finding.ts'
 import type { Action, Loop } from './action.ts'
 
@@ -128,6 +129,7 @@ function removeNode(loop: Loop): Action<Target> {
 
 export function addNodeActions(loop: Loop): void {
   loop.addAction(compact(loop))
+  loop.addAction(reroute(loop))
   loop.addAction(drain(loop))
   loop.addAction(restartNode(loop))
   loop.addAction(addNode(loop))

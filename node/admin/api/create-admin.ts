@@ -9,6 +9,7 @@ import { nodeHotspots } from './hotspots.ts'
 import { nodeReports, nodeStatistics } from './node-statistics.ts'
 import { restart } from '../actors/restart.ts'
 import { resume } from '../actors/resume.ts'
+import { routes } from '../cluster/routes.ts'
 import { stop } from '../actors/stop.ts'
 import { suspend } from '../actors/suspend.ts'
 import type { ActorTarget, NodeAdmin } from './node-admin.ts'
@@ -40,6 +41,7 @@ export function createAdmin(node: Node): NodeAdmin {
         timeout: options?.timeoutMs,
         dryRun: options?.dryRun,
       }),
+    routes: async () => (await run(routes, {})).routes,
     drain: (name, options) => run(drain, { ...options, node: name }),
   }
 }

@@ -7,6 +7,7 @@ import type {
   Hotspots,
   NodeReport,
   NodeStatistics,
+  RouteLine,
 } from './statistics.ts'
 import type { ActorStatus } from '../../../runtime/diagnostics/inspect.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
@@ -53,6 +54,8 @@ export interface NodeAdmin {
     to: { readonly node: string } | { readonly thread: number },
     options?: { readonly timeoutMs?: number; readonly dryRun?: boolean },
   ): Promise<Moved>
+  /** The path from this node to each other member. @throws {Fault} `cluster-missing` */
+  routes(): Promise<readonly RouteLine[]>
   /** Moves all roots off a node and stops placing new ones there. `undo` makes it accept roots again. */
   drain(
     node: string,
@@ -75,6 +78,7 @@ export function lazyAdmin(load: () => Promise<NodeAdmin>): NodeAdmin {
     suspend: async (...args) => (await admin()).suspend(...args),
     resume: async (...args) => (await admin()).resume(...args),
     move: async (...args) => (await admin()).move(...args),
+    routes: async () => (await admin()).routes(),
     drain: async (...args) => (await admin()).drain(...args),
   }
 }

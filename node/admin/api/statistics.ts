@@ -73,6 +73,27 @@ export interface ReplicaStatistics {
   readonly lateMs: number
 }
 
+/** The path from one node to another. */
+export interface RouteLine {
+  readonly node: string
+  readonly to: string
+  /** `routed` goes through the nodes in `via`, and `relayed` through a proxy to a node behind NAT. */
+  readonly state: 'direct' | 'routed' | 'relayed' | 'down'
+  readonly via: readonly string[]
+  /** Of the path in use; null while it is down or not measured yet. */
+  readonly rttMs: number | null
+  /** The share of recent probes that were late enough to have been retransmitted, from 0 to 1. */
+  readonly loss: number | null
+  /** Of the direct link, whether or not it is in use; null while it is down. */
+  readonly directRttMs: number | null
+  readonly directLoss: number | null
+  /** How often the connection has changed its path. */
+  readonly switches: number
+  /** The time left of a `reroute`. */
+  readonly pinnedMs: number
+  readonly isCompressed: boolean
+}
+
 export interface NodeReport {
   readonly name: string
   readonly status: MemberStatus

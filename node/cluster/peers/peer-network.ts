@@ -4,6 +4,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { DiscoveredNodes } from '../discovery/discovered-nodes.ts'
 import { joinMsMax } from '../membership/membership.ts'
 import { Mesh } from '../../../transports/mesh/mesh.ts'
+import { PacketFilter } from '../filter/packet-filter.ts'
 import { Peers } from './peers.ts'
 import { encodeLeaderHint, decodeLeaderHint } from '../discovery/leader-hint.ts'
 import { SeedDialer } from '../discovery/seed-dialer.ts'
@@ -31,6 +32,7 @@ export interface PeerNetworkDeps extends Pick<
   | 'refused'
   | 'kind'
   | 'mesh'
+  | 'packetFilter'
 > {
   readonly councilClient: CouncilClient
   uid(): string
@@ -41,8 +43,7 @@ export interface PeerNetworkDeps extends Pick<
   /** Handles a journal replication message. */
   copies(from: number, bytes: Uint8Array): void
   readdressed(): void
-  /** Logs a change of route. */
-  log(message: string): void
+  log(level: 'info' | 'warn', message: string): void
   /** A session closed. */
   ended(connection: PeerConnection): void
   /** A majority of peers rejects this node. This is the only way it learns of its exclusion. */
@@ -52,6 +53,7 @@ export interface PeerNetworkDeps extends Pick<
 export class PeerNetwork {
   readonly peers: Peers
   readonly mesh: Mesh
+  readonly packetFilter: PacketFilter
   readonly #deps: PeerNetworkDeps
   readonly #seedDialer: SeedDialer
   readonly #relayUpgrade: RelayUpgrade
@@ -67,6 +69,12 @@ export class PeerNetwork {
     this.#deps = deps
     const { clock, random } = deps
     this.#relayUpgrade = new RelayUpgrade({ ...deps, random: random.fork('direct ways') })
+    this.packetFilter = new PacketFilter({
+      options: deps.packetFilter,
+      members: () =>
+        [...deps.councilClient.facts.members()].filter(({ peer }) => peer !== deps.transport.peer),
+      warn: (message) => deps.log('warn', message),
+    })
     this.mesh = this.#makeMesh(deps)
     this.peers = this.#makePeers({ ...deps, transport: this.mesh })
     this.#staleReconnect = new StaleReconnect({ clock, silent: () => this.#silent() })
@@ -80,6 +88,7 @@ export class PeerNetwork {
 
   /** Starts accepting connections and dialling seeds. */
   async open(): Promise<void> {
+    if (this.#deps.packetFilter !== undefined) await this.packetFilter.open()
     await this.peers.open()
     this.#seedDialer.start()
     this.#staleReconnect.start()
@@ -135,10 +144,10 @@ export class PeerNetwork {
     this.#seedDialer.close()
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#staleReconnect.close()
     this.#relayUpgrade.close()
-    return this.peers.close()
+    await Promise.all([this.peers.close(), this.packetFilter.close()])
   }
 
   /** Replaces all streams after a certificate renewal. Sessions resume without losing messages. */
@@ -166,7 +175,7 @@ export class PeerNetwork {
       refused: (reason) => this.peers.count(reason),
       changed: (peer, via) => {
         const path = via.length === 0 ? 'is direct again' : `now goes through ${via.map(nameOf).join(', ')}`
-        log(`The connection to "${nameOf(peer)}" ${path}`)
+        log('info', `The connection to "${nameOf(peer)}" ${path}`)
       },
     })
   }

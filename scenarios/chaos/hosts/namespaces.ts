@@ -76,6 +76,15 @@ export class Namespaces implements Testbed {
     await this.cutOneWay(other, one)
   }
 
+  /** Drops all frames between two hosts, including multicast and packets that they route for others. */
+  async cutFrames(one: number, other: number): Promise<void> {
+    for (const [from, to] of [
+      [one, other],
+      [other, one],
+    ] as const)
+      await this.#addDropFilter(to, 'egress', `u32 match ether src ${macOf(from)}`, 'all')
+  }
+
   async isolate(host: number): Promise<void> {
     for (let other = 1; other <= this.count; other++) if (other !== host) await this.cut(host, other)
   }
@@ -148,8 +157,13 @@ export class Namespaces implements Testbed {
     return `${this.record.prefix}x`
   }
 
-  async #addDropFilter(host: number, direction: 'ingress' | 'egress', match: string): Promise<void> {
-    const args = `filter add dev ${this.#linkName(host)} ${direction} protocol ip prio ${++this.#rules}`
+  async #addDropFilter(
+    host: number,
+    direction: 'ingress' | 'egress',
+    match: string,
+    protocol = 'ip',
+  ): Promise<void> {
+    const args = `filter add dev ${this.#linkName(host)} ${direction} protocol ${protocol} prio ${++this.#rules}`
     const redirect = `action mirred egress redirect dev ${this.#sink}`
     const [kind = '', ...rest] = match.split(' ')
     const code = kind === 'bpf' ? ['bpf', 'bytecode', rest.slice(1).join(' ')] : [kind, ...rest]
@@ -176,13 +190,17 @@ export class Namespaces implements Testbed {
     const name = this.hostName(host)
     const link = this.#linkName(host)
     await ip(`netns add ${name}`)
-    await ip(`link add ${link} type veth peer name eth0 netns ${name}`)
+    await ip(`link add ${link} type veth peer name eth0 address ${macOf(host)} netns ${name}`)
     await ip(`link set ${link} master ${this.#bridge} up`)
     await ip(`-n ${name} addr add ${this.address(host)}/24 dev eth0`)
     for (const device of ['lo', 'eth0']) await ip(`-n ${name} link set ${device} up`)
     await ip(`-n ${name} route add 224.0.0.0/4 dev eth0`)
     await command('tc', ['qdisc', 'add', 'dev', link, 'clsact'])
   }
+}
+
+function macOf(host: number): string {
+  return `02:00:00:00:00:${host.toString(16).padStart(2, '0')}`
 }
 
 async function ip(args: string): Promise<void> {

@@ -50,6 +50,7 @@ export type MemberRequest =
   /** Reads a ledger's sent and received payments. */
   | { readonly do: 'letters'; readonly ledger: string }
   | { readonly do: 'rest' }
+  | { readonly do: 'reroute'; readonly to: string; readonly via: readonly string[] }
   /** Graceful stop; with `hangs`, an actor blocks it. */
   | { readonly do: 'stop'; readonly hangs: boolean }
   | LoadRequest
@@ -167,6 +168,10 @@ async function handleRequest(request: MemberRequest, own: Node): Promise<unknown
       return undefined
     case 'rest':
       return await Promise.all([racer.stop().then(() => driver.stop()), payer.stop()])
+    case 'reroute': {
+      const peerOf = (name: string): string => own.cluster?.facts.memberByName(name)?.peer ?? name
+      return await own.cluster?.peerNetwork.mesh.reroute(peerOf(request.to), request.via.map(peerOf), 1)
+    }
     case 'letters':
       return await findLedger(own, request.ledger).ask('letters')
     case 'stop':

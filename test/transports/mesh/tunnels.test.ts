@@ -82,8 +82,12 @@ beforeAll(async () => {
 })
 afterAll(() => network[Symbol.asyncDispose]())
 
-describe('through a relay', () => peerStreamContract(() => a.connect(c, [b])))
-describe('compressed', () => peerStreamContract(() => a.connect(b, [], true)))
+describe('through a relay', () => {
+  peerStreamContract(() => a.connect(c, [b]))
+})
+describe('compressed', () => {
+  peerStreamContract(() => a.connect(b, [], true))
+})
 
 test('both ends know the path, and relays see only ciphertext', async () => {
   const seen: Uint8Array[] = []

@@ -15,6 +15,7 @@ import {
   Stats,
   Table,
   toast,
+  useCommand,
 } from '../index.ts'
 import { HealthNotice, nodeState } from './status.tsx'
 import { plural } from '../data/format.ts'
@@ -22,11 +23,15 @@ import { useFeed } from '../data/queries.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
 import type { DrainOutcome } from '../../../admin/api/node-admin.ts'
 import type { GraphEdge, GraphNode } from '../index.ts'
-import type { NodeReport } from '../../../admin/api/statistics.ts'
+import type { NodeReport, RouteLine } from '../../../admin/api/statistics.ts'
+import type { RouteList } from '../../../admin/cluster/routes.ts'
 import type { ReactNode } from 'react'
 
 export default function Cluster(): ReactNode {
   const cluster = useFeed<ClusterView>('inspector cluster')
+  const count = cluster.data?.nodes.length ?? 0
+  const input = count > 1 ? { node: 'all', indirect: count > meshNodes } : null
+  const routes = useCommand<RouteList>('routes', input, { refreshMs: 2_000 }).data?.routes ?? []
   return (
     <Page title="Cluster">
       <Loaded query={cluster}>
@@ -44,11 +49,12 @@ export default function Cluster(): ReactNode {
                 layout="circle"
                 height={340}
                 nodes={boxesOf(view)}
-                edges={linksOf(view)}
+                edges={linksOf(view, routes)}
                 onSelect={(node) => navigate('actors', { node })}
               />
             </Card>
             <Members {...view} />
+            {count > 1 && <Routes routes={routes} />}
             <Replicas {...view} />
           </>
         )}
@@ -108,13 +114,22 @@ function boxesOf({ nodes, lost, council }: ClusterView): GraphNode[] {
   return [...members, ...former].toSorted((a, b) => a.id.localeCompare(b.id))
 }
 
-/** Above this many nodes a full mesh is unreadable, so only the links to replicas are drawn. */
+/** Above this many nodes a full mesh is unreadable, so only links to replicas and routed connections are drawn. */
 const meshNodes = 8
 
-function linksOf({ nodes }: ClusterView): GraphEdge[] {
+function linksOf({ nodes }: ClusterView, routes: readonly RouteLine[]): GraphEdge[] {
+  const routed = new Map(
+    routes.flatMap(({ node, to, via }) => (via.length === 0 ? [] : [[`${node} ${to}`, via]])),
+  )
   return nodes.flatMap(({ name: from, statistics }) =>
     nodes.flatMap(({ name: to }): GraphEdge[] => {
       if (statistics === null || from === to) return []
+      const via = routed.get(`${from} ${to}`)
+      // Both directions take the same path, so one arrow has the label.
+      if (via !== undefined)
+        return [
+          { from, to, label: from < to ? `via ${via.join(', ')}` : undefined, tone: 'warn', dashed: true },
+        ]
       const replica = statistics.replicas.find(({ node }) => node === to)
       if (replica === undefined && nodes.length > meshNodes) return []
       if (!statistics.peers.includes(to))
@@ -188,6 +203,54 @@ function Drain({ name, status }: NodeReport): ReactNode {
     >
       Drain
     </Button>
+  )
+}
+
+function Routes({ routes }: { readonly routes: readonly RouteLine[] }): ReactNode {
+  // Both ends report each connection.
+  const pairs = Map.groupBy(routes, ({ node, to }) => [node, to].toSorted().join(' '))
+  const rows = [...pairs.values()]
+    .flatMap((ends) => ends.toSorted((a, b) => a.node.localeCompare(b.node)).slice(0, 1))
+    .toSorted(
+      (a, b) => Number(a.state === 'direct') - Number(b.state === 'direct') || a.node.localeCompare(b.node),
+    )
+  return (
+    <Card title="Routes" flush>
+      <Table
+        label="Routes"
+        rows={rows}
+        rowKey={({ node, to }) => `${node} ${to}`}
+        empty="No indirect routes"
+        columns={[
+          { title: 'From', cell: ({ node }) => node },
+          { title: 'To', cell: ({ to }) => to },
+          {
+            title: 'Path',
+            cell: ({ state, via }) => (
+              <Badge tone={state === 'down' ? 'bad' : state === 'routed' ? 'warn' : 'good'}>
+                {state === 'routed' ? `via ${via.join(', ')}` : state}
+              </Badge>
+            ),
+          },
+          {
+            title: 'Round trip',
+            numeric: true,
+            cell: ({ rttMs }) => rttMs !== null && formatDuration(rttMs),
+          },
+          { title: 'Loss', numeric: true, cell: ({ loss }) => loss !== null && `${Math.round(loss * 100)}%` },
+          {
+            title: 'Direct link',
+            cell: ({ state, directRttMs }) =>
+              directRttMs === null
+                ? 'down'
+                : state === 'routed'
+                  ? `up, ${formatDuration(directRttMs)}`
+                  : 'in use',
+          },
+          { title: 'Switches', numeric: true, cell: ({ switches }) => switches },
+        ]}
+      />
+    </Card>
   )
 }
 

@@ -1,0 +1,66 @@
+// Console output for `routes` and `reroute`.
+import { countText, sizeText, timeText } from '../../format/units.ts'
+import { reroute as rerouteCommand } from '../../../admin/cluster/reroute.ts'
+import { routes as routesCommand } from '../../../admin/cluster/routes.ts'
+import { tableLines } from '../../format/columns.ts'
+import { table, withView } from '../../command.ts'
+import type { AnyCommand } from '../../command.ts'
+import type { Column } from '../../format/columns.ts'
+import type { RouteLine } from '../../../admin/api/statistics.ts'
+
+const columns: readonly Column<RouteLine>[] = [
+  { title: 'NODE', field: 'node', tint: 'strong' },
+  { title: 'TO', field: 'to', tint: 'strong' },
+  { title: 'PATH', field: 'state', text: pathText },
+  {
+    title: 'RTT',
+    field: 'rttMs',
+    align: 'right',
+    text: ({ rttMs }) => (rttMs === null ? '' : timeText(rttMs)),
+  },
+  {
+    title: 'LOSS',
+    field: 'loss',
+    align: 'right',
+    text: ({ loss }) => (loss === null ? '' : percentText(loss)),
+  },
+  { title: 'SWITCHES', field: 'switches', align: 'right' },
+  { title: 'DIRECT LINK', field: 'directRttMs', text: directText },
+]
+
+export const routes: AnyCommand = withView(routesCommand, {
+  table: table((data) => data.routes, columns),
+  print: ({ routes: all, relays }, style) =>
+    [
+      ...(all.length === 0 ? [style.paint('faint', 'No routes to show.')] : tableLines(all, columns, style)),
+      ...relays
+        .filter(({ connections }) => connections > 0)
+        .map(
+          ({ node, connections, bytes }) =>
+            `${style.safe(node, 120)} relays ${countText(connections, 'connection')} and has forwarded ${sizeText(bytes)}.`,
+        ),
+    ].join('\n'),
+})
+
+export const reroute: AnyCommand = withView(rerouteCommand, {
+  print: ({ routes: all }, style) =>
+    all.map((line) => style.safe(`${line.node} to ${line.to}: ${pathText(line)}`, 500)).join('\n'),
+})
+
+function pathText({ state, via, pinnedMs, isCompressed }: RouteLine): string {
+  const path = state === 'routed' ? `via ${via.join(', ')}` : state
+  const notes = [
+    ...(pinnedMs > 0 ? [`pinned for ${timeText(pinnedMs)}`] : []),
+    ...(isCompressed ? ['compressed'] : []),
+  ]
+  return notes.length === 0 ? path : `${path} (${notes.join(', ')})`
+}
+
+function directText({ state, directRttMs, directLoss }: RouteLine): string {
+  if (state === 'direct' || state === 'relayed') return 'in use'
+  return directRttMs === null ? 'down' : `${timeText(directRttMs)}, ${percentText(directLoss ?? 0)} loss`
+}
+
+function percentText(share: number): string {
+  return `${Math.round(share * 100)} %`
+}
