@@ -63,6 +63,8 @@ export interface ClusterNodeOptions {
   readonly labels?: readonly string[]
   /** Journal replicas on other nodes. Default 1. */
   readonly mirrors?: number
+  /** Default `memory/NAME`. Without any, the node can only dial. */
+  readonly addresses?: readonly string[]
   readonly mesh?: ClusterDeps['mesh']
   /** Default true. A node without a journal hosts no durable actors or replicas. */
   readonly hasJournal?: boolean
@@ -341,7 +343,10 @@ export class TestCluster implements AsyncDisposable {
       definitions: node.definitions,
       clock,
       random: random.fork('cluster'),
-      transport: this.network.node(storage.peer, { kind, addresses: [`memory/${name}`] }),
+      transport: this.network.node(storage.peer, {
+        kind,
+        addresses: options.addresses ?? [`memory/${name}`],
+      }),
       storage: { disk: storage.disk, folder: 'council' },
       book: new AddressBook(storage.files, 'peers'),
       seeds: seeds.map((seed) => ({ addresses: [`memory/${seed}`] })),

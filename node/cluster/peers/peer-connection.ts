@@ -91,7 +91,9 @@ export class PeerConnection {
     this.bulkLine = lineFor('bulk')
     this.bulk = lazyWire(this.bulkLine, () => {
       this.#isBulkWanted = true
+      if (this.#addresses.length === 0) this.#requestBulkDial()
     })
+    this.bulkLine.watch({ missed: () => this.#requestBulkDial() })
     this.line.watch({
       attached: (stream) => {
         this.kind = stream.kind
@@ -104,7 +106,7 @@ export class PeerConnection {
       },
     })
     this.wire = new PeerWire(this.line.session, {
-      message: (kind, bytes) => events.message(this, kind, bytes),
+      message: (kind, bytes) => (kind === 'bulk' ? this.#dialBulk() : events.message(this, kind, bytes)),
       closed: () => {
         this.#endBarrier()
         this.bulk.cut()
@@ -126,6 +128,17 @@ export class PeerConnection {
     if (!wasUnknown) return
     this.line.start()
     if (this.#isBulkWanted) this.bulkLine.start()
+  }
+
+  /** A peer that cannot be dialled has to open the bulk stream itself. */
+  #requestBulkDial(): void {
+    // While the main stream is down, one queued request is enough.
+    if (this.line.isAttached || this.bulkLine.failures === 0) this.wire.sendControl('bulk', new Uint8Array(0))
+  }
+
+  #dialBulk(): void {
+    if (!this.#isBulkWanted) this.bulkLine.start()
+    this.#isBulkWanted = true
   }
 
   /** Waits with a timeout, because the index may never exist. */

@@ -13,6 +13,7 @@ export const controlTags = {
   copies: 4,
   pointer: 5,
   mesh: 6,
+  bulk: 7,
 } as const
 export type ControlKind = Exclude<keyof typeof controlTags, 'barrier'>
 

@@ -6,6 +6,8 @@ import { lostBetween } from './delivery-checks.ts'
 import type { MemberProcess } from '../../../scenarios/chaos/members/member-process.ts'
 
 const settleMs = 20_000
+/** The mesh would otherwise carry these connections for a while instead of the circuits under test. */
+const mesh = { isRouting: false }
 
 test('a relay crash loses and duplicates no messages between nodes behind NATs', async (context) => {
   await inNamespaces(context, 5, async (cluster, net) => {
@@ -15,7 +17,7 @@ test('a relay crash loses and duplicates no messages between nodes behind NATs',
     await cluster.start('first', 1)
     const relays = [await cluster.start('relay-2', 2, { kind: 'proxy' })]
     relays.push(await cluster.start('relay-3', 3, { kind: 'proxy' }))
-    const local = { kind: 'local', relays: relays.map((relay) => cluster.addressOf(relay)) } as const
+    const local = { kind: 'local', mesh, relays: relays.map((relay) => cluster.addressOf(relay)) } as const
     const a = await cluster.start('a', 4, local)
     const b = await cluster.start('b', 5, local)
     await cluster.populate(1, ['a', 'b'])
@@ -44,7 +46,7 @@ test('upgrades a relayed connection once a direct one is possible', async (conte
     await net.closeInbound(3)
     const first = await cluster.start('first', 1)
     const relay = await cluster.start('relay', 2, { kind: 'proxy' })
-    const a = await cluster.start('a', 3, { kind: 'local', relays: [cluster.addressOf(relay)] })
+    const a = await cluster.start('a', 3, { kind: 'local', mesh, relays: [cluster.addressOf(relay)] })
     await cluster.populate(1, ['a', 'first'])
     expect((await cluster.converge(machineMs(), settleMs)).lacks).toEqual([])
     expect([a.connectionTypeTo(first), first.connectionTypeTo(a)]).toEqual(['direct', 'direct'])

@@ -23,7 +23,7 @@ test('a ring of five nodes keeps serving through a cut link', { timeout: 400_000
     return child
   }
   const stage = start('stage')
-  let last: string | undefined
+  let last = ''
   for await (const line of createInterface({ input: stage.stdout })) {
     const [request, one = '', other = ''] = JSON.parse(line) as string[]
     if (request === 'start') start(one, other)

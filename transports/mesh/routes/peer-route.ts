@@ -156,8 +156,11 @@ export class PeerRoute {
   /** Records a neighbour's offer, or its withdrawal. */
   offer(first: PeerId, path: Path | undefined): void {
     if (path !== undefined) this.#offers.set(first, { ...path, atMs: this.#deps.awakeMs() })
-    else if (this.#offers.delete(first) && this.lostMs !== undefined && this.#switch?.via[0] === first)
-      this.#endSwitch()
+    else this.#offers.delete(first)
+    // A busy neighbour withdraws its offer for a moment, so an attempt ends early only if there is another to make.
+    const [tried] = this.#switch?.via ?? []
+    const isWithdrawn = this.lostMs !== undefined && tried !== undefined && !this.#offers.has(tried)
+    if (isWithdrawn && this.candidates.length > 0) this.#switch = undefined
     this.#failOver()
   }
 

@@ -38,3 +38,19 @@ test('a large message keeps per-recipient order without blocking other recipient
   expect(cluster.clock.now() - beganMs).toBeGreaterThan(1_900)
   expect(cluster.network.streams('a', 'b').some(({ dialler }) => dialler.purpose === 'bulk')).toBe(true)
 })
+
+test.each([
+  ['has no address', []],
+  ['refuses connections', ['memory/b']],
+])('a large message reaches a node that %s', async (_, addresses) => {
+  await using cluster = new TestCluster()
+  const a = await cluster.start('a')
+  const b = await cluster.start('b', { addresses })
+  const at = cluster.network.at.bind(cluster.network)
+  cluster.network.at = (address) => (address === 'memory/b' ? undefined : at(address))
+  await cluster.through(b.node.spawn(log, 'log'))
+  await cluster.until(() => a.cluster.knows('log'))
+  const target = a.node.find('log')!
+  target.tell('note', new Uint8Array(2_000_000))
+  expect(await cluster.through(target.ask('sizes'))).toEqual([2_000_000])
+})
