@@ -9,7 +9,7 @@ import type { Report, Workloads } from '../standalone.ts'
 
 /** Entities that must accept a write before the failover counts as complete; they cover most shards. */
 const sampleSize = 500
-const concurrency = 64
+const concurrency = 512
 const patienceMs = 600_000
 
 export const workloads: Workloads = {
@@ -32,8 +32,10 @@ async function measure(count: number, report: Report): Promise<number> {
     seed: 0,
   })
   const { node } = environment
+  const startMs = performance.now()
   await populate(node, count)
   await awaitReplicated(node)
+  report({ peer: 'troupe', metric: `populate-${count}`, value: performance.now() - startMs, unit: 'ms' })
   const sample = Array.from({ length: sampleSize }, (_, index) => (index * count) / sampleSize)
   const killedMs = performance.now()
   await environment.kill('n2')
