@@ -11,9 +11,13 @@ export const fileCommands: readonly AppCommand[] = [
     role: 'admin',
     parameters: { path: param.file('the folder or file') },
     run: ({ path }, context) => deviceOf(context).import(path, context.caller.id),
-    render({ added, updated, unchanged, edges, problems }) {
+    render({ added, updated, unchanged, edges, problems, notes }) {
       const total = `${added} added, ${updated} updated, ${unchanged} unchanged${edges > 0 ? `; edges: ${edges}` : ''}`
-      return [...problems.map(({ file, problem }) => `Skipped ${file}: ${problem}`), total].join('\n')
+      return [
+        ...problems.map(({ file, problem }) => `Skipped ${file}: ${problem}`),
+        ...notes.map(({ file, note }) => `In ${file}, ${note}`),
+        total,
+      ].join('\n')
     },
     exitCode: ({ problems }) => problems.length,
   }),

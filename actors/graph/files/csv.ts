@@ -1,5 +1,6 @@
 // Reads tables of nodes or edges, and writes nodes so that a spreadsheet does not run them as formulas.
 import { parse } from 'csv-parse/sync'
+import { isAmbiguousNumber } from './record.ts'
 import type { ExportedNode, Row } from './record.ts'
 
 const jsonColumns = ['tags', 'properties', 'attachments', 'edges'] as const
@@ -7,6 +8,11 @@ const exportColumns = ['id', 'type', 'title', 'text', ...jsonColumns] as const
 const keyColumns = new Set(['id', 'title', 'name', 'label', 'from', 'to', 'source', 'target'])
 const knownColumns = new Set([...keyColumns, ...exportColumns])
 const formula = /^'*[=+\-@\t\r]/
+const subtotalLabel = /^(sub-?\s?totals?|grand\s+total|zwischensumme|sous-total)\b/i
+const totalLabel =
+  /^(totals?|sum|summe|gesamt(summe)?|totale?s?|totaal|suma|summa|razem|итого|всего|合計|合计|总计)\s*(:|\(.*\))?$/iu
+/** An amount in any locale, or the formula that computes it. */
+const amount = /^(=.*|[^\p{L}]*(\p{Lu}{3})?[^\p{L}]*)$/u
 
 export const csvHeader: string = `\ufeff${exportColumns.join()}\r\n`
 
@@ -19,8 +25,8 @@ export function writeCsvRow(node: ExportedNode): string {
   return `${cells.join()}\r\n`
 }
 
-/** A row that cannot be read is returned as an error. */
-export function readCsv(text: string): (Row | Error)[] {
+/** A row that cannot be read is returned as an error, and a total as undefined. `note` receives decisions that the user should check. */
+export function readCsv(text: string, note: (message: string) => void): (Row | Error | undefined)[] {
   const { start, delimiter } = findHeader(text)
   const [header = [], ...rows] = parse(text.slice(start), {
     delimiter,
@@ -33,7 +39,21 @@ export function readCsv(text: string): (Row | Error)[] {
   const names = header.map((name) => (knownColumns.has(columnName(name)) ? columnName(name) : name))
   const repeated = names.find((name, index) => name !== '' && names.indexOf(name) < index)
   if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
-  return rows.map((cells) => {
+  const isExport = names.join() === exportColumns.join()
+  const lastDataRow = rows.findLastIndex(
+    (cells) => !isSummary(cells, totalLabel) && !isSummary(cells, subtotalLabel),
+  )
+  const formatted = new Map<string, string>()
+  const records = rows.map((cells, row) => {
+    if (!isExport && (row > lastDataRow || isSummary(cells, subtotalLabel))) {
+      note(
+        `record ${row + 1} ("${cells.find(Boolean)}") is a total and was left out; give it a type to import it`,
+      )
+      return undefined
+    }
+    for (const [index, name] of names.entries())
+      if (!knownColumns.has(name) && isFormattedNumber(cells[index] ?? ''))
+        formatted.set(name, cells[index] ?? '')
     if (cells.slice(names.length).some(Boolean))
       return new Error(`it has ${cells.length} cells and the header has ${names.length}`)
     return Object.fromEntries(
@@ -42,6 +62,28 @@ export function readCsv(text: string): (Row | Error)[] {
       ),
     )
   })
+  for (const [name, cell] of formatted)
+    note(
+      `values such as ${cell} in the column "${name}" stay text; to compare them as numbers, save them without separators or units`,
+    )
+  return records
+}
+
+/** Whether a row has the label in its first filled cell, and nothing but amounts after it. */
+function isSummary(cells: readonly string[], label: RegExp): boolean {
+  const [first = '', ...rest] = cells.filter(Boolean)
+  return label.test(first) && rest.every((cell) => amount.test(cell))
+}
+
+/** A number with separators, a unit or other digits, whose meaning depends on the locale. */
+function isFormattedNumber(cell: string): boolean {
+  const number = /^[+-]?\p{Sc}?\s?(\d{1,3}([,.'\s]\d{3})+|0|[1-9]\d*)([.,]\d+)?\s?[%\p{Sc}]?$/u
+  return (
+    cell.length <= 30 &&
+    typeof cellValue('', cell) === 'string' &&
+    /\D/.test(cell) &&
+    number.test(cell.normalize('NFKC'))
+  )
 }
 
 function columnName(cell: string): string {
@@ -70,5 +112,6 @@ function cellValue(column: string, cell: string): unknown {
   }
   if (knownColumns.has(column)) return cell
   if (/^(true|false)$/i.test(cell)) return cell.toLowerCase() === 'true'
-  return cell.length <= 15 && /^-?(0|[1-9]\d*)(\.\d+)?$/.test(cell) ? Number(cell) : cell
+  if (isAmbiguousNumber(cell)) return cell
+  return cell.length <= 15 && /^-?(0|[1-9]\d*)(\.\d+(E[+-]\d\d)?)?$/.test(cell) ? Number(cell) : cell
 }

@@ -11,7 +11,7 @@ import { messageOf } from '../validation.ts'
 import { readCsv } from './csv.ts'
 import { readJson, readJsonLines } from './json.ts'
 import { readMarkdown } from './markdown.ts'
-import { decodeText, operationsOf } from './record.ts'
+import { decodeText, operationsOf, withoutFence } from './record.ts'
 import type { PutOperation } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 import type { Transaction } from '../store/transaction.ts'
@@ -19,7 +19,7 @@ import type { Imported } from './record.ts'
 
 const batchOperations = 250
 const batchLength = 1_000_000
-const tableReaders: Record<string, (text: string) => unknown[]> = {
+const tableReaders: Record<string, (text: string, note: (message: string) => void) => unknown[]> = {
   '.csv': readCsv,
   '.tsv': readCsv,
   '.json': readJson,
@@ -34,6 +34,8 @@ export interface ImportReport {
   /** New or changed edges, without those that links in the text imply. */
   edges: number
   readonly problems: { file: string; problem: string }[]
+  /** How ambiguous input was read. */
+  readonly notes: { file: string; note: string }[]
 }
 
 interface Item {
@@ -44,7 +46,7 @@ interface Item {
 export class Importer {
   readonly #graph: Graph
   readonly #author: string | undefined
-  readonly #report: ImportReport = { added: 0, updated: 0, unchanged: 0, edges: 0, problems: [] }
+  readonly #report: ImportReport = { added: 0, updated: 0, unchanged: 0, edges: 0, problems: [], notes: [] }
   readonly #seen = new Set<string>()
   readonly #edges: Item[] = []
   #batch: Item[] = []
@@ -95,7 +97,9 @@ export class Importer {
         type: 'file',
         attachments: { [basename(id)]: this.#graph.storeFile(bytes, this.#author) },
       })
-    for (const [index, row] of readTable(decodeText(bytes)).entries()) {
+    const rows = readTable(withoutFence(decodeText(bytes)), (note) => this.#report.notes.push({ file, note }))
+    for (const [index, row] of rows.entries()) {
+      if (row === undefined) continue
       const place = `${file}, record ${index + 1}`
       await this.#attempt(place, () => this.#addRow(place, row))
     }

@@ -1,10 +1,12 @@
 // Reads and writes notes with YAML front matter. The key `troupe` holds what plain Markdown cannot express.
-import { parse, stringify } from 'yaml'
+import { isPair, isScalar, parseDocument, stringify, visit } from 'yaml'
 import { defaultTitle } from '../store/node-state.ts'
 import { isRecord, messageOf } from '../validation.ts'
+import { isAmbiguousNumber } from './record.ts'
 import type { ExportedNode, Row } from './record.ts'
 
 const reserved = new Set(['title', 'type', 'tags', 'troupe'])
+const nameKeys = new Set<unknown>(['title', 'type', 'tags', 'aliases', 'alias'])
 
 export function readMarkdown(id: string, source: string): Row {
   const content = source.replace(/\r\n?/g, '\n')
@@ -58,16 +60,32 @@ export function writeMarkdown(
 
 function parseFrontMatter(yaml: string): unknown {
   try {
-    return parse(yaml, exactNumber, { logLevel: 'error', uniqueKeys: false, intAsBigInt: true })
+    const document = parseDocument(yaml, { logLevel: 'error', uniqueKeys: false })
+    if (document.errors[0] !== undefined) throw document.errors[0]
+    visit(document, {
+      Scalar(_, scalar, path) {
+        const { value, source = '' } = scalar
+        const key = path.find(isPair)?.key
+        const isName = isScalar(key) && nameKeys.has(key.value)
+        if (
+          typeof value === 'number' &&
+          String(value) !== source &&
+          (isName || !isPlainNumber(source, value))
+        )
+          scalar.value = source
+      },
+    })
+    return document.toJS()
   } catch (cause) {
     throw new Error(`its front matter is not valid YAML: ${messageOf(cause).split(':\n')[0]}`, { cause })
   }
 }
 
-/** An integer that a number cannot hold stays text. */
-function exactNumber(_key: unknown, value: unknown): unknown {
-  if (typeof value !== 'bigint') return value
-  return String(Number(value)) === String(value) ? Number(value) : String(value)
+/** False for text whose conversion may change its meaning, such as 1.250, 0123, 0x1F or a 64-bit ID. */
+function isPlainNumber(source: string, value: number): boolean {
+  const isDecimal = /^[+-]?(0|[1-9]\d*)?(\.\d*)?(e[+-]?\d+)?$/i.test(source)
+  const isExact = /[.e]/i.test(source) ? Number.isFinite(value) : Number.isSafeInteger(value)
+  return isDecimal && isExact && !isAmbiguousNumber(source)
 }
 
 function withoutHash(tag: unknown): unknown {

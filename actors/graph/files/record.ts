@@ -10,6 +10,16 @@ export interface ExportedNode extends NodeContent {
 export type Row = Record<string, unknown>
 export type Imported = PutOperation | EdgeOperation
 
+/** Text such as 1.250, which is 1250 in some locales and 1.25 in others. */
+export const isAmbiguousNumber = (text: string): boolean => /^[+-]?[1-9]\d{0,2}\.\d{3}$/.test(text)
+
+/** Removes the code fence around a table that was copied from a chat or a README. */
+export function withoutFence(text: string): string {
+  const start = /^\s*```\w*[ \t]*\r?\n/.exec(text)?.[0].length
+  const end = text.trimEnd()
+  return start !== undefined && end.endsWith('```') ? end.slice(start, -3) : text
+}
+
 /** Converts a row to a node with its edges, or to one edge. Other columns become properties. Throws if it is invalid. */
 export function operationsOf(row: unknown): Imported[] {
   if (!isRecord(row)) throw new Error('it is not an object')

@@ -77,3 +77,28 @@ test('reads tables as spreadsheets save them, and continues after a bad row', as
   ])
   expect(device.graph.get('1')).toMatchObject({ title: 'Café', properties: { zip: '0123', seats: 40 } })
 })
+
+test('keeps ambiguous numbers as text, leaves out totals and says so', async () => {
+  const device = await open()
+  const { problems, notes } = await device.import(
+    folderWith({
+      'sales.csv':
+        '```csv\nname;sold;share;price\nTotal;7;0.125;1.5E+03\nTea;1.250;2.50;12,5\nSubtotal;;;\nTotal:;1.257;;EUR 9\n```\n',
+      'release.md': '---\ntitle: 1.10\nsold: 1.250\nzip: 0123\nprice: 2.50\nrate: 4.125\nmax: .inf\n---\n',
+    }),
+  )
+  expect(contents(device).map(({ title, properties }) => [title, properties])).toEqual([
+    ['Tea', { name: 'Tea', sold: '1.250', share: 2.5, price: '12,5' }],
+    ['Total', { name: 'Total', sold: 7, share: 0.125, price: 1_500 }],
+    ['1.10', { sold: '1.250', zip: '0123', price: 2.5, rate: 4.125, max: '.inf' }],
+  ])
+  expect([problems, notes.map(({ note }) => note)]).toEqual([
+    [],
+    [
+      'record 3 ("Subtotal")',
+      'record 4 ("Total:")',
+      '1.250 in the column "sold"',
+      '12,5 in the column "price"',
+    ].map((part) => expect.stringContaining(part)),
+  ])
+})
