@@ -86,6 +86,10 @@ class LevelTable implements Table {
     return this.#run(() => this.#level.clear(given(range)))
   }
 
+  compact(): Promise<void> {
+    return this.#run(() => this.#level.compactRange(Uint8Array.of(0), Uint8Array.of(255, 255)))
+  }
+
   close(): Promise<void> {
     return this.#run(() => this.#level.close())
   }

@@ -149,6 +149,10 @@ export class RecordIndex {
     await this.#table.write(tags.map(([tag, position]) => [tagKey(tag, position), undefined]))
   }
 
+  async compact(): Promise<void> {
+    await this.#table.compact?.()
+  }
+
   async clear(): Promise<void> {
     // Delete the checkpoint first, which invalidates everything else.
     await this.#table.write([[checkpointKey, undefined]])

@@ -32,6 +32,8 @@ export interface Table {
   write(changes: readonly TableChange[]): Promise<void>
   /** Deletes a range, not atomically. */
   clear(range: TableRange): Promise<void>
+  /** Removes deleted and overwritten values from the files, if the table has any. */
+  compact?(): Promise<void>
   /** Waits for running operations. No calls may follow. */
   close(): Promise<void>
 }

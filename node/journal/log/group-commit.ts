@@ -30,6 +30,7 @@ export class GroupCommit {
   #waitingBytes = 0
   #isRunning = false
   #isClosed = false
+  #rotation: PromiseWithResolvers<void> | undefined
   readonly #whenIdle: (() => void)[] = []
 
   constructor(clock: Clock, tail: LogTail) {
@@ -62,6 +63,14 @@ export class GroupCommit {
   enqueueCallback(call: () => void): void {
     this.#gathering.doneCallbacks.push(call)
     this.#wake()
+  }
+
+  /** Closes the active segment between two groups. */
+  rotate(): Promise<void> {
+    if (this.#isClosed) return Promise.reject(closed('rotate the log'))
+    this.#rotation ??= Promise.withResolvers()
+    this.enqueueCallback(() => {})
+    return this.#rotation.promise
   }
 
   /** Flushes pending appends and rejects new ones. */
@@ -101,6 +110,9 @@ export class GroupCommit {
       const { count } = group
       const startMs = this.#clock.now()
       await this.#commit(group)
+      const rotation = this.#rotation
+      this.#rotation = undefined
+      if (rotation !== undefined) await this.#tail.rotate().then(rotation.resolve, rotation.reject)
       if (this.#isSmall) await this.#gather(count, this.#clock.now() - startMs)
     }
     this.#isRunning = false

@@ -74,6 +74,12 @@ export class LogTail {
     segment.endPosition = this.#tip
   }
 
+  /** Begins a new segment, unless the last one is empty. Must not run during a write. */
+  async rotate(): Promise<void> {
+    if (this.#failed !== undefined) throw this.#failed
+    await this.#segmentFor(Infinity)
+  }
+
   async close(): Promise<void> {
     const file = this.#file
     this.#file = undefined

@@ -145,6 +145,11 @@ export class Log {
     }
   }
 
+  /** Closes the active segment, so that the next compaction includes it. */
+  rotate(): Promise<void> {
+    return this.#commit.rotate()
+  }
+
   /** Flushes pending appends and cancels any compaction. */
   async close(): Promise<void> {
     this.#shutdown.abort(closed('compact the log'))

@@ -58,6 +58,8 @@ export class Compactor {
   /** Runs one pass per `actorsCompactedMax` actors. */
   async run(): Promise<Compacted> {
     const { log, checkpointing, gate, index, tip } = this.#deps
+    const { erases = false } = this.#options
+    if (erases) await log.rotate()
     if (!this.#options.isInBackground) await checkpointing.run(tip)
     this.#indexedUpTo = checkpointing.position
     const segmentsBefore = log.segments.length
@@ -72,6 +74,7 @@ export class Compactor {
     } while (after !== undefined)
     await gate.run(async () => {
       await index.forgetTags(this.#tags)
+      if (erases) await index.compact()
       // Remaining droppable bytes are in the open segment or were added meanwhile.
       checkpointing.droppableBytes -= Math.max(0, droppableBytes - openBytes)
     })

@@ -57,6 +57,8 @@ export interface MaintenanceOptions {
   progress?(done: number, all: number): void
   /** Cancels with `command-cancelled`, leaving the journal intact. */
   readonly signal?: CancelSignal | undefined
+  /** Makes a compaction rewrite the active segment and the index too, so that no file keeps a dropped record. */
+  readonly erases?: boolean | undefined
 }
 
 export interface VerifyReport {
