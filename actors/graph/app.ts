@@ -1,20 +1,25 @@
-// Declares the graph app. Every node that runs it is a separate device.
+// Declares the graph app. Every node that runs it is a device, and nodes that share a journal share a graph.
 import { defineApp, param } from 'troupe'
 import { agentActor } from './agents/agent-actor.ts'
 import { agentCommands } from './api/agent-commands.ts'
 import { chatCommands } from './api/chat-commands.ts'
+import { waitingForJournal } from './api/command-parts.ts'
 import { deviceCommands } from './api/device-commands.ts'
 import { fileCommands } from './api/file-commands.ts'
 import { readCommands } from './api/read-commands.ts'
 import { writeCommands } from './api/write-commands.ts'
+import { catalogActor, segmentActor } from './journal/entities.ts'
 import type { App } from 'troupe'
 import type { EmbedderConfig } from 'troupe/search'
 import type { GraphService } from './service.ts'
+
+const readOnlyCommands = /^graph (status|devices|export|chats|chat read|agents|agent show)$/
 
 export const app: App = defineApp({
   name: 'graph',
   summary: 'Keep linked notes in sync across devices.',
   actors: [agentActor],
+  entities: [catalogActor, { definition: segmentActor, residentMax: 32 }],
   config: {
     name: param.option(param.text('the name that other devices see')),
     listen: param.option(param.text('HOST:PORT for sync; default a free port on loopback')),
@@ -37,11 +42,9 @@ export const app: App = defineApp({
   stop: ({ state }) => state.stop(),
   commands: [
     ...readCommands,
-    ...writeCommands,
-    ...fileCommands,
-    ...deviceCommands,
-    ...chatCommands,
-    ...agentCommands,
+    ...[...writeCommands, ...fileCommands, ...deviceCommands, ...chatCommands, ...agentCommands].map(
+      (command) => (readOnlyCommands.test(command.name) ? command : waitingForJournal(command)),
+    ),
   ],
   routes(http, { state }) {
     // Always a download, so that an attached HTML or SVG file cannot run in the inspector's origin.
@@ -65,7 +68,20 @@ export const app: App = defineApp({
       ['graph_sync_sent_bytes_total', 'Encrypted updates sent to peers.', sync.counters.sentBytes],
       ['graph_sync_rejected_total', 'Invalid or refused updates and frames.', sync.counters.rejected],
     ] as const
-    return counters.map(([name, help, value]) => ({ name, help, type: 'counter', values: [{ value }] }))
+    return [
+      ...counters.map(([name, help, value]) => ({
+        name,
+        help,
+        type: 'counter' as const,
+        values: [{ value }],
+      })),
+      {
+        name: 'graph_journal_unavailable',
+        help: '1 while changes cannot be copied to the journal.',
+        type: 'gauge' as const,
+        values: [{ value: Number(state.journalProblem !== undefined) }],
+      },
+    ]
   },
   pages: [{ id: 'graph', title: 'Knowledge graph', role: 'graph-reader' }],
 })

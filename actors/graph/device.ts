@@ -6,12 +6,12 @@ import { openSearchIndex } from 'troupe/search'
 import { BackgroundTask } from './background-task.ts'
 import { Messenger } from './chat/messenger.ts'
 import { deriveKey } from './keys/crypto.ts'
-import { Keyring } from './keys/keyring.ts'
+import { Keyring, createKeyFiles } from './keys/keyring.ts'
 import { Roster } from './keys/roster.ts'
 import { FeedLog } from './store/feed-log.ts'
 import { GraphIndex } from './store/graph-index.ts'
 import { Graph } from './store/graph.ts'
-import { IndexFile } from './store/index-file.ts'
+import { IndexFile, removeIndex } from './store/index-file.ts'
 import { parsePeer } from './sync/protocol.ts'
 import { Replicator } from './sync/replicator.ts'
 import { Sync } from './sync/sync.ts'
@@ -46,19 +46,25 @@ export interface Device extends AsyncDisposable {
 
 export async function unlockDevice(folder: string, passphrase: string | undefined): Promise<Buffer> {
   const keyring = new Keyring(folder)
+  if (keyring.isNew) keyring.replace(await createKeyFiles(passphrase))
   const master = await keyring.unlock(passphrase)
   if (passphrase !== undefined && !keyring.hasPassphrase) await keyring.setPassphrase(master, passphrase)
   return master
 }
 
+/** `prepare` may fill the log before anything reads it. */
 export async function startDevice(
   folder: string,
   master: Uint8Array,
   options: DeviceOptions,
+  prepare?: (log: FeedLog) => Promise<void>,
 ): Promise<Device> {
   const { name, embedder, warn = (message: string) => process.emitWarning(message) } = options
   await using opening = new AsyncDisposableStack()
   const log = opening.adopt(openLog(folder, master), (opened) => opened.close())
+  // An index that outlived its log may number the versions differently.
+  if (log.version === 0) removeIndex(folder)
+  await prepare?.(log)
   const roster = new Roster(log, `${hostname()}-${log.keys.id.slice(0, 4)}`)
   if (name !== undefined && name !== roster.self.name) roster.putDevice(parsePeer({ ...roster.self, name }))
   const indexKey = new Keyring(folder).hasPassphrase ? deriveKey(master, 'index') : undefined
@@ -113,7 +119,7 @@ function openLog(folder: string, master: Uint8Array): FeedLog {
   } catch (cause) {
     if (Fault.is(cause)) throw cause
     throw new Fault('graph-unavailable', `Cannot open the graph in ${folder}: ${messageOf(cause)}`, {
-      hint: 'Stop the other process that uses the folder. If log.sqlite is damaged, restore it from a backup.',
+      hint: 'Stop the other process that uses the folder. If log.sqlite is damaged, move it away; the graph app then restores it from the journal.',
       cause,
     })
   }

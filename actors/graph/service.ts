@@ -1,9 +1,14 @@
 // The app's state: a device with its agents, or the reason why it is locked.
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { Fault } from 'troupe'
 import { createEmbedder } from 'troupe/search'
 import { Agents } from './agents/agents.ts'
 import { startDevice, unlockDevice } from './device.ts'
+import { Catalog } from './journal/catalog.ts'
+import { GraphJournal, graphJournalWaitMsMax } from './journal/graph-journal.ts'
 import { Keyring } from './keys/keyring.ts'
+import { messageOf } from './validation.ts'
 import type { AppContext } from 'troupe'
 import type { EmbedderConfig } from 'troupe/search'
 import type { Device, DeviceOptions } from './device.ts'
@@ -16,22 +21,35 @@ export interface OpenDevice extends Device {
   readonly agents: Agents
 }
 
+interface OpenState {
+  readonly device: OpenDevice
+  readonly master: Buffer
+  readonly journal: GraphJournal | undefined
+}
+
 export class GraphService {
   readonly keyring: Keyring
   readonly #context: AppContext<GraphConfig>
-  #open: { device: OpenDevice; master: Buffer } | undefined
+  /** Undefined on a node without a journal. */
+  readonly #catalog: Catalog | undefined
+  #open: OpenState | undefined
   #closedReason: unknown
   #transition: Promise<unknown> = Promise.resolve()
 
   constructor(context: AppContext<GraphConfig>) {
     this.#context = context
     this.keyring = new Keyring(context.dataDir)
+    const { cluster, journalUpkeep } = context.node
+    if (cluster !== undefined || journalUpkeep !== undefined)
+      this.#catalog = new Catalog(context, this.keyring)
   }
 
   /** A missing or wrong passphrase leaves the graph locked, so that it can be unlocked or recovered later. */
   async start(): Promise<void> {
     const { dataDir, config } = this.#context
+    if (this.keyring.isNew) await this.#catalog?.fetchKeys(config.passphrase)
     try {
+      await this.#refreshKeys()
       await this.#reopen(await unlockDevice(dataDir, config.passphrase))
     } catch (error) {
       if (!Fault.is(error) || error.code !== 'graph-locked') throw error
@@ -47,8 +65,18 @@ export class GraphService {
     return this.#require().device
   }
 
+  get journalProblem(): string | undefined {
+    return this.#open?.journal?.problem
+  }
+
+  /** Waits until the journal has all changes. Resolves to false if it is unavailable. */
+  async saved(): Promise<boolean> {
+    return (await this.#open?.journal?.saved()) ?? true
+  }
+
   unlock(passphrase: string): Promise<void> {
     return this.#exclusively(async () => {
+      await this.#refreshKeys()
       const master = await this.keyring.unlock(passphrase)
       if (this.isLocked) await this.#reopen(master)
     })
@@ -70,34 +98,73 @@ export class GraphService {
   }
 
   stop(): Promise<void> {
-    return this.#exclusively(() => this.#close())
+    return this.#exclusively(async () => void (await this.#close()))
   }
 
-  #require(): { device: OpenDevice; master: Buffer } {
+  #require(): OpenState {
     if (this.#open === undefined) throw this.#closedReason
     return this.#open
+  }
+
+  /** Another node may have changed the passphrase. Without the journal, the folder's keys apply. */
+  async #refreshKeys(): Promise<void> {
+    if (this.#catalog === undefined || this.#context.node.cluster === undefined || !this.keyring.hasGraphId)
+      return
+    await this.#catalog.register(graphJournalWaitMsMax).catch((error: unknown) => {
+      this.#context.log.warn(`Cannot compare the graph's keys with the journal's: ${messageOf(error)}`)
+    })
   }
 
   async #reopen(master: Buffer): Promise<void> {
     await this.#close()
     const { dataDir, config, log, node } = this.#context
     const warn = (message: string): void => log.warn(message)
-    const device = await startDevice(dataDir, master, {
-      ...config,
-      embedder: createEmbedder(config.embedder),
-      warn,
+    const isEncrypted = this.keyring.hasPassphrase
+    let journal: GraphJournal | undefined
+    const options = { ...config, embedder: createEmbedder(config.embedder), warn }
+    const device = await startDevice(dataDir, master, options, async (feedLog) => {
+      if (this.#catalog === undefined) return
+      journal = await GraphJournal.open(feedLog, {
+        context: this.#context,
+        catalog: this.#catalog,
+        keyring: this.keyring,
+        master,
+        onReplaced: () => this.#inBackground(device, () => this.#restoreAsNewDevice(master)),
+        onProtected: () => isEncrypted || this.#inBackground(device, () => this.#reopen(master)),
+      })
     })
-    this.#open = { device: { ...device, agents: new Agents(node, device, warn) }, master }
+    journal?.start(device)
+    this.#open = { device: { ...device, agents: new Agents(node, device, warn) }, master, journal }
   }
 
-  async #close(): Promise<void> {
-    const device = this.#open?.device
+  async #restoreAsNewDevice(master: Buffer): Promise<void> {
+    const { dataDir, log } = this.#context
+    // The log is the only copy of changes that the journal lacks.
+    if (!(await this.#close())) return this.#reopen(master)
+    log.warn('Another node has taken over this graph device. Restoring the graph from the journal.')
+    for (const file of ['log.sqlite-wal', 'log.sqlite']) rmSync(join(dataDir, file), { force: true })
+    await this.#reopen(master)
+  }
+
+  /** Does nothing if `device` has been closed meanwhile. */
+  #inBackground(device: Device, work: () => Promise<void>): void {
+    this.#exclusively(async () => (device.signal.aborted ? undefined : work())).catch((error: unknown) => {
+      this.#closedReason = error
+      this.#context.log.error(`Cannot reopen the graph: ${messageOf(error)}`)
+    })
+  }
+
+  /** Returns whether the journal has all changes. */
+  async #close(): Promise<boolean> {
+    const open = this.#open
     this.#open = undefined
     this.#closedReason = new Fault('graph-unavailable', 'The graph is being opened or closed', {
       hint: 'Retry in a moment.',
     })
-    await device?.agents.stop()
-    await device?.close()
+    if (open === undefined) return true
+    await using device = open.device
+    await device.agents.stop()
+    return (await open.journal?.stop()) ?? true
   }
 
   #exclusively<T>(work: () => Promise<T>): Promise<T> {

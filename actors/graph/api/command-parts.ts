@@ -1,6 +1,7 @@
 // Parameters and access levels that the graph's commands share.
 import { param } from 'troupe'
-import type { AppCommandContext } from 'troupe'
+import { isRecord } from '../validation.ts'
+import type { AppCommand, AppCommandContext } from 'troupe'
 import type { GraphService, OpenDevice } from '../service.ts'
 
 export type Context = Pick<AppCommandContext, 'app'>
@@ -20,3 +21,21 @@ export const paging = {
 
 export const serviceOf = ({ app }: Context): GraphService => app.state as GraphService
 export const deviceOf = (context: Context): OpenDevice => serviceOf(context).device
+
+/** Makes a command wait for the journal. If that is unavailable, its result has `isUnreplicated: true`. */
+export function waitingForJournal(command: AppCommand): AppCommand {
+  const render = command.render?.bind(command)
+  const warning = '\nThe journal is unavailable, so the change is only on this node until it is back.'
+  return {
+    ...command,
+    async run(input, context) {
+      const result = await command.run(input, context)
+      const isSaved = await serviceOf(context).saved()
+      return isSaved || !isRecord(result) ? result : { ...result, isUnreplicated: true }
+    },
+    ...(render && {
+      render: (result) =>
+        render(result) + (isRecord(result) && result['isUnreplicated'] === true ? warning : ''),
+    }),
+  }
+}

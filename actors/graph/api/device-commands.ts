@@ -10,6 +10,8 @@ export interface GraphStatus {
   readonly nodes?: number
   readonly version?: number
   readonly isPaused?: boolean
+  /** Set while changes cannot be copied to the journal. */
+  readonly journalProblem?: string | undefined
 }
 
 const contactFlag = param.flag('for another person, who can chat but sees no notes')
@@ -34,6 +36,7 @@ export const deviceCommands: readonly AppCommand[] = [
         nodes: graph.index.size,
         version: graph.version,
         isPaused: sync.isPaused,
+        journalProblem: serviceOf(context).journalProblem,
         isLocked,
         hasPassphrase,
       }
@@ -82,10 +85,11 @@ export const deviceCommands: readonly AppCommand[] = [
     summary: 'Remove a device and rotate the keys, or remove a contact or relay.',
     role: 'admin',
     parameters: { name: param.text('a name or ID from "graph devices"') },
-    run({ name }, context) {
-      deviceOf(context).sync.remove(name)
-      return { removed: name }
-    },
+    run: ({ name }, context) => ({ removed: name, repeatOn: deviceOf(context).sync.remove(name) }),
+    render: ({ removed, repeatOn }) =>
+      repeatOn.length === 0
+        ? `Removed ${removed}.`
+        : `Removed ${removed} here. It was paired before this device, so it keeps its access until you also remove it on: ${repeatOn.join(', ')}.`,
   }),
   defineCommand({
     name: 'graph sync',

@@ -26,6 +26,8 @@ export interface Group {
   readonly owner: string
   readonly members: readonly Peer[]
   readonly state: Uint8Array
+  /** The feed suffix of the folder that last sent a message. */
+  readonly sentBy?: string
 }
 
 export interface ChatMessage {

@@ -1,7 +1,7 @@
 // Processes received mail, and keeps every peer supplied with one-time MLS key packages.
 import { randomId } from '../keys/crypto.ts'
 import { isStorageError } from '../store/database.ts'
-import { authorOf } from '../store/feed-log.ts'
+import { authorOf } from '../store/feed-names.ts'
 import { parsePeer } from '../sync/protocol.ts'
 import { messageOf } from '../validation.ts'
 import { ChatStore, chatMembersMax, chatMessageLengthMax, check } from './chat-store.ts'
@@ -96,7 +96,7 @@ export class Inbox {
     const state = await mls.join(mail.bytes, own)
     return () => {
       this.#log.remove(record)
-      this.#save({ id: mail.id, name, owner: from.id, members, state })
+      this.#save({ id: mail.id, name, owner: from.id, members, state, sentBy: this.#log.suffix })
     }
   }
 

@@ -11,6 +11,8 @@ import type { ChatMessage, Group, Mail } from './chat-store.ts'
 
 /** How long a new chat waits for the keys of a peer that has just been paired. */
 const chatKeyWaitMsMax = 20_000
+/** The most messages that a device can have sent in a chat after the backup from which it is restored. */
+const chatRestoredMessagesMax = 100
 
 export interface Chat {
   readonly id: string
@@ -77,11 +79,16 @@ export class Messenger {
       if (!group.members.some((member) => member.id === self.id))
         throw check.fault('this device was removed from the group')
       const content = { from: self.id, text, atMs: Date.now(), agent }
-      const { state, message } = await (
-        await import('./mls.ts')
-      ).protect(group.state, JSON.stringify(content))
+      const { protect } = await import('./mls.ts')
+      const { suffix } = this.#log
+      let current = group.state
+      // Recipients reject a message key twice, and a restored device may have used its next ones already.
+      if ((group.sentBy ?? '') !== suffix)
+        for (let count = 0; count < chatRestoredMessagesMax; count++)
+          current = (await protect(current, '')).state
+      const { state, message } = await protect(current, JSON.stringify(content))
       return this.#log.atomically(() => {
-        this.#store.save({ ...group, state })
+        this.#store.save({ ...group, state, sentBy: suffix })
         this.#broadcast(group, { kind: 'message', id: group.id, bytes: message })
         return this.#store.addMessage(group, { ...content, name: self.name })
       })
@@ -131,7 +138,11 @@ export class Messenger {
     const { self } = this.#roster
     const id = randomId()
     const state = await (await import('./mls.ts')).createGroup(id, self.id)
-    return this.#commit({ id, name, owner: self.id, members: [self], state }, peers, [])
+    return this.#commit(
+      { id, name, owner: self.id, members: [self], state, sentBy: this.#log.suffix },
+      peers,
+      [],
+    )
   }
 
   async #commit(group: Group, peers: readonly Peer[], removed: readonly string[]): Promise<Group> {

@@ -61,10 +61,12 @@ export class DeviceKeys {
   readonly #signing: KeyObject
   readonly #exchange: KeyObject
 
-  constructor(master: Uint8Array) {
-    this.seed = deriveKey(master, 'signing')
+  /** The nodes of a cluster share a master key, and each has its own slot. */
+  constructor(master: Uint8Array, slot: number) {
+    const secret = slot === 0 ? master : deriveKey(master, `slot ${slot}`)
+    this.seed = deriveKey(secret, 'signing')
     this.#signing = privateKey('Ed25519', this.seed)
-    this.#exchange = privateKey('X25519', deriveKey(master, 'exchange'))
+    this.#exchange = privateKey('X25519', deriveKey(secret, 'exchange'))
     this.id = publicHex(this.#signing)
     this.exchangeKey = publicHex(this.#exchange)
   }

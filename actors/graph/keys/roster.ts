@@ -1,12 +1,14 @@
 // The devices that share a graph, and their content keys.
 // Each device encrypts with a key of its own. When its set of members changes, it creates a new key and publishes
 // its roster to the members only. Rosters merge by union, so no agreement is needed.
+// A device applies another's removal only if the remover was paired before the removed device. A stolen device can
+// therefore not lock out the devices that were there before it.
 import { randomBytes } from 'node:crypto'
 import { EventEmitter } from 'node:events'
 import { pack, unpack } from 'msgpackr'
 import { Fault } from 'troupe'
 import { fold } from '../markup.ts'
-import { authorOf, graphFeed } from '../store/feed-log.ts'
+import { authorOf, baseOf, graphFeed } from '../store/feed-names.ts'
 import { decrypt, encrypt, randomId } from './crypto.ts'
 import type { Entry, FeedLog, StoredEntry } from '../store/feed-log.ts'
 
@@ -18,12 +20,28 @@ export interface Peer {
   readonly addresses: readonly string[]
 }
 
-interface RosterState {
+export interface RosterState {
   devices: Record<string, Peer>
   /** The last accepted entry of each removed device: the highest that any member had when it learned of the removal. */
   cutoffs: Record<string, number>
+  /** The same for the continuations of their graph feeds, by feed name. */
+  continuationCutoffs: Record<string, number>
   keys: Record<string, Uint8Array>
   currentKey: string
+  /** Devices in the order of their pairing, as this device learned it. Those that are absent come first. */
+  seniority: string[]
+  /** For each device, the junior device that has removed it. */
+  removalRequests: Record<string, string>
+  /** The other nodes that share this device's journal. */
+  siblings: string[]
+}
+
+/** The fields that rosters of the first format lack. */
+function optionalFields(): Pick<
+  RosterState,
+  'continuationCutoffs' | 'seniority' | 'removalRequests' | 'siblings'
+> {
+  return { continuationCutoffs: {}, seniority: [], removalRequests: {}, siblings: [] }
 }
 
 /** `changed` may be emitted inside a transaction, so listeners must defer their work. */
@@ -34,17 +52,24 @@ export class Roster extends EventEmitter<{ changed: [] }> {
     super()
     this.#log = log
     const { id, exchangeKey } = log.keys
-    if (log.read('roster') !== undefined) return
+    if (log.read('roster') !== undefined) {
+      // The first entry of a continuation asks the members for the keys that a backup may lack.
+      if (log.suffix !== '' && log.head(graphFeed(id) + log.suffix) === 0 && this.members.length > 0)
+        this.#rotate(this.state)
+      return
+    }
     this.#rotate({
       devices: { [id]: { id, name, exchangeKey, addresses: [] } },
       cutoffs: {},
       keys: {},
       currentKey: '',
+      ...optionalFields(),
+      seniority: [id],
     })
   }
 
   get state(): RosterState {
-    return this.#log.read('roster') as RosterState
+    return { ...optionalFields(), ...this.#log.read<RosterState>('roster') } as RosterState
   }
 
   get self(): Peer {
@@ -62,12 +87,24 @@ export class Roster extends EventEmitter<{ changed: [] }> {
     return [...this.members, ...this.#log.list<Peer>('contact').filter(({ id }) => !(id in devices))]
   }
 
+  /** The feeds of the graph's devices and of this device's mail, without those that it stores only as a relay. */
+  get feeds(): string[] {
+    const self = this.#log.keys.id
+    const mail = this.peers.flatMap(({ id }) => [`${self}/${id}`, `${id}/${self}`])
+    return [...Object.keys(this.state.devices).map(graphFeed), ...mail].flatMap((base) =>
+      this.#log.feedsOf(base),
+    )
+  }
+
   accepts(entry: Entry): boolean {
     return authorOf(entry.feed) in this.state.devices && !this.isPastCutoff(entry)
   }
 
   isPastCutoff({ feed, sequence }: Entry): boolean {
-    return sequence > (this.state.cutoffs[authorOf(feed)] ?? Infinity)
+    const { cutoffs, continuationCutoffs } = this.state
+    const cutoff = cutoffs[authorOf(feed)]
+    if (cutoff === undefined) return false
+    return sequence > (feed === baseOf(feed) ? cutoff : (continuationCutoffs[feed] ?? 0))
   }
 
   /** Finds a device or contact by its name or the start of its ID. */
@@ -85,8 +122,12 @@ export class Roster extends EventEmitter<{ changed: [] }> {
     )
   }
 
-  putDevice(device: Peer): void {
+  /** `seniors` are devices that come before this one, when it joins an existing graph. */
+  putDevice(device: Peer, seniors: readonly string[] = []): void {
     const { state } = this
+    const added = device.id in state.devices ? [] : [device.id]
+    const known = seniors.length > 0 ? [...seniors, ...Object.keys(state.devices)] : state.seniority
+    state.seniority = [...new Set([...known, ...added])]
     state.devices[device.id] = device
     this.#rotate(state)
   }
@@ -101,11 +142,23 @@ export class Roster extends EventEmitter<{ changed: [] }> {
   /** Removes a device or a contact. */
   remove(id: string): void {
     const { state } = this
+    if (state.siblings.includes(id)) {
+      throw new Fault('graph-peer-invalid', `Cannot remove ${id.slice(0, 8)}: it is a node of this cluster`, {
+        hint: 'A node has the graph as long as it can read the journal. Remove it from the cluster instead.',
+      })
+    }
     this.#log.remove(`contact/${id}`)
     this.emit('changed')
     if (!(id in state.devices)) return
-    state.cutoffs[id] ??= this.#log.head(graphFeed(id))
+    this.#cutOff(state, id)
     this.#rotate(state)
+  }
+
+  /** The remaining devices that will not apply this device's removal of `id` until their user confirms it. */
+  mustConfirmRemoval(id: string): Peer[] {
+    const { seniority, siblings, devices } = this.state
+    if (!(id in devices) || seniority.indexOf(this.#log.keys.id) <= seniority.indexOf(id)) return []
+    return this.members.filter((member) => member.id !== id && !siblings.includes(member.id))
   }
 
   /** Merges the rosters that members have addressed to this device. A merge can make further authors known. */
@@ -122,20 +175,74 @@ export class Roster extends EventEmitter<{ changed: [] }> {
     }
   }
 
-  #merge({ feed, body }: Entry): void {
+  /** Merges a roster from the journal. Its author has the master key, so all of it is trusted. */
+  mergeSibling(author: string, roster: RosterState): void {
+    const { state } = this
+    const other = { ...optionalFields(), ...roster }
+    if (author !== this.#log.keys.id && !state.siblings.includes(author)) state.siblings.push(author)
+    if (Object.keys(state.devices).length === 1)
+      state.seniority = [...new Set([...other.seniority, ...state.seniority])]
+    this.#unite(state, author, other, { mayRemove: () => true, mustPublish: false })
+  }
+
+  #merge({ feed, sequence, body }: Entry): void {
     const { state } = this
     const author = state.devices[authorOf(feed)]
     const box = (unpack(body) as Record<string, Uint8Array>)[this.#log.keys.id]
     if (author === undefined || box === undefined || author.id in state.cutoffs) return
     const other = unpack(decrypt(this.#log.keys.sharedKey(author.exchangeKey), box)) as RosterState
+    const known = new Set(Object.keys(state.devices))
+    const rank = (id: string): number => state.seniority.indexOf(id)
+    this.#unite(
+      state,
+      author.id,
+      { ...optionalFields(), ...other },
+      {
+        mayRemove: (id) =>
+          !known.has(id) || rank(author.id) <= rank(id) || state.siblings.includes(author.id),
+        mustPublish: sequence === 1 && feed !== baseOf(feed),
+      },
+    )
+  }
+
+  #unite(
+    state: RosterState,
+    author: string,
+    other: RosterState,
+    { mayRemove, mustPublish }: { mayRemove: (id: string) => boolean; mustPublish: boolean },
+  ): void {
+    const self = this.#log.keys.id
     const size = (): number => Object.keys(state.devices).length + Object.keys(state.cutoffs).length
     const sizeBefore = size()
-    state.devices = { ...other.devices, ...state.devices, [author.id]: other.devices[author.id] ?? author }
-    state.keys = { ...other.keys, ...state.keys }
-    for (const [id, cutoff] of Object.entries(other.cutoffs))
-      state.cutoffs[id] = Math.max(cutoff, state.cutoffs[id] ?? this.#log.head(graphFeed(id)))
-    if (size() > sizeBefore) this.#rotate(state)
+    // Only a device itself changes its name and addresses.
+    for (const id of new Set([...other.seniority, ...Object.keys(other.devices)])) {
+      const device = other.devices[id]
+      const isNew = !(id in state.devices)
+      if (device === undefined || id === self || !(isNew || id === author)) continue
+      if (isNew && !state.seniority.includes(id)) state.seniority.push(id)
+      state.devices[id] = device
+    }
+    for (const [keyId, key] of Object.entries(other.keys)) state.keys[keyId] ??= key
+    for (const id of Object.keys(other.cutoffs)) {
+      if (id === self || state.siblings.includes(id)) continue
+      if (id in state.cutoffs || mayRemove(id)) this.#cutOff(state, id, other)
+      else state.removalRequests[id] ??= author
+    }
+    if (mustPublish || size() > sizeBefore) this.#rotate(state)
     else this.#save(state)
+  }
+
+  /** Accepts the entries of a removed device that this device or `other` had at the time of the removal. */
+  #cutOff(state: RosterState, id: string, other?: RosterState): void {
+    const [base = '', ...continuations] = this.#log.feedsOf(graphFeed(id))
+    if (!(id in state.cutoffs))
+      for (const feed of continuations) state.continuationCutoffs[feed] = this.#log.head(feed)
+    state.cutoffs[id] = Math.max(state.cutoffs[id] ?? this.#log.head(base), other?.cutoffs[id] ?? 0)
+    for (const [feed, cutoff] of Object.entries(other?.continuationCutoffs ?? {})) {
+      if (authorOf(feed) === id)
+        state.continuationCutoffs[feed] = Math.max(cutoff, state.continuationCutoffs[feed] ?? 0)
+    }
+    delete state.removalRequests[id]
   }
 
   #membersOf({ devices, cutoffs }: RosterState): Peer[] {
@@ -156,7 +263,8 @@ export class Roster extends EventEmitter<{ changed: [] }> {
   }
 
   #save(state: RosterState): void {
+    const { lastChange } = this.#log
     this.#log.write('roster', state)
-    this.emit('changed')
+    if (this.#log.lastChange > lastChange) this.emit('changed')
   }
 }

@@ -5,24 +5,42 @@ import type { SQLInputValue, StatementSync } from 'node:sqlite'
 
 const cachedStatements = 256
 
+/** Locks the file until it is closed. `image` is the initial content of an in-memory database. */
+export function connect(path: string, image?: Uint8Array): DatabaseSync {
+  const connection = new DatabaseSync(path, { allowExtension: true })
+  try {
+    if (image !== undefined) connection.deserialize(image)
+    connection.exec('PRAGMA locking_mode = EXCLUSIVE')
+    return connection
+  } catch (error) {
+    connection.close()
+    throw error
+  }
+}
+
 export class Database {
   readonly connection: DatabaseSync
   readonly #statements = new Map<string, StatementSync>()
 
-  /** Locks the file until `close`. `image` is the initial content of an in-memory database. */
-  constructor(path: string, schema: string, image?: Uint8Array) {
-    this.connection = new DatabaseSync(path, { allowExtension: true })
+  /** Takes over the connection. `migrations[n]` changes the format from n to n + 1. */
+  constructor(connection: DatabaseSync, migrations: readonly string[]) {
+    this.connection = connection
     try {
-      if (image !== undefined) this.connection.deserialize(image)
-      this.connection.exec('PRAGMA locking_mode = EXCLUSIVE; PRAGMA temp_store = MEMORY')
+      this.connection.exec('PRAGMA temp_store = MEMORY')
       const format = this.value<number>('PRAGMA user_version') ?? 0
-      if (format > 1) {
-        throw new Fault('graph-format-unsupported', `Cannot open ${path}: it has format ${format}`, {
-          hint: 'Upgrade Troupe.',
-        })
+      if (format > migrations.length) {
+        throw new Fault(
+          'graph-format-unsupported',
+          `Cannot open the graph: a database has format ${format}`,
+          {
+            hint: 'Upgrade Troupe.',
+          },
+        )
       }
-      if (path !== ':memory:') this.connection.exec('PRAGMA journal_mode = WAL')
-      if (format === 0) this.connection.exec(`BEGIN; ${schema}; PRAGMA user_version = 1; COMMIT`)
+      this.connection.exec('PRAGMA journal_mode = WAL')
+      const pending = migrations.slice(format).join(';')
+      if (pending !== '')
+        this.connection.exec(`BEGIN; ${pending}; PRAGMA user_version = ${migrations.length}; COMMIT`)
     } catch (error) {
       this.connection.close()
       throw error
@@ -85,5 +103,5 @@ export class Database {
 
 /** A storage failure must be retried, unlike input that can never be applied. */
 export function isStorageError(error: unknown): boolean {
-  return (error as { code?: string } | undefined)?.code === 'ERR_SQLITE_ERROR'
+  return /^(ERR_)?SQLITE_/.test((error as { code?: string } | undefined)?.code ?? '')
 }

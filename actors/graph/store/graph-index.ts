@@ -81,9 +81,10 @@ export class GraphIndex {
     const filters = Object.entries({ 'a.id': from, 'b.id': to, 'e.type': type }).filter(
       ([, value]) => value !== undefined,
     )
+    const [join, metered] = (from ?? to) === undefined ? ['CROSS JOIN', 'step(source) AND'] : ['JOIN', '']
     const rows = this.database.all<WithJson<Edge, 'properties'>>(
-      `SELECT a.id AS "from", e.type, b.id AS "to", e.properties FROM edges e JOIN nodes a ON a.key = source
-       JOIN nodes b ON b.key = target WHERE +b.type IS NOT NULL ${filters.map(([column]) => `AND ${column} = ?`).join(' ')}
+      `SELECT a.id AS "from", e.type, b.id AS "to", e.properties FROM edges e ${join} nodes a ON a.key = source
+       ${join} nodes b ON b.key = target WHERE ${metered} +b.type IS NOT NULL ${filters.map(([column]) => `AND ${column} = ?`).join(' ')}
        LIMIT ? OFFSET ?`,
       ...filters.map(([, value]) => value ?? ''),
       limit,

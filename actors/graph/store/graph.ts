@@ -7,7 +7,7 @@ import { Fault } from 'troupe'
 import { decrypt, encrypt } from '../keys/crypto.ts'
 import { messageOf, nodeUnknown } from '../validation.ts'
 import { isStorageError } from './database.ts'
-import { authorOf } from './feed-log.ts'
+import { authorOf } from './feed-names.ts'
 import { randomWriter } from './node-document.ts'
 import { contentOf, differences } from './node-state.ts'
 import { parseOperations } from './operations.ts'
@@ -87,8 +87,9 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     })
   }
 
+  /** Without `from` or `to`, it scans the edges and may throw `query-too-expensive`. */
   edges(filter: EdgeFilter = {}): Edge[] {
-    return this.index.edges(filter)
+    return this.#queries.withinBudget(() => this.index.edges(filter))
   }
 
   /** `types` hides all other nodes. Throws `query-invalid` or `query-too-expensive`. */

@@ -1,11 +1,13 @@
-// Opens the rebuildable index: a SQLite file or, with a passphrase, a database in memory with an encrypted image.
+// Opens the rebuildable index: a SQLite file, which is encrypted if there is a passphrase.
+// Without the optional package for that, the index is held in memory and saved as an encrypted image.
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { encrypt, tryDecrypt } from '../keys/crypto.ts'
 import { replaceFile } from '../keys/replace-file.ts'
 import { messageOf } from '../validation.ts'
-import { Database } from './database.ts'
+import { Database, connect } from './database.ts'
+import { encryptionPackage, loadEncryption } from './encrypted-connection.ts'
 
 // A node that is deleted, or only known as the target of an edge, has no type.
 const schema = `
@@ -28,13 +30,30 @@ const schema = `
   CREATE TABLE snapshots (node INTEGER PRIMARY KEY, version INTEGER, bytes BLOB);
   CREATE TABLE chunks (hash TEXT, part INTEGER, version INTEGER, PRIMARY KEY (hash, part))`
 
+const migrations = [schema, 'DROP INDEX nodes_by_type; CREATE INDEX nodes_by_type ON nodes (type, version)']
+
+/** A graph with more versions gets a warning if its index is in memory. */
+const largeLogVersions = 100
+
 /** Without it, as in early releases of Node.js 24, an encrypted index is rebuilt at each start. */
 const canSerialize = 'serialize' in DatabaseSync.prototype
+
+const plainFiles = ['sqlite', 'sqlite-wal']
+const encryptedFiles = ['encrypted.sqlite', 'encrypted.sqlite-wal', 'encrypted.sqlite-shm']
+const imageFile = 'encrypted'
+
+export function removeIndex(
+  folder: string,
+  files: readonly string[] = [...plainFiles, ...encryptedFiles, imageFile],
+): void {
+  for (const extension of files) rmSync(join(folder, `index.${extension}`), { force: true })
+}
 
 export class IndexFile {
   readonly database: Database
   readonly #path: string
   readonly #key: Uint8Array | undefined
+  readonly #connectEncrypted: ReturnType<typeof loadEncryption>
 
   constructor(
     folder: string,
@@ -44,38 +63,48 @@ export class IndexFile {
   ) {
     this.#path = join(folder, 'index')
     this.#key = key
-    if (key !== undefined) this.#remove('sqlite', 'sqlite-wal')
+    this.#connectEncrypted = key && loadEncryption()
+    if (key !== undefined)
+      removeIndex(folder, [...plainFiles, ...(this.#isInMemory ? encryptedFiles : [imageFile])])
     try {
       this.database = this.#open(logVersion)
     } catch (error) {
       warn(`Rebuilding the graph index: ${messageOf(error)}`)
-      this.#remove('sqlite', 'sqlite-wal', 'encrypted')
+      removeIndex(folder)
       this.database = this.#open(logVersion)
     }
     this.database.connection.exec('PRAGMA synchronous = NORMAL; PRAGMA cache_size = -65536')
+    if (this.#isInMemory && logVersion > largeLogVersions)
+      warn(`The graph index is held in memory. To keep it on disk, run "npm install ${encryptionPackage}".`)
   }
 
   close(): void {
     try {
-      if (this.#key !== undefined && canSerialize)
-        replaceFile(`${this.#path}.encrypted`, encrypt(this.#key, this.database.connection.serialize()))
+      if (this.#key !== undefined && this.#isInMemory && canSerialize)
+        replaceFile(`${this.#path}.${imageFile}`, encrypt(this.#key, this.database.connection.serialize()))
     } finally {
       this.database.close()
     }
   }
 
+  get #isInMemory(): boolean {
+    return this.#key !== undefined && this.#connectEncrypted === undefined
+  }
+
   #open(logVersion: number): Database {
-    const key = this.#key
-    const imagePath = `${this.#path}.encrypted`
-    const image =
-      key && canSerialize && existsSync(imagePath) ? tryDecrypt(key, readFileSync(imagePath)) : undefined
-    const database = new Database(key ? ':memory:' : `${this.#path}.sqlite`, schema, image)
+    const database = new Database(this.#connect(), migrations)
     if ((database.value<number>('SELECT max(version) FROM changes') ?? 0) <= logVersion) return database
     database.close()
     throw new Error('it is newer than the log')
   }
 
-  #remove(...extensions: string[]): void {
-    for (const extension of extensions) rmSync(`${this.#path}.${extension}`, { force: true })
+  #connect(): DatabaseSync {
+    const key = this.#key
+    if (key === undefined) return connect(`${this.#path}.sqlite`)
+    if (this.#connectEncrypted !== undefined)
+      return this.#connectEncrypted(`${this.#path}.encrypted.sqlite`, key)
+    const imagePath = `${this.#path}.${imageFile}`
+    const hasImage = canSerialize && existsSync(imagePath)
+    return connect(':memory:', hasImage ? tryDecrypt(key, readFileSync(imagePath)) : undefined)
   }
 }

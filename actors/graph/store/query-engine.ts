@@ -45,10 +45,7 @@ export class QueryEngine {
 
   run(query: unknown, types?: readonly string[]): QueryResult {
     const { sql, values, columns, limit, offset } = new QueryCompiler(types).compile(query)
-    this.#steps = 0
-    this.#length = 0
-    this.#deadlineMs = performance.now() + graphQueryMsMax
-    const found = this.#database.all<Record<string, unknown>>(sql, ...values)
+    const found = this.withinBudget(() => this.#database.all<Record<string, unknown>>(sql, ...values))
     const rows = found.slice(0, limit).map((raw) => {
       const row: Record<string, unknown> = {}
       for (const { name, alias, isJson } of columns)
@@ -56,6 +53,14 @@ export class QueryEngine {
       return row
     })
     return { rows, next: found.length > limit ? offset + limit : null }
+  }
+
+  /** Gives a new budget to the SQL in `read`, which must call `step` for each row that it visits. */
+  withinBudget<T>(read: () => T): T {
+    this.#steps = 0
+    this.#length = 0
+    this.#deadlineMs = performance.now() + graphQueryMsMax
+    return read()
   }
 
   #step(): number {

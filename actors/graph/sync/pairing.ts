@@ -1,13 +1,14 @@
 // Exchanges public identities under the one-time secret of an invitation, directly or through a relay.
+// Each side signs its introduction, so knowing a code is not enough to speak for another device's ID.
 import { randomBytes } from 'node:crypto'
 import { pack, unpack } from 'msgpackr'
 import { Fault } from 'troupe'
-import { deriveKey, encrypt, toBytes, toText, tryDecrypt } from '../keys/crypto.ts'
-import { parsePeer } from './protocol.ts'
+import { deriveKey, encrypt, isSignedBy, toBytes, toText, tryDecrypt } from '../keys/crypto.ts'
+import { parseIntroduction, parseSigned } from './protocol.ts'
 import type { Peer, Roster } from '../keys/roster.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Code } from './codes.ts'
-import type { PairFrame } from './protocol.ts'
+import type { Introduction, PairFrame } from './protocol.ts'
 
 /** How long a pairing code of a graph is valid. */
 const graphInvitationMsMax = 600_000
@@ -72,8 +73,12 @@ export class Pairing {
     return attempt.promise.finally(() => this.#attempts.delete(attempt))
   }
 
-  request({ id, secret }: Code): PairFrame {
-    return { kind: 'pair', to: id, box: encrypt(keyOf(secret, 'request'), pack(this.#roster.self)) }
+  request({ id, secret, kind }: Code): PairFrame {
+    return {
+      kind: 'pair',
+      to: id,
+      box: encrypt(keyOf(secret, 'request'), pack(this.#introduce(kind, secret))),
+    }
   }
 
   /** Handles a response, or returns the response to a request. */
@@ -86,19 +91,22 @@ export class Pairing {
     for (const invitation of invitations) {
       const request = tryDecrypt(keyOf(invitation.secret, 'request'), box)
       if (request === undefined) continue
-      const peer = parsePeer(unpack(request))
+      const introduction = verify(unpack(request), invitation.secret)
+      const { peer } = introduction
+      const own = this.#introduce(invitation.kind, invitation.secret)
       const problem = this.#problemWith(peer.id, invitation)
       if (problem === undefined && invitation.usedBy === undefined) {
         invitation.usedBy = peer.id
         this.#log.atomically(() => {
           this.#log.write('invitations', invitations)
-          this.#add(invitation.kind, peer)
+          // A new device that invites an existing graph joins that graph.
+          this.#add(invitation.kind, introduction, introduction.hasMembers)
         })
       }
       return {
         kind: 'pair',
         to: peer.id,
-        box: encrypt(keyOf(invitation.secret, 'response'), pack(problem ?? this.#roster.self)),
+        box: encrypt(keyOf(invitation.secret, 'response'), pack(problem ?? own)),
       }
     }
     return undefined
@@ -112,9 +120,10 @@ export class Pairing {
     this.#attempts.delete(attempt)
     if (typeof response === 'string') return attempt.reject(denied(response))
     try {
-      const peer = parsePeer(response)
+      const introduction = verify(response, attempt.code.secret)
+      const { peer } = introduction
       if (peer.id !== attempt.code.id) throw denied('another device responded')
-      this.#add(attempt.code.kind, peer)
+      this.#add(attempt.code.kind, introduction, true)
       attempt.resolve(peer)
     } catch (error) {
       attempt.reject(error)
@@ -128,10 +137,42 @@ export class Pairing {
     return (invitation?.expiresAtMs ?? Infinity) < Date.now() ? 'the code has expired' : undefined
   }
 
-  #add(kind: Code['kind'], peer: Peer): void {
-    if (kind === 'device') this.#roster.putDevice(peer)
+  #introduce(kind: Code['kind'], secret: string): { body: Uint8Array; signature: Uint8Array } {
+    const { self, state } = this.#roster
+    const seniority =
+      kind === 'device'
+        ? [...Object.keys(state.devices).filter((id) => !state.seniority.includes(id)), ...state.seniority]
+        : []
+    const introduction: Introduction = {
+      peer: self,
+      seniority,
+      hasMembers: kind === 'device' && this.#hasMembers,
+    }
+    const body = Buffer.from(pack(introduction))
+    return { body, signature: this.#log.keys.sign(signedBytes(secret, body)) }
+  }
+
+  get #hasMembers(): boolean {
+    const { members, state } = this.#roster
+    return members.some(({ id }) => !state.siblings.includes(id))
+  }
+
+  /** A device that has members keeps its seniority, whatever the other side claims. */
+  #add(kind: Code['kind'], { peer, seniority }: Introduction, isSenior: boolean): void {
+    if (kind === 'device') this.#roster.putDevice(peer, isSenior && !this.#hasMembers ? seniority : [])
     else this.#roster.putContact(peer)
   }
+}
+
+function signedBytes(secret: string, body: Uint8Array): Buffer {
+  return Buffer.concat([Buffer.from(JSON.stringify(['troupe-graph-pairing-1', secret])), body])
+}
+
+function verify(message: unknown, secret: string): Introduction {
+  const { body, signature } = parseSigned(message)
+  const introduction = parseIntroduction(unpack(body))
+  if (isSignedBy(introduction.peer.id, signedBytes(secret, body), signature)) return introduction
+  throw denied('the other side does not have the key of the device that it names')
 }
 
 function denied(problem: string): Fault {

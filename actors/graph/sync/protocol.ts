@@ -1,13 +1,15 @@
 // The frames of the sync protocol, and their validation.
 import { unpack } from 'msgpackr'
 import { Fault } from 'troupe'
-import { isFeedName } from '../store/feed-log.ts'
+import { isFeedName } from '../store/feed-names.ts'
 import { Validator } from '../validation.ts'
 import type { Peer } from '../keys/roster.ts'
 import type { Entry } from '../store/feed-log.ts'
 
-/** The most feeds that a graph device requests: one per device, and two per device or contact. */
-const graphFeedsMax = 4_096
+/** The most feeds that a graph device requests: one per device, two per device or contact, and their continuations. */
+const graphFeedsMax = 65_536
+/** The largest encrypted entry that a graph device accepts, which must fit in a journal record. */
+const graphEntryBytesMax = 15_728_640
 /** The most entries in one frame of graph sync. */
 export const graphFrameEntriesMax = 256
 
@@ -24,6 +26,14 @@ export interface PairFrame {
   readonly kind: 'pair'
   readonly to: string
   readonly box: Uint8Array
+}
+
+/** What each side of a pairing signs. */
+export interface Introduction {
+  readonly peer: Peer
+  /** The devices of its graph, in the order of their pairing. */
+  readonly seniority: readonly string[]
+  readonly hasMembers: boolean
 }
 
 export type Frame =
@@ -84,6 +94,20 @@ export function parsePeer(value: unknown): Peer {
   }
 }
 
+export function parseSigned(value: unknown): { body: Uint8Array; signature: Uint8Array } {
+  const { body, signature } = check.object(value, 'a pairing message')
+  return { body: parseBytes(body), signature: parseBytes(signature) }
+}
+
+export function parseIntroduction(value: unknown): Introduction {
+  const { peer, seniority, hasMembers } = check.object(value, 'an introduction')
+  return {
+    peer: parsePeer(peer),
+    seniority: check.list(seniority, 'seniority', graphFeedsMax).map(parseKey),
+    hasMembers: hasMembers === true,
+  }
+}
+
 function parseHead(head: unknown): [string, number] {
   const [feed, sequence] = check.list(head, 'a head', 2)
   if (typeof feed !== 'string' || !isFeedName(feed)) throw check.fault('a feed name is malformed')
@@ -93,11 +117,14 @@ function parseHead(head: unknown): [string, number] {
 function parseEntry(value: unknown): Entry {
   const entry = check.object(value, 'an entry')
   const [feed, sequence] = parseHead([entry['feed'], entry['sequence']])
+  const body = parseBytes(entry['body'])
+  if (body.length > graphEntryBytesMax)
+    throw check.fault(`an entry has more than ${graphEntryBytesMax} bytes`)
   return {
     feed,
     sequence,
     keyId: check.name(entry['keyId'], 'keyId'),
-    body: parseBytes(entry['body']),
+    body,
     signature: parseBytes(entry['signature']),
   }
 }

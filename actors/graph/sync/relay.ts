@@ -1,7 +1,7 @@
 // Stores and forwards the feeds of devices that present this relay's token. It has none of their keys.
 import { hash, randomBytes } from 'node:crypto'
 import { toText } from '../keys/crypto.ts'
-import { authorOf } from '../store/feed-log.ts'
+import { authorOf, baseOf } from '../store/feed-names.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { PairFrame } from './protocol.ts'
 import type { Session } from './session.ts'
@@ -45,7 +45,7 @@ export class Relay {
     if (token === undefined || hash('sha256', token) !== hash('sha256', given))
       return session.send({ kind: 'problem', message: 'The relay code is no longer valid' })
     this.#clients.add(session)
-    session.want(session.heads.keys())
+    session.want(new Set(session.heads.keys().map(baseOf)))
     this.#announce()
   }
 

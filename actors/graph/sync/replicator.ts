@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events'
 import { BackgroundTask } from '../background-task.ts'
 import { isStorageError } from '../store/database.ts'
-import { graphFeed } from '../store/feed-log.ts'
+import { baseOf, graphFeed, isGraphFeed } from '../store/feed-names.ts'
 import { messageOf } from '../validation.ts'
 import { Connections } from './connections.ts'
 import { Pairing } from './pairing.ts'
@@ -125,7 +125,7 @@ export class Replicator extends EventEmitter<{ received: [] }> implements Connec
   }
 
   #sharedFeeds(session: Session): Set<string> {
-    if (this.relay.has(session)) return new Set(session.heads.keys())
+    if (this.relay.has(session)) return new Set(session.heads.keys().map(baseOf))
     const self = this.#log.keys.id
     const { devices, cutoffs } = this.#roster.state
     const isRelay = this.#relayOf(session) !== undefined
@@ -143,9 +143,9 @@ export class Replicator extends EventEmitter<{ received: [] }> implements Connec
       return session.send({ kind: 'problem', message: 'The relay is full; raise its graph.relayBytes' })
     const feeds = this.#sharedFeeds(session)
     this.#log.atomically(() => {
-      for (const entry of entries.filter(({ feed }) => feeds.has(feed))) {
+      for (const entry of entries.filter(({ feed }) => feeds.has(baseOf(feed)))) {
         const isRefused =
-          entry.feed.endsWith('/graph') &&
+          isGraphFeed(entry.feed) &&
           (isClient ? this.#roster.isPastCutoff(entry) : !this.#roster.accepts(entry))
         try {
           if (!isRefused) this.#log.receive(entry)

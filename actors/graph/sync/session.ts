@@ -1,10 +1,11 @@
 // One connection: sends a peer the entries that it lacks, in log order, with one batch in flight.
 import { pack } from 'msgpackr'
+import { baseOf } from '../store/feed-names.ts'
 import { graphFrameEntriesMax, parseFrame } from './protocol.ts'
-import type { Entry, FeedLog } from '../store/feed-log.ts'
+import type { FeedLog } from '../store/feed-log.ts'
 import type { Channel, Frame } from './protocol.ts'
 
-const batchBytes = 262_144
+const batchLimits = { bytes: 262_144, count: graphFrameEntriesMax }
 
 export class Session {
   readonly peer: string
@@ -36,7 +37,7 @@ export class Session {
       handle(frame)
       if (frame.kind !== 'entries') continue
       for (const { feed, sequence } of frame.entries)
-        if (sequence > (this.heads.get(feed) ?? Infinity)) this.heads.set(feed, sequence)
+        if (sequence > (this.#headOf(feed) ?? Infinity)) this.heads.set(feed, sequence)
       this.send({ kind: 'ack' })
     }
   }
@@ -46,28 +47,24 @@ export class Session {
     this.#writing = this.#writing.then(() => this.#channel.write(bytes)).catch(() => this.close())
   }
 
-  want(feeds: Iterable<string>, token: string = ''): void {
-    this.send({ kind: 'want', heads: Array.from(feeds, (feed) => [feed, this.#log.head(feed)]), token })
+  /** Requests feeds with all of their continuations. */
+  want(bases: Iterable<string>, token: string = ''): void {
+    const feeds = [...bases].flatMap((base) => this.#log.feedsOf(base))
+    this.send({ kind: 'want', heads: feeds.map((feed) => [feed, this.#log.head(feed)]), token })
   }
 
   /** Sends the next batch from the feeds that the peer may read. Returns its size in bytes. */
   push(readable: Iterable<string>): number {
     if (this.#isAwaitingAck) return 0
-    const positions = new Set([...readable].flatMap((feed) => this.#nextPosition(feed) ?? []))
-    const entries: Entry[] = []
-    let bytes = 0
-    while (positions.size > 0 && bytes < batchBytes && entries.length < graphFrameEntriesMax) {
-      const { position, ...entry } = this.#log.at(Math.min(...positions))
-      positions.delete(position)
-      entries.push(entry)
-      bytes += entry.body.length + entry.signature.length
-      this.heads.set(entry.feed, entry.sequence)
-      const next = this.#nextPosition(entry.feed)
-      if (next !== undefined) positions.add(next)
-    }
+    const feeds = [...readable]
+      .filter((base) => this.heads.has(base))
+      .flatMap((base) => this.#log.feedsOf(base))
+    const heads = new Map(feeds.map((feed) => [feed, this.heads.get(feed) ?? 0]))
+    const entries = this.#log.entriesAfter(heads, batchLimits)
+    for (const { feed, sequence } of entries) this.heads.set(feed, sequence)
     this.#isAwaitingAck = entries.length > 0
     if (this.#isAwaitingAck) this.send({ kind: 'entries', entries })
-    return bytes
+    return entries.reduce((sum, { body, signature }) => sum + body.length + signature.length, 0)
   }
 
   close(): void {
@@ -75,8 +72,8 @@ export class Session {
     this.#channel.close()
   }
 
-  #nextPosition(feed: string): number | undefined {
-    const head = this.heads.get(feed)
-    return head === undefined ? undefined : this.#log.positionOf(feed, head + 1)
+  /** Undefined if the peer does not want the feed. */
+  #headOf(feed: string): number | undefined {
+    return this.heads.get(feed) ?? (this.heads.has(baseOf(feed)) ? 0 : undefined)
   }
 }

@@ -15,6 +15,8 @@ export interface PeerStatus {
   readonly kind: 'device' | 'contact' | 'relay'
   readonly status: 'this device' | 'online' | 'offline' | 'removed'
   readonly problem: string | undefined
+  /** The devices on which its removal would have to be repeated, because it was paired before this one. */
+  readonly repeatRemovalOn: readonly string[]
 }
 
 export interface PairOptions {
@@ -44,7 +46,7 @@ export class Sync {
 
   peers(): PeerStatus[] {
     const { connections, problems, relays } = this.#replicator
-    const { devices, cutoffs } = this.#roster.state
+    const { devices, cutoffs, removalRequests } = this.#roster.state
     const online = new Set(
       [...connections.sessions]
         .filter(({ heads }) => heads.size > 0)
@@ -53,12 +55,19 @@ export class Sync {
     const describe = (kind: PeerStatus['kind'], { id, name }: Pick<Peer, 'id' | 'name'>): PeerStatus => {
       const presence = online.has(id) ? 'online' : 'offline'
       const status = id === this.#log.keys.id ? 'this device' : id in cutoffs ? 'removed' : presence
+      const remover = devices[removalRequests[id] ?? '']
+      const request =
+        remover !== undefined && !(remover.id in cutoffs)
+          ? `${remover.name} has removed this device. Remove one of the two here.`
+          : undefined
       return {
         id,
         name,
         kind,
         status,
-        problem: problems.get(id) ?? (status === 'offline' ? connections.dialErrors.get(id) : undefined),
+        repeatRemovalOn: this.#roster.mustConfirmRemoval(id).map((member) => member.name),
+        problem:
+          request ?? problems.get(id) ?? (status === 'offline' ? connections.dialErrors.get(id) : undefined),
       }
     }
     return [
@@ -118,15 +127,20 @@ export class Sync {
     }
   }
 
-  /** Removes a relay, a contact or a device. Removing a device rotates the keys. */
-  remove(name: string): void {
+  /**
+   * Removes a relay, a contact or a device. Removing a device rotates the keys.
+   * Returns the names of the devices on which the removal must be repeated, because the removed device is senior.
+   */
+  remove(name: string): string[] {
     const relay = this.#replicator.relays.find(
       ({ id, addresses }) => addresses.includes(name) || (name.length >= 6 && id.startsWith(name)),
     )
     const { id } = relay ?? this.#roster.find(name)
-    this.#log.remove(`relay/${id}`)
+    const unconfirmed = this.#roster.mustConfirmRemoval(id)
     this.#roster.remove(id)
+    this.#log.remove(`relay/${id}`)
     for (const session of this.#replicator.connections.sessions) if (session.peer === id) session.close()
+    return unconfirmed.map((member) => member.name)
   }
 
   /** Makes this device a relay. `renew` invalidates the previous code. */

@@ -33,14 +33,18 @@ function enterCode({ kind, code }: Record<string, string>): Promise<unknown> {
     : call('graph pair', { code, contact: kind === 'contact' })
 }
 
-function removeButton({ id, name, kind, status }: PeerStatus): ReactNode {
+function removeButton({ id, name, kind, status, repeatRemovalOn }: PeerStatus): ReactNode {
   if (status === 'this device' || status === 'removed') return null
   const consequence =
     kind === 'device' ? ' It keeps the notes that it has, and cannot read later changes.' : ''
+  const condition =
+    repeatRemovalOn.length === 0
+      ? ''
+      : ` It was paired before this device, so also remove it on: ${repeatRemovalOn.join(', ')}.`
   return (
     <Button
       danger
-      confirm={`Remove ${name}?${consequence}`}
+      confirm={`Remove ${name}?${consequence}${condition}`}
       onClick={() => call('graph unpair', { name: id })}
     >
       Remove

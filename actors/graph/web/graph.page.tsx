@@ -26,7 +26,7 @@ import type { Change } from '../model.ts'
 export default function GraphPage(): ReactNode {
   const query = useCommand<GraphStatus>('graph status', {}, { refreshMs: 3_000 })
   const [recoveryCode, setRecoveryCode] = useState<string>()
-  const { nodes, name } = query.data ?? {}
+  const { nodes, name, journalProblem } = query.data ?? {}
   return (
     <Page
       title="Knowledge graph"
@@ -34,6 +34,9 @@ export default function GraphPage(): ReactNode {
         nodes === undefined ? '' : `${formatNumber(nodes)} ${nodes === 1 ? 'node' : 'nodes'} on ${name}`
       }
     >
+      {journalProblem !== undefined && (
+        <p role="status">Changes stay on this node until the journal is available: {journalProblem}</p>
+      )}
       <Loaded query={query}>
         {(status) =>
           status.isLocked ? (

@@ -1,7 +1,8 @@
-import { writeFileSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { contents, fault, open } from './support.ts'
+import { loadEncryption } from '../../../actors/graph/store/encrypted-connection.ts'
+import { contents, fault, filesContaining, open } from './support.ts'
 
 test('applies an update completely or not at all', async () => {
   const { graph, put } = await open()
@@ -154,3 +155,26 @@ test('searches by meaning with an embedder', async () => {
     expect(await graph.index.search.embedPending()).toBe(2)
   }
 })
+
+test.skipIf(loadEncryption() === undefined)(
+  'keeps the index of a protected graph encrypted on disk',
+  async () => {
+    const options = { passphrase: 'a long passphrase' }
+    const first = await open('laptop', options)
+    for (const id of ['c', 'b', 'a'])
+      first.put(id, `zucchini [[${{ a: 'b', b: 'c', c: 'a' }[id]}]]`, { tags: [id] })
+    expect(filesContaining(first.folder, 'zucchini')).toEqual([])
+    expect(readdirSync(first.folder)).toContain('index.encrypted.sqlite')
+    await first.close()
+
+    const { graph, warnings } = await open('laptop', { ...options, folder: first.folder })
+    const { rows } = graph.query({
+      match: [
+        { node: 'from', tag: 'a' },
+        { from: 'from', to: 'to', hops: [2, 2] },
+      ],
+      select: ['to'],
+    })
+    expect([rows, (await graph.search('zucchini')).length, warnings]).toEqual([[{ to: 'c' }], 3, []])
+  },
+)

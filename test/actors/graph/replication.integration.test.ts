@@ -16,8 +16,9 @@ function deliver(from: Device, to: Device) {
 
 async function trio() {
   const devices = [await open('a'), await open('b'), await open('c')] as const
+  const seniority = devices.map(({ roster }) => roster.self.id)
   for (const one of devices)
-    for (const other of devices) if (one !== other) one.roster.putDevice(other.roster.self)
+    for (const other of devices) if (one !== other) one.roster.putDevice(other.roster.self, seniority)
   const settle = () => devices.forEach((from) => devices.forEach((to) => deliver(from, to)))
   settle()
   return { devices, settle }

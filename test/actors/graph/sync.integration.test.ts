@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { expect, test } from 'vitest'
+import { Pairing } from '../../../actors/graph/sync/pairing.ts'
 import { contents, eventually, fault, filesContaining, open } from './support.ts'
 import type { Device } from 'troupe/graph'
 
@@ -32,6 +33,36 @@ test('pairs once per code, merges both graphs with attachments, and stops at a r
   expect(a.log.atVersion(a.put('one', `${text}!`)).body.length).toBeLessThan(400)
   await eventually(() => contents(b)).toEqual(contents(a))
   expect([c.graph.get('one').text, a.graph.index.size, a.warnings, b.warnings]).toEqual([text, 2, [], []])
+})
+
+test('a device that was paired later cannot remove an earlier one from the others', async () => {
+  const [a, b, c] = [await open('a'), await open('b'), await open('c')]
+  await pair(a, b)
+  // The order of pairing counts, not who shows the code.
+  await pair(c, b)
+  await eventually(() => [statusOf(a, 'c'), statusOf(c, 'a')]).not.toContain(undefined)
+  expect(c.sync.remove('a')).toEqual(['b'])
+  await eventually(() => b.sync.peers().find(({ name }) => name === 'a')?.problem).toMatch('c has removed')
+  a.put('still shared')
+  await eventually(() => b.graph.index.size).toBe(1)
+  expect(a.sync.remove('c')).toEqual([])
+  await eventually(() => statusOf(b, 'c')).toBe('removed')
+  expect(b.sync.peers().find(({ name }) => name === 'a')).toMatchObject({
+    status: 'online',
+    problem: undefined,
+  })
+})
+
+test("the holder of a code cannot pair under another device's ID", async () => {
+  const [a, b, c] = [await open('a'), await open('b'), await open('c')]
+  const pairing = new Pairing(a.log, a.roster)
+  const code = { ...pairing.invite('contact'), id: a.roster.self.id, addresses: [], relays: [] }
+  // This request names b and is signed by c.
+  const request = new Pairing(c.log, b.roster).request(code)
+  expect(() => pairing.receive(request)).toThrow(fault('pairing-denied'))
+  expect(a.roster.peers).toEqual([])
+  pairing.receive(new Pairing(b.log, b.roster).request(code))
+  expect(a.roster.peers).toMatchObject([{ name: 'b' }])
 })
 
 test('pairs, syncs and chats through a relay that cannot read anything', async () => {

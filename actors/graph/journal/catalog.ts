@@ -1,0 +1,70 @@
+// A node's requests to the catalog: fetching and publishing keys, and claiming a device identity.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createKeyFiles } from '../keys/keyring.ts'
+import { catalogActor, catalogKey } from './entities.ts'
+import type { AppContext, RefOf } from 'troupe'
+import type { Keyring } from '../keys/keyring.ts'
+import type { Claim } from './entities.ts'
+
+/** How long a node with an empty graph folder waits for the journal before it fails to start. */
+const graphRestoreWaitMsMax = 60_000
+const retryMs = 250
+
+export class Catalog {
+  readonly #context: AppContext
+  readonly #keyring: Keyring
+  readonly #actor: RefOf<typeof catalogActor>
+
+  constructor(context: AppContext, keyring: Keyring) {
+    this.#context = context
+    this.#keyring = keyring
+    this.#actor = context.node.entity(catalogActor, catalogKey)
+  }
+
+  /** Gives a folder without keys those of the journal's graph. If there is none, it creates one. */
+  async fetchKeys(passphrase: string | undefined): Promise<void> {
+    const request = { node: this.#context.nodeName, candidate: await createKeyFiles(passphrase) }
+    this.#keyring.replace(await withRetries(this.#context.signal, () => this.#actor.ask('open', request)))
+  }
+
+  /** Leaves the newer keys in both the folder and the journal. Returns how often the journal's have been replaced. */
+  async register(timeoutMs: number, claim?: Claim): Promise<number> {
+    const { nodeName: node } = this.#context
+    const sent = this.#keyring.files
+    const { keys, replacements } = await this.#actor.ask(
+      'register',
+      { node, keys: sent, claim },
+      { timeoutMs },
+    )
+    // Keys that were changed during the request are newer than the response.
+    if (keys.revision !== sent.revision && this.#keyring.files.revision === sent.revision)
+      this.#keyring.replace(keys)
+    return replacements
+  }
+
+  claim(): Promise<Claim> {
+    const { node, nodeName, signal } = this.#context
+    return withRetries(signal, async () => {
+      await this.register(graphRestoreWaitMsMax)
+      const claims = await this.#actor.ask('claims')
+      const members = node.cluster === undefined ? [] : await node.admin.nodes()
+      const liveNodes = members.filter(({ rttMs }) => rttMs !== null).map(({ name }) => name)
+      const { graph } = this.#keyring.files
+      const claim = await this.#actor.ask('claim', { graph, node: nodeName, liveNodes, claims })
+      if (claim === null) throw new Error('other nodes kept claiming devices of the graph')
+      return claim
+    })
+  }
+}
+
+export async function withRetries<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
+  const deadlineMs = performance.now() + graphRestoreWaitMsMax
+  for (;;) {
+    try {
+      return await request()
+    } catch (error) {
+      if (performance.now() > deadlineMs) throw error
+      await sleep(retryMs, undefined, { signal })
+    }
+  }
+}

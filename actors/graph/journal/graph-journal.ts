@@ -1,0 +1,217 @@
+// Restores a graph folder from the journal, and copies every later change to the journal in the background.
+// Writes are committed locally first, so they do not depend on the journal being available.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Fault } from 'troupe'
+import { BackgroundTask } from '../background-task.ts'
+import { messageOf } from '../validation.ts'
+import { withRetries } from './catalog.ts'
+import { JournalReplica } from './journal-replica.ts'
+import type { AppContext } from 'troupe'
+import type { Device } from '../device.ts'
+import type { Keyring } from '../keys/keyring.ts'
+import type { FeedLog } from '../store/feed-log.ts'
+import type { Catalog } from './catalog.ts'
+import type { Claim } from './entities.ts'
+
+/** How long graph commands wait for an unavailable journal. Later ones do not wait until it is back. */
+export const graphJournalWaitMsMax = 5_000
+const pollMs = 250
+const registerIntervalMs = 3_000
+
+type Waiter = (isSaved: boolean) => void
+
+export interface GraphJournalOptions {
+  readonly context: AppContext
+  readonly catalog: Catalog
+  readonly keyring: Keyring
+  readonly master: Uint8Array
+  /** Called when another node has taken over this device, once the journal has all of its notes. */
+  readonly onReplaced: () => void
+  /** Called after each comparison of the keys while they have a passphrase, which another node may have set. */
+  readonly onProtected: () => unknown
+}
+
+export class GraphJournal {
+  readonly #options: GraphJournalOptions
+  readonly #log: FeedLog
+  readonly #claim: Claim
+  readonly #replica: JournalReplica
+  readonly #task: BackgroundTask
+  readonly #stopped = new AbortController()
+  readonly #waiters = new Set<Waiter>()
+  #device: Device | undefined
+  #timer: NodeJS.Timeout | undefined
+  #registered: { readonly revision: number; readonly atMs: number } | undefined
+  #mustPull = true
+  #problem: string | undefined
+
+  /** Brings the log up to date. An empty log needs the journal; any other opens without it. */
+  static async open(log: FeedLog, options: GraphJournalOptions): Promise<GraphJournal> {
+    const { context, catalog } = options
+    const isEmpty = log.readLocal('claim') === undefined && log.read('roster') === undefined
+    if (isEmpty) {
+      const claim = await catalog.claim()
+      log.atomically(() => {
+        log.continueAs(claim.slot)
+        log.writeLocal('claim', claim)
+        log.writeLocal('restoring', true)
+      })
+    }
+    const journal = new GraphJournal(log, options)
+    const replica = journal.#replica
+    const pull = (): Promise<boolean> => replica.pull(graphJournalWaitMsMax)
+    if (replica.isRestoring) {
+      while (!(await withRetries(context.signal, pull)));
+      replica.finishRestoring()
+    } else {
+      try {
+        while (!(await pull()));
+      } catch (error) {
+        if (Fault.is(error) && error.code === 'graph-format-unsupported') throw error
+        journal.#fail(error)
+      }
+    }
+    return journal
+  }
+
+  private constructor(log: FeedLog, options: GraphJournalOptions) {
+    const { context, keyring, master } = options
+    this.#options = options
+    this.#log = log
+    // A folder that was created without a journal is the first device of its graph.
+    this.#claim = log.readLocal('claim') ?? { slot: 0, generation: 0 }
+    this.#replica = new JournalReplica({
+      node: context.node,
+      log,
+      graph: keyring.files.graph,
+      master,
+      claim: this.#claim,
+      warn: (message) => context.log.warn(message),
+    })
+    this.#task = new BackgroundTask(
+      () => this.#synchronize(),
+      (error) => this.#fail(error),
+    )
+  }
+
+  /** Why the journal is unavailable, if it is. */
+  get problem(): string | undefined {
+    return this.#problem
+  }
+
+  start(device: Device): void {
+    const isClustered = this.#options.context.node.cluster !== undefined
+    this.#device = device
+    this.#applyReceived(device)
+    this.#log.on('changed', () => this.#task.request())
+    this.#timer = setInterval(() => {
+      this.#mustPull ||= isClustered
+      if (isClustered || this.#problem !== undefined) this.#task.request()
+    }, pollMs).unref()
+    this.#task.request()
+  }
+
+  /** Resolves to true when the journal has all earlier changes, or to false while it is unavailable. */
+  saved(): Promise<boolean> {
+    if (this.#problem !== undefined || this.#stopped.signal.aborted) return Promise.resolve(false)
+    this.#task.request()
+    return new Promise((resolve) => this.#waiters.add(resolve))
+  }
+
+  /** Resolves to true if the journal has all changes. */
+  async stop(): Promise<boolean> {
+    clearInterval(this.#timer)
+    const isSaved = await this.saved()
+    this.#stopped.abort()
+    await this.#task.stop()
+    this.#resolveWaiters(false)
+    this.#replica.saveProgress()
+    return isSaved
+  }
+
+  async #synchronize(): Promise<void> {
+    const device = this.#device as Device
+    const { context, onReplaced } = this.#options
+    while (!(await this.#retry(() => this.#step(device))));
+    if (this.#problem !== undefined) context.log.info('The journal has all changes of the graph again')
+    this.#problem = undefined
+    if (this.#replica.isReplaced) onReplaced()
+  }
+
+  /** Makes one request, or resolves to true if the journal has everything. */
+  async #step(device: Device): Promise<boolean> {
+    if (this.#isRegistrationDue) await this.#register()
+    const replica = this.#replica
+    const { feeds } = device.roster
+    const waiters = [...this.#waiters]
+    const isSaved = replica.mark(feeds)
+    const isIdle = isSaved() && !this.#mustPull
+    if (!isSaved()) await replica.push(feeds, graphJournalWaitMsMax)
+    else if (!isIdle) await replica.pull(graphJournalWaitMsMax)
+    this.#mustPull = false
+    if (replica.takeReceived()) this.#applyReceived(device)
+    if (isSaved()) this.#resolveWaiters(true, waiters)
+    return isIdle
+  }
+
+  get #isRegistrationDue(): boolean {
+    const { keyring, context } = this.#options
+    const last = this.#registered
+    if (last?.revision !== keyring.files.revision) return true
+    return context.node.cluster !== undefined && performance.now() > last.atMs + registerIntervalMs
+  }
+
+  async #register(): Promise<void> {
+    const { catalog, keyring, context, onProtected } = this.#options
+    const { revision } = keyring.files
+    const replacements = await catalog.register(graphJournalWaitMsMax, this.#claim)
+    this.#registered = { revision, atMs: performance.now() }
+    if (!keyring.hasPassphrase) return
+    // Replaced keys would open the graph without the passphrase, or with an earlier one.
+    if (replacements !== (this.#log.readLocal('erased') ?? 0)) {
+      await context.node.journalUpkeep?.compact({ erases: true })
+      this.#log.writeLocal('erased', replacements)
+    }
+    onProtected()
+  }
+
+  #applyReceived({ roster, graph, chat }: Device): void {
+    this.#log.atomically(() => {
+      for (const { author, state } of this.#replica.takeRosters()) roster.mergeSibling(author, state)
+    })
+    roster.mergeReceived()
+    graph.applyReceived()
+    chat.inbox.request()
+  }
+
+  /** Retries for the time that a failover takes. */
+  async #retry<T>(request: () => Promise<T>): Promise<T> {
+    const { signal } = this.#stopped
+    const deadlineMs = performance.now() + graphJournalWaitMsMax
+    for (;;) {
+      signal.throwIfAborted()
+      try {
+        return await request()
+      } catch (error) {
+        if (performance.now() + pollMs > deadlineMs) throw error
+        await sleep(pollMs, undefined, { signal })
+      }
+    }
+  }
+
+  #fail(error: unknown): void {
+    if (this.#problem === undefined)
+      this.#options.context.log.warn(
+        `Graph changes stay on this node until the journal is available: ${messageOf(error)}`,
+      )
+    this.#problem = messageOf(error)
+    this.#resolveWaiters(false)
+  }
+
+  #resolveWaiters(isSaved: boolean, waiters: readonly Waiter[] = [...this.#waiters]): void {
+    for (const resolve of waiters) {
+      this.#waiters.delete(resolve)
+      resolve(isSaved)
+    }
+  }
+}
