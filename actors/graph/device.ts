@@ -44,6 +44,12 @@ export interface Device extends AsyncDisposable {
   close(): Promise<void>
 }
 
+/** Supplies a device with stored data before anything reads it. */
+export interface DeviceSource {
+  fillLog(log: FeedLog): Promise<void>
+  fillRoster(roster: Roster): void
+}
+
 export async function unlockDevice(folder: string, passphrase: string | undefined): Promise<Buffer> {
   const keyring = new Keyring(folder)
   if (keyring.isNew) keyring.replace(await createKeyFiles(passphrase))
@@ -52,20 +58,20 @@ export async function unlockDevice(folder: string, passphrase: string | undefine
   return master
 }
 
-/** `prepare` may fill the log before anything reads it. */
 export async function startDevice(
   folder: string,
   master: Uint8Array,
   options: DeviceOptions,
-  prepare?: (log: FeedLog) => Promise<void>,
+  source?: DeviceSource,
 ): Promise<Device> {
   const { name, embedder, warn = (message: string) => process.emitWarning(message) } = options
   await using opening = new AsyncDisposableStack()
   const log = opening.adopt(openLog(folder, master), (opened) => opened.close())
   // An index that outlived its log may number the versions differently.
   if (log.version === 0) removeIndex(folder)
-  await prepare?.(log)
+  await source?.fillLog(log)
   const roster = new Roster(log, `${hostname()}-${log.keys.id.slice(0, 4)}`)
+  source?.fillRoster(roster)
   if (name !== undefined && name !== roster.self.name) roster.putDevice(parsePeer({ ...roster.self, name }))
   const indexKey = new Keyring(folder).hasPassphrase ? deriveKey(master, 'index') : undefined
   const { database } = opening.adopt(new IndexFile(folder, indexKey, log.version, warn), (file) =>
@@ -76,6 +82,7 @@ export async function startDevice(
     await openSearchIndex({ database: database.connection, embedder, onEmbedderError: report }),
   )
   const graph = new Graph(log, roster, new GraphIndex(database, search), warn)
+  await graph.load()
   const closing = new AbortController()
   const embedding = opening.adopt(
     new BackgroundTask(() => search.embedPending(closing.signal), report),
@@ -90,7 +97,6 @@ export async function startDevice(
     graph.applyReceived()
     if (log.pending('mail').length > 0) chat.inbox.request()
   })
-  graph.applyReceived()
   embedding.request()
   chat.inbox.request()
   const sync = new Sync(log, roster, replicator)

@@ -120,19 +120,27 @@ export class GraphService {
     const { dataDir, config, log, node } = this.#context
     const warn = (message: string): void => log.warn(message)
     const isEncrypted = this.keyring.hasPassphrase
+    const catalog = this.#catalog
     let journal: GraphJournal | undefined
     const options = { ...config, embedder: createEmbedder(config.embedder), warn }
-    const device = await startDevice(dataDir, master, options, async (feedLog) => {
-      if (this.#catalog === undefined) return
-      journal = await GraphJournal.open(feedLog, {
-        context: this.#context,
-        catalog: this.#catalog,
-        keyring: this.keyring,
-        master,
-        onReplaced: () => this.#inBackground(device, () => this.#restoreAsNewDevice(master)),
-        onProtected: () => isEncrypted || this.#inBackground(device, () => this.#reopen(master)),
-      })
-    })
+    const device = await startDevice(
+      dataDir,
+      master,
+      options,
+      catalog && {
+        fillRoster: (roster) => journal?.mergeRosters(roster),
+        fillLog: async (feedLog) => {
+          journal = await GraphJournal.open(feedLog, {
+            context: this.#context,
+            catalog,
+            keyring: this.keyring,
+            master,
+            onReplaced: () => this.#inBackground(device, () => this.#restoreAsNewDevice(master)),
+            onProtected: () => isEncrypted || this.#inBackground(device, () => this.#reopen(master)),
+          })
+        },
+      },
+    )
     journal?.start(device)
     this.#open = { device: { ...device, agents: new Agents(node, device, warn) }, master, journal }
   }

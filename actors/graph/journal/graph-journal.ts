@@ -9,6 +9,7 @@ import { JournalReplica } from './journal-replica.ts'
 import type { AppContext } from 'troupe'
 import type { Device } from '../device.ts'
 import type { Keyring } from '../keys/keyring.ts'
+import type { Roster } from '../keys/roster.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Catalog } from './catalog.ts'
 import type { Claim } from './entities.ts'
@@ -99,10 +100,17 @@ export class GraphJournal {
     return this.#problem
   }
 
+  /** Gives the roster the devices and keys that have arrived through the journal. */
+  mergeRosters(roster: Roster): void {
+    this.#log.atomically(() => {
+      for (const { author, state } of this.#replica.takeRosters()) roster.mergeSibling(author, state)
+      roster.mergeReceived()
+    })
+  }
+
   start(device: Device): void {
     const isClustered = this.#options.context.node.cluster !== undefined
     this.#device = device
-    this.#applyReceived(device)
     this.#log.on('changed', () => this.#task.request())
     this.#timer = setInterval(() => {
       this.#mustPull ||= isClustered
@@ -176,10 +184,7 @@ export class GraphJournal {
   }
 
   #applyReceived({ roster, graph, chat }: Device): void {
-    this.#log.atomically(() => {
-      for (const { author, state } of this.#replica.takeRosters()) roster.mergeSibling(author, state)
-    })
-    roster.mergeReceived()
+    this.mergeRosters(roster)
     graph.applyReceived()
     chat.inbox.request()
   }

@@ -1,6 +1,7 @@
 // The graph of one device. A write is durable in the local log before it returns, and needs no other device.
 import { hash as digest } from 'node:crypto'
 import { EventEmitter } from 'node:events'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { pack, unpack } from 'msgpackr'
 import { Fault } from 'troupe'
@@ -26,6 +27,7 @@ const graphUpdateBytesMax = 16_777_216
 /** The largest attachment or imported file of a graph. */
 export const graphFileBytesMax = 268_435_456
 const chunkBytes = 1_048_576
+const indexingSliceMs = 50
 
 interface Payload {
   readonly atMs: number
@@ -56,7 +58,6 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     this.#roster = roster
     this.#warn = warn
     this.#queries = new QueryEngine(index.database)
-    this.#catchUp()
   }
 
   get version(): number {
@@ -180,8 +181,22 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     })
   }
 
+  /** Brings the index up to date before first use. It yields, so that a long rebuild does not stall the node. */
+  async load(): Promise<void> {
+    this.#assignVersions()
+    while (this.version < this.#log.version) {
+      this.#catchUp(performance.now() + indexingSliceMs)
+      await nextTurn()
+    }
+  }
+
   /** Applies the received entries whose keys are known. The others stay pending until their key arrives. */
   applyReceived(): void {
+    this.#assignVersions()
+    this.#catchUp()
+  }
+
+  #assignVersions(): void {
     const log = this.#log
     log.atomically(() => {
       const positions = Object.keys(this.#roster.state.keys).flatMap((keyId) => log.pending(keyId))
@@ -192,7 +207,6 @@ export class Graph extends EventEmitter<{ changed: [] }> {
         log.assignVersion(position)
       }
     })
-    this.#catchUp()
   }
 
   #commit(payload: Payload): number {
@@ -207,10 +221,10 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     return version
   }
 
-  #catchUp(): void {
+  #catchUp(deadlineMs: number = Infinity): void {
     const last = this.#log.version
     if (this.version === last) return
-    for (let version = this.version + 1; version <= last; version++) {
+    for (let version = this.version + 1; version <= last && performance.now() < deadlineMs; version++) {
       const entry = this.#log.atVersion(version)
       const device = authorOf(entry.feed)
       try {
