@@ -71,7 +71,7 @@ export class GraphService {
 
   /** Waits until the journal has all changes. Resolves to false if it is unavailable. */
   async saved(): Promise<boolean> {
-    return (await this.#open?.journal?.saved()) ?? true
+    return this.#catalog === undefined || ((await this.#open?.journal?.saved()) ?? false)
   }
 
   unlock(passphrase: string): Promise<void> {
@@ -122,7 +122,8 @@ export class GraphService {
     const isEncrypted = this.keyring.hasPassphrase
     const catalog = this.#catalog
     let journal: GraphJournal | undefined
-    const options = { ...config, embedder: createEmbedder(config.embedder), warn }
+    const name = config.name ?? (node.cluster === undefined ? undefined : node.name)
+    const options = { ...config, name, embedder: createEmbedder(config.embedder), warn }
     const device = await startDevice(
       dataDir,
       master,

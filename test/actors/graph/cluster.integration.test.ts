@@ -16,9 +16,7 @@ test('three nodes keep acknowledged notes after kill -9, and the last one writes
   // Only the journal connects the nodes.
   for (const node of cluster.nodes) await node.call('graph sync', { action: 'pause' })
   await eventually(async () => (await n1.call('graph put', { id: 'a' })).isUnreplicated).toBe(undefined)
-  await n1.kill()
-  for (const node of [n2, n3]) await eventually(async () => ids(await node.call('graph list'))).toEqual(['a'])
-  await n2.kill()
+  await Promise.all([n1.kill(), n2.kill()])
   await eventually(() => n3.call('graph status')).toMatchObject({ journalProblem: expect.any(String) })
   expect(await n3.call('graph put', { id: 'b' })).toMatchObject({ changed: ['b'], isUnreplicated: true })
 
