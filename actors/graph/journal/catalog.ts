@@ -8,6 +8,8 @@ import type { Claim } from './entities.ts'
 
 /** How long a node with an empty graph folder waits for the journal before it fails to start. */
 const graphRestoreWaitMsMax = 60_000
+/** How long a node with an empty graph folder waits for an unresponsive member to be removed, to take over its device. */
+const graphMembershipWaitMsMax = 15_000
 const retryMs = 250
 
 export class Catalog {
@@ -43,17 +45,29 @@ export class Catalog {
   }
 
   claim(): Promise<Claim> {
-    const { node, nodeName, signal } = this.#context
+    const { nodeName, signal } = this.#context
+    const deadlineMs = performance.now() + graphMembershipWaitMsMax
     return withRetries(signal, async () => {
       await this.register(graphRestoreWaitMsMax)
       const claims = await this.#actor.ask('claims')
-      const members = node.cluster === undefined ? [] : await node.admin.nodes()
-      const liveNodes = members.filter(({ rttMs }) => rttMs !== null).map(({ name }) => name)
+      const liveNodes = await this.#members(deadlineMs)
       const { graph } = this.#keyring.files
       const claim = await this.#actor.ask('claim', { graph, node: nodeName, liveNodes, claims })
       if (claim === null) throw new Error('other nodes kept claiming devices of the graph')
       return claim
     })
+  }
+
+  /** A member that does not respond is either slow or about to be removed, so this waits for the outcome. */
+  async #members(deadlineMs: number): Promise<string[]> {
+    const { node, signal } = this.#context
+    if (node.cluster === undefined) return []
+    for (;;) {
+      const members = await node.admin.nodes()
+      if (members.every(({ rttMs }) => rttMs !== null) || performance.now() > deadlineMs)
+        return members.map(({ name }) => name)
+      await sleep(retryMs, undefined, { signal })
+    }
   }
 }
 
