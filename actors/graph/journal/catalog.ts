@@ -10,6 +10,7 @@ import type { Claim } from './entities.ts'
 const graphRestoreWaitMsMax = 60_000
 /** How long a node with an empty graph folder waits for an unresponsive member to be removed, to take over its device. */
 const graphMembershipWaitMsMax = 15_000
+const membershipLagMs = 1_000
 const retryMs = 250
 
 export class Catalog {
@@ -49,9 +50,13 @@ export class Catalog {
     const deadlineMs = performance.now() + graphMembershipWaitMsMax
     return withRetries(signal, async () => {
       await this.register(graphRestoreWaitMsMax)
-      const claims = await this.#actor.ask('claims')
-      const liveNodes = await this.#members(deadlineMs)
       const { graph } = this.#keyring.files
+      const { claims, nodes } = await this.#actor.ask('holders', graph)
+      const members = await this.#members(deadlineMs)
+      // This node may not have learned of a member that has just joined.
+      const isTakeover = members.length > 0 && nodes.some((node) => !members.includes(node))
+      if (isTakeover) await sleep(membershipLagMs, undefined, { signal })
+      const liveNodes = isTakeover ? await this.#members(deadlineMs) : members
       const claim = await this.#actor.ask('claim', { graph, node: nodeName, liveNodes, claims })
       if (claim === null) throw new Error('other nodes kept claiming devices of the graph')
       return claim

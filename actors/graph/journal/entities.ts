@@ -121,7 +121,10 @@ export const catalogActor = defineActor('graph-catalog', {
       return { keys: entry.keys, replacements: entry.replacements }
     },
 
-    claims: (self): number => self.state.claims,
+    holders: (self, graph: string): { claims: number; nodes: string[] } => ({
+      claims: self.state.claims,
+      nodes: Object.values(self.state.graphs[graph]?.slots ?? {}).map(({ node }) => node),
+    }),
 
     /** Returns null if there has been a claim since `claims` was read, because `liveNodes` may omit its node. */
     async claim(

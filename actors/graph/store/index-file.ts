@@ -75,7 +75,9 @@ export class IndexFile {
     }
     this.database.connection.exec('PRAGMA synchronous = NORMAL; PRAGMA cache_size = -65536')
     if (this.#isInMemory && logVersion > largeLogVersions)
-      warn(`The graph index is held in memory. To keep it on disk, run "npm install ${encryptionPackage}".`)
+      warn(
+        `The graph index is held in memory. To keep it on disk, run "npm install ${encryptionPackage}@13".`,
+      )
   }
 
   close(): void {

@@ -37,7 +37,7 @@ test.skipIf(postgresBin() === undefined)('nodes on PostgreSQL need no disk', asy
     const device = devices.find(({ status }) => status === 'this device')!.id
     return { data, call, device, notes: async () => ids(await call('list')), stop: () => node.stop() }
   }
-  const [a, b] = await Promise.all([start('a'), start('b')])
+  const [a, b] = [await start('a'), await start('b')]
   await Promise.all([a.call('put', { id: 'from a' }), b.call('put', { id: 'from b' })])
   for (const node of [a, b]) await eventually(node.notes).toEqual(['from a', 'from b'])
   await a.stop()
