@@ -10,6 +10,7 @@ import type { Claim } from './entities.ts'
 const graphRestoreWaitMsMax = 60_000
 /** How long a node with an empty graph folder waits for an unresponsive member to be removed, to take over its device. */
 const graphMembershipWaitMsMax = 15_000
+const requestTimeoutMs = 5_000
 const membershipLagMs = 1_000
 const retryMs = 250
 
@@ -49,7 +50,7 @@ export class Catalog {
     const { nodeName, signal } = this.#context
     const deadlineMs = performance.now() + graphMembershipWaitMsMax
     return withRetries(signal, async () => {
-      await this.register(graphRestoreWaitMsMax)
+      await this.register(requestTimeoutMs)
       const { graph } = this.#keyring.files
       const { claims, nodes } = await this.#actor.ask('holders', graph)
       const members = await this.#members(deadlineMs)
