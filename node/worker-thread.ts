@@ -112,13 +112,13 @@ async function loadAll(definitions: Definitions, files: readonly string[]): Prom
 }
 
 /** Imports admin commands lazily to shorten startup. */
-function commandRunner(ground: ThreadContext): (order: CommandRequest) => Promise<unknown> {
-  let desk: Promise<CommandServer> | undefined
+function commandRunner(context: ThreadContext): (order: CommandRequest) => Promise<unknown> {
+  let server: Promise<CommandServer> | undefined
   const open = async (): Promise<CommandServer> =>
-    new (await import('./admin/dispatch/command-server.ts')).CommandServer(ground)
+    new (await import('./admin/dispatch/command-server.ts')).CommandServer(context)
   return async (order) => {
-    desk ??= open()
-    return await (await desk).handle(order)
+    server ??= open()
+    return await (await server).handle(order)
   }
 }
 

@@ -4,8 +4,8 @@ import { checkHistory } from './checker.ts'
 import { ClusterSimulation } from './simulation.ts'
 
 /** Number of seeds and the first seed; change them to search further. */
-const runs = Number(process.env['TROUPE_RUNS'] ?? 12)
-const from = Number(process.env['TROUPE_SEED'] ?? 1)
+const runs = Number(process.env['TEST_RUNS'] ?? 12)
+const from = Number(process.env['TEST_SEED'] ?? 1)
 
 test('each name has one incarnation at a time, messages are neither duplicated nor reordered, and the cluster recovers', async () => {
   const flawed: string[] = []
@@ -21,7 +21,7 @@ test('each name has one incarnation at a time, messages are neither duplicated n
     spawned += simulation.spawned
     if (violations.length > 0) {
       flawed.push(`seed ${seed}: ${violations.slice(0, 5).join('\n  ')}`)
-      if (process.env['TROUPE_NOTES'] !== undefined) flawed.push(...simulation.notes)
+      if (process.env['TEST_NOTES'] !== undefined) flawed.push(...simulation.notes)
     }
     await simulation
       .close()

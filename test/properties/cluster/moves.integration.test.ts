@@ -5,8 +5,8 @@ import { ClusterSimulation } from './simulation.ts'
 import type { SimulationOptions } from './simulation.ts'
 
 /** Number of seeds and the first seed; change them to search further. */
-const runs = Number(process.env['TROUPE_RUNS'] ?? 6)
-const from = Number(process.env['TROUPE_SEED'] ?? 1)
+const runs = Number(process.env['TEST_RUNS'] ?? 6)
+const from = Number(process.env['TEST_SEED'] ?? 1)
 
 async function search(options: Omit<SimulationOptions, 'seed'>): Promise<void> {
   const flawed: string[] = []
@@ -22,7 +22,7 @@ async function search(options: Omit<SimulationOptions, 'seed'>): Promise<void> {
     moved += simulation.moved
     if (violations.length > 0) {
       flawed.push(`seed ${seed}: ${violations.length} ${violations.slice(0, 5).join('\n  ')}`)
-      if (process.env['TROUPE_NOTES'] !== undefined) flawed.push(...simulation.notes)
+      if (process.env['TEST_NOTES'] !== undefined) flawed.push(...simulation.notes)
     }
     await simulation
       .close()

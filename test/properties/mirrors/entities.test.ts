@@ -8,8 +8,8 @@ import type { Node } from '../../../node/node.ts'
 const load = [new URL('diary.ts', import.meta.url).pathname]
 const names = ['a', 'b', 'c', 'd']
 const keys = Array.from({ length: 10 }, (_, index) => `k${index}`)
-const runs = Number(process.env['TROUPE_RUNS'] ?? 4)
-const from = Number(process.env['TROUPE_SEED'] ?? 1)
+const runs = Number(process.env['TEST_RUNS'] ?? 4)
+const from = Number(process.env['TEST_SEED'] ?? 1)
 
 /** Each node has a live mirror and no shard handoff is pending. */
 function isCalm(cluster: TestCluster): boolean {

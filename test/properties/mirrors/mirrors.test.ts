@@ -4,8 +4,8 @@ import { injectedFaults } from '../cluster/nemesis.ts'
 import { Writers } from './writers.ts'
 
 /** Number of seeds and the first seed; change them to search further. */
-const runs = Number(process.env['TROUPE_RUNS'] ?? 10)
-const from = Number(process.env['TROUPE_SEED'] ?? 1)
+const runs = Number(process.env['TEST_RUNS'] ?? 10)
+const from = Number(process.env['TEST_SEED'] ?? 1)
 
 test('acknowledged ⊆ recovered ⊆ attempted after any failover', async () => {
   const flawed: string[] = []
@@ -21,7 +21,7 @@ test('acknowledged ⊆ recovered ⊆ attempted after any failover', async () => 
     moved += writers.moved
     if (writers.flaws.length > 0) {
       flawed.push(`seed ${seed}: ${writers.flaws.slice(0, 5).join('\n  ')}`)
-      if (process.env['TROUPE_NOTES'] !== undefined) flawed.push(...writers.notes)
+      if (process.env['TEST_NOTES'] !== undefined) flawed.push(...writers.notes)
     }
     await writers.cluster[Symbol.asyncDispose]().catch((error: unknown) =>
       flawed.push(`seed ${seed} does not end: ${String(error)}`),

@@ -8,7 +8,7 @@ import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 
 const load = [new URL('couriers.ts', import.meta.url).pathname]
-const seeds = Array.from({ length: Number(process.env['TROUPE_RUNS'] ?? 3) }, (_, index) => index + 1)
+const seeds = Array.from({ length: Number(process.env['TEST_RUNS'] ?? 3) }, (_, index) => index + 1)
 const large = new Uint8Array(140_000)
 
 test.each(seeds)('busy entities and moving roots lose and reorder nothing, seed %i', async (seed) => {

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { OrderModel, brokenRules } from './order-model.ts'
 
-const seeds = Array.from({ length: Number(process.env['TROUPE_RUNS'] ?? 300) }, (_, index) => index + 1)
+const seeds = Array.from({ length: Number(process.env['TEST_RUNS'] ?? 300) }, (_, index) => index + 1)
 
 test.each([false, true])(
   'keeps order, delivers at most once and never gets stuck; crashes: %s',

@@ -8,8 +8,8 @@ import { ThreadSimulation } from './simulation.ts'
 import type { Program } from './program.ts'
 
 /** Number of programs and the seed; change them to search further. */
-const runs = Number(process.env['TROUPE_RUNS'] ?? 1_500)
-const seed = Number(process.env['TROUPE_SEED'] ?? 1)
+const runs = Number(process.env['TEST_RUNS'] ?? 1_500)
+const seed = Number(process.env['TEST_SEED'] ?? 1)
 
 /** Runs programs and returns their event counts. */
 async function tourAll(programs: fc.Arbitrary<Program>, numRuns: number): Promise<Map<string, number>> {

@@ -9,7 +9,7 @@ import type { Ref, Self } from 'troupe'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 
 /** Number of random cases; raise it for a longer search. */
-const runs = Number(process.env['TROUPE_RUNS'] ?? 300)
+const runs = Number(process.env['TEST_RUNS'] ?? 300)
 
 type Doing = 'note' | 'slow' | 'aside' | 'back' | 'crash' | 'forward' | 'askDown' | 'tick' | 'dark' | 'light'
 

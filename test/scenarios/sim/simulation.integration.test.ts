@@ -5,8 +5,8 @@ import { generatePlan } from '../../../scenarios/sim/plan.ts'
 import { runSimulation } from '../../../scenarios/sim/simulation.ts'
 
 /** The range of seeds to run. */
-const runs = Number(process.env['TROUPE_RUNS'] ?? 12)
-const from = Number(process.env['TROUPE_SEED'] ?? 1)
+const runs = Number(process.env['TEST_RUNS'] ?? 12)
+const from = Number(process.env['TEST_SEED'] ?? 1)
 
 test('the seed determines the history', async () => {
   const digests: string[] = []
