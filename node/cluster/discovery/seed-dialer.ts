@@ -1,4 +1,5 @@
 // Dials seeds and known peers with backoff until this node is connected to its cluster.
+import { Fault } from '../../../runtime/fault.ts'
 import { redialMs } from '../../../transports/session/backoff.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
@@ -12,8 +13,10 @@ export interface SeedDialerDeps {
   readonly random: Random
   /** Nodes to dial, excluding connected ones. */
   targets(): readonly DialTarget[]
-  /** @throws {Fault} `peer-unreachable` `peer-refused` */
+  /** @throws {Fault} `peer-unreachable` `peer-refused` `wire-incompatible` */
   handshake(target: DialTarget): Promise<unknown>
+  /** Called once for consecutive attempts that find an older release at a target. */
+  incompatible?(fault: Fault): void
 }
 
 interface DialState {
@@ -65,6 +68,7 @@ export class SeedDialer {
       state.failures = 0
       this.failures.delete(key)
     } catch (fault) {
+      if (isIncompatible(fault) && !isIncompatible(this.failures.get(key))) this.#deps.incompatible?.(fault)
       // An entry for a removed target would leak.
       if (this.#dials.get(key) === state) this.failures.set(key, fault)
       state.failures++
@@ -73,6 +77,10 @@ export class SeedDialer {
       state.dueMs = clock.now() + redialMs(state.failures, random)
     }
   }
+}
+
+function isIncompatible(fault: unknown): fault is Fault {
+  return Fault.is(fault) && fault.code === 'wire-incompatible'
 }
 
 function keyOf({ peer, addresses }: DialTarget): string {

@@ -110,9 +110,15 @@ function decodeHello(bytes: Uint8Array): ReceivedHello | 'malformed' | undefined
   const text = new TextDecoder().decode(bytes.subarray(0, end))
   if (!text.startsWith(`${magic} `)) return 'malformed'
   try {
-    const { uid, name, cluster, wire = 1 } = Object(JSON.parse(text.slice(magic.length + 1))) as Record<string, unknown>
+    const {
+      uid,
+      name,
+      cluster,
+      wire = 1,
+    } = Object(JSON.parse(text.slice(magic.length + 1))) as Record<string, unknown>
     if (typeof uid !== 'string' || !uidPattern.test(uid)) return 'malformed'
-    if (typeof name !== 'string' || typeof cluster !== 'string' || typeof wire !== 'number') return 'malformed'
+    if (typeof name !== 'string' || typeof cluster !== 'string' || typeof wire !== 'number')
+      return 'malformed'
     return { uid, name, cluster, wire }
   } catch {
     return 'malformed'

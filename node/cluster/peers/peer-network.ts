@@ -83,6 +83,7 @@ export class PeerNetwork {
       random: random.fork('seeker'),
       targets: () => this.#dialTargets(),
       handshake: (target) => this.peers.handshake(target),
+      incompatible: ({ code, message, hint }) => deps.log('warn', `${code}: ${message}. ${hint}`),
     })
   }
 
