@@ -151,7 +151,7 @@ export class Cluster {
   /**
    * Joins or founds the cluster. Resolves once this node is a member and up.
    * @throws {Fault} `cluster-unreachable` `name-taken` `member-revoked` `cluster-full` `council-damaged`
-   * `disk-failed`
+   * `disk-failed` `wire-incompatible`
    */
   static async open(deps: ClusterDeps): Promise<Cluster> {
     const cluster = new Cluster(deps)
@@ -283,7 +283,8 @@ export class Cluster {
     await book.open()
     await this.peerNetwork.open()
     this.#deps.listening?.((target) => this.peerNetwork.found(target))
-    if (!founds && book.entries.length === 0) await this.peerNetwork.firstContact()
+    if (!founds && book.entries.length === 0)
+      await this.peerNetwork.unlessIncompatible(this.peerNetwork.firstContact())
     await this.councilClient.open(
       { ...this.#deps, peers: this.peerNetwork.peers, contacts: () => this.peerNetwork.voterIds },
       {
@@ -299,7 +300,7 @@ export class Cluster {
       spawn: (request) => this.spawn(request),
     })
     this.#poll()
-    await this.#lifecycle.join()
+    await this.peerNetwork.unlessIncompatible(this.#lifecycle.join())
     this.#entityTypes.begin()
     startLoadReport(this, this.#deps, () => this.#lifecycle.hosts)
   }

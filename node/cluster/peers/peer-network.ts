@@ -11,6 +11,7 @@ import { SeedDialer } from '../discovery/seed-dialer.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { StaleReconnect } from './stale-reconnect.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
+import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { DialTarget, PeerId } from '../../../runtime/contracts/transport.ts'
 import type { Reconnector } from '../../../transports/session/reconnector.ts'
@@ -18,6 +19,9 @@ import type { GroupsApi } from '../groups-api.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import type { MonitorDriver } from '../membership/monitor-driver.ts'
 import type { ControlKind } from './peer-wire.ts'
+
+/** How long a starting node that has met an older release looks for a compatible peer. */
+const incompatibleGraceMs = 5_000
 
 export interface PeerNetworkDeps extends Pick<
   ClusterDeps,
@@ -59,6 +63,9 @@ export class PeerNetwork {
   readonly #relayUpgrade: RelayUpgrade
   readonly #staleReconnect: StaleReconnect
   #onContact: () => void = () => undefined
+  /** Resolves with the reason once this node has found only nodes of an older release. */
+  readonly #incompatible = Promise.withResolvers<Fault>()
+  #incompatibleAlarm: Alarm | undefined = undefined
   readonly #found = new DiscoveredNodes()
   /** The leader hint received while this node was not a member. */
   #leaderHint: DialTarget | undefined = undefined
@@ -83,7 +90,7 @@ export class PeerNetwork {
       random: random.fork('seeker'),
       targets: () => this.#dialTargets(),
       handshake: (target) => this.peers.handshake(target),
-      incompatible: ({ code, message, hint }) => deps.log('warn', `${code}: ${message}. ${hint}`),
+      incompatible: (fault) => this.#onIncompatible(fault),
     })
   }
 
@@ -137,6 +144,21 @@ export class PeerNetwork {
         late.cancel()
         resolve()
       }
+      void this.#incompatible.promise.then(() => late.cancel())
+    })
+  }
+
+  /** Awaits a step of the start. @throws {Fault} `wire-incompatible` if no other node can help it finish */
+  async unlessIncompatible(step: Promise<void>): Promise<void> {
+    const fault = await Promise.race([step, this.#incompatible.promise])
+    if (fault !== undefined) throw fault
+  }
+
+  #onIncompatible(fault: Fault): void {
+    const { clock, log } = this.#deps
+    log('warn', `${fault.code}: ${fault.message}. ${fault.hint}`)
+    this.#incompatibleAlarm ??= clock.alarm(clock.now() + incompatibleGraceMs, () => {
+      if (![...this.peers.connections].some(({ line }) => line.isAttached)) this.#incompatible.resolve(fault)
     })
   }
 
@@ -146,6 +168,7 @@ export class PeerNetwork {
   }
 
   async close(): Promise<void> {
+    this.#incompatibleAlarm?.cancel()
     this.#staleReconnect.close()
     this.#relayUpgrade.close()
     await Promise.all([this.peers.close(), this.packetFilter.close()])
