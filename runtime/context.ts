@@ -6,6 +6,15 @@ const handled = new AsyncLocalStorage<Envelope>()
 // Several times faster than `AsyncLocalStorage.snapshot()`.
 const outside = new AsyncResource('troupe')
 
+/** False under `--no-async-context-frame`, where `enterWith` changes the `AsyncResource` for good. */
+const scopeUndoesEnter = ((): boolean => {
+  const [storage, resource] = [new AsyncLocalStorage<boolean>(), new AsyncResource('troupe')]
+  resource.runInAsyncScope(() => storage.enterWith(true))
+  const isKept = resource.runInAsyncScope(() => storage.getStore())
+  storage.disable()
+  return isKept === undefined
+})()
+
 /** Runs an async handler so that its sends are attributed to its actor, even after an `await`. */
 export function inContextOf<T>(
   envelope: Envelope,
@@ -25,6 +34,7 @@ export function inNewContextOf<T>(
   run: (self: never, payload: unknown) => T,
   self: unknown,
 ): T {
+  if (!scopeUndoesEnter) return inContextOf(envelope, run, self)
   return outside.runInAsyncScope(enterAndRun<T>, undefined, envelope, run, self)
 }
 

@@ -4,7 +4,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { readPlace } from '../threads/placement/place.ts'
 import type { Place, PlaceRequest } from '../threads/placement/place.ts'
 
-/** Default activation limit per type: about 100 MB with small states. */
+/** Default activation limit per type: 60 to 170 MB with small states. */
 export const residentMaxDefault = 100_000
 export const residentMaxMax = 10_000_000
 /** Default idle time before passivation. */

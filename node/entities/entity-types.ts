@@ -7,7 +7,7 @@ import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { EntityOptions, EntityRules } from './entity-options.ts'
 
-/** Default for the node option `residentMax`, across all types: about 1 GB. */
+/** Default for the node option `residentMax`, across all types: 0.6 to 1.7 GB. */
 export const nodeResidentMaxDefault = 1_000_000
 export const entityKindsMax = 10_000
 

@@ -1,6 +1,6 @@
 // Async handlers run one at a time per actor without blocking other actors.
 import { expect, test } from 'vitest'
-import { defineActor } from 'troupe'
+import { defineActor, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import type { Ref } from 'troupe'
 
@@ -229,4 +229,25 @@ test('external sends during an await have no sender', async () => {
   probe.ref.tell('hello')
   expect((await probe.expectMessage('hello')).from).toBeUndefined()
   gates[0]?.resolve()
+})
+
+test('on the system clock, a backlog for an async handler keeps its order and yields to the event loop', async () => {
+  await using node = await startNode()
+  const handled: number[] = []
+  const ref = await node.spawn(
+    defineActor('backlog', {
+      on: {
+        async add(_self, index: number) {
+          await Promise.resolve()
+          handled.push(index)
+        },
+      },
+    }),
+  )
+  const indexes = Array.from({ length: 20_000 }, (_, index) => index)
+  for (const index of indexes) ref.tell('add', index)
+  await new Promise((resolve) => setImmediate(resolve))
+  expect(handled.length).toBeLessThan(indexes.length)
+  await ref.ask('add', -1, { timeoutMs: 60_000 })
+  expect(handled).toEqual([...indexes, -1])
 })
