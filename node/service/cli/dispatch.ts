@@ -1,5 +1,5 @@
 // Decides where a command line runs: on a running service, on a temporary node, or without a node.
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { Fault } from '../../../runtime/fault.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { familyNames } from '../../apps/families.ts'
@@ -41,8 +41,8 @@ export async function serviceRunner(given: SessionOptions): Promise<Runner | und
   const searchesFamilies = !isBuiltIn && given.input.load.length === 0
   const cli = searchesFamilies ? matchCommand(await cliCommands(), words) : undefined
   const mayBeRemote = given.input.url !== undefined || words.some((word) => /^--url(=|$)/.test(word.text))
-  const found =
-    searchesFamilies && (cli === undefined || mayBeRemote) ? await findAppCommand(words) : undefined
+  const families = cli === undefined || mayBeRemote ? familyNames() : familiesAtUrlVariable(words)
+  const found = searchesFamilies ? await findAppCommand(words, families) : undefined
   if (cli !== undefined && found === undefined) {
     if (mayBeRemote && !('url' in cli.parameters)) throw runsLocally(cli.name)
     return (signal) => runWithoutNode(given, cli, signal)
@@ -64,6 +64,13 @@ export async function serviceRunner(given: SessionOptions): Promise<Runner | und
   if (service !== undefined) return (signal) => runOnData(options, undefined, signal)
   if (searchesFamilies || (first === 'help' && !hasOwnNode)) return (signal) => explain(options, signal)
   return undefined
+}
+
+/** Where to look for the remote form of a local command, which TROUPE_URL selects unless the line names a file. */
+function familiesAtUrlVariable(words: readonly Token[]): string[] {
+  const namesFile = words.some(({ text }) => existsSync(text) && statSync(text).isFile())
+  if ((process.env['TROUPE_URL'] ?? '') === '' || namesFile) return []
+  return familyNames().filter((family) => family.startsWith(words[0]?.text ?? ''))
 }
 
 async function withTargetOptions(

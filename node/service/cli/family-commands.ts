@@ -25,9 +25,10 @@ export async function cliCommands(families: readonly string[] = familyNames()): 
 
 export async function findAppCommand(
   words: readonly Token[],
+  families: readonly string[] = familyNames(),
 ): Promise<{ family: string; command: AppCommand } | undefined> {
   const isLikely = (family: string): number => Number(family.startsWith(words[0]?.text ?? ''))
-  for (const family of familyNames().toSorted((a, b) => isLikely(b) - isLikely(a))) {
+  for (const family of families.toSorted((a, b) => isLikely(b) - isLikely(a))) {
     const command = matchCommand(await appCommands(family), words)
     if (command !== undefined) return { family, command }
   }

@@ -51,6 +51,16 @@ test('keeps versions, deletes softly and starts runs from a webhook', async () =
     .toContain('default/idle')
 })
 
+test('with TROUPE_URL, runs a saved pipeline on the server and a file locally', async () => {
+  await using service = await serveInProcess({ apps: ['pipelines'] })
+  await service.call('pipeline save', { definition: idle })
+  const { folder } = project({ 'idle.yaml': idle })
+  const options = { cwd: folder, env: { TROUPE_URL: service.url, TROUPE_TOKEN: service.token } }
+  for (const args of [['idle', '--wait'], ['idle.yaml']])
+    expect(await runCli(['pipeline', 'run', ...args], options)).toMatchObject({ code: 0 })
+  expect(await service.call('pipeline runs', { name: 'idle' })).toMatchObject([{ status: 'succeeded' }])
+})
+
 test('confines an editor to the files and connections of one project', async () => {
   await using service = await serveInProcess({ apps: ['pipelines'], threads: 1 })
   const url = await api(({ raw }) => [{ ok: raw.headers.authorization === 'Bearer hidden' }])
