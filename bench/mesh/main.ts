@@ -1,5 +1,6 @@
 // Measures how long traffic pauses when one link of a five-host ring is cut: Troupe against babeld. It needs root.
 import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ChaosCluster } from '../../scenarios/chaos/members/chaos-cluster.ts'
@@ -7,10 +8,11 @@ import { debianProgram } from '../../test/support/programs.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { machineMs } from '../../scenarios/chaos/members/machine-clock.ts'
 import { Namespaces } from '../../scenarios/chaos/hosts/namespaces.ts'
+import type { ChildProcess } from 'node:child_process'
 import type { Report, Workloads } from '../standalone.ts'
 
 const hosts = [1, 2, 3, 4, 5]
-const runs = 5
+const runs = 3
 const patienceMs = 90_000
 /** The address that babeld announces for a host. */
 const addressOf = (host: number): string => `10.92.0.${host}`
@@ -96,17 +98,16 @@ async function measureBabeld(net: Namespaces, babeld: string): Promise<number[]>
         'ip',
         inside(host, 'sh', '-c', `echo 0 > /proc/sys/net/ipv4/conf/${device}/send_redirects`),
       )
-    const config = [
-      // `wired` declares a link down after two missed hellos out of three, the fastest of babeld's estimators.
-      'interface eth0 type wired split-horizon false hello-interval 1',
-      'redistribute local ip 10.92.0.0/24 allow',
-      'redistribute local deny',
-    ]
+  }
+  const config = [
+    // `wired` declares a link down after two missed hellos out of three, the fastest of babeld's estimators.
+    'interface eth0 type wired split-horizon false hello-interval 1',
+    'redistribute local ip 10.92.0.0/24 allow',
+    'redistribute local deny',
+  ].flatMap((line) => ['-C', line])
+  const start = (host: number): ChildProcess => {
     const files = ['-c', '/dev/null', '-I', '', '-S', `${net.record.folder}/babel-${host}`]
-    // Removing the namespaces ends these processes.
-    spawn('ip', inside(host, babeld, ...files, ...config.flatMap((line) => ['-C', line])), {
-      stdio: 'ignore',
-    })
+    return spawn('ip', inside(host, babeld, ...files, ...config), { stdio: 'ignore' })
   }
   const entry = `${import.meta.dirname}/udp-entry.ts`
   const arrivals: number[] = []
@@ -121,9 +122,12 @@ async function measureBabeld(net: Namespaces, babeld: string): Promise<number[]>
   const pausesMs: number[] = []
   for (let run = 0; run < runs; run++) {
     await makeRing(net)
+    // Fresh daemons, because running ones take a long time to return to a repaired link.
+    const daemons = hosts.map(start)
     await until('babeld converges', () => hasRoute(1, 2, 2) && hasRoute(5, 2, 1) && hasRoute(1, 3, 2))
-    await sleep(3_000)
+    await sleep(2_000)
     pausesMs.push(await pauseMsOf(net, () => arrivals))
+    await Promise.all(daemons.map((daemon) => (daemon.kill(), once(daemon, 'exit'))))
   }
   return pausesMs
 }

@@ -64,8 +64,9 @@ export class PacketFilter {
   constructor(deps: PacketFilterDeps) {
     this.#deps = deps
     if (deps.options === undefined) return
-    const { interface: device = '', blocked = [] } = deps.options
-    if (!/^[^\s/]{1,15}$/.test(device)) throw invalid(device, 'it is not the name of a network interface')
+    const { interface: device, blocked = [] } = deps.options
+    if (typeof device !== 'string' || !/^[^\s/]{1,15}$/.test(device))
+      throw invalid(typeof device === 'string' ? device : '', 'it is not the name of a network interface')
     for (const source of blocked) this.#add(networkOf(source))
   }
 

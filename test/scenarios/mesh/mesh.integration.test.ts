@@ -35,6 +35,5 @@ test('a ring of five nodes keeps serving through a cut link', { timeout: 400_000
     }
     stage.stdin.write('\n')
   }
-  if (process.env['MESH_LOG']) console.log(log, last)
   expect(last, log).toMatch(/^no node was removed, \d{4,} sent, 0 missing, 0 twice or out of order$/)
 })

@@ -183,7 +183,6 @@ export class PeerRoute {
     this.#connection = connection
     const stream = connection?.line.session.stream
     if (stream === this.current?.stream) return
-    if (this.current !== undefined && this.lostMs === undefined) this.#switch = undefined
     this.current = undefined
     if (connection !== undefined && stream !== undefined) this.#attached(connection, stream)
   }
