@@ -4,7 +4,7 @@ import { serveProcesses } from '../../support/serve.ts'
 
 test('a healing action reroutes a connection', { timeout: 400_000 }, async () => {
   await using cluster = await serveProcesses({ count: 3, apps: ['healing'], args: ['--compress-above=0ms'] })
-  const [node] = cluster.nodes
+  const node = cluster.nodes[0]!
   await vi.waitFor(() => node.call('healing run', { action: 'reroute', args: { node: 'n2', to: 'n3' } }), {
     timeout: 60_000,
     interval: 500,
