@@ -59,7 +59,7 @@ async function generate(team: Team, input: GenerationRequest): Promise<Partial<G
     const problem = check.error ?? (await vote(team, request, check))
     if (problem === undefined) return { status: 'ready', check, ...resultOf(input, plan, draft) }
     if (round === input.rounds)
-      return { status: 'failed', error: `No draft was accepted in ${round} rounds. ${problem}` }
+      return { status: 'failed', error: `No draft was accepted by round ${round}. ${problem}` }
     await team.ask(
       'reflector',
       ['sql-expert', 'coder'],

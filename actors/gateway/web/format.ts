@@ -1,10 +1,8 @@
 // Formats amounts that are often far below a cent.
-const dollars = new Intl.NumberFormat('en-US', {
-  style: 'currency',
-  currency: 'USD',
-  maximumFractionDigits: 6,
-})
+const currency = { style: 'currency', currency: 'USD' } as const
+const dollars = new Intl.NumberFormat('en-US', currency)
+const fractions = new Intl.NumberFormat('en-US', { ...currency, maximumSignificantDigits: 2 })
 
 export function formatUsd(amount: number): string {
-  return dollars.format(amount)
+  return (amount > 0 && amount < 0.1 ? fractions : dollars).format(amount)
 }
