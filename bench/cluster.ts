@@ -11,7 +11,7 @@ const longRunsMax = 3
 /** Each failover repetition has ten rounds. */
 const lossRunsMax = 2
 
-/** docs/reference/benchmarks.md explains the goals. */
+/** docs/reference/benchmarks.md describes the workloads. */
 export const cluster: Suite = {
   name: 'cluster',
   peers: ['troupe', 'limit', 'tls'],

@@ -1,7 +1,7 @@
 // Performance goals and their evaluation.
 import type { Peer } from './workload.ts'
 
-/** Bounds that must all hold; docs/reference/benchmarks.md says where they come from. */
+/** Bounds that must all hold. */
 export interface Goal {
   readonly min?: number
   readonly max?: number

@@ -34,7 +34,7 @@ const snapshots: Program = {
   peers: oursAlone,
 }
 
-/** docs/reference/benchmarks.md explains the goals. */
+/** docs/reference/benchmarks.md describes the workloads. */
 export const journal: Suite = {
   name: 'journal',
   peers: ['troupe', 'classic-level', 'limit'],

@@ -1,7 +1,7 @@
 // The suite `local`: actors on one thread.
 import type { Suite } from './suite.ts'
 
-/** docs/reference/benchmarks.md explains the goals. */
+/** docs/reference/benchmarks.md describes the workloads. */
 export const local: Suite = {
   name: 'local',
   peers: ['troupe', 'limit'],

@@ -8,7 +8,7 @@ const sizes = { '1k': [5, 15], '64k': [6, 20], '1m': [15, 50], '16m': [80, 250] 
 /** For workloads with many moves per repetition. */
 const longRunsMax = 3
 
-/** docs/reference/benchmarks.md explains the goals. */
+/** docs/reference/benchmarks.md describes the workloads. */
 export const move: Suite = {
   name: 'move',
   peers: troupeOnly,

@@ -4,7 +4,7 @@ import type { Suite } from './suite.ts'
 
 const oursAlone: readonly Peer[] = ['troupe']
 
-/** docs/reference/benchmarks.md explains the goals and metrics. */
+/** docs/reference/benchmarks.md describes the workloads. */
 export const sim: Suite = {
   name: 'sim',
   peers: oursAlone,

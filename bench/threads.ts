@@ -6,7 +6,7 @@ import type { Program, Suite } from './suite.ts'
 const troupeOnly: readonly Peer[] = ['troupe']
 const oursAndLimit: readonly Peer[] = ['troupe', 'limit']
 
-/** docs/reference/benchmarks.md explains the goals. */
+/** docs/reference/benchmarks.md describes the workloads. */
 export const threads: Suite = {
   name: 'threads',
   peers: ['troupe', 'limit', 'postmessage'],
