@@ -67,7 +67,8 @@ const u8 = (at: number, value: number) => (bytes: Uint8Array) =>
 
 const breaches: readonly (readonly [string, string, readonly Uint8Array[]])[] = [
   ['another magic', 'magic', [u8(0, 65)(opening())]],
-  ['versions that are not spoken here', 'version', [u16(4, 2)(u16(6, 9)(opening()))]],
+  ['versions that are not spoken here', 'version', [u16(4, 3)(u16(6, 9)(opening()))]],
+  ['version 1', 'version', [u16(4, 1)(u16(6, 1)(opening()))]],
   ['a highest version below the lowest', 'version', [u16(4, 1)(u16(6, 0)(opening()))]],
   ['an unknown kind', 'kind', [opening(), controlPacket(99)]],
   ['kind zero', 'kind', [opening(), controlPacket(0)]],
