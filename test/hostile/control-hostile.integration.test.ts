@@ -297,5 +297,14 @@ test('false reports by one of five members remove no other member', async () => 
 })
 
 test('control message ids match the wire documentation', () => {
-  expect(controlTags).toEqual({ barrier: 0, council: 1, failure: 2, groups: 3, copies: 4, pointer: 5 })
+  expect(controlTags).toEqual({
+    barrier: 0,
+    council: 1,
+    failure: 2,
+    groups: 3,
+    copies: 4,
+    pointer: 5,
+    mesh: 6,
+    bulk: 7,
+  })
 })

@@ -16,13 +16,13 @@ export async function runThread(inside: ThreadInside, { clock, random }: ThreadC
   const endpoint = new Endpoint({
     thread: id,
     runtime,
-    guide: {
+    resolver: {
       resolve: (_path, answer) => answer(undefined),
       awaken: (_path, _waitMs, answer) => answer(undefined),
       watch: () => () => undefined,
       ended: () => undefined,
     },
-    desk: {
+    rpc: {
       call: (link, verb, input) => desk.handle(link.thread, verb, input) ?? null,
       control: (_link, verb, input) => {
         if (verb === 'journal-new') desk = newDesk(clock)

@@ -25,13 +25,13 @@ function startIn(id: number): { readonly far: () => JournalClient; readonly end:
   const endpoint = new Endpoint({
     thread: 0,
     runtime,
-    guide: {
+    resolver: {
       resolve: (_path, answer) => answer(undefined),
       awaken: (_path, _waitMs, answer) => answer(undefined),
       watch: () => () => undefined,
       ended: () => undefined,
     },
-    desk: { call: () => null, control: () => undefined },
+    rpc: { call: () => null, control: () => undefined },
   })
   const threads = new SystemThreads({
     clock,
