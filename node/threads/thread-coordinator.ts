@@ -300,6 +300,7 @@ export class ThreadCoordinator {
     this.#lease.extend(-Infinity)
     // Use a new lease, so that old workers cannot resume before they terminate.
     this.#lease = new SharedLease()
+    this.directory.watches.dropPeerWatches()
     for (const entry of this.directory.homes.entries()) this.directory.homes.release(entry)
     this.rootHost.disown()
     this.directory.lastExits.clear()

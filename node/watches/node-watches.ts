@@ -188,11 +188,15 @@ export class NodeWatches {
   }
 
   /**
-   * Ends this node's watches on local actors with `node-lost`, after it has disowned them. Peers are not notified:
-   * the actors may restart elsewhere, which peers learn from the council when this node's membership ends.
+   * Call before disowning the local actors. They may restart elsewhere, which peers learn from the council when this
+   * node's membership ends, so peers must not hear of the local kills.
    */
-  disowned(): void {
+  dropPeerWatches(): void {
     this.#dropWatchers(({ thread = 0 }) => isNode(thread))
+  }
+
+  /** Ends this node's watches on local actors with `node-lost`, after it has disowned them. */
+  disowned(): void {
     for (const { path } of this.#reportedBy((thread) => !isNode(thread))) this.ended(path, NODE_LOST)
   }
 

@@ -210,3 +210,22 @@ test('a lagging owner does not report the exit of a predecessor for its new root
   await cluster.advance(1_000)
   expect(later).toEqual(['a stopped'])
 })
+
+test.each([0, 1])(
+  'a node that stops without a lease reports no exit for a root that fails over: %d threads',
+  async (threads) => {
+    await using cluster = new TestCluster()
+    const [a, , c] = await cluster.startAll(['a', 'b', 'c'], { load, threads })
+    await cluster.through(c!.node.spawn(counter, { name: 'clicks', place: { node: 'c' } }))
+    await cluster.until(() => a!.cluster.facts.home('clicks') !== undefined)
+    const heard = listenIn([a!], 'clicks')
+    await cluster.advance(100)
+    // What such a node does instead of stopping its actors.
+    c!.cluster.beginLeave()
+    c!.node.coordinator!.disown()
+    await cluster.advance(100)
+    cluster.kill('c')
+    await cluster.advance(5_000)
+    expect([heard, await cluster.through(a!.node.find('clicks')!.ask('value'))]).toEqual([[], 0])
+  },
+)
