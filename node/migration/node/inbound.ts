@@ -126,8 +126,11 @@ export class InboundMoves {
     const isSourceThere = facts().member(source) !== undefined
     const outcome = inboundOutcome(home, { self: member(), epoch: restored?.epoch ?? 0, isSourceThere })
     if (outcome === 'goes') this.#free(reservation)
-    else if (outcome === 'comes' && home !== undefined && restored !== undefined)
-      this.#activate(reservation, restored, home)
+    if (outcome !== 'comes' || home === undefined || restored === undefined) return
+    // A lagging node can apply a root's move away and its move back at once, before it has completed the first.
+    const previous = this.#deps.coordinator.directory.homes.get(home.top)
+    if (previous === undefined) this.#activate(reservation, restored, home)
+    else previous.whenGone(() => this.homeChanged(home.top))
   }
 
   #activate(

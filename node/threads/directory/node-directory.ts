@@ -137,6 +137,8 @@ export class NodeDirectory implements DirectoryClient {
    */
   movedAway(entry: HomeEntry, captured: Captured): void {
     this.homes.release(entry)
+    // It has already moved back, with its watches.
+    if (this.homes.get(entry.top) !== undefined) return
     for (const [index, path] of capturedPaths(captured).entries()) {
       const cell = captured.cells[index]
       for (const target of cell?.watches ?? []) this.unwatch(target, { path })

@@ -41,6 +41,30 @@ test('moves a root with its state and keeps its ref valid', async () => {
   expect(b.cluster.facts.home('clicks')?.member).toBe(b.cluster.member)
 })
 
+test('a root can move back before its source has completed the move away', async () => {
+  await using cluster = new TestCluster()
+  const [a, b] = await trio(cluster)
+  const clicks = await cluster.through(a.node.spawn(counter, 'clicks'))
+  clicks.tell('increment', 3)
+  const { proposals } = a.cluster.councilClient
+  const propose = proposals.propose.bind(proposals)
+  const answered = Promise.withResolvers<void>()
+  proposals.propose = async (command) => {
+    const result = await propose(command)
+    if (command.type === 'rehome') await answered.promise
+    return result
+  }
+  const away = a.node.move(clicks, { node: 'b' })
+  await cluster.until(() => homesOf(cluster, 'clicks').includes('b'))
+  const back = b.node.move(clicks, { node: 'a' })
+  await cluster.until(() => !homesOf(cluster, 'clicks').includes('b'))
+  clicks.tell('increment', 4)
+  await cluster.advance(100)
+  answered.resolve()
+  await cluster.through(Promise.all([away, back]))
+  expect([await cluster.through(clicks.ask('value')), homesOf(cluster, 'clicks')]).toEqual([7, ['a']])
+})
+
 test('any node can request a move of any root', async () => {
   await using cluster = new TestCluster()
   const [a, , c] = await trio(cluster)
