@@ -16,6 +16,9 @@ const program = [
   fileURLToPath(new URL(`../../../troupe.${isSource ? 'ts' : 'js'}`, import.meta.url)),
 ]
 
+/** The running children of this process. Their command line reads as empty for a moment at start and exit. */
+const children = new Set<number | undefined>()
+
 /** Leaves out the variables that identify this node. */
 function childEnv(): NodeJS.ProcessEnv {
   const own = /^TROUPE_(CONFIG|APP|NAME|CLUSTER|DATA|JOURNAL|HTTP|LISTEN|ANNOUNCE|URL)$/
@@ -57,15 +60,19 @@ export function startTroupe(
     // The caller notices a failed start by the missing ID.
     child.on('error', () => undefined).unref()
     child.channel?.unref()
-    return child.pid
+    const { pid } = child
+    children.add(pid)
+    child.on('exit', () => children.delete(pid))
+    return pid
   } finally {
     closeSync(log)
   }
 }
 
-/** Process IDs are reused, so the process must also have `argument` on its command line. */
+/** Process IDs are reused, so a process that this one did not start must also have `argument` on its command line. */
 export async function isAlive(pid: number | undefined, argument: string): Promise<boolean> {
   if (pid === undefined) return false
+  if (children.has(pid)) return true
   const line =
     process.platform === 'linux'
       ? readFile(`/proc/${pid}/cmdline`, 'utf8')
@@ -81,8 +88,17 @@ export async function stopProcess(
   const hasEnded = async (): Promise<boolean> => !(await isAlive(pid, argument))
   for (const name of isGraceful ? ['SIGTERM', 'SIGKILL'] : ['SIGKILL']) {
     if (pid === undefined || (await hasEnded())) return
-    process.kill(pid, name)
+    signalProcess(pid, name)
     if (await waitFor(hasEnded, providerStopMsMax, new AbortController().signal)) return
   }
   throw new Error(`process ${pid} did not stop`)
+}
+
+function signalProcess(pid: number, name: string): void {
+  try {
+    process.kill(pid, name)
+  } catch (error) {
+    // It may have exited since the check.
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+  }
 }
