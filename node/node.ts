@@ -141,7 +141,8 @@ export class Node implements AsyncDisposable {
 
   #durability(journal: Journal | undefined): Durability | undefined {
     if (journal === undefined) return undefined
-    const kept = this.#options.cluster === undefined ? journal : new MirroredJournal(journal)
+    const isMirrored = this.#options.cluster !== undefined && journal.isShared !== true
+    const kept = isMirrored ? new MirroredJournal(journal) : journal
     return { journal: kept, codec: new BodyCodec((path) => refAt(this.runtime.host, path)) }
   }
 

@@ -28,9 +28,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
       ? undefined
       : await (await import('./postgres/store.ts')).openStore(options.store, options)
   const name = options.name ?? store?.defaultName ?? 'local'
-  const folder = await journalFolderOf(options)
-  const journal =
-    store?.contracts ?? (folder === undefined ? {} : await systemJournal(folder, { name, clock }))
+  const journal = store?.contracts ?? (await openJournal(options, { name, clock }))
   const node = await createNode(
     { ...options, name },
     { clock, random: new SystemRandom(), ...threads, ...journal },
@@ -54,15 +52,20 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
   return node
 }
 
-/** An untrusted node of a PostgreSQL cluster has no journal: a second one would give actors two histories. */
-async function journalFolderOf({ journal, data, cluster }: NodeOptions): Promise<string | undefined> {
-  const folder = journal ?? (data === undefined ? undefined : join(data, 'journal'))
-  if (folder === undefined || cluster === undefined) return folder
-  if (!(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) return folder
-  if (journal === undefined) return undefined
-  throw new Fault('store-invalid', 'Cannot use a journal on an untrusted node of a PostgreSQL cluster', {
-    hint: 'Remove the journal option. Durable actors run on the trusted nodes, and this node can message them.',
-  })
+/** An untrusted node of a PostgreSQL cluster uses the store's journal: a second one would give actors two histories. */
+async function openJournal(
+  { journal, data, cluster }: NodeOptions,
+  node: { readonly name: string; readonly clock: Clock },
+): Promise<Partial<NodeContracts>> {
+  if (cluster === undefined || !(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) {
+    const folder = journal ?? (data === undefined ? undefined : join(data, 'journal'))
+    return folder === undefined ? {} : await systemJournal(folder, node)
+  }
+  if (journal !== undefined)
+    throw new Fault('store-invalid', 'Cannot use a journal on an untrusted node of a PostgreSQL cluster', {
+      hint: 'Remove the journal option. Durable actors on this node write to the store through the trusted nodes.',
+    })
+  return (await import('./postgres/untrusted/remote-journal.ts')).remoteJournalContracts(node.clock)
 }
 
 async function createNode(options: NodeOptions, contracts: NodeContracts): Promise<Node> {

@@ -144,7 +144,8 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   const common = { ...opened, name, clock, control, book, seeds, sharesAuthority, emit, warn }
   const restoredMarker = join(folder, restoredMarkerName)
   const isRestored = await exists(storage.disk, restoredMarker)
-  const journalPosition = isRestored ? undefined : runtime.host.durability?.journal.tip
+  const usesStore = await isStoreMember(trust.folder.path, storage.disk)
+  const journalPosition = isRestored || usesStore ? undefined : runtime.host.durability?.journal.tip
   const { leadsAlone, voters, position } = await planStartup({
     ...common,
     storage,
@@ -182,7 +183,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     refused: () => [transport.refusals, trust.joinServer?.refused ?? new Map()],
     listening,
   }
-  const joining = (await isStoreMember(trust.folder.path, storage.disk))
+  const joining = usesStore
     ? (await import('../postgres/untrusted/untrusted-cluster.ts')).openUntrustedCluster(clusterDeps)
     : Cluster.open(clusterDeps)
   const cluster = await reportWhileJoining(joining, { ...common, voters })

@@ -227,6 +227,7 @@ export class Cluster {
         isDraining: () => this.facts.member(this.member)?.status === 'draining',
         ownerOf: (path) => this.facts.under(path)?.member,
         spawnAt: async (member, wish) => (await this.call(member, 'spawn', wish)) as string,
+        move: (path, node) => this.moves.move(path, { node }),
       },
       request,
     )

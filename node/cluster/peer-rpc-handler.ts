@@ -32,7 +32,7 @@ export interface PeerRpcHandlerDeps {
   /** Whether a definition may run on, and be accepted from, untrusted nodes. */
   goesAnywhere(definition: string): boolean
   /** Starts a root here. @returns its path @throws {Fault} those of a spawn */
-  spawn(request: RemoteSpawnRequest): Promise<string>
+  spawn(request: RemoteSpawnRequest, member: number): Promise<string>
   /** Whether a node may report an actor's termination: it hosts the actor, or the home is unknown. */
   mayTell(node: number, path: string): boolean
   /**
@@ -42,8 +42,8 @@ export interface PeerRpcHandlerDeps {
   verb(order: CommandRequest, member: number): Promise<string>
   /** Serves a reader of cluster-wide events. */
   events?(input: unknown): Promise<unknown> | undefined
-  /** Looks up a move RPC. */
-  moves(method: string): RpcMethod | undefined
+  /** Looks up a method that another module declares. */
+  otherMethod(method: string): RpcMethod | undefined
   /** Handles a call from an app on a trusted node. */
   app(request: unknown): unknown
   /** Reports an unknown, malformed or forbidden request. */
@@ -61,7 +61,7 @@ export class PeerRpcHandler implements LinkRpcHandler {
       spawn: rpcMethod('any', parseSpawnRequest, (request, member) => {
         // As with moves, the definition decides whether an untrusted node may spawn it.
         if (!deps.goesAnywhere(request.definition)) this.#checkTrust(-member, 'spawn')
-        return deps.spawn(request)
+        return deps.spawn(request, member)
       }),
       verb: rpcMethod('trusted', parseCommandRequest, deps.verb),
       events: rpcMethod('trusted', anyInput, (input, member) =>
@@ -72,7 +72,7 @@ export class PeerRpcHandler implements LinkRpcHandler {
   }
 
   call({ thread: node }: Link, name: string, input: unknown): unknown {
-    const method = this.#methods.get(name) ?? this.#deps.moves(name)
+    const method = this.#methods.get(name) ?? this.#deps.otherMethod(name)
     if (method !== undefined) {
       if (method.callers === 'trusted') this.#checkTrust(node, name)
       return method.handle(this.#checked(node, name, method.parse(input)), -node) ?? null

@@ -6,12 +6,16 @@ import type { ClusterDeps } from './cluster-deps.ts'
 import type { SenderAuthorizationDeps } from './security/sender-authorization.ts'
 import type { PeerRpcHandlerDeps, RemoteSpawnRequest } from './peer-rpc-handler.ts'
 import type { CommandRequest } from '../rpc/command-protocol.ts'
+import type { RpcMethod } from '../rpc/rpc-table.ts'
 
 export interface PeerRpcDeps
   extends
     Pick<ClusterDeps, 'coordinator' | 'definitions'>,
-    Pick<PeerRpcHandlerDeps, 'moves' | 'events' | 'app'>,
-    Omit<SenderAuthorizationDeps, 'refused'> {}
+    Pick<PeerRpcHandlerDeps, 'events' | 'app'>,
+    Omit<SenderAuthorizationDeps, 'refused'> {
+  /** Looks up a move RPC. */
+  moves(method: string): RpcMethod | undefined
+}
 
 export class PeerRpc {
   readonly #deps: PeerRpcDeps
@@ -19,6 +23,10 @@ export class PeerRpc {
   readonly refused: Map<string, number> = new Map()
 
   readonly authorization: SenderAuthorization
+  /** Methods that only some kinds of cluster have. */
+  readonly extraMethods: Map<string, RpcMethod> = new Map()
+  /** Rejects if a member may not spawn a root of this name here. */
+  checkSpawnName: ((name: string, member: number) => Promise<void>) | undefined
 
   constructor(deps: PeerRpcDeps) {
     this.#deps = deps
@@ -46,11 +54,11 @@ export class PeerRpc {
       directory: coordinator.directory,
       member: (node) => facts().member(-node),
       mayTell: (node, path) => this.authorization.mayReportExit(node, path),
-      moves,
+      otherMethod: (name) => moves(name) ?? this.extraMethods.get(name),
       events: (input) => this.#deps.events?.(input),
       app: this.#deps.app,
       goesAnywhere: (definition) => definitions.allowsUntrustedNodes(definition),
-      spawn: (request) => this.#spawn(request),
+      spawn: (request, member) => this.#spawn(request, member),
       verb: (order, member) => this.onCommand(order, member),
       refused: () => this.count('call-refused'),
     })
@@ -61,8 +69,12 @@ export class PeerRpc {
     this.refused.set(reason, (this.refused.get(reason) ?? 0) + 1)
   }
 
-  async #spawn({ definition: of, version, name, ...rest }: RemoteSpawnRequest): Promise<string> {
+  async #spawn(
+    { definition: of, version, name, ...rest }: RemoteSpawnRequest,
+    member: number,
+  ): Promise<string> {
     const { definitions, coordinator } = this.#deps
+    if (name !== undefined && this.checkSpawnName !== undefined) await this.checkSpawnName(name, member)
     const definition = definitions.get(of)
     if (definition.version !== version) throw versionMismatch(of, version, definition.version)
     return (await coordinator.spawn({ definition, name, wish: 'auto', ...rest })).path

@@ -13,6 +13,7 @@ const lanes = {
   // For untrusted nodes; opened on demand.
   proxiedLease: { max: 2, query_timeout: 5_000 },
   proxiedCouncil: { max: 1, query_timeout: 15_000 },
+  proxiedJournal: { max: 2, query_timeout: 30_000 },
   write: { max: 1, query_timeout: 30_000 },
   read: { max: 3, query_timeout: 30_000 },
 }

@@ -1,7 +1,10 @@
 // Joins the cluster of a PostgreSQL store. The node's identity exists only in memory, so it needs no disk.
 import { IdentityKey } from '../../transports/libp2p/identity/identity-key.ts'
 import { openLibp2pTransport } from '../../transports/libp2p/libp2p-transport.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
 import { Cluster } from '../cluster/cluster.ts'
+import { BodyCodec } from '../journal/commit-codec.ts'
+import { sharedJournalTransfer } from '../migration/node/journal-transfer.ts'
 import { systemUsage } from '../platform/system-usage.ts'
 import { handleJoinRequest } from '../cluster/security/join-endpoint.ts'
 import { JoinServer } from '../trust/join/join-server.ts'
@@ -12,6 +15,7 @@ import { PostgresCouncil } from './council/postgres-council.ts'
 import { SqlBackend } from './council/sql-backend.ts'
 import { storeJoinTokens, storeTokens, trustedAddresses } from './untrusted/admission.ts'
 import { CouncilProxy } from './untrusted/council-proxy.ts'
+import { JournalProxy } from './untrusted/journal-proxy.ts'
 import { compactCouncil, deleteObsoleteRecords } from './housekeeping.ts'
 import type { ClusterNodeDeps } from '../cluster/cluster-system.ts'
 import type { ClusterDeps } from '../cluster/cluster-deps.ts'
@@ -87,6 +91,8 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
   const running = starting.move()
   cluster.onClosed(() => running.disposeAsync())
   attachJournal(cluster, journal)
+  const codec = new BodyCodec((path) => refAt(runtime.host, path))
+  new JournalProxy({ database, cluster, codec }).start()
   const maintain = maintenanceOf(cluster, database)
   const timer = setInterval(() => {
     maintain()
@@ -146,8 +152,7 @@ function attachJournal(cluster: Cluster, journal: PostgresJournal): void {
     },
     () => journal.shardsChanged(),
   )
-  // Every node reads the same records, so a move copies none.
-  cluster.moves.journalTransfer = { bring: async () => {}, traces: async () => [], bequeath: async () => {} }
+  cluster.moves.journalTransfer = sharedJournalTransfer
 }
 
 /** Returns the periodic task that reports unreachable members and, on the leader, cleans the database. */

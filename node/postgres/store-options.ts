@@ -11,6 +11,8 @@ export const storeLeaseMsDefault = 2_000
 export const storeLeaseMsMin = 1_000
 /** The longest `lease_ms` of a store URL. */
 export const storeLeaseMsMax = 60_000
+/** How long a stopping node keeps retrying statements. */
+export const storeStopMsMax = 10_000
 
 export interface StoreOptions extends Pick<
   ClusterOptions,

@@ -4,14 +4,11 @@ import { openClusterKeys } from './cluster-keys.ts'
 import { PostgresJournal } from './journal/postgres-journal.ts'
 import { openDatabase } from './schema.ts'
 import { openStoreCluster } from './store-cluster.ts'
-import { conflictsWithStore, parseStoreUrl, readClusterSecret } from './store-options.ts'
+import { conflictsWithStore, parseStoreUrl, readClusterSecret, storeStopMsMax } from './store-options.ts'
 import type { ClusterNodeDeps } from '../cluster/cluster-system.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { NodeContracts, NodeOptions } from '../node-options.ts'
 import type { StoreOptions } from './store-options.ts'
-
-/** How long a stopping node keeps retrying statements. */
-export const storeStopMsMax = 10_000
 
 export interface OpenStore {
   /** Unique, for a node without a name. */

@@ -43,10 +43,11 @@ export class LocalEnvironment implements Environment {
           url: options.store,
           folder: folder.path,
           clock,
+          kinds: options.kinds,
           words: nodeWords(options),
         })
         nodes = started
-        await Promise.all(Array.from({ length: options.count }, (_, index) => started.start(`n${index + 1}`)))
+        await started.startAll(Array.from({ length: options.count }, (_, index) => `n${index + 1}`))
       } else if (options.count > 0) nodes = await openNodes(options, folder.path, clock)
       const node = await startNode({
         log: false,

@@ -56,12 +56,9 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
   checkActs(mode, loaded.acts ?? [])
   const count = countOf(loaded, options.nodes)
   const { threads = 0, isDurable = false, kinds = {}, load, config = {} } = loaded
-  if (
-    options.store !== undefined &&
-    (mode !== 'local' || Object.values(kinds).some((kind) => kind !== 'trusted'))
-  )
+  if (options.store !== undefined && mode !== 'local')
     throw new Fault('argument-invalid', `Cannot run "${loaded.name}" with --store in the mode ${mode}`, {
-      hint: 'Use --mode local and a scenario whose nodes are all trusted.',
+      hint: 'Use --mode local.',
     })
   await using environment = await openEnvironment(mode, {
     ...options,

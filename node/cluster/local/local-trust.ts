@@ -60,6 +60,11 @@ export class LocalTrust {
   async join(name: string, first: string, kind: JoinKind = 'trusted'): Promise<void> {
     const addresses = await this.addresses(first)
     const token = await makeToken(this.#pathOf(first), { ...this.#options, addresses, kind })
+    await this.joinWith(name, token)
+  }
+
+  /** @throws {Fault} those of `joinCluster` */
+  async joinWith(name: string, token: string): Promise<void> {
     const call = (read: Parameters<typeof connectToJoinServer>[0]): ReturnType<typeof connectToJoinServer> =>
       connectToJoinServer(read, this.#options.clock)
     await joinCluster(this.#pathOf(name), token, { ...this.#options, call })

@@ -43,6 +43,8 @@ export interface ClusterSpawnDeps {
    * @returns its path @throws {Fault} `node-lost` and those of a spawn
    */
   spawnAt(member: number, placement: RemoteSpawnRequest): Promise<string>
+  /** @throws {Fault} those of a move */
+  move(path: string, node: string): Promise<unknown>
 }
 
 const losses: ReadonlySet<unknown> = new Set<LossPolicy>(['rehome', 'wait', 'stop'])
@@ -70,7 +72,10 @@ async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): P
   const placement = readClusterPlace(place)
   const target = placement === undefined ? deps.member() : memberFor(deps, placement, request)
   const isJournalShared = coordinator.rootHost.endpoint.runtime.host.durability?.journal.isShared === true
-  const onLoss = readOnLoss(request, deps.facts().member(target), isJournalShared)
+  const member = deps.facts().member(target)
+  const onLoss = readOnLoss(request, member, isJournalShared)
+  if (isJournalShared && definition.isDurable && member !== undefined && !isTrusted(member))
+    return await spawnAndMove(deps, request, member)
   if (target !== deps.member()) {
     const { name: of, version } = definition
     const remoteRequest = { definition: of, version, name, args, options: rest, onLoss, isSingleton, owner }
@@ -88,6 +93,31 @@ async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): P
     isSingleton,
     owner,
   })
+}
+
+/** In a shared journal, an untrusted node may use only the records of roots that a trusted node started. */
+async function spawnAndMove(
+  deps: ClusterSpawnDeps,
+  request: ClusterSpawnRequest,
+  target: Member,
+): Promise<LocalRef> {
+  const own = deps.facts().member(deps.member())
+  if (own === undefined || !isTrusted(own) || request.definition.spec.moves !== 'anywhere')
+    throw placeInvalid(
+      request,
+      `it is durable, and "${target.name}" is an untrusted node of a PostgreSQL cluster`,
+      {
+        hint: "Place it on a trusted node, or set moves: 'anywhere' in its definition and spawn it from a trusted node.",
+      },
+    )
+  const ref = await spawnOne(deps, { ...request, place: undefined })
+  try {
+    await deps.move(ref.path, target.name)
+    return ref
+  } catch (fault) {
+    ref.stop()
+    throw fault
+  }
 }
 
 function memberFor(
@@ -118,7 +148,7 @@ function readOnLoss(
   const { definition, onNodeLoss, options } = request
   if (target !== undefined && !isTrusted(target) && definition.spec.moves !== 'anywhere') {
     if (onNodeLoss === undefined || onNodeLoss === 'stop') return 'stop'
-    throw lossInvalid(
+    throw placeInvalid(
       request,
       `"${target.name}" is of the kind "${target.kind}", and the definition is restricted to trusted nodes`,
       {
@@ -134,10 +164,10 @@ function readOnLoss(
     return definition.spec.durability === 'local' ? 'wait' : 'follow'
   }
   if (losses.has(onNodeLoss)) return onNodeLoss
-  throw lossInvalid(request, 'onNodeLoss is invalid', { hint: "Use 'rehome', 'wait' or 'stop'." })
+  throw placeInvalid(request, 'onNodeLoss is invalid', { hint: "Use 'rehome', 'wait' or 'stop'." })
 }
 
-function lossInvalid(
+function placeInvalid(
   { definition, options }: ClusterSpawnRequest,
   why: string,
   how: { readonly hint: string },

@@ -1,4 +1,6 @@
 // Manages ownership of this node's root names: claim, release and takeover after a node loss.
+import { untrustedTicketBase } from '../../../runtime/cluster/state/home.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { decodeSpawnSpec, encodeSpawnSpec } from './spawn-spec.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
@@ -14,7 +16,10 @@ import type { RootSpawnRequest } from '../../threads/directory/spawn-request.ts'
 /** Maximum abandoned claims tracked. They commit within seconds or never. */
 export const claimsGivenUpMax = 10_000
 
-export interface RootClaimDeps extends Pick<ClusterDeps, 'clock' | 'random' | 'runtime' | 'coordinator'> {
+export interface RootClaimDeps extends Pick<
+  ClusterDeps,
+  'kind' | 'clock' | 'random' | 'runtime' | 'coordinator'
+> {
   readonly councilClient: CouncilClient
   /** This node's member number, or 0 if it is not a member. */
   member(): number
@@ -61,9 +66,9 @@ export class RootClaims {
    * @throws {Fault} those of `Registrar.claim` · `node-expelled` if this node was removed in the meantime
    */
   async claim(order: Omit<RootSpawnRequest, 'epoch'>): Promise<number> {
-    const { random, member } = this.#deps
+    const { random, member, kind } = this.#deps
     const own = member()
-    const ticket = random.integer(2 ** 48)
+    const ticket = random.integer(untrustedTicketBase) + (isTrusted({ kind }) ? 0 : untrustedTicketBase)
     const epoch = await this.#claim({
       top: order.path,
       onLoss: order.onLoss ?? 'rehome',

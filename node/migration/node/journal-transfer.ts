@@ -12,3 +12,10 @@ export interface JournalTransfer {
   /** Sends the local records of roots or shards to their owner. @throws {Fault} if the transfer fails */
   bequeath(keys: readonly string[], member: number): Promise<void>
 }
+
+/** With a shared journal every node reads the same records, so a move copies none. */
+export const sharedJournalTransfer: JournalTransfer = {
+  bring: async () => {},
+  traces: async () => [],
+  bequeath: async () => {},
+}

@@ -5,6 +5,8 @@ import { hosting } from '../../../runtime/cluster/placement/hosting.ts'
 import { OutboundMoves } from './outbound.ts'
 import { MoveThrottle } from './throttle.ts'
 import { checkNodeMove } from './preconditions.ts'
+import { isClaimedByUntrusted } from '../../../runtime/cluster/state/home.ts'
+import { sharedJournalTransfer } from './journal-transfer.ts'
 import type { MoveTracker, TransferProgress } from './progress.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { ClusterDeps } from '../../cluster/cluster-deps.ts'
@@ -129,10 +131,20 @@ export class MoveRequests {
   }
 
   #validate(entry: HomeEntry, target: Member, survey: PreflightReport): Fault | undefined {
-    const hasJournalTransfer = this.#deps.journalTransfer() !== undefined
+    const transfer = this.#deps.journalTransfer()
     const { top: path, isEntity } = entry
-    const { definitions: loaded } = this.#deps
-    return checkNodeMove({ path, isEntity, own: this.#own, target, survey, loaded, hasJournalTransfer })
+    const home = this.#deps.facts().home(path)
+    return checkNodeMove({
+      path,
+      isEntity,
+      own: this.#own,
+      target,
+      survey,
+      loaded: this.#deps.definitions,
+      hasJournalTransfer: transfer !== undefined,
+      hasRestrictedRecords:
+        transfer === sharedJournalTransfer && home !== undefined && isClaimedByUntrusted(home),
+    })
   }
 
   get #own(): Member | undefined {

@@ -17,6 +17,8 @@ export interface NodeMoveInput {
   readonly loaded: Definitions
   /** Whether journal transfer is available. */
   readonly hasJournalTransfer: boolean
+  /** Whether only trusted nodes may use the root's records. */
+  readonly hasRestrictedRecords?: boolean
 }
 
 /** @returns undefined if the move may proceed */
@@ -41,6 +43,12 @@ export function checkNodeMove(facts: NodeMoveInput): Fault | undefined {
   const [durable] = survey.durable
   if (durable !== undefined && !hasJournalTransfer)
     return refused(path, `"${durable}" is durable, and its journal is here`, 'Leave it on this node.')
+  if (durable !== undefined && facts.hasRestrictedRecords === true && !isTrusted(target))
+    return refused(
+      path,
+      `"${durable}" is durable, and an untrusted node started its root`,
+      'Leave it on a trusted node, or spawn the root from one.',
+    )
   return checkTarget(facts)
 }
 

@@ -1,29 +1,20 @@
 // Runs a node's claims, appends and releases in call order, in batches. It keeps only the heads of claimed actors.
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { describeRecord, fenced, tooLarge } from '../../journal/append-faults.ts'
 import { AppendBatch } from './append-batch.ts'
-import { headColumns } from './rows.ts'
 import type { Append } from '../../../runtime/contracts/journal.ts'
-import type { Database } from '../database.ts'
 import type { BatchResult } from './append-batch.ts'
+import type { ClaimRequest, JournalBackend, UnusedClaim } from './journal-backend.ts'
 import type { HeadRow } from './rows.ts'
 
 /** Record bytes that may wait for PostgreSQL on one node. */
 export const storePendingBytesMax = 134_217_728
-const batchOperations = 2_048
+export const batchOperations = 2_048
 const gatherTurns = 8
 const batchBytes = 4_194_304
 /** The response must fit in socket buffers, or a paused node would keep the transaction open. */
-const batchClaims = 64
-
-export interface ClaimRequest {
-  readonly id: string
-  readonly epoch: number | undefined
-  /** The claim fails if this member's lease has expired. */
-  readonly member: number | undefined
-}
+export const batchClaims = 64
 
 interface AppendOperation {
   readonly type: 'append'
@@ -37,7 +28,7 @@ type ClaimOperation = ClaimRequest & {
   readonly type: 'claim'
   readonly result: PromiseWithResolvers<HeadRow>
 }
-type Release = { readonly type: 'release'; readonly id: string; readonly epoch: number }
+type Release = UnusedClaim & { readonly type: 'release' }
 
 /** Appends run first, then releases, then claims. */
 interface Round {
@@ -50,15 +41,15 @@ interface Round {
 }
 
 export class JournalWriter {
-  readonly #database: Database
+  readonly #backend: JournalBackend
   readonly #onCommit: (result: BatchResult) => void
   readonly #claimed = new Map<string, HeadRow>()
   readonly #queue: (AppendOperation | ClaimOperation | Release)[] = []
   #pendingBytes = 0
   #running: Promise<void> | undefined
 
-  constructor(database: Database, onCommit: (result: BatchResult) => void) {
-    this.#database = database
+  constructor(backend: JournalBackend, onCommit: (result: BatchResult) => void) {
+    this.#backend = backend
     this.#onCommit = onCommit
   }
 
@@ -150,7 +141,7 @@ export class JournalWriter {
   }
 
   async #commitAppends({ batch, appends, bytes }: Round): Promise<void> {
-    const result = await batch.commit(this.#database)
+    const result = await batch.commit(this.#backend)
     this.#pendingBytes -= bytes
     for (const id of result.faults.keys()) this.#claimed.delete(id)
     this.#onCommit(result)
@@ -158,18 +149,8 @@ export class JournalWriter {
   }
 
   async #commitClaims({ claims, unused }: Round): Promise<void> {
-    const wanted = [...claims.values()].map(({ id, epoch, member }) => ({
-      id,
-      epoch,
-      member,
-      shard: shardOf(id),
-    }))
     try {
-      const heads = await this.#database.query<HeadRow>(
-        `select ${headColumns} from ${this.#database.schema}.claim($1, $2)`,
-        [JSON.stringify(wanted), JSON.stringify(unused)],
-        { lane: 'write' },
-      )
+      const heads = await this.#backend.claim([...claims.values()], unused)
       for (const head of heads) {
         this.#claimed.set(head.id, { ...head })
         claims.get(head.id)?.result.resolve(head)

@@ -1,9 +1,11 @@
 // Runs the council statements of untrusted nodes on a trusted one, with the authorization of the embedded council.
 import { decodeCommand } from '../../../runtime/cluster/commands/command-codec.ts'
+import { isClaimedByUntrusted } from '../../../runtime/cluster/state/home.ts'
 import { mayPropose } from '../../cluster/consensus/proposal-authorization.ts'
 import { voterIdOf } from '../../cluster/consensus/voter-id.ts'
 import { SqlBackend } from '../council/sql-backend.ts'
 import { decodeMessage, encodeMessage, encodePage, parseRequest } from './proxy-protocol.ts'
+import { RequestLimit } from './request-limit.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Peers } from '../../cluster/peers/peers.ts'
 import type { Database } from '../database.ts'
@@ -26,7 +28,7 @@ export class CouncilProxy {
   readonly #deps: CouncilProxyDeps
   readonly #backend: SqlBackend
   /** By voter id, and separately for heartbeats, which a burst of proposals must not crowd out. */
-  readonly #running = new Map<string, number>()
+  readonly #limit = new RequestLimit(proxiedRequestsMax)
 
   constructor(deps: CouncilProxyDeps) {
     this.#deps = deps
@@ -51,19 +53,13 @@ export class CouncilProxy {
   }
 
   async #admit(from: number, request: ProxyRequest, body: Uint8Array): Promise<ProxyResult> {
-    const key = `${from} ${request.type === 'heartbeat'}`
-    const running = this.#running.get(key) ?? 0
-    if (running >= proxiedRequestsMax) return { error: 'unavailable' }
-    this.#running.set(key, running + 1)
+    using slot = this.#limit.acquire(`${from} ${request.type === 'heartbeat'}`)
+    if (slot === undefined) return { error: 'unavailable' }
     try {
       return await this.#run(from, request, body)
     } catch {
       // `Database` logs the cause, which would tell the peer about the database.
       return { error: 'unavailable' }
-    } finally {
-      const left = (this.#running.get(key) ?? 1) - 1
-      if (left === 0) this.#running.delete(key)
-      else this.#running.set(key, left)
     }
   }
 
@@ -91,9 +87,11 @@ export class CouncilProxy {
 
   #mayPropose(from: number, command: Uint8Array): boolean {
     const { facts, goesAnywhere, peers } = this.#deps
-    const { type } = decodeCommand(command) ?? {}
+    const decoded = decodeCommand(command)
     // The store has no replica sets, and one would make a root wait for its holder.
-    if (type === 'journal' || type === 'replicas') return false
+    if (decoded?.type === 'journal' || decoded?.type === 'replicas') return false
+    // An unmarked claim would give the node the stored records of any root that is not running.
+    if (decoded?.type === 'claim' && !decoded.claims.every(isClaimedByUntrusted)) return false
     return mayPropose({ facts: facts(), goesAnywhere }, { seat: from, kind: peers.kindOf(from) }, command)
   }
 }

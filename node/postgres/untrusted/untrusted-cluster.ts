@@ -1,12 +1,20 @@
 // Joins a PostgreSQL cluster as an untrusted node, through its trusted nodes.
+import { invariant } from '../../../runtime/invariant.ts'
 import { Cluster } from '../../cluster/cluster.ts'
+import { sharedJournalTransfer } from '../../migration/node/journal-transfer.ts'
 import { PostgresCouncil } from '../council/postgres-council.ts'
 import { RemoteBackend } from './remote-backend.ts'
+import { RemoteJournal } from './remote-journal.ts'
 import type { ClusterDeps } from '../../cluster/cluster-deps.ts'
 
 /** Resolves once the node is a member and up. @throws {Fault} those of `Cluster.open` */
-export function openUntrustedCluster(deps: ClusterDeps): Promise<Cluster> {
-  return Cluster.open({
+export async function openUntrustedCluster(deps: ClusterDeps): Promise<Cluster> {
+  const journal = deps.runtime.host.durability?.journal
+  invariant(
+    journal instanceof RemoteJournal,
+    'An untrusted node of a PostgreSQL cluster has a journal of its own',
+  )
+  const cluster = await Cluster.open({
     ...deps,
     async openCouncil(machine, peers) {
       const backend = new RemoteBackend({ ...deps, peers })
@@ -19,4 +27,8 @@ export function openUntrustedCluster(deps: ClusterDeps): Promise<Cluster> {
       })
     },
   })
+  const { endpoint } = deps.coordinator.rootHost
+  journal.attach({ cluster, call: (member, method, input) => endpoint.callInBulk(-member, method, input) })
+  cluster.moves.journalTransfer = sharedJournalTransfer
+  return cluster
 }

@@ -47,6 +47,14 @@ export interface Home extends HomeSite {
   readonly node: string
 }
 
+/** Random tickets are below this number. An untrusted node adds it to its own. */
+export const untrustedTicketBase: number = 2 ** 48
+
+/** Whether an untrusted node chose the root's name. Only a PostgreSQL cluster enforces and uses this mark. */
+export function isClaimedByUntrusted({ ticket }: Pick<Home, 'ticket'>): boolean {
+  return ticket >= untrustedTicketBase
+}
+
 /** Upper bound on a home's size in a snapshot. */
 export function homeBytes({ top: rootPath, definition, node, spec }: Home): number {
   return 64 + rootPath.length + definition.length + node.length + spec.byteLength

@@ -18,7 +18,7 @@ function harnessOf(kind: Member['kind']): { desk: PeerRpcHandler; refused: strin
       spawned.push(request)
       return Promise.resolve('path')
     },
-    moves: () => undefined,
+    otherMethod: () => undefined,
     goesAnywhere: (definition) => definition === 'avatar',
     verb: () => Promise.resolve('null'),
     refused: (node, verb) => refused.push(`${node} ${verb}`),

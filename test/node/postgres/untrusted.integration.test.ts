@@ -1,52 +1,19 @@
 // Untrusted nodes in a PostgreSQL cluster: they join with a token, and never get the URL or the secret.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startNode } from 'troupe'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { connectToJoinServer } from '../../../node/cluster/security/join-client.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
-import { SystemDurableDisk } from '../../../node/platform/system-durable-disk.ts'
 import { compactCouncil } from '../../../node/postgres/housekeeping.ts'
 import { openDatabase } from '../../../node/postgres/schema.ts'
-import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
-import { joinCluster } from '../../../node/trust/trust-commands.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { freePort } from '../../support/programs.ts'
 import { runCli, serveInProcess } from '../../support/serve.ts'
 import { avatar } from '../migration/node/avatar.ts'
 import { app, list, rootList } from './lists-app.ts'
 import { eventually, freshUrl, secret } from './servers.ts'
+import { joinWith, load, passphrase, patient, scratchFolder, startTrusted } from './untrusted-nodes.ts'
 import type { Node } from 'troupe'
 import type { PostgresServer } from '../../support/postgres.ts'
-
-const patient = { timeoutMs: 60_000 }
-const passphrase = 'the passphrase of the laptop'
-const load = [join(import.meta.dirname, '../migration/node/avatar.ts')]
-
-function scratchFolder() {
-  const folder = mkdtempSync(join(tmpdir(), 'troupe-untrusted-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-  return folder
-}
-
-async function startTrusted(url: string, name: string, port = 0) {
-  const store = { url, secret, listen: [`/ip4/127.0.0.1/tcp/${port}`] }
-  const node = await startNode({ name, store, apps: [app], load, log: false })
-  onTestFinished(() => node.stop())
-  return node
-}
-
-function joinWith(folder: string, token: string) {
-  const clock = new SystemClock()
-  return joinCluster(join(folder, 'trust'), token, {
-    clock,
-    passphrase,
-    disk: new SystemDurableDisk(),
-    guard: new SystemPathGuard(),
-    call: (read) => connectToJoinServer(read, clock),
-  })
-}
 
 const namesSeenBy = (node: Node) => [...node.cluster!.facts.members()].map(({ name }) => name).toSorted()
 
@@ -80,7 +47,7 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
     await eventually(() => !laptop.node.cluster!.mayAct)
   })
 
-  test('hosts volatile actors only, has no authority, and outlives the trusted nodes', async () => {
+  test('hosts unrestricted actors only, has no authority, and outlives the trusted nodes', async () => {
     const url = freshUrl(server, 4_000)
     const port = await freePort()
     const [a, b] = await Promise.all([startTrusted(url, 'a', port), startTrusted(url, 'b')])
