@@ -71,7 +71,6 @@ describe.skipIf(postgresBin() === undefined)('the journal of an untrusted node',
     let count = 0
     let isWriting = true
     const writing = (async () => {
-      // oxlint-disable-next-line no-unmodified-loop-condition -- the test ends the loop
       while (isWriting) expect(await ref.ask('write', String(count), patient)).toBe(++count)
     })()
     const progress = (from = count) => eventually(() => count > from + 5)
