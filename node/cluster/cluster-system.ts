@@ -152,7 +152,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     journalPosition,
     knownPeers: book.entries,
   })
-  const maintenance = new TrustMaintenance({ ...common, voters })
+  const maintenance = new TrustMaintenance({ ...common, voters, usesStore })
   resources.defer(() => maintenance.stop())
   const server = new ControlServer({
     ...common,
@@ -186,7 +186,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
   const joining = usesStore
     ? (await import('../postgres/untrusted/untrusted-cluster.ts')).openUntrustedCluster(clusterDeps)
     : Cluster.open(clusterDeps)
-  const cluster = await reportWhileJoining(joining, { ...common, voters })
+  const cluster = await reportWhileJoining(joining, { ...common, voters, usesStore })
   dialer = cluster.peerNetwork.mesh
   cluster.joinTokens = folderJoinTokens(
     trust.folder,

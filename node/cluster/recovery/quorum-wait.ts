@@ -19,6 +19,8 @@ export interface QuorumWaitDeps {
   readonly control: ControlClient
   /** Voter ids according to the stored log. */
   readonly voters: readonly number[]
+  /** Whether this is an untrusted node of a PostgreSQL cluster, which has no voters. */
+  readonly usesStore?: boolean
   warn(message: string): void
 }
 
@@ -40,7 +42,10 @@ export async function reportWhileJoining<T>(joining: Promise<T>, deps: QuorumWai
   } catch (error) {
     if (!Fault.is(error) || error.code !== 'cluster-unreachable' || reason === undefined) throw error
     throw new Fault('cluster-unreachable', `${error.message}. ${reason}`, {
-      hint: 'Start the other nodes, or pass a running node as a seed. If most voters are lost for good, run "troupe cluster recover".',
+      hint:
+        deps.usesStore === true
+          ? 'Start a trusted node, check its database, and pass it as a seed if its address has changed.'
+          : 'Start the other nodes, or pass a running node as a seed. If most voters are lost for good, run "troupe cluster recover".',
       cause: error.cause,
     })
   } finally {
@@ -51,6 +56,10 @@ export async function reportWhileJoining<T>(joining: Promise<T>, deps: QuorumWai
 
 async function describeWait(deps: QuorumWaitDeps): Promise<string | undefined> {
   const { name, trust, book, voters } = deps
+  if (deps.usesStore === true)
+    return trust.credentials.isExpired
+      ? 'The certificate has expired; waiting for a trusted node to renew it'
+      : 'Waiting for a trusted node with access to the store'
   const self = voterIdOf(trust.identity.peer)
   const nameOf = (id: number): string => {
     const entry = book.entries.find(({ peer }) => voterIdOf(peer) === id)

@@ -4,6 +4,7 @@ import { Renewal } from '../../trust/renewal.ts'
 import { renewCertificate } from './renew-certificate.ts'
 import { RevocationWatch } from './revocation-watch.ts'
 import { SharedTrust } from './shared-trust.ts'
+import { storeDialTargets } from '../discovery/store-targets.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import type { AddressBook } from '../discovery/address-book.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
@@ -26,6 +27,8 @@ export interface TrustMaintenanceDeps {
   /** Voter ids according to the stored log. */
   readonly voters: readonly number[]
   readonly sharesAuthority: boolean
+  /** Whether this is an untrusted node of a PostgreSQL cluster. */
+  readonly usesStore: boolean
   emit(kind: EventKind, detail: unknown): void
   warn(message: string): void
 }
@@ -84,7 +87,8 @@ export class TrustMaintenance {
 
   /** Nodes that may have the authority's key, most likely first. */
   #issuers(): DialTarget[] {
-    const { book, seeds, discovered } = this.#deps
+    const { book, seeds, discovered, usesStore } = this.#deps
+    if (usesStore) return storeDialTargets(seeds, book)
     const voters = this.#cluster?.councilClient.council.voters ?? this.#deps.voters
     const { voting = [], others = [] } = Object.groupBy(book.entries, ({ peer }) =>
       voters.includes(voterIdOf(peer)) ? 'voting' : 'others',

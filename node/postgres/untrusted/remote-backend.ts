@@ -2,13 +2,12 @@
 import { forbidden } from '../../../runtime/cluster/council/council-faults.ts'
 import { isTrustedKind } from '../../cluster/consensus/proposal-authorization.ts'
 import { voterIdOf } from '../../cluster/consensus/voter-id.ts'
-import { withoutPeerId } from '../../cluster/discovery/advertised-addresses.ts'
 import { SeedDialer } from '../../cluster/discovery/seed-dialer.ts'
+import { storeDialTargets } from '../../cluster/discovery/store-targets.ts'
 import { storeLeaseMsDefault } from '../store-options.ts'
 import { decodeMessage, decodePage, encodeMessage } from './proxy-protocol.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { ClusterDeps } from '../../cluster/cluster-deps.ts'
-import type { DialTarget } from '../../../runtime/contracts/transport.ts'
 import type { Peers } from '../../cluster/peers/peers.ts'
 import type { CouncilBackend, HeartbeatResult, LogPage, SnapshotChunk } from '../council/council-backend.ts'
 import type { ProxyMessage, ProxyRequest } from './proxy-protocol.ts'
@@ -16,7 +15,6 @@ import type { ProxyMessage, ProxyRequest } from './proxy-protocol.ts'
 /** An unanswered request also goes to the next trusted node after this time, well within the shortest lease. */
 const resendMs = 400
 const sendsMax = 10
-const rememberedAddressesMax = 32
 
 export interface RemoteBackendDeps extends Pick<ClusterDeps, 'clock' | 'random' | 'seeds' | 'book'> {
   readonly peers: Peers
@@ -39,7 +37,7 @@ export class RemoteBackend implements CouncilBackend {
     this.#dialer = new SeedDialer({
       clock,
       random: random.fork('trusted nodes'),
-      targets: () => (this.isConnected ? [] : this.#dialTargets()),
+      targets: () => (this.isConnected ? [] : storeDialTargets(deps.seeds, deps.book)),
       handshake: (target) => peers.handshake(target),
     })
     this.#dialer.start()
@@ -123,15 +121,5 @@ export class RemoteBackend implements CouncilBackend {
       ({ kind, line }) => line.isAttached && isTrustedKind(kind),
     )
     return connected.map(({ peer }) => voterIdOf(peer))
-  }
-
-  /** Without peer ids, because a trusted node gets a new one at each start. */
-  #dialTargets(): DialTarget[] {
-    const { seeds, book } = this.#deps
-    const direct = book.entries
-      .flatMap(({ addresses }) => addresses)
-      .filter((one) => !one.includes('/p2p-circuit'))
-    const all = [...seeds.flatMap(({ addresses }) => addresses), ...direct.slice(0, rememberedAddressesMax)]
-    return Array.from(new Set(all.map(withoutPeerId)), (address) => ({ addresses: [address] }))
   }
 }

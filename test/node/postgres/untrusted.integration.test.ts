@@ -1,8 +1,8 @@
 // Untrusted nodes in a PostgreSQL cluster: they join with a token, and never get the URL or the secret.
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startNode } from 'troupe'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { compactCouncil } from '../../../node/postgres/housekeeping.ts'
 import { openDatabase } from '../../../node/postgres/schema.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
@@ -96,5 +96,29 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
     // Without renewals, as after a crash, the lease expires.
     await laptop.cluster!.councilClient.close()
     await eventually(() => expect(namesSeenBy(next)).toEqual(['next']))
+  })
+
+  test.each([17, 72])('renews a certificate of %i hours ago at the address of its issuer', async (hours) => {
+    const realNow = Date.now
+    const past = vi.spyOn(Date, 'now').mockImplementation(() => realNow() - hours * 3_600_000)
+    onTestFinished(() => past.mockRestore())
+    const url = freshUrl(server, 10_000)
+    const port = await freePort()
+    const first = await startTrusted(url, 'first', port)
+    const folder = scratchFolder()
+    await joinWith(folder, (await first.cluster!.joinTokens!.create({ kind: 'local' })).token)
+    // The next node has the same address, but another peer id.
+    const { peer, name, addresses } = first.cluster!.facts.memberByName('first')!
+    writeFileSync(join(folder, 'peers.json'), JSON.stringify([{ peer, name, addresses }]))
+    await first.stop()
+    past.mockRestore()
+
+    const leaf = () => readFileSync(join(folder, 'trust', 'leaf.sealed'), 'hex')
+    const before = leaf()
+    await startTrusted(url, 'next', port)
+    const cluster = { folder, passphrase }
+    await using laptop = await startNode({ name: 'laptop', cluster, apps: [app], log: false })
+    await eventually(() => leaf() !== before)
+    expect(await laptop.entity(list, 'ada').ask('add', 'renewed', patient)).toBe(0)
   })
 })
