@@ -59,7 +59,7 @@ export class JournalProxy {
     })
     if (heads.length < endedHeadsMax && heads.every(({ isEnded }) => isEnded)) return
     throw new Fault(
-      'call-forbidden',
+      'name-has-records',
       `Cannot spawn "${escapeText(name, 100)}" for an untrusted node: the name has stored records`,
       {
         hint: 'Use another name, or spawn it from a trusted node.',
@@ -138,7 +138,7 @@ function storeFault({ code }: Fault): Fault {
 }
 
 function unavailable(): Fault {
-  return new Fault('store-unavailable', 'Cannot use the journal through this node now', {
+  return new Fault('journal-proxy-busy', 'Cannot use the journal through this node now', {
     hint: 'Retry, perhaps through another trusted node.',
   })
 }

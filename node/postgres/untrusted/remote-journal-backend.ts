@@ -102,7 +102,7 @@ export class RemoteJournalBackend implements JournalBackend {
 
 function unreachable(cause: unknown): Fault {
   return new Fault(
-    'store-unavailable',
+    'journal-unreachable',
     'Cannot use the journal: no trusted node with access to the store responded',
     {
       hint: 'Check the trusted nodes and their database.',

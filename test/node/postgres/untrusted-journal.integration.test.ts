@@ -124,7 +124,7 @@ describe.skipIf(postgresBin() === undefined)('the journal of an untrusted node',
       cluster.councilClient.proposals.propose({ type: 'claim', member: cluster.member, claims }),
     ).rejects.toMatchObject(code('proposal-forbidden'))
     await expect(laptop.spawn(diary, { name: 'stopped', place: { node: 'home' } })).rejects.toMatchObject(
-      code('call-forbidden'),
+      code('name-has-records'),
     )
     await laptop.spawn(shelf, 'stopped')
 
