@@ -194,6 +194,12 @@ const builtIn: readonly Connector[] = [
       ...login,
       topic: required('text', 'the name of the topic'),
       key: { type: 'list', summary: 'the columns of the message key', scope: 'write' },
+      compression: {
+        type: 'text',
+        summary: 'the codec of written batches (default: none)',
+        scope: 'write',
+        choices: ['none', 'gzip', 'snappy', 'lz4', 'zstd'],
+      },
       batchRows,
     },
     load: async () => (await import('./brokers/kafka.ts')).kafka,

@@ -226,19 +226,25 @@ describe('mqtt', () => void withServer('mqtt', 'stream', (topic) => ({ topic }),
 describe('kafka', () => {
   const serverTest = withServer('kafka', 'stream', (topic) => ({ topic }), true)
 
-  serverTest('reads gzip and zstd batches', async (connection) => {
+  serverTest('reads the codecs of the Java library, which accepts ours', async (connection) => {
     const { read, write } = project()
-    const source = { ...connection, topic: 'compressed' }
-    await write(source, [{ id: 0 }])
-    const producer = new kafkajs.Kafka({ ...connection, logLevel: kafkajs.logLevel.NOTHING }).producer()
-    await producer.connect()
-    for (const compression of [kafkajs.CompressionTypes.GZIP, kafkajs.CompressionTypes.ZSTD])
-      await producer.send({
-        topic: 'compressed',
-        compression,
-        messages: [{ value: `{"id":${compression}}` }],
-      })
-    await producer.disconnect()
-    expect(new Set((await read(source)).rows.map(({ id }) => id))).toEqual(new Set([0, 1, 4]))
+    const codecs = ['gzip', 'snappy', 'lz4', 'zstd']
+    const admin = new kafkajs.Kafka({ ...connection, logLevel: kafkajs.logLevel.NOTHING }).admin()
+    await admin.connect()
+    await admin.createTopics({
+      topics: codecs.map((topic) => ({
+        topic,
+        numPartitions: 1,
+        configEntries: [{ name: 'compression.type', value: topic }],
+      })),
+    })
+    await admin.disconnect()
+    // A batch spans several Snappy and LZ4 blocks.
+    const rows = Array.from({ length: 200 }, (_, id) => ({ id, text: `row ${id} `.repeat(100) }))
+    for (const [index, topic] of codecs.entries()) {
+      // The codec differs from the topic's, so the broker decompresses the batch and compresses it again.
+      await write({ ...connection, topic, compression: codecs.at(index - 1) }, rows)
+      expect((await read({ ...connection, topic })).rows, topic).toEqual(rows)
+    }
   })
 })

@@ -1,17 +1,18 @@
 // Kafka topics with JSON values. The offsets of a source are stored with the pipeline, not in the broker.
 import { randomUUID } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
-import { promisify } from 'node:util'
-import { zstdCompress, zstdDecompress } from 'node:zlib'
 import { requireColumn } from '../../data/columns.ts'
 import { exactNumber, rowDecoder } from '../../data/json.ts'
-import { loadLibrary, messageOf } from '../../data/libraries.ts'
+import { messageOf } from '../../data/libraries.ts'
 import { RecordWriter } from '../../data/records.ts'
 import { abortable, brokerRowsDefault } from './broker.ts'
+import { codecs } from './kafka-codecs.ts'
+import { faultInside, loadKafkaJs } from './kafka-library.ts'
 import type { Consumer, Kafka, SASLOptions } from 'kafkajs'
 import type { Workspace } from '../../data/workspace.ts'
 import type { Driver } from '../connector.ts'
 import type { BrokerLogin } from './broker.ts'
+import type { CodecName } from './kafka-codecs.ts'
 
 interface KafkaOptions extends BrokerLogin {
   readonly brokers: string[]
@@ -19,6 +20,7 @@ interface KafkaOptions extends BrokerLogin {
   readonly mechanism?: string
   readonly topic: string
   readonly key?: readonly string[]
+  readonly compression?: CodecName | 'none'
   readonly batchRows?: number
 }
 
@@ -27,11 +29,6 @@ type Offsets = Record<string, number>
 
 // Below the broker's default limit of 1 MiB for a batch.
 const requestBytes = 512 * 1024
-
-const zstdCodec = {
-  compress: ({ buffer }: { buffer: Buffer }) => promisify(zstdCompress)(buffer),
-  decompress: (buffer: Buffer) => promisify(zstdDecompress)(buffer),
-}
 
 export const kafka: Driver<KafkaOptions> = {
   async read(options, { workspace, taskId, position, limit, typing }) {
@@ -76,6 +73,8 @@ export const kafka: Driver<KafkaOptions> = {
 
   async write(options, table, { workspace, loadId }) {
     const keyIndexes = options.key?.map((name) => table.columns.indexOf(requireColumn(table.columns, name)))
+    const { topic, compression: codec = 'none' } = options
+    const compression = codec === 'none' ? 0 : codecs[codec].id
     const decode = rowDecoder(table.columns, exactNumber)
     const producer = (await createClient(options)).producer({
       idempotent: true,
@@ -87,7 +86,7 @@ export const kafka: Driver<KafkaOptions> = {
     let count = 0
     async function flush(): Promise<void> {
       await abortable(
-        producer.send({ topic: options.topic, acks: -1, messages: messages.splice(0) }),
+        producer.send({ topic, compression, acks: -1, messages: messages.splice(0) }),
         workspace.signal,
       )
       bytes = 0
@@ -104,6 +103,8 @@ export const kafka: Driver<KafkaOptions> = {
         }
         if (messages.length > 0) await flush()
       }
+    } catch (error) {
+      throw faultInside(error)
     } finally {
       await producer.disconnect()
     }
@@ -127,8 +128,7 @@ async function createClient({
   username,
   password,
 }: KafkaOptions): Promise<Kafka> {
-  const { default: library } = await loadLibrary('kafkajs', () => import('kafkajs'))
-  library.CompressionCodecs[library.CompressionTypes.ZSTD] = () => zstdCodec
+  const library = await loadKafkaJs()
   return new library.Kafka({
     clientId: 'troupe',
     brokers,
@@ -191,7 +191,7 @@ async function consumeOnce(
   const retry = { retries: 8, restartOnFailure: () => Promise.resolve(false) }
   const consumer = client.consumer({ groupId, maxWaitTimeInMs: 250, retry })
   const done = Promise.withResolvers<void>()
-  consumer.on(consumer.events.CRASH, ({ payload }) => done.reject(payload.error))
+  consumer.on(consumer.events.CRASH, ({ payload }) => done.reject(faultInside(payload.error)))
   try {
     await abortable(consumer.connect(), signal)
     await consumer.subscribe({ topics: [topic], fromBeginning: true })
