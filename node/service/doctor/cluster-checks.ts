@@ -1,4 +1,5 @@
 // Diagnoses a running cluster from its statistics.
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { findingsExitCode, findingsText } from './finding.ts'
 import type { ActorStatistics, NodeReport } from '../../admin/api/statistics.ts'
@@ -15,13 +16,18 @@ export interface ClusterSample {
   readonly mostWaiting: readonly ActorStatistics[]
   /** Roots that no node hosts; undefined without a cluster. */
   readonly unplacedRoots: number | undefined
+  /** Names of the `local` and `proxy` nodes, which cannot take over from a failed one. */
+  readonly untrusted?: readonly string[]
+  /** Whether a PostgreSQL store coordinates the cluster, so that one surviving node is enough. */
+  readonly usesStore?: boolean
 }
 
 export const serviceCheck: AppCommand = defineCommand({
   name: 'service check',
   summary: 'Look for problems in the running nodes and their actors.',
   role: 'view',
-  async run(_, { node: { admin, cluster } }) {
+  async run(_, { node }) {
+    const { admin, cluster } = node
     const atMs = Date.now()
     const [nodes, restarted, waiting] = await Promise.all([
       admin.nodes(),
@@ -29,12 +35,22 @@ export const serviceCheck: AppCommand = defineCommand({
       admin.actors({ sort: 'waiting', limit: 5 }),
     ])
     const unplacedRoots = cluster?.facts.homeCountOf(0)
+    const members = [...(cluster?.facts.members() ?? [])]
+    const untrusted = members.filter((member) => !isTrusted(member)).map(({ name }) => name)
+    const sample = { atMs, mostRestarted: restarted.actors, mostWaiting: waiting.actors }
+    // An untrusted node may not ask the others.
+    if (untrusted.includes(node.name))
+      return diagnose({
+        ...sample,
+        nodes: nodes.filter(({ name }) => name === node.name),
+        unplacedRoots: undefined,
+      })
     return diagnose({
-      atMs,
+      ...sample,
       nodes,
-      mostRestarted: restarted.actors,
-      mostWaiting: waiting.actors,
       unplacedRoots,
+      untrusted,
+      usesStore: node.storeEnvironment !== undefined,
     })
   },
   render: findingsText,
@@ -47,13 +63,17 @@ export function diagnose({
   mostRestarted,
   mostWaiting,
   unplacedRoots,
+  untrusted = [],
+  usesStore = false,
 }: ClusterSample): Finding[] {
   const findings = nodes.flatMap((report) => [...nodeFindings(report, atMs)])
-  if (unplacedRoots !== undefined && nodes.length < 3)
+  const trustedCount = nodes.filter(({ name }) => !untrusted.includes(name)).length
+  const needed = usesStore ? 2 : 3
+  if (unplacedRoots !== undefined && trustedCount < needed)
     findings.push(
       warning(
         'quorum',
-        `${nodes.length} of the 3 nodes needed to survive a failure are up`,
+        `${trustedCount} of the ${needed} trusted nodes needed to survive a failure are up`,
         'Start or add nodes.',
       ),
     )

@@ -42,6 +42,9 @@ describe.skipIf(postgresBin() === undefined)('an untrusted node of a PostgreSQL 
     expect(await laptop.node.entity(list, 'ada').ask('add', 'from the laptop', patient)).toBe(0)
     expect(await home.node.entity(list, 'ada').ask('items', undefined, patient)).toEqual(['from the laptop'])
 
+    const findings = await laptop.node.apps.call<{ level: string }[]>('service check')
+    expect(findings.filter(({ level }) => level === 'problem')).toEqual([])
+
     expect(await runCli(['store', 'revoke', 'laptop'], { env })).toMatchObject({ code: 0 })
     await eventually(() => expect(namesSeenBy(home.node)).toEqual(['home']))
     await eventually(() => !laptop.node.cluster!.mayAct)

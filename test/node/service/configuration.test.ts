@@ -122,3 +122,21 @@ test.each([
     findings.filter(({ level }) => level !== 'ok').map(({ level, check }) => `${level} ${check}`),
   ).toEqual(expected)
 })
+
+test.each([
+  [['a', 'b', 'c'], {}, false],
+  [['a', 'b', 'c'], { untrusted: ['c'] }, true],
+  [['a', 'b'], { usesStore: true }, false],
+  [['a', 'b'], { usesStore: true, untrusted: ['b'] }, true],
+])('the doctor counts the nodes that can take over: %j %j', (names, sample, isWarned) => {
+  const nodes = names.map((name) => ({ name, status: 'up', rttMs: 1, statistics: healthy }))
+  const findings = diagnose({
+    atMs: 0,
+    nodes,
+    mostRestarted: [],
+    mostWaiting: [],
+    unplacedRoots: 0,
+    ...sample,
+  })
+  expect(findings.some(({ check }) => check === 'quorum')).toBe(isWarned)
+})
