@@ -40,7 +40,12 @@ export function Sidebar({
           <Fragment key={group}>
             <div className="nav-group">{group}</div>
             {members.map(({ id, title, icon }) => (
-              <a key={id} href={href(id)} aria-current={id === current ? 'page' : undefined}>
+              <a
+                key={id}
+                href={href(id)}
+                aria-current={id === current ? 'page' : undefined}
+                ref={id === current ? reveal : undefined}
+              >
                 <Icon name={icon} />
                 {title}
               </a>
@@ -72,4 +77,12 @@ export function Sidebar({
       </div>
     </header>
   )
+}
+
+/** The list scrolls when many apps run. `scrollIntoView` would also move the starting point of the Tab key. */
+function reveal(link: HTMLAnchorElement | null): void {
+  const list = link?.parentElement
+  if (!link || !list) return
+  const [inner, outer] = [link.getBoundingClientRect(), list.getBoundingClientRect()]
+  list.scrollTop += Math.max(0, inner.bottom - outer.bottom) + Math.min(0, inner.top - outer.top)
 }
