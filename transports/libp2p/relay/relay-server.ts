@@ -1,8 +1,9 @@
-// libp2p's relay server for cluster members, with a rate limit per peer and a buffer limit per circuit.
+// libp2p's relay server for cluster members, with a rate limit per peer and limits on buffered data.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { circuitRelayServer } from '@libp2p/circuit-relay-v2'
 import { secureConnectionOf } from '../secure-connection.ts'
 import { withOverrides } from '../components.ts'
+import { CircuitBuffers } from './circuit-buffers.ts'
 import { relayConnections } from './relay-connections.ts'
 import { RelayQuota } from './relay-quota.ts'
 import type { Connection, Stream } from '@libp2p/interface'
@@ -65,6 +66,7 @@ type Registrar = Components['registrar']
 class CircuitLimiter {
   readonly #init: RelayServerInit
   readonly #quota: RelayQuota
+  readonly #buffers = new CircuitBuffers()
   readonly #first = new AsyncLocalStorage<Side>()
 
   constructor(init: RelayServerInit) {
@@ -120,11 +122,14 @@ class CircuitLimiter {
       waitingBytes -= data.byteLength
       return send(data)
     }
+    const buffer = { bytes: () => waitingBytes + to.writeBufferLength, cut }
+    if (to.status === 'open') this.#buffers.add(buffer)
+    to.addEventListener('close', () => this.#buffers.delete(buffer))
     stream.addEventListener('message', ({ data }) => {
       waitingBytes += data.byteLength
       this.#quota.take(secureConnection, data.byteLength)
-      if (waitingBytes + to.writeBufferLength <= circuitBytesMax) return
-      cut(new Error(`more than ${circuitBytesMax} bytes are buffered in a circuit`))
+      if (buffer.bytes() <= circuitBytesMax) this.#buffers.received(data.byteLength)
+      else cut(new Error(`more than ${circuitBytesMax} bytes are buffered in a circuit`))
     })
   }
 }
