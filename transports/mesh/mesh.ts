@@ -5,6 +5,8 @@
 import { Fault } from '../../runtime/fault.ts'
 import { checkMeshOptions } from './mesh-options.ts'
 import { cheapest, isSamePath, isSimplePath, pathRelaysMax } from './routes/path-policy.ts'
+import { meshRelayBytesPerSecondDefault } from './tunnels/relay-throttle.ts'
+import { proxyOf } from './tunnels/staggered-dial.ts'
 import { RouteTable, routeTickMs } from './routes/route-table.ts'
 import { Tunnels } from './tunnels/tunnels.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
@@ -22,7 +24,7 @@ import type { MeshConnection } from './routes/path-monitor.ts'
 import type { Path, Via } from './routes/path-policy.ts'
 import type { PeerRoute } from './routes/peer-route.ts'
 import type { RouteTableDeps } from './routes/route-table.ts'
-import type { TunnelsDeps } from './tunnels/tunnels.ts'
+import type { RelayStatistics, TunnelsDeps } from './tunnels/tunnels.ts'
 
 /** How long `reroute` waits for a neighbour to offer another path. */
 const offerWaitMs = 1_500
@@ -49,10 +51,15 @@ export class Mesh implements Transport {
     const { isRouting = true, isRelay = true, compressAboveMs } = deps.options
     this.#deps = deps
     this.peer = deps.transport.peer
+    // A proxy cannot open a circuit through itself, so it must not offer a path that needs one.
+    const addressesOf = (peer: PeerId): readonly string[] =>
+      deps.addressesOf(peer).filter((address) => proxyOf(address) !== this.peer)
     const tunnels = new Tunnels({
       ...deps,
+      addressesOf,
       isRouting,
       isRelay: isRouting && isRelay && deps.kind !== 'local',
+      relayBytesPerSecond: deps.options.relayBytesPerSecond ?? meshRelayBytesPerSecondDefault,
       compresses: compressAboveMs !== undefined,
       opened: (stream) => this.#listener?.opened(stream),
       pinned: (peer, via, ms) => this.#table.routes.get(peer)?.pin(via, ms),
@@ -66,7 +73,7 @@ export class Mesh implements Transport {
       open: (request, signal) => tunnels.open(request, signal),
       openProbe: (peer, signal) => tunnels.openEcho(peer, signal),
       relaysTo: (neighbour) => tunnels.relaysTo(neighbour),
-      canDial: (peer) => deps.addressesOf(peer).length > 0,
+      canDial: (peer) => addressesOf(peer).length > 0,
       malformed: () => deps.refused('mesh-malformed'),
     })
   }
@@ -80,8 +87,8 @@ export class Mesh implements Transport {
   }
 
   /** What this node carries for others. */
-  get relayed(): { readonly connections: number; readonly bytes: number } {
-    return { connections: this.#tunnels.relayedCount, bytes: this.#tunnels.relayedBytes }
+  get relayed(): RelayStatistics {
+    return this.#tunnels.relayed
   }
 
   async listen(listener: TransportListener): Promise<void> {

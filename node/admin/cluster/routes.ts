@@ -6,6 +6,7 @@ import type { Cluster } from '../../cluster/cluster.ts'
 import type { Incomplete } from '../dispatch/execute-on-node.ts'
 import type { MainThreadCommand } from '../command.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { RelayStatistics } from '../../../transports/mesh/tunnels/tunnels.ts'
 import type { RouteLine } from '../api/statistics.ts'
 
 export interface RoutesInput {
@@ -13,11 +14,8 @@ export interface RoutesInput {
   readonly indirect: boolean
 }
 
-/** What a node carries for others: connections now, and bytes since its start. */
-export interface RelayLine {
+export interface RelayLine extends RelayStatistics {
   readonly node: string
-  readonly connections: number
-  readonly bytes: number
 }
 
 export interface RouteList extends Incomplete {

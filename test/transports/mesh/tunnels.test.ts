@@ -31,6 +31,7 @@ class MeshNode {
       transport: node.transport,
       isRouting: true,
       isRelay: true,
+      relayBytesPerSecond: 67_108_864,
       compresses: true,
       addressesOf: (peer) => addresses.get(peer) ?? [],
       admits: () => true,

@@ -39,11 +39,16 @@ export class DialRace {
     if (this.#isOver) return
     if (via.length === 0) {
       if (this.#direct === undefined) void this.#attempt(via, (this.#direct = new AbortController()))
-    } else if (this.#routed === undefined || !isSamePath(this.#routed.via, via)) {
+    } else if (!this.isTrying(via)) {
       this.#routed?.controller.abort()
       this.#routed = { via, controller: new AbortController() }
       void this.#attempt(via, this.#routed.controller)
     }
+  }
+
+  /** Whether an attempt through these relays is in progress. */
+  isTrying(via: Via): boolean {
+    return this.#routed !== undefined && isSamePath(this.#routed.via, via)
   }
 
   /** Gives up the attempt through relays. The dial goes on only if a direct attempt is in progress. */

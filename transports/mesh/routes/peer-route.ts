@@ -21,7 +21,7 @@ const redialAloneMs = 300
 const firstDialAloneMs = 1_500
 /** How long a path through relays runs alone when it replaces a silent stream. */
 const routeAloneMs = 500
-/** Timeout for switching to a path, plus `switchRoundTrips` of its cost. */
+/** Timeout for switching to a path, plus `switchRoundTrips` of its cost. The only path gets the dial's full time. */
 export const pathSwitchMsMax = 3_000
 const switchRoundTrips = 8
 /** A destination without a connection is forgotten this long after its last dial. */
@@ -130,11 +130,7 @@ export class PeerRoute {
 
   dial(target: DialTarget, purpose: Purpose, signal: CancelSignal): Promise<PeerStream> {
     const { peer, current } = this
-    const nowMs = this.#deps.awakeMs()
-    if (current === undefined) {
-      this.#dialled ??= { firstMs: nowMs, lastMs: nowMs, hasFailed: false }
-      this.#dialled.lastMs = nowMs
-    }
+    if (current === undefined) this.#markDialled()
     const race: DialRace = new DialRace({
       peer,
       purpose,
@@ -183,8 +179,13 @@ export class PeerRoute {
     this.#connection = connection
     const stream = connection?.line.session.stream
     if (stream === this.current?.stream) return
+    const before = this.current
     this.current = undefined
-    if (connection !== undefined && stream !== undefined) this.#attached(connection, stream)
+    if (connection !== undefined && stream !== undefined) return this.#attached(connection, stream)
+    if (this.#mainDials.length === 0) return
+    // The session does not redial while a dial is pending, so that one counts as the redial.
+    this.#markDialled()
+    if (this.lostMs === undefined) this.#cancelUpgrade(before)
   }
 
   /** Runs on every tick. */
@@ -199,6 +200,8 @@ export class PeerRoute {
       this.lostMs = nowMs
       this.#endSwitch()
       if (current !== undefined && current.via.length > 0) this.#markFailed(current.via)
+      // The session can dial again only after it has seen the cancellation.
+      if (this.#cancelUpgrade(current)) return
     } else if (!isLost && this.lostMs !== undefined) {
       this.lostMs = undefined
       this.#endSwitch()
@@ -216,6 +219,27 @@ export class PeerRoute {
     return (this.#rttMs ?? 0) >= (this.#deps.compressAboveMs ?? Infinity)
   }
 
+  get #mainDials(): DialRace[] {
+    return [...this.#dials].filter(({ purpose }) => purpose === 'main')
+  }
+
+  #markDialled(): void {
+    const nowMs = this.#deps.awakeMs()
+    this.#dialled ??= { firstMs: nowMs, lastMs: nowMs, hasFailed: this.lostMs !== undefined }
+    this.#dialled.lastMs = nowMs
+  }
+
+  /**
+   * A dial that would upgrade a circuit tries no proxy, and a NAT lets it time out. Once the circuit has failed, it
+   * only delays the next dial.
+   * @returns whether there was one
+   */
+  #cancelUpgrade(failed: PathMonitor | undefined): boolean {
+    const races = failed?.stream.way === 'relayed' ? this.#mainDials : []
+    for (const race of races) race.cancel()
+    return races.length > 0
+  }
+
   #attached(connection: MeshConnection, stream: PeerStream): void {
     const nowMs = this.#deps.awakeMs()
     this.current = new PathMonitor(connection, stream, this.#deps, nowMs)
@@ -227,7 +251,7 @@ export class PeerRoute {
     if (this.#pin !== undefined && !isSamePath(this.#pin.via, via)) this.#pin = undefined
     if (isSamePath(before, via) && stream.isCompressed !== true) return
     // A direct dial that is still pending would bring the session back as soon as the link recovers, without a wait.
-    for (const race of this.#dials) if (race.purpose === 'main') race.cancel()
+    for (const race of this.#mainDials) race.cancel()
     for (const race of this.#dials) race.try(via)
     if (stream.isDialled && connection.bulkLine.isAttached) connection.bulkLine.renew()
     if (isSamePath(before, via)) return
@@ -264,11 +288,17 @@ export class PeerRoute {
     for (const [key, { retryMs }] of this.#failed) if (nowMs - retryMs > dialKeptMs) this.#failed.delete(key)
     for (const [first, { atMs }] of this.#offers) if (nowMs - atMs > offerKeptMs) this.#offers.delete(first)
     if (this.#switch === undefined) return
-    if (nowMs >= this.#switch.endMs) {
+    if (nowMs >= this.#switch.endMs && !this.#isOnlyAttempt(this.#switch.via)) {
       this.#markFailed(this.#switch.via)
       this.#endSwitch()
     } else if (this.lostMs !== undefined && nowMs - this.#switch.startMs >= routeAloneMs)
       for (const race of this.#dials) race.try([])
+  }
+
+  /** Restarting the only attempt would discard its finished handshakes, and slow nodes would never complete one. */
+  #isOnlyAttempt(via: Via): boolean {
+    if (this.lostMs === undefined || !this.#mainDials.some((race) => race.isTrying(via))) return false
+    return this.candidates.every((other) => isSamePath(other.via, via))
   }
 
   #endSwitch(): void {

@@ -1,8 +1,10 @@
 // Opens, accepts and relays `mesh` streams, within the limits on relayed connections.
 import { Fault } from '../../../runtime/fault.ts'
 import { CompressedStream } from './compressed-stream.ts'
+import { dialStaggered } from './staggered-dial.ts'
 import { encodeRequest, RequestStream } from './tunnel-request.ts'
-import { forward, relayBetween } from './relayed-connection.ts'
+import { echo, isTrusted, relayBetween } from './relayed-connection.ts'
+import { RelayThrottle } from './relay-throttle.ts'
 import { LayeredStream } from './layered-stream.ts'
 import { TunnelStream } from './tunnel-stream.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
@@ -10,7 +12,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { DialTarget, PeerId, PeerStream, Transport } from '../../../runtime/contracts/transport.ts'
 import type { OpenRequest } from '../routes/peer-route.ts'
 import type { Via } from '../routes/path-policy.ts'
-import type { RelayEvents } from './relayed-connection.ts'
+import type { RelayDeps } from './relayed-connection.ts'
 import type { MeshRequest, TunnelRequest } from './tunnel-request.ts'
 
 /** Connections that one node relays. Those that come from `local` and `proxy` nodes may take half. */
@@ -25,6 +27,7 @@ export interface TunnelsDeps {
   readonly transport: Transport
   readonly isRouting: boolean
   readonly isRelay: boolean
+  readonly relayBytesPerSecond: number
   readonly compresses: boolean
   /** A node's addresses from this node's own records. A relay never dials an address that a peer supplied. */
   addressesOf(peer: PeerId): readonly string[]
@@ -36,28 +39,42 @@ export interface TunnelsDeps {
   refused(reason: string): void
 }
 
+/** What a node carries for others. */
+export interface RelayStatistics {
+  readonly connections: number
+  /** Bytes forwarded since the start. */
+  readonly bytes: number
+  /** Bytes that had to wait for the quota. */
+  readonly throttledBytes: number
+  /** The quota. */
+  readonly bytesPerSecond: number
+}
+
 export class Tunnels {
-  /** Bytes forwarded for other nodes. */
-  relayedBytes = 0
   readonly #deps: TunnelsDeps
   /** Inbound streams. */
   readonly #inbound = new Set<PeerStream>()
-  /** The inbound streams that are relayed. */
+  /** The inbound streams that are relayed. One stays here after its end until its buffered data is forwarded. */
   readonly #relayed = new Set<PeerStream>()
   /** Outbound streams and dials, by neighbour. */
   readonly #outbound = new Map<PeerId, number>()
   readonly #pending = new Map<PeerStream, AbortController>()
-  readonly #relayEvents: RelayEvents = {
-    forwarded: (bytes) => void (this.relayedBytes += bytes),
-    overflowed: () => this.#deps.refused('relay-overflow'),
-  }
+  readonly #relayDeps: RelayDeps
+  #relayedBytes = 0
 
   constructor(deps: TunnelsDeps) {
     this.#deps = deps
+    this.#relayDeps = {
+      clock: deps.clock,
+      throttle: new RelayThrottle(deps.clock, deps.relayBytesPerSecond),
+      forwarded: (bytes) => void (this.#relayedBytes += bytes),
+      overflowed: () => deps.refused('relay-overflow'),
+    }
   }
 
-  get relayedCount(): number {
-    return this.#relayed.size
+  get relayed(): RelayStatistics {
+    const { throttledBytes, bytesPerSecond } = this.#relayDeps.throttle
+    return { connections: this.#relayed.size, bytes: this.#relayedBytes, throttledBytes, bytesPerSecond }
   }
 
   /** Whether this node can relay one more connection to a neighbour. */
@@ -73,7 +90,7 @@ export class Tunnels {
     const { transport } = this.#deps
     const [first] = via
     if (purpose === 'mesh' || (first === undefined && !isCompressed))
-      return await transport.dial(target, purpose, signal)
+      return await dialStaggered(this.#deps, target, purpose, signal)
     const path = [transport.peer, ...via, target.peer]
     const tunnel: TunnelRequest = { type: 'tunnel', path, purpose, pinMs, isCompressed }
     const stream = await this.#dial(first === undefined ? target : this.#targetOf(first), tunnel, signal)
@@ -93,7 +110,6 @@ export class Tunnels {
       malformed: () => this.#deps.refused('tunnel-malformed'),
       ended: () => {
         this.#inbound.delete(stream)
-        this.#relayed.delete(stream)
         this.#pending.get(stream)?.abort()
       },
     })
@@ -101,9 +117,8 @@ export class Tunnels {
   }
 
   #serve(request: MeshRequest, stream: PeerStream): void {
-    const { transport, clock, admits, isRouting } = this.#deps
-    if (request.type === 'echo')
-      return forward(stream, stream, clock, { ...this.#relayEvents, forwarded: () => undefined })
+    const { transport, admits, isRouting } = this.#deps
+    if (request.type === 'echo') return echo(stream, this.#relayDeps)
     const { path } = request
     const at = path.indexOf(transport.peer)
     if (at < 1 || path[at - 1] !== stream.peer) return this.#refuse(stream, 'tunnel-malformed')
@@ -112,7 +127,7 @@ export class Tunnels {
       return this.#refuse(stream, 'relay-forbidden')
     const next = path[at + 1]
     if (next === undefined) void this.#setUp(stream, (signal) => this.#receive(stream, request, signal))
-    else this.#relay(stream, request, next)
+    else void this.#relay(stream, request, next)
   }
 
   async #receive(stream: PeerStream, request: TunnelRequest, signal: CancelSignal): Promise<void> {
@@ -121,30 +136,30 @@ export class Tunnels {
     this.#deps.opened(opened)
   }
 
-  #relay(stream: PeerStream, request: TunnelRequest, next: PeerId): void {
+  async #relay(stream: PeerStream, request: TunnelRequest, next: PeerId): Promise<void> {
     if (!this.#deps.isRelay) return this.#refuse(stream, 'relay-forbidden')
     const hasShare =
       isTrusted(stream) ||
       [...this.#relayed].filter((one) => !isTrusted(one)).length < relayedConnectionsMax / 2
     if (!hasShare || !this.relaysTo(next)) return this.#refuse(stream, 'relay-full')
     this.#relayed.add(stream)
-    void this.#setUp(stream, async (signal) => {
-      const onward = await this.#dial(this.#targetOf(next), request, signal)
-      relayBetween(stream, onward, this.#deps.clock, this.#relayEvents)
-    })
+    const onward = await this.#setUp(stream, (signal) => this.#dial(this.#targetOf(next), request, signal))
+    if (onward !== undefined) await relayBetween(stream, onward, this.#relayDeps)
+    this.#relayed.delete(stream)
   }
 
   /** Runs the rest of an inbound stream's setup, which ends with the stream or after a timeout. */
-  async #setUp(stream: PeerStream, run: (signal: CancelSignal) => Promise<void>): Promise<void> {
+  async #setUp<T>(stream: PeerStream, run: (signal: CancelSignal) => Promise<T>): Promise<T | undefined> {
     const { clock } = this.#deps
     const controller = new AbortController()
     const timeout = clock.alarm(clock.now() + tunnelOpenMsMax, () => controller.abort())
     this.#pending.set(stream, controller)
     try {
-      await run(controller.signal)
+      return await run(controller.signal)
     } catch (error) {
       if (Fault.is(error) && error.code === 'peer-refused') this.#deps.refused(error.code)
       stream.abort(new Error('the tunnel could not be opened', { cause: error }))
+      return undefined
     } finally {
       timeout.cancel()
       this.#pending.delete(stream)
@@ -194,7 +209,7 @@ export class Tunnels {
     }
     count(1)
     try {
-      const stream = await this.#deps.transport.dial(target, 'mesh', signal)
+      const stream = await dialStaggered(this.#deps, target, 'mesh', signal)
       stream.write(encodeRequest(request))
       return new CountedStream(stream, this.#deps.clock, () => count(-1))
     } catch (error) {
@@ -211,10 +226,6 @@ export class Tunnels {
     this.#deps.refused(reason)
     stream.abort(new Error(reason))
   }
-}
-
-function isTrusted({ kind }: PeerStream): boolean {
-  return kind === 'initial' || kind === 'trusted'
 }
 
 class CountedStream extends LayeredStream {

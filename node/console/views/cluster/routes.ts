@@ -6,6 +6,7 @@ import { tableLines } from '../../format/columns.ts'
 import { table, withView } from '../../command.ts'
 import type { AnyCommand } from '../../command.ts'
 import type { Column } from '../../format/columns.ts'
+import type { RelayLine } from '../../../admin/cluster/routes.ts'
 import type { RouteLine } from '../../../admin/api/statistics.ts'
 
 const columns: readonly Column<RouteLine>[] = [
@@ -34,11 +35,8 @@ export const routes: AnyCommand = withView(routesCommand, {
     [
       ...(all.length === 0 ? [style.paint('faint', 'No routes to show.')] : tableLines(all, columns, style)),
       ...relays
-        .filter(({ connections }) => connections > 0)
-        .map(
-          ({ node, connections, bytes }) =>
-            `${style.safe(node, 120)} relays ${countText(connections, 'connection')} and has forwarded ${sizeText(bytes)}.`,
-        ),
+        .filter(({ connections, throttledBytes }) => connections > 0 || throttledBytes > 0)
+        .map((relay) => `${style.safe(relay.node, 120)} ${relayText(relay)}`),
     ].join('\n'),
 })
 
@@ -46,6 +44,13 @@ export const reroute: AnyCommand = withView(rerouteCommand, {
   print: ({ routes: all }, style) =>
     all.map((line) => style.safe(`${line.node} to ${line.to}: ${pathText(line)}`, 500)).join('\n'),
 })
+
+function relayText({ connections, bytes, throttledBytes, bytesPerSecond }: RelayLine): string {
+  const text = `relays ${countText(connections, 'connection')} and has forwarded ${sizeText(bytes)}.`
+  return throttledBytes > 0
+    ? `${text} Its quota of ${sizeText(bytesPerSecond)}/s has delayed ${sizeText(throttledBytes)}.`
+    : text
+}
 
 function pathText({ state, via, pinnedMs, isCompressed }: RouteLine): string {
   const path = state === 'routed' ? `via ${via.join(', ')}` : state

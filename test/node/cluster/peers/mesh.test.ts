@@ -1,7 +1,9 @@
 // Tests routing around broken and degraded links in a simulated cluster.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { defineActor } from 'troupe'
+import { MemoryNode } from '../../../../transports/memory/memory-network-node.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+import type { DialTarget, Purpose } from '../../../../runtime/contracts/transport.ts'
 import type { ClusterNodeOptions } from '../../../../scenarios/testing/test-cluster.ts'
 
 const recorder = defineActor('recorder', {
@@ -68,6 +70,22 @@ class Net implements AsyncDisposable {
   }
 }
 
+/** Makes dials take longer, unless they are cancelled. */
+function delayDials(delayMsOf: (from: string, target: DialTarget, purpose: Purpose) => number): void {
+  const dial = Reflect.get(MemoryNode.prototype, 'dial')
+  const spy = vi.spyOn(MemoryNode.prototype, 'dial')
+  spy.mockImplementation(async function (this: MemoryNode, target, purpose, signal) {
+    const delayMs = delayMsOf(this.peer, target, purpose)
+    if (delayMs > 0)
+      await new Promise<void>((resolve) => {
+        this.clock.alarm(this.clock.now() + delayMs, resolve)
+        signal.addEventListener('abort', () => resolve(), { once: true })
+      })
+    return await dial.call(this, target, purpose, signal)
+  })
+  onTestFinished(() => spy.mockRestore())
+}
+
 const ringChords = 'ac ad bd be ce'
 
 describe('a failed link', () => {
@@ -132,6 +150,30 @@ describe('a failed link', () => {
     expect([...net.cluster.node('b').cluster.peerNetwork.peers.refused.keys()]).not.toContain(
       'relay-overflow',
     )
+  })
+
+  test('is bypassed even if the handshakes on the only path take seconds', async () => {
+    await using net = await Net.open('abc')
+    const { members } = net
+    delayDials((from, _, purpose) => (from === 'a' && purpose === 'mesh' ? 6_000 : 0))
+    net.cut('bc')
+    await net.cluster.advance(12_000)
+    expect([net.via('b', 'c'), net.members]).toEqual(['a', members])
+  })
+
+  test('is bypassed within the relay quota, and no node loses its lease', async () => {
+    await using net = await Net.open('abc', () => ({ mesh: { relayBytesPerSecond: 1_048_576 } }))
+    const target = await net.recorderOn('a', 'c')
+    net.cut('ac')
+    await net.cluster.advance(1_000)
+    target.tell('add', new Uint8Array(5_000_000))
+    for (let step = 0; step < 30; step++) {
+      await net.cluster.advance(100)
+      expect(net.cluster.node('c').cluster.mayAct).toBe(true)
+    }
+    expect(net.mesh('b').relayed.bytes).toBeLessThan(4_300_000)
+    expect(await net.cluster.through(target.ask('all'))).toEqual([5_000_000])
+    expect(net.mesh('b').relayed.throttledBytes).toBeGreaterThan(3_000_000)
   })
 
   test('stays bypassed when the relay dies', async () => {
@@ -226,6 +268,59 @@ test('a proxy relays for a local node', async () => {
   net.cut('ac')
   await net.cluster.advance(1_000)
   expect(net.mesh('a').routes.get('c')?.current?.stream).toMatchObject({ via: ['b'], kind: 'local' })
+})
+
+describe('nodes behind NAT', () => {
+  /** `b` and `c` have circuits through the proxies `x` and `y`. Dials to their own addresses time out. */
+  async function openBehindNat(mesh: ClusterNodeOptions['mesh'] = {}) {
+    const dropped = ['nat/']
+    const isDropped = (address: string): boolean => dropped.some((part) => address.includes(part))
+    delayDials((_, { addresses }) => (addresses.some(isDropped) ? 10_000 : 0))
+    const net = await Net.open('abc', (name) => {
+      const addresses = [`nat/${name}`, `${name}/x/p2p-circuit`, `${name}/y/p2p-circuit`]
+      return name === 'a' ? {} : { kind: 'local', addresses, mesh }
+    })
+    const way = (): string | undefined =>
+      net.via('b', 'c') === undefined ? undefined : net.mesh('b').routes.get('c')?.current?.stream.way
+    return { net, dropped, way }
+  }
+
+  test('take a detour whose last hop is a circuit, and return to their own circuit', async () => {
+    const opened = await openBehindNat()
+    await using net = opened.net
+    const { members } = net
+    expect(opened.way()).toBe('relayed')
+    const heal = net.cut('bc')
+    await net.cluster.advance(2_500)
+    expect(net.via('b', 'c')).toBe('a')
+    heal()
+    await net.cluster.until(() => opened.way() === 'relayed', 15_000)
+    expect(net.members).toEqual(members)
+  })
+
+  test.each([true, false])(
+    'change to the other proxy while an upgrade dial is pending (routing: %s)',
+    async (isRouting) => {
+      const opened = await openBehindNat({ isRouting })
+      await using net = opened.net
+      await net.cluster.advance(1_000)
+      opened.dropped.push('/x/')
+      net.cluster.network.break('b', 'c')
+      await net.cluster.advance(1_500)
+      expect(opened.way()).toBe('relayed')
+    },
+  )
+
+  test('are not offered as a destination by their only proxy', async () => {
+    const local = { kind: 'local', addresses: ['c/b/p2p-circuit'] } as const
+    await using net = await Net.open(
+      'abc',
+      (name) => ({ b: { kind: 'proxy' } as const, c: local })[name] ?? {},
+    )
+    await expect(net.cluster.through(net.mesh('a').reroute('c', undefined, 1_000))).rejects.toThrow(
+      'no neighbour offers another path',
+    )
+  })
 })
 
 test('both ends keep a manual route until it expires', async () => {

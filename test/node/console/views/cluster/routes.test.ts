@@ -1,11 +1,12 @@
 // The `routes`, `reroute` and `filter` commands.
 import { expect, test } from 'vitest'
+import { defineActor } from 'troupe'
 import { ClusterDesks } from '../../fixtures/cluster-console.ts'
 import { TestCluster } from '../../../../../scenarios/testing/test-cluster.ts'
 
 async function open(): Promise<ClusterDesks> {
   const cluster = new TestCluster()
-  await cluster.startAll(['a', 'b', 'c'])
+  await cluster.startAll(['a', 'b', 'c'], { mesh: { relayBytesPerSecond: 1_048_576 } })
   await cluster.advance(2_000)
   return new ClusterDesks(cluster)
 }
@@ -20,6 +21,18 @@ test('routes shows the path around a cut link, and its relay', async () => {
   expect(text).toMatch(/^c +a +via b +4ms +0 % +1 +down$/m)
   expect(text).toMatch(/^b relays 1 connection /m)
   expect(text).not.toMatch(/ direct /)
+})
+
+test('routes shows how much the relay quota has delayed', async () => {
+  await using desks = await open()
+  const { cluster } = desks
+  const sink = defineActor('sink', { on: { take: (_, bytes: Uint8Array) => bytes.length } })
+  await cluster.through(cluster.node('c').node.spawn(sink, 'sink'))
+  await desks.desk('a').run('reroute c')
+  await cluster.through(cluster.node('a').node.find('sink')!.ask('take', new Uint8Array(3_000_000)))
+  expect(await desks.desk('b').run('routes')).toMatch(
+    / Its quota of 1(\.0)? ?Mi?B\/s has delayed [\d.]+ ?Mi?B\.$/,
+  )
 })
 
 test('reroute moves a connection of any node, and --undo brings it back', async () => {
