@@ -17,6 +17,10 @@ export const broadcaster = defineActor('broadcaster', {
       state.sent++
       for (const ref of state.to) ref.tell('count', { from: path, number: state.sent })
     },
+    async reachesAll({ state }) {
+      const results = await Promise.allSettled(state.to.map((ref) => ref.ask('sum')))
+      return results.every(({ status }) => status === 'fulfilled')
+    },
     finish(self) {
       self.cancel('send')
       return self.state.sent * self.state.to.length
@@ -43,11 +47,13 @@ export const mesh = defineScenario({
     for (const [at, one] of ring.entries())
       for (const other of ring.slice(at + 2, at === 0 ? -1 : undefined)) await stage.cutLink(one, other)
     await awaitRoute(stage, 'n2', ['n1'])
+    // The ring is complete only when all five of its detours are open.
+    await awaitAllPairs(stage, senders)
 
     await stage.cutLink(node.name, 'n1')
     await awaitRoute(stage, 'n1', stage.nodes.slice(1).toReversed())
     await stage.wait(cutMs)
-    await Promise.all(tallies.map((ref) => ref.ask('sum')))
+    await awaitAllPairs(stage, senders)
     stage.say('every node still responds')
 
     await stage.heal()
@@ -75,6 +81,13 @@ async function awaitRoute(stage: Stage, to: string, via: readonly string[]): Pro
   }
   await stage.until(text, isReached, 90_000)
   stage.say(text)
+}
+
+/** Waits until every node gets a response from every other. */
+function awaitAllPairs(stage: Stage, senders: readonly RefOf<typeof broadcaster>[]): Promise<void> {
+  const isReached = async (): Promise<boolean> =>
+    (await Promise.all(senders.map((ref) => ref.ask('reachesAll')))).every(Boolean)
+  return stage.until('every node reaches every other', isReached)
 }
 
 /** A node that is removed and joins again gets a new member number. */

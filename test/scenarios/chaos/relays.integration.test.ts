@@ -1,15 +1,14 @@
-// Tests relayed connections, relay failover and upgrades to direct connections.
+// Tests relayed connections, relay failover and upgrades to direct connections, with the mesh on as by default.
 import { expect, test } from 'vitest'
 import { inNamespaces } from './in-namespaces.ts'
 import { machineMs } from '../../../scenarios/chaos/members/machine-clock.ts'
 import { lostBetween } from './delivery-checks.ts'
 import type { MemberProcess } from '../../../scenarios/chaos/members/member-process.ts'
 
-const settleMs = 20_000
-/** The mesh would otherwise carry these connections for a while instead of the circuits under test. */
-const mesh = { isRouting: false }
+/** After a failure, a connection may take a detour for several seconds before it returns to a circuit. */
+const settleMs = 60_000
 
-test('a relay crash loses and duplicates no messages between nodes behind NATs', async (context) => {
+test('nodes behind NATs lose no messages when one proxy crashes and the other is cut off', async (context) => {
   await inNamespaces(context, 5, async (cluster, net) => {
     const { waiter: ear } = cluster
     await net.closeInbound(4)
@@ -17,23 +16,39 @@ test('a relay crash loses and duplicates no messages between nodes behind NATs',
     await cluster.start('first', 1)
     const relays = [await cluster.start('relay-2', 2, { kind: 'proxy' })]
     relays.push(await cluster.start('relay-3', 3, { kind: 'proxy' }))
-    const local = { kind: 'local', mesh, relays: relays.map((relay) => cluster.addressOf(relay)) } as const
-    const a = await cluster.start('a', 4, local)
-    const b = await cluster.start('b', 5, local)
+    const startLocal = (name: string, host: number): Promise<MemberProcess> =>
+      cluster.start(name, host, {
+        kind: 'local',
+        // Dials to this address time out.
+        listen: [`/ip4/${net.address(host)}/tcp/${net.port()}`],
+        relays: relays.map((relay) => cluster.addressOf(relay)),
+      })
+    const a = await startLocal('a', 4)
+    const b = await startLocal('b', 5)
+    const awaitProxy = async (among: readonly MemberProcess[]): Promise<MemberProcess> => {
+      let found: MemberProcess | undefined
+      const isFound = (): boolean => {
+        found ??= isRelayed(a, b) ? (a.relayTo(b, among) ?? b.relayTo(a, among)) : undefined
+        return found !== undefined
+      }
+      expect(await ear.until(isFound, settleMs)).toBe(true)
+      return found!
+    }
     await cluster.populate(1, ['a', 'b'])
     const before = await cluster.converge(machineMs(), settleMs)
     expect(before.lacks).toEqual([])
-    expect(await ear.until(() => isRelayed(a, b), settleMs)).toBe(true)
 
-    const used = a.relayTo(b, relays) ?? b.relayTo(a, relays)
-    await cluster.remove(used?.name ?? '')
+    const used = await awaitProxy(relays)
+    await cluster.remove(used.name)
     const killedMs = machineMs()
     const after = await cluster.converge(killedMs, settleMs)
     expect(after.lacks).toEqual([])
-    expect(await ear.until(() => isRelayed(a, b), settleMs)).toBe(true)
-    const next = relays.filter((relay) => relay !== used)
-    expect([a.relayTo(b, next), b.relayTo(a, next)].some((relay) => relay !== undefined)).toBe(true)
-    await ear.sleep(500)
+    const next = await awaitProxy(relays.filter((relay) => relay !== used))
+
+    // The only path left is a detour through `first`, whose hop to `b` is a circuit.
+    await net.cut(a.host, next.host)
+    expect((await cluster.converge(machineMs(), settleMs)).lacks).toEqual([])
+    expect(await ear.until(() => a.connectionTypeTo(b) === 'routed', settleMs)).toBe(true)
     await cluster.stopWorkload()
     const isWhole = await ear.until(() => lostBetween(cluster, ['a', 'b']).length === 0, settleMs)
     expect([isWhole, lostBetween(cluster, ['a', 'b'])]).toEqual([true, []])
@@ -46,7 +61,7 @@ test('upgrades a relayed connection once a direct one is possible', async (conte
     await net.closeInbound(3)
     const first = await cluster.start('first', 1)
     const relay = await cluster.start('relay', 2, { kind: 'proxy' })
-    const a = await cluster.start('a', 3, { kind: 'local', mesh, relays: [cluster.addressOf(relay)] })
+    const a = await cluster.start('a', 3, { kind: 'local', relays: [cluster.addressOf(relay)] })
     await cluster.populate(1, ['a', 'first'])
     expect((await cluster.converge(machineMs(), settleMs)).lacks).toEqual([])
     expect([a.connectionTypeTo(first), first.connectionTypeTo(a)]).toEqual(['direct', 'direct'])
