@@ -8,6 +8,8 @@ export interface UserRecord {
   readonly passwordHash: string
   readonly roles: readonly string[]
   readonly createdAt: number
+  /** How many users had this name before. Default 0. */
+  readonly generation?: number
   readonly ban?: { readonly reason: string; readonly until?: number | undefined } | undefined
 }
 
@@ -25,8 +27,8 @@ export interface TokenRecord {
 
 interface RecordTypes {
   users: UserRecord
-  /** Apps record ownership by name, so nobody may register a removed user's name. */
-  removedUsers: true
+  /** The generation of the name's next user; `true` is 1. Only an administrator may reuse such a name. */
+  removedUsers: number | true
   tokens: TokenRecord
   policies: string
   secrets: { readonly value: string; readonly updatedAt: number }

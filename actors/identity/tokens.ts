@@ -135,6 +135,7 @@ export class Tokens {
     if (user === undefined || isBanned(user)) return undefined
     return {
       ...caller,
+      attributes: { tokenId, generation: user.generation ?? 0 },
       roles: token.roles?.filter((role) => includesRole(this.#node, user.roles, role)) ?? user.roles,
     }
   }

@@ -44,7 +44,7 @@ export const userCommands: readonly AppCommand[] = [
   }),
   defineCommand({
     name: 'user remove',
-    summary: 'Delete a user and their tokens.',
+    summary: 'Delete a user with their tokens and academy avatars.',
     role: 'admin',
     parameters: { name: userName },
     http: { method: 'DELETE', path: '/users/:name' },

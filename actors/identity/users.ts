@@ -22,7 +22,7 @@ const banReasonLengthMax = 500
 /** The IDs of built-in callers. */
 const reservedNames = new Set(['admin', 'system', 'anonymous'])
 
-export type UserInfo = Omit<UserRecord, 'passwordHash'>
+export type UserInfo = Omit<UserRecord, 'passwordHash' | 'generation'>
 
 export interface NewUser {
   readonly name: string
@@ -50,6 +50,18 @@ export class Users {
   /** Rejects with `user-unknown`. */
   async user(name: string): Promise<UserInfo> {
     return publicInfo(find(await this.#replica.latest(), name))
+  }
+
+  /**
+   * `generation` counts the removed users of this name. An app that stores data by name keeps it with that data,
+   * and discards the data when it has grown. Reads this node's copy, which `users` and `user` bring up to date.
+   */
+  nameStatus(name: string): { generation: number; isRemoved: boolean } {
+    const { users, removedUsers } = this.#replica.records
+    const key = userKey(name)
+    const user = users.get(key)
+    if (user !== undefined) return { generation: user.generation ?? 0, isRemoved: false }
+    return { generation: Number(removedUsers.get(key) ?? 0), isRemoved: removedUsers.has(key) }
   }
 
   /** Rejects with `user-exists`, `name-invalid`, `password-invalid` or `role-invalid`. */
@@ -123,7 +135,7 @@ export class Users {
       const user = find(records, name)
       return [
         ['users', key],
-        ['removedUsers', key, true],
+        ['removedUsers', key, (user.generation ?? 0) + 1],
         ...revocations(records, (token) => token.user === user.name),
       ]
     })
@@ -134,11 +146,13 @@ export class Users {
     const roles = checkRoles(this.#app.node, request.roles ?? [])
     const user = { name, roles, createdAt: Date.now(), passwordHash: await hashPassword(request.password) }
     const key = userKey(name)
-    await this.#replica.update(({ users, removedUsers }) => {
+    await this.#replica.update(({ users, removedUsers, policies }) => {
       if (users.has(key) || (removedUsers.has(key) && !mayReuseName)) {
         throw new Fault('user-exists', `The name ${quote(name)} is taken`, { hint: 'Choose another name.' })
       }
-      if (users.size < usersMax) return [['users', key, user]]
+      const generation = Number(removedUsers.get(key) ?? 0)
+      if (generation > 0) checkNotInPolicies(policies, name)
+      if (users.size < usersMax) return [['users', key, { ...user, generation }]]
       throw new Fault('users-full', `Cannot create more than ${usersMax} users`, {
         hint: 'Remove unused accounts.',
       })
@@ -201,6 +215,15 @@ function checkUserName(given: string): string {
   throw new Fault('name-invalid', `Cannot use ${quote(given)} as a user name`, {
     hint: 'Use up to 64 letters, digits or . _ @ + -, starting with a letter or digit.',
   })
+}
+
+function checkNotInPolicies(policies: Records['policies'], name: string): void {
+  for (const [policy, text] of policies) {
+    if (!text.includes(quote(name))) continue
+    throw new Fault('name-invalid', `The policy ${quote(policy)} names the removed user ${quote(name)}`, {
+      hint: 'Change or remove that policy first, or choose another name.',
+    })
+  }
 }
 
 function find({ users }: Records, name: string): UserRecord {

@@ -135,7 +135,7 @@ export const accountOperations: readonly Operation[] = [
         avatars: world.avatars.count(`owner ${id}`),
         lessons: lessons.length,
         isMuted: mutedUntilMs > Date.now(),
-        isBanned: coordinator.bannedUsers.has(id),
+        isBanned: coordinator.users.isBanned(id),
       })),
   }),
   operation({

@@ -22,7 +22,8 @@ export const nodeOperations: readonly Operation[] = [
     role: 'developer',
     route: 'POST /join-tokens',
     parameters: { name: param.text('name of the new node') },
-    run: ({ name }, { coordinator, user }) => coordinator.registry.invite(user.id, name),
+    run: ({ name }, { coordinator, user, checkUsers }) =>
+      coordinator.registry.invite(user.id, name, checkUsers),
     render: ({ commands }) => commands.join('\n'),
   }),
   operation({

@@ -1,7 +1,6 @@
 // Declares a command that any trusted node accepts and the coordinator runs.
 import { defineCommand } from 'troupe'
 import { identity } from 'troupe/identity'
-import { enrol } from '../world/users.ts'
 import type { AppCommand, AppCommandContext, FileContent, HttpBinding, InputOf } from 'troupe'
 import type { Config } from '../config.ts'
 import type { Coordinator } from '../service/coordinator.ts'
@@ -20,6 +19,8 @@ export interface OperationContext {
   readonly transact: <T>(work: () => T) => Promise<T>
   /** Returns the exact name of an existing user, who then has an account. */
   readonly findUser: (name: string) => Promise<string>
+  /** Throws if the caller or a user from `findUser` has been removed meanwhile. `transact` calls it. */
+  readonly checkUsers: () => void
 }
 
 type ParameterTable = NonNullable<Parameters<typeof defineCommand>[0]['parameters']>
@@ -52,21 +53,28 @@ export function operation<P extends ParameterTable, R>({ route, ...spec }: Opera
     run: (input, context) => forward(spec.name, input, context),
   })
   const handler: RequestHandler = async (coordinator, { id, user, input }) => {
-    const { world, config, node } = coordinator
-    const enrolled = async (name: string) => {
-      if (world.users.get(name) === undefined)
-        await world.database.transact(() => enrol(world, name, config.credits))
-      return name
-    }
+    const { world, users, node } = coordinator
     if (method !== 'GET' && !user.isAdmin) coordinator.changeLimiter.take(user.id)
-    await enrolled(user.id)
+    const checks = [await users.enrol(user.id, user.generation)]
+    const checkUsers = () => checks.forEach((check) => check())
     return spec.run(input as Forwarded<InputOf<P>>, {
       coordinator,
       world,
       user,
       requestId: id,
-      transact: (work) => coordinator.transactOnce(id, work),
-      findUser: async (name) => world.users.get(name)?.id ?? enrolled((await identity(node).user(name)).name),
+      checkUsers,
+      transact: (work) =>
+        coordinator.transactOnce(id, () => {
+          checkUsers()
+          return work()
+        }),
+      async findUser(name) {
+        if (name === user.id) return name
+        await users.refresh()
+        const exact = world.users.get(name)?.id ?? (await identity(node).user(name)).name
+        checks.push(await users.enrol(exact))
+        return exact
+      },
     })
   }
   return { command, handler }
@@ -81,7 +89,8 @@ export function forward(
     const file = Object(value) as Partial<FileContent>
     return [key, file.bytes instanceof Uint8Array ? { name: file.name, bytes: file.bytes } : value] as const
   })
-  const user = { id: caller.id, isAdmin: node.apps.access.hasRole(caller, 'admin') }
+  const generation = caller.attributes?.['generation'] as number | undefined
+  const user = { id: caller.id, isAdmin: node.apps.access.hasRole(caller, 'admin'), generation }
   return app.state.request(name, user, Object.fromEntries(entries))
 }
 

@@ -36,7 +36,6 @@ export interface DriverContext {
   readonly metering: Metering
   readonly signer: Signer
   readonly signal: AbortSignal
-  readonly bannedUsers: ReadonlySet<string>
   readonly counters: { events: number; errors: number; dropped: number }
 }
 
@@ -66,15 +65,15 @@ export class AvatarDriver {
 
   /** `running`, or the reason why its code does not run. */
   status(avatar: Avatar): string {
-    const { world, registry, metering, bannedUsers } = this.#context
+    const { world, registry, metering } = this.#context
     const host = hostOf(world, avatar)
-    if (bannedUsers.has(avatar.owner)) return 'banned'
+    if (world.runtime.isBanned(avatar.owner)) return 'banned'
     if (avatar.isPaused) return 'paused'
     if (avatar.isOutOfCredit) return 'suspended'
     if (host === undefined) return 'offline'
     // After a failover, it runs on the trusted node that took over until its own node returns.
     if (host.id !== avatar.node && (registry.isOnline(avatar.node) || !isTrusted(host))) return 'travelling'
-    if (!admits(host, avatar.owner)) return 'refused'
+    if (!admits(world, host, avatar.owner)) return 'refused'
     return metering.isOverQuota(avatar.owner) ? 'throttled' : 'running'
   }
 
@@ -203,6 +202,7 @@ export class AvatarDriver {
     await world.database.flushed()
     await node.move({ path: avatarPath(this.#id) }, { node: target.name })
     await registry.catchUp(() => registry.hostOf(this.#id) === target.id)
+    if (this.#row === undefined) return
     const networkBytes = avatar.versions.reduce((sum, { bytes }) => sum + bytes, this.memoryBytes)
     metering.record(avatar.owner, target.name, { events: 0, cpuMs: 0, networkBytes })
     this.feed.add('world', `${avatar.name} now runs on ${target.name}.`)
@@ -236,7 +236,8 @@ export class AvatarDriver {
     // The actor must not see rows that a crash could still undo.
     await world.database.flushed()
     const result = checkRunResult(await this.ask('run', request, host), request)
-    if (signal.aborted) return
+    // A deleted avatar's owner may have been removed, and must not get a new usage row.
+    if (signal.aborted || this.#row === undefined) return
     const events = request.event === undefined ? 0 : 1
     counters.events += events
     metering.record(avatar.owner, host.name, {

@@ -1,5 +1,5 @@
 // The one authority over the world. It runs on the trusted node that hosts the store, and is rebuilt after a failover.
-import { clusterKey, identity } from 'troupe/identity'
+import { clusterKey } from 'troupe/identity'
 import { Database } from '../store/database.ts'
 import { store, storePath } from '../store/store.ts'
 import { fail, messageOf } from '../text.ts'
@@ -10,9 +10,11 @@ import { starterEntities } from '../world/starter.ts'
 import { World, startLocation } from '../world/world.ts'
 import { AvatarDriver } from './avatar-driver.ts'
 import { Metering } from './metering.ts'
+import { NodeClosures } from './node-closures.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import { Registry } from './registry.ts'
 import { repeat } from './repeat.ts'
+import { UserSync } from './user-sync.ts'
 import type { AppContext, Node } from 'troupe'
 import type { Signer } from '../avatar/signing.ts'
 import type { Config } from '../config.ts'
@@ -39,7 +41,7 @@ export class Coordinator implements DriverContext {
   readonly counters = { events: 0, errors: 0, dropped: 0 }
   readonly changeLimiter: RateLimiter = new RateLimiter('commands', userChangesPerSecondMax)
   readonly deployLimiter: RateLimiter = new RateLimiter('deployments', userDeploysPerSecondMax)
-  bannedUsers: ReadonlySet<string> = new Set()
+  readonly users: UserSync
   readonly #drivers = new Map<string, AvatarDriver>()
   readonly #closing = new AbortController()
   #revision: number
@@ -55,12 +57,8 @@ export class Coordinator implements DriverContext {
     return coordinator
   }
 
-  private constructor(
-    { node, config, signal }: AppContext<Config>,
-    signer: Signer,
-    revision: number,
-    rows: readonly Change[],
-  ) {
+  private constructor(app: AppContext<Config>, signer: Signer, revision: number, rows: readonly Change[]) {
+    const { node, config, signal } = app
     this.node = node
     this.config = config
     this.signal = AbortSignal.any([signal, this.#closing.signal])
@@ -68,6 +66,7 @@ export class Coordinator implements DriverContext {
     this.#revision = revision
     this.world = new World(new Database(rows, (changes) => this.#commit(changes)), {
       isOnline: (id) => this.registry.isOnline(id),
+      isBanned: (user) => this.users.isBanned(user),
       hostOf: (id) => this.registry.hostOf(id),
       memoryBytes: (id) => this.driver(id).memoryBytes,
       status: (avatar) => this.driver(avatar.id).status(avatar),
@@ -76,6 +75,7 @@ export class Coordinator implements DriverContext {
     })
     this.registry = new Registry(node, this.world)
     this.metering = new Metering(this.world)
+    this.users = new UserSync(app, this.world, this.metering)
   }
 
   driver(id: string): AvatarDriver {
@@ -97,12 +97,6 @@ export class Coordinator implements DriverContext {
       if (database.hasChanges) receipts.put({ id, atMs: Date.now(), result })
       return result
     })
-  }
-
-  async refreshBans(): Promise<void> {
-    const users = await identity(this.node).users()
-    const banned = users.filter(({ ban }) => ban !== undefined && (ban.until ?? Infinity) > Date.now())
-    this.bannedUsers = new Set(banned.map(({ name }) => name))
   }
 
   /** Stores usage and charges rent. Time is measured here, so a host cannot inflate a bill. */
@@ -129,7 +123,7 @@ export class Coordinator implements DriverContext {
 
   async #start({ log }: AppContext): Promise<void> {
     const { world } = this
-    await this.refreshBans()
+    await this.users.refresh()
     await world.database.transact(() => {
       if (world.entities.get(startLocation) === undefined)
         for (const entity of starterEntities) putEntity(world, entity)
@@ -138,7 +132,9 @@ export class Coordinator implements DriverContext {
     const context = { log, signal: this.signal }
     void repeat(context, 'place avatars', reconcileIntervalMs, () => this.#reconcile())
     void repeat(context, 'check join tokens', 1_000, () => this.registry.checkInvitations())
-    void repeat(context, 'read bans', 5_000, () => this.refreshBans())
+    void repeat(context, 'apply bans and removals', 1_000, () => this.users.refresh())
+    const closures = new NodeClosures(this.node, world, this.registry)
+    void repeat(context, "revoke removed users' nodes", reconcileIntervalMs, () => closures.advance())
     void repeat(context, 'charge rent', this.config.billingMs, () => this.bill())
   }
 

@@ -92,6 +92,18 @@ export class Metering {
     this.#storageBytes.clear()
   }
 
+  /** Moves a user's unflushed use and chart history to another name. */
+  rename(user: string, to: string): void {
+    const renamed = (row: Row): Row =>
+      row.user === user ? { ...row, id: `${to} ${row.node}`, user: to } : row
+    const current = [...this.#current.values()].map(renamed)
+    this.#current.clear()
+    for (const row of current) this.#current.set(row.id, row)
+    for (const sample of this.#history) sample.rows = sample.rows.map(renamed)
+    this.#windows.delete(user)
+    this.#storageBytes.delete(user)
+  }
+
   history(isIncluded: (row: UsageRecord) => boolean): UsageSample[] {
     return this.#history.map(({ atMs, rows }) => Object.assign(sumUsage(rows.filter(isIncluded)), { atMs }))
   }

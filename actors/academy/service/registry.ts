@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { avatarPath } from '../avatar/protocol.ts'
 import { clean, fail, messageOf } from '../text.ts'
-import { registerNode } from '../world/nodes.ts'
+import { closeNode, registerNode } from '../world/nodes.ts'
 import type { Node } from 'troupe'
 import type { NodeIdentity } from '../world/records.ts'
 import type { World } from '../world/world.ts'
@@ -82,8 +82,11 @@ export class Registry {
     }
     for (const { id, owner, peer, expiresAtMs } of world.invitations.all()) {
       const hasJoined = peer !== undefined && world.nodes.get(peer) !== undefined
+      // A token cannot be withdrawn, so the node that uses one of a removed user is revoked.
+      const isRefused = peer !== undefined && world.archives.get(owner) !== undefined
       if (hasJoined) world.nodes.update(peer, { owner })
-      if (hasJoined || (peer === undefined && expiresAtMs + invitationGraceMs < Date.now()))
+      if (isRefused) closeNode(world, peer)
+      if (hasJoined || isRefused || (peer === undefined && expiresAtMs + invitationGraceMs < Date.now()))
         world.invitations.delete(id)
     }
   }
@@ -97,14 +100,14 @@ export class Registry {
     }
   }
 
-  /** Runs one at a time, so that concurrent requests cannot exceed the limit. */
-  invite(owner: string, name: string): Promise<JoinInstructions> {
-    const result = this.#lastInvitation.then(() => this.#invite(owner, name))
+  /** Runs one at a time, so that concurrent requests cannot exceed the limit. `checkOwner` throws if the owner is gone. */
+  invite(owner: string, name: string, checkOwner: () => void): Promise<JoinInstructions> {
+    const result = this.#lastInvitation.then(() => this.#invite(owner, name, checkOwner))
     this.#lastInvitation = result.catch(messageOf)
     return result
   }
 
-  async #invite(owner: string, name: string): Promise<JoinInstructions> {
+  async #invite(owner: string, name: string, checkOwner: () => void): Promise<JoinInstructions> {
     const { invitations, nodes, database } = this.#world
     if (!/^[a-z\d][\w-]{0,39}$/i.test(name))
       fail(
@@ -121,7 +124,10 @@ export class Registry {
         'Use one of them, or wait an hour for a token to expire.',
       )
     const { id, token, expiresAtMs, issuer } = await this.#createToken()
-    await database.transact(() => invitations.put({ id, owner, issuer, expiresAtMs }))
+    await database.transact(() => {
+      checkOwner()
+      invitations.put({ id, owner, issuer, expiresAtMs })
+    })
     // A proxy chooses its own address, which ends up in a shell command.
     const relays = this.#members()
       .filter(({ kind, address }) => kind === 'proxy' && /^[\w/.:-]+$/.test(address))

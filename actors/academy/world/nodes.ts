@@ -41,7 +41,37 @@ export function hostOf(world: World, avatar: Pick<Avatar, 'id'>): NodeRecord | u
   return world.nodes.get(world.runtime.hostOf(avatar.id) ?? '')
 }
 
-export function admits(node: NodeRecord, user: string): boolean {
+/** An untrusted node's owner can act as its guests, so it runs none once that owner is banned or removed. */
+function isClosed(world: World, node: NodeRecord): boolean {
+  return (
+    world.closures.get(node.id) !== undefined || (node.kind === 'local' && world.runtime.isBanned(node.owner))
+  )
+}
+
+/** Starts the removal of a node from the cluster. */
+export function closeNode(world: World, id: string): void {
+  if (world.closures.get(id) !== undefined) return
+  const hosted = world.avatars.all().filter((one) => one.node === id || world.runtime.hostOf(one.id) === id)
+  world.closures.put({ id, avatars: hosted.map((avatar) => avatar.id) })
+}
+
+/** Sends a node's avatars to the cheapest trusted node, preferring one that admits them. */
+export function evacuate(world: World, id: string): void {
+  const targets = world.nodes
+    .all()
+    .filter((node) => isTrusted(node) && world.runtime.isOnline(node.id))
+    .toSorted((a, b) => a.price - b.price)
+  for (const avatar of world.avatars.group(`node ${id}`)) {
+    const target = targets.find((node) => refusal(world, node, avatar) === undefined) ?? targets[0]
+    if (target === undefined) return
+    const price = Math.min(target.price, avatar.budget)
+    world.updateAvatar(avatar.id, { node: target.id, price, isOutOfCredit: false })
+    world.notify(avatar.id, `The owner of your node was removed, so ${avatar.name} moves to ${target.name}.`)
+  }
+}
+
+export function admits(world: World, node: NodeRecord, user: string): boolean {
+  if (isClosed(world, node)) return false
   return node.admits === 'everyone' || node.owner === user || node.users.includes(user)
 }
 
@@ -52,7 +82,8 @@ export function refusal(
   { owner, budget }: Pick<Avatar, 'owner' | 'budget'>,
 ): string | undefined {
   if (!world.runtime.isOnline(node.id)) return 'is offline'
-  if (!admits(node, owner)) return `does not admit the avatars of ${owner}`
+  if (isClosed(world, node)) return 'belongs to a banned or removed user'
+  if (!admits(world, node, owner)) return `does not admit the avatars of ${owner}`
   if (world.avatars.count(`node ${node.id}`) >= node.capacity) return 'is full'
   if (node.owner === owner || node.price === 0) return undefined
   if (node.price > budget)

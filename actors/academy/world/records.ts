@@ -14,6 +14,8 @@ export interface Quota {
 
 export interface User {
   readonly id: string
+  /** How many removed users had this name at enrolment. Default 0. */
+  readonly generation?: number
   readonly quota: Partial<Quota>
   readonly lessons: readonly string[]
   readonly mutedUntilMs: number
@@ -102,6 +104,13 @@ export interface Invitation {
   readonly issuer: string
   readonly expiresAtMs: number
   readonly peer?: string
+}
+
+/** A removed user's node that has yet to be revoked. Its ID is the node's. */
+export interface Closure {
+  readonly id: string
+  /** The avatars that were on it or on their way to it. */
+  readonly avatars: readonly string[]
 }
 
 export interface Usage {

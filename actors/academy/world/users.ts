@@ -16,11 +16,11 @@ const defaultQuota: Quota = {
 /** What each copy of an item counts towards its developer's storage. */
 const itemBytes = 256
 
-export function enrol(world: World, id: string, credits: number): User {
+export function enrol(world: World, id: string, credits: number, generation: number): User {
   const user = world.users.get(id)
   if (user !== undefined) return user
   transfer(world, treasury, id, toUnits(credits), 'starting credits')
-  return world.users.put({ id, quota: {}, lessons: [], mutedUntilMs: 0 })
+  return world.users.put({ id, generation, quota: {}, lessons: [], mutedUntilMs: 0 })
 }
 
 export function quotaOf(world: World, user: string): Quota {

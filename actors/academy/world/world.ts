@@ -13,11 +13,14 @@ export const startLocation = 'plaza'
 export interface Principal {
   readonly id: string
   readonly isAdmin: boolean
+  /** Tells apart successive users of one name. */
+  readonly generation?: number | undefined
 }
 
 /** The live part of the academy. Avatars and nodes are given by ID. */
 export interface WorldRuntime {
   isOnline(node: string): boolean
+  isBanned(user: string): boolean
   /** The node where the avatar's actor is now. */
   hostOf(avatar: string): string | undefined
   memoryBytes(avatar: string): number
@@ -45,6 +48,9 @@ export class World {
   readonly receipts: Table<Rows.Receipt>
   /** Deleted avatars whose actors have yet to be erased. */
   readonly deletions: Table<{ readonly id: string }>
+  /** The names that own what removed users left. */
+  readonly archives: Table<{ readonly id: string }>
+  readonly closures: Table<Rows.Closure>
 
   constructor(database: Database, runtime: WorldRuntime) {
     this.database = database
@@ -73,6 +79,8 @@ export class World {
     this.reports = database.table('report', (row) => [row.reporter])
     this.receipts = database.table('receipt')
     this.deletions = database.table('deletion')
+    this.archives = database.table('archive')
+    this.closures = database.table('closure')
   }
 
   /** After the commit, shows a line in the avatar's terminal and passes the event to its code. */

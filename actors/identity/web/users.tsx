@@ -111,7 +111,11 @@ function EditUser({ user, roles }: { user: UserRow; roles: string[] }): ReactNod
         </Row>
       )}
       <Row>
-        <Button danger confirm={`Delete ${user.name} and their tokens?`} onClick={() => run('remove')}>
+        <Button
+          danger
+          confirm={`Delete ${user.name} with their tokens and any academy avatars and credits?`}
+          onClick={() => run('remove')}
+        >
           Delete user
         </Button>
       </Row>

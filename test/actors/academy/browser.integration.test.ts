@@ -1,6 +1,7 @@
 // A learner's whole path in Chromium, with a school node, a relay and a laptop that has no listening address.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { hasChromium, openInspector } from '../../support/browser.ts'
@@ -163,7 +164,37 @@ test.skipIf(!hasChromium)(
     await page.getByRole('button', { name: 'Unmute' }).waitFor()
     await review('admin')
     expect([...violations, ...ui.errors]).toEqual([])
+    await page.close()
+
+    // The learner is banned and then removed, while the laptop has the only copy of a guest.
+    const guest = () => school.call('avatar show', { name: 'guest' })
+    const travel = (node: string) => school.call('avatar do', { name: 'guest', line: `travel ${node}` })
+    const learner = (await school.call('login', { name: 'learner', password })).token
+    const { commands } = await school.call('academy node invite', { name: 'spare' }, learner)
+    await school.call('academy node set', { name: 'laptop', admits: 'everyone' })
+    await school.call('avatar deploy', { name: 'guest', code: ticker })
+    await travel('laptop')
+    await eventually(async () => expect((await guest()).memory.node).toBe('laptop'), waitMs)
+    const { ticks } = (await guest()).memory
+    await school.call('academy ban', { name: 'learner', reason: 'A test' })
+    expect((await guest()).status).toBe('refused')
     await reopened.kill()
+    await laptopIs(false)
+    await school.call('user remove', { name: 'learner' })
+    const [joinSpare] = commands.map((line: string) => line.split(' ').slice(1))
+    expect(await runCli(joinSpare, { cwd: cluster.folder })).toMatchObject({ code: 0 })
+    await using returned = startLaptop(serveArgs!, cluster.folder)
+    await eventually(async () => {
+      const now = await guest()
+      expect(now).toMatchObject({ node: 'n1', status: 'running', memory: { node: 'n1' } })
+      expect(now.memory.ticks).toBeGreaterThan(ticks)
+      for (const command of ['academy node list', 'nodes'])
+        expect(JSON.stringify(await school.call(command))).not.toContain('laptop')
+      expect(readdirSync(join(cluster.folder, 'n1', 'trust', 'revoked'))).toHaveLength(2)
+    }, waitMs)
+    expect(await school.call('avatar list', { all: true })).toMatchObject([{ name: 'guest' }])
+    expect(await school.call('academy audit')).toMatchObject({ isBalanced: true, lostItems: 0 })
+    await returned.kill()
   },
   600_000,
 )

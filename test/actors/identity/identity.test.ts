@@ -111,6 +111,21 @@ test('validates registrations and throttles wrong passwords', async () => {
   expect((await Promise.all(guesses)).slice(9)).toEqual(['credentials-invalid', 'login-limited'])
 })
 
+test('reuses a removed name only once no policy mentions it, and counts its users', async () => {
+  const { node, admin } = await start()
+  const create = () => codeOf(admin('user create', { name: 'ada', password }))
+  await create()
+  await admin('policy set', { name: 'hers', policy: 'permit (principal == User::"ada", action, resource);' })
+  await admin('user remove', { name: 'ADA' })
+  expect(identity(node).nameStatus('Ada')).toEqual({ generation: 1, isRemoved: true })
+  expect(await create()).toBe('name-invalid')
+  await admin('policy remove', { name: 'hers' })
+  expect(await create()).toBe('ok')
+  expect(identity(node).nameStatus('ada')).toEqual({ generation: 1, isRemoved: false })
+  await admin('user remove', { name: 'ada' })
+  expect(identity(node).nameStatus('ada').generation).toBe(2)
+})
+
 test('confines a project role to its project', async () => {
   const ada = await (await start()).user('ada', 'editor@docs', 'admin@blog')
   const requests = [...['docs', 'blog', 'hr'].map((project) => ada('read', { project })), ada('edit')]
