@@ -5,7 +5,18 @@ import { isRecord, messageOf } from '../validation.ts'
 export const jsonFormat = 'troupe-graph/1'
 
 export function readJson(text: string): unknown[] {
-  const value = parseLeniently(text)
+  if (text.trim() === '') throw new Error('it is empty')
+  try {
+    return rowsOf(parseLeniently(text))
+  } catch (error) {
+    // JSON Lines are often saved as .json.
+    const rows = readLines(text)
+    if (rows.some(isRecord) && !rows.some((row) => row instanceof Error)) return rows
+    throw error
+  }
+}
+
+function rowsOf(value: unknown): unknown[] {
   if (!isRecord(value) || 'id' in value || !('nodes' in value || 'edges' in value)) return [value].flat()
   const { format, nodes = [], edges = [], links = [] } = value
   if (typeof format === 'string' && format.startsWith('troupe-graph/') && format !== jsonFormat)
@@ -13,10 +24,14 @@ export function readJson(text: string): unknown[] {
   return [nodes, edges, links].flat()
 }
 
-/** A line that cannot be read is returned as an error. */
+/** Returns a row per line: an error if it cannot be read, and undefined if it is blank or a comment. */
 export function readJsonLines(text: string): unknown[] {
-  const lines = text.split(/[\r\n]/).filter((line) => line.trim() !== '')
-  return lines.map((line) => {
+  return /^\s*(\[|\{\s*[\r\n])/.test(text) ? readJson(text) : readLines(text)
+}
+
+function readLines(text: string): unknown[] {
+  return text.split(/\r\n?|\n/).map((line) => {
+    if (/^\s*($|\/\/|#)/.test(line)) return undefined
     try {
       return parseLeniently(line)
     } catch (error) {
@@ -29,7 +44,19 @@ function parseLeniently(text: string): unknown {
   try {
     return JSON.parse(text, exactNumber)
   } catch {
-    return JSON5.parse(text)
+    return parseJson5(text)
+  }
+}
+
+/** JSON5 does not give a number's source text, so an integer that may have been rounded is refused. */
+function parseJson5(text: string): unknown {
+  try {
+    return JSON5.parse(text, (key, value: unknown) => {
+      if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value
+      throw new Error(`"${key}" is too large a number to read exactly; put it in quotes, or use strict JSON`)
+    })
+  } catch (cause) {
+    throw new Error(messageOf(cause).replace('JSON5:', 'it is not valid JSON:'), { cause })
   }
 }
 

@@ -102,3 +102,22 @@ test('keeps ambiguous numbers as text, leaves out totals and says so', async () 
     ].map((part) => expect.stringContaining(part)),
   ])
 })
+
+test('reads JSON and JSON Lines under either extension, and never rounds an ID', async () => {
+  const device = await open()
+  const { problems } = await device.import(
+    folderWith({
+      'array.jsonl': '[\n  { "id": "a" },\n  { "id": "b" }\n]\n',
+      'commented.jsonl': '// exported today\r\n\r\n{"id":"c"}\r\n{broken\r\n',
+      'empty.json': '\n',
+      'lines.json': '{"id":"d"}\n{"id":"e"}\n',
+      'loose.json': '[{ "id": 9007199254740993 },]',
+    }),
+  )
+  expect(contents(device).map(({ id }) => id)).toEqual(['a', 'b', 'c', 'd', 'e'])
+  expect(problems).toEqual([
+    { file: 'commented.jsonl, record 4', problem: expect.stringContaining('not valid JSON') },
+    { file: 'empty.json', problem: 'it is empty' },
+    { file: 'loose.json', problem: expect.stringContaining('"id" is too large') },
+  ])
+})
