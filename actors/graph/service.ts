@@ -8,6 +8,7 @@ import { startDevice, unlockDevice } from './device.ts'
 import { Catalog } from './journal/catalog.ts'
 import { GraphJournal, graphJournalWaitMsMax } from './journal/graph-journal.ts'
 import { Keyring } from './keys/keyring.ts'
+import { noPassphraseWarning } from './keys/warnings.ts'
 import { messageOf } from './validation.ts'
 import type { AppContext } from 'troupe'
 import type { EmbedderConfig } from 'troupe/search'
@@ -51,6 +52,8 @@ export class GraphService {
     try {
       await this.#refreshKeys()
       await this.#reopen(await unlockDevice(dataDir, config.passphrase))
+      // A warning would also be printed by every command that runs without the service.
+      if (!this.keyring.hasPassphrase) this.#context.log.info(noPassphraseWarning)
     } catch (error) {
       if (!Fault.is(error) || error.code !== 'graph-locked') throw error
       this.#closedReason = error

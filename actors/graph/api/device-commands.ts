@@ -1,11 +1,15 @@
 // Commands for pairing, relays and keys.
-import { defineCommand, param } from 'troupe'
+import { Fault, defineCommand, param } from 'troupe'
+import { earlierBackupsWarning, noPassphraseWarning } from '../keys/warnings.ts'
 import { deviceOf, owner, reader, serviceOf } from './command-parts.ts'
-import type { AppCommand } from 'troupe'
+import type { AppCommand, FileContent } from 'troupe'
+import type { PeerStatus } from '../sync/sync.ts'
 
 export interface GraphStatus {
   readonly isLocked: boolean
   readonly hasPassphrase: boolean
+  /** Set while there is no passphrase. */
+  readonly warning?: string | undefined
   readonly name?: string
   readonly nodes?: number
   readonly version?: number
@@ -17,6 +21,32 @@ export interface GraphStatus {
 const contactFlag = param.flag('for another person, who can chat but sees no notes')
 const renderRecovery = ({ recoveryCode }: { recoveryCode: string }): string =>
   `Recovery code: ${recoveryCode}\nKeep it away from this device. It is shown once and replaces any earlier code.`
+
+const passphraseParameters = (summary: string) => ({
+  passphrase: param.optional(param.secret(summary)),
+  file: param.option(param.content('read the passphrase from a file, or - for stdin')),
+})
+
+function passphraseOf({
+  passphrase,
+  file,
+}: {
+  passphrase: string | undefined
+  file: FileContent | undefined
+}): string {
+  if (passphrase !== undefined && file === undefined) return passphrase
+  if (file !== undefined && passphrase === undefined) return file.text().replace(/^\ufeff|[\r\n]+$/g, '')
+  throw new Fault('argument-invalid', 'Give either a passphrase or "file"', {
+    hint: "Use --file FILE, or --file - for stdin, to keep it out of the shell's history.",
+  })
+}
+
+function renderPeer({ id, kind, status, name, addedBy, addedByRemoved, problem }: PeerStatus): string {
+  const origin = addedByRemoved
+    ? `(added through the removed device ${addedByRemoved})`
+    : addedBy && `(added by ${addedBy})`
+  return [id.slice(0, 8), kind.padEnd(7), status.padEnd(11), name, origin, problem].filter(Boolean).join('  ')
+}
 
 export const deviceCommands: readonly AppCommand[] = [
   defineCommand({
@@ -39,6 +69,7 @@ export const deviceCommands: readonly AppCommand[] = [
         journalProblem: serviceOf(context).journalProblem,
         isLocked,
         hasPassphrase,
+        ...(!hasPassphrase && { warning: noPassphraseWarning }),
       }
     },
   }),
@@ -47,12 +78,7 @@ export const deviceCommands: readonly AppCommand[] = [
     summary: 'List devices, contacts and relays, and who is online.',
     ...owner,
     run: (_, context) => deviceOf(context).sync.peers(),
-    render: (peers) =>
-      peers
-        .map(({ id, kind, status, name, problem = '' }) =>
-          `${id.slice(0, 8)}  ${kind.padEnd(7)}  ${status.padEnd(11)}  ${name}  ${problem}`.trimEnd(),
-        )
-        .join('\n'),
+    render: (peers) => peers.map(renderPeer).join('\n'),
   }),
   defineCommand({
     name: 'graph invite',
@@ -85,11 +111,21 @@ export const deviceCommands: readonly AppCommand[] = [
     summary: 'Remove a device and rotate the keys, or remove a contact or relay.',
     role: 'admin',
     parameters: { name: param.text('a name or ID from "graph devices"') },
-    run: ({ name }, context) => ({ removed: name, repeatOn: deviceOf(context).sync.remove(name) }),
-    render: ({ removed, repeatOn }) =>
-      repeatOn.length === 0
+    run({ name }, context) {
+      const { sync, roster } = deviceOf(context)
+      const { members } = roster
+      const repeatOn = sync.remove(name)
+      const removed = members.find(({ id }) => id in roster.state.cutoffs)
+      const added = removed === undefined ? [] : roster.introducedBy(removed.id).map((device) => device.name)
+      return { removed: name, repeatOn, added }
+    },
+    render: ({ removed, repeatOn, added }) =>
+      (repeatOn.length === 0
         ? `Removed ${removed}.`
-        : `Removed ${removed} here. It was paired before this device, so it keeps its access until you also remove it on: ${repeatOn.join(', ')}.`,
+        : `Removed ${removed} here. It was paired before this device, so it keeps its access until you also remove it on: ${repeatOn.join(', ')}.`) +
+      (added.length === 0
+        ? ''
+        : `\nThese devices were added through it and keep their access: ${added.join(', ')}. Remove any that are not yours.`),
   }),
   defineCommand({
     name: 'graph sync',
@@ -124,11 +160,11 @@ export const deviceCommands: readonly AppCommand[] = [
     name: 'graph passphrase',
     summary: 'Set or change the passphrase that protects this device.',
     role: 'admin',
-    parameters: { passphrase: param.secret('the new passphrase') },
-    run: async ({ passphrase }, context) => ({
-      recoveryCode: await serviceOf(context).setPassphrase(passphrase),
+    parameters: passphraseParameters('the new passphrase'),
+    run: async (input, context) => ({
+      recoveryCode: await serviceOf(context).setPassphrase(passphraseOf(input)),
     }),
-    render: renderRecovery,
+    render: (result) => `${renderRecovery(result)}\n${earlierBackupsWarning}`,
   }),
   defineCommand({
     name: 'graph recovery-code',
@@ -141,9 +177,9 @@ export const deviceCommands: readonly AppCommand[] = [
     name: 'graph recover',
     summary: 'Replace a forgotten passphrase, using the recovery code.',
     role: 'admin',
-    parameters: { code: param.secret('the recovery code'), passphrase: param.secret('the new passphrase') },
-    run: async ({ code, passphrase }, context) => ({
-      recoveryCode: await serviceOf(context).setPassphrase(passphrase, code),
+    parameters: { code: param.secret('the recovery code'), ...passphraseParameters('the new passphrase') },
+    run: async ({ code, ...input }, context) => ({
+      recoveryCode: await serviceOf(context).setPassphrase(passphraseOf(input), code),
     }),
     render: renderRecovery,
   }),
@@ -151,9 +187,9 @@ export const deviceCommands: readonly AppCommand[] = [
     name: 'graph unlock',
     summary: 'Unlock the graph of a running service.',
     role: 'admin',
-    parameters: { passphrase: param.secret('the passphrase') },
-    async run({ passphrase }, context) {
-      await serviceOf(context).unlock(passphrase)
+    parameters: passphraseParameters('the passphrase'),
+    async run(input, context) {
+      await serviceOf(context).unlock(passphraseOf(input))
       return { isLocked: false }
     },
   }),

@@ -1,7 +1,8 @@
 // Commands for import, export and attachments. Paths on the node need the admin role.
 import { basename } from 'node:path'
 import { defineCommand, param } from 'troupe'
-import { deviceOf, editor, nodeId } from './command-parts.ts'
+import { noPassphraseWarning } from '../keys/warnings.ts'
+import { deviceOf, editor, nodeId, serviceOf } from './command-parts.ts'
 import type { AppCommand } from 'troupe'
 
 export const fileCommands: readonly AppCommand[] = [
@@ -10,13 +11,17 @@ export const fileCommands: readonly AppCommand[] = [
     summary: 'Import a Markdown folder, or a Markdown, CSV or JSON file.',
     role: 'admin',
     parameters: { path: param.file('the folder or file') },
-    run: ({ path }, context) => deviceOf(context).import(path, context.caller.id),
-    render({ added, updated, unchanged, edges, problems, notes }) {
+    run: async ({ path }, context) => ({
+      ...(await deviceOf(context).import(path, context.caller.id)),
+      hasPassphrase: serviceOf(context).keyring.hasPassphrase,
+    }),
+    render({ added, updated, unchanged, edges, problems, notes, hasPassphrase }) {
       const total = `${added} added, ${updated} updated, ${unchanged} unchanged${edges > 0 ? `; edges: ${edges}` : ''}`
       return [
         ...problems.map(({ file, problem }) => `Skipped ${file}: ${problem}`),
         ...notes.map(({ file, note }) => `In ${file}, ${note}`),
         total,
+        ...(added > 0 && !hasPassphrase ? [noPassphraseWarning] : []),
       ].join('\n')
     },
     exitCode: ({ problems }) => problems.length,

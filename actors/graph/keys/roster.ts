@@ -34,14 +34,25 @@ export interface RosterState {
   removalRequests: Record<string, string>
   /** The other nodes that share this device's journal. */
   siblings: string[]
+  /**
+   * For each device, the one that added it, and then those whose rosters passed it on to this device. Each reader
+   * appends the roster's author, so a device cannot hide an addition by naming another. Earlier releases kept none.
+   */
+  introducers: Record<string, string[]>
+}
+
+interface MergeRules {
+  readonly mayRemove: (id: string) => boolean
+  readonly mustPublish: boolean
+  readonly isSibling?: boolean
 }
 
 /** The fields that rosters of the first format lack. */
 function optionalFields(): Pick<
   RosterState,
-  'continuationCutoffs' | 'seniority' | 'removalRequests' | 'siblings'
+  'continuationCutoffs' | 'seniority' | 'removalRequests' | 'siblings' | 'introducers'
 > {
-  return { continuationCutoffs: {}, seniority: [], removalRequests: {}, siblings: [] }
+  return { continuationCutoffs: {}, seniority: [], removalRequests: {}, siblings: [], introducers: {} }
 }
 
 /** `changed` may be emitted inside a transaction, so listeners must defer their work. */
@@ -128,6 +139,9 @@ export class Roster extends EventEmitter<{ changed: [] }> {
     const added = device.id in state.devices ? [] : [device.id]
     const known = seniors.length > 0 ? [...seniors, ...Object.keys(state.devices)] : state.seniority
     state.seniority = [...new Set([...known, ...added])]
+    const self = this.#log.keys.id
+    if (seniors.length > 0) state.introducers[self] ??= [device.id]
+    else if (added.length > 0) state.introducers[device.id] = [self]
     state.devices[device.id] = device
     this.#rotate(state)
   }
@@ -161,6 +175,16 @@ export class Roster extends EventEmitter<{ changed: [] }> {
     return this.members.filter((member) => member.id !== id && !siblings.includes(member.id))
   }
 
+  /** The remaining devices that `id` brought into the graph, directly or through others. */
+  introducedBy(id: string): Peer[] {
+    const { state } = this
+    const found = new Set([id])
+    for (const introducer of found)
+      for (const [device, path] of Object.entries(state.introducers))
+        if (path.includes(introducer) && device !== this.#log.keys.id) found.add(device)
+    return this.#membersOf(state).filter((member) => member.id !== id && found.has(member.id))
+  }
+
   /** Merges the rosters that members have addressed to this device. A merge can make further authors known. */
   mergeReceived(): void {
     const next = (): StoredEntry | undefined =>
@@ -182,7 +206,7 @@ export class Roster extends EventEmitter<{ changed: [] }> {
     if (author !== this.#log.keys.id && !state.siblings.includes(author)) state.siblings.push(author)
     if (Object.keys(state.devices).length === 1)
       state.seniority = [...new Set([...other.seniority, ...state.seniority])]
-    this.#unite(state, author, other, { mayRemove: () => true, mustPublish: false })
+    this.#unite(state, author, other, { mayRemove: () => true, mustPublish: false, isSibling: true })
   }
 
   #merge({ feed, sequence, body }: Entry): void {
@@ -209,7 +233,7 @@ export class Roster extends EventEmitter<{ changed: [] }> {
     state: RosterState,
     author: string,
     other: RosterState,
-    { mayRemove, mustPublish }: { mayRemove: (id: string) => boolean; mustPublish: boolean },
+    { mayRemove, mustPublish, isSibling = false }: MergeRules,
   ): void {
     const self = this.#log.keys.id
     const size = (): number => Object.keys(state.devices).length + Object.keys(state.cutoffs).length
@@ -219,8 +243,18 @@ export class Roster extends EventEmitter<{ changed: [] }> {
       const device = other.devices[id]
       const isNew = !(id in state.devices)
       if (device === undefined || id === self || !(isNew || id === author)) continue
-      if (isNew && !state.seniority.includes(id)) state.seniority.push(id)
       state.devices[id] = device
+      // The device that paired this one is known before its roster says who added it.
+      if (!isNew && id in state.introducers) continue
+      const isJunior = isNew && !state.seniority.includes(id)
+      const claimed = other.introducers[id]
+      const path = [...(Array.isArray(claimed) ? claimed : []), ...(isJunior && !isSibling ? [author] : [])]
+      state.introducers[id] = [...new Set(path)]
+      if (!isJunior) continue
+      state.seniority.push(id)
+      // A member that had not heard of a removal may have accepted a device from the removed one.
+      if (!state.siblings.includes(id) && path.some((introducer) => introducer in state.cutoffs))
+        this.#cutOff(state, id)
     }
     for (const [keyId, key] of Object.entries(other.keys)) state.keys[keyId] ??= key
     for (const id of Object.keys(other.cutoffs)) {

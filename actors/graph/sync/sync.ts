@@ -17,6 +17,12 @@ export interface PeerStatus {
   readonly problem: string | undefined
   /** The devices on which its removal would have to be repeated, because it was paired before this one. */
   readonly repeatRemovalOn: readonly string[]
+  /** The name of the device that added it. Undefined for the first one, and for those paired by an earlier release. */
+  readonly addedBy: string | undefined
+  /** The names of the remaining devices that it added, directly or through others. */
+  readonly added: readonly string[]
+  /** The name of a removed device through which it came into the graph. */
+  readonly addedByRemoved: string | undefined
 }
 
 export interface PairOptions {
@@ -46,11 +52,16 @@ export class Sync {
 
   peers(): PeerStatus[] {
     const { connections, problems, relays } = this.#replicator
-    const { devices, cutoffs, removalRequests } = this.#roster.state
+    const { devices, cutoffs, removalRequests, introducers } = this.#roster.state
     const online = new Set(
       [...connections.sessions]
         .filter(({ heads }) => heads.size > 0)
         .flatMap((session) => session.online.concat(session.peer)),
+    )
+    const addedByRemoved = new Map(
+      Object.keys(cutoffs).flatMap((removed) =>
+        this.#roster.introducedBy(removed).map(({ id }) => [id, devices[removed]?.name] as const),
+      ),
     )
     const describe = (kind: PeerStatus['kind'], { id, name }: Pick<Peer, 'id' | 'name'>): PeerStatus => {
       const presence = online.has(id) ? 'online' : 'offline'
@@ -66,6 +77,9 @@ export class Sync {
         kind,
         status,
         repeatRemovalOn: this.#roster.mustConfirmRemoval(id).map((member) => member.name),
+        addedBy: devices[introducers[id]?.[0] ?? '']?.name,
+        added: this.#roster.introducedBy(id).map((member) => member.name),
+        addedByRemoved: addedByRemoved.get(id),
         problem:
           request ?? problems.get(id) ?? (status === 'offline' ? connections.dialErrors.get(id) : undefined),
       }

@@ -33,7 +33,15 @@ function enterCode({ kind, code }: Record<string, string>): Promise<unknown> {
     : call('graph pair', { code, contact: kind === 'contact' })
 }
 
-function removeButton({ id, name, kind, status, repeatRemovalOn }: PeerStatus): ReactNode {
+function origin({ addedBy, addedByRemoved }: PeerStatus): ReactNode {
+  return addedByRemoved === undefined ? (
+    addedBy
+  ) : (
+    <Badge tone="warn">{addedByRemoved}, which was removed</Badge>
+  )
+}
+
+function removeButton({ id, name, kind, status, repeatRemovalOn, added }: PeerStatus): ReactNode {
   if (status === 'this device' || status === 'removed') return null
   const consequence =
     kind === 'device' ? ' It keeps the notes that it has, and cannot read later changes.' : ''
@@ -41,10 +49,14 @@ function removeButton({ id, name, kind, status, repeatRemovalOn }: PeerStatus): 
     repeatRemovalOn.length === 0
       ? ''
       : ` It was paired before this device, so also remove it on: ${repeatRemovalOn.join(', ')}.`
+  const others =
+    added.length === 0
+      ? ''
+      : ` These devices were added through it and keep their access: ${added.join(', ')}.`
   return (
     <Button
       danger
-      confirm={`Remove ${name}?${consequence}${condition}`}
+      confirm={`Remove ${name}?${consequence}${condition}${others}`}
       onClick={() => call('graph unpair', { name: id })}
     >
       Remove
@@ -88,6 +100,7 @@ export function Devices({
                     </>
                   ),
                 },
+                { title: 'Added by', cell: origin },
                 { title: 'Actions', cell: removeButton },
               ]}
             />
@@ -107,7 +120,7 @@ export function Devices({
             <p>
               {hasPassphrase
                 ? 'Notes and indexes are encrypted on disk.'
-                : 'Without a passphrase, anyone with the data folder can read the notes.'}
+                : 'A passphrase protects the notes in the data folder and in backups. You need it at each start.'}
             </p>
           </PassphraseForm>
         </Card>
@@ -133,7 +146,7 @@ function Invite(): ReactNode {
             rows={4}
             readOnly
             value={invitation.code}
-            hint="Works once, within 10 minutes."
+            hint="Works once, within 10 minutes. A paired device can add further devices."
           />
         )}
         {invitation?.isLocalOnly && (

@@ -1,7 +1,9 @@
 // The knowledge graph's page: notes, the graph view, devices, chat and agents.
 import { useState } from 'react'
 import {
+  Link,
   Loaded,
+  Notice,
   Page,
   Tabs,
   formatNumber,
@@ -10,6 +12,7 @@ import {
   useStream,
   useUrlState,
 } from 'troupe/inspector'
+import { noPassphraseRisk } from '../keys/warnings.ts'
 import { Agents } from './agents.tsx'
 import { ChatView } from './chat.tsx'
 import { Devices } from './devices.tsx'
@@ -26,7 +29,8 @@ import type { Change } from '../model.ts'
 export default function GraphPage(): ReactNode {
   const query = useCommand<GraphStatus>('graph status', {}, { refreshMs: 3_000 })
   const [recoveryCode, setRecoveryCode] = useState<string>()
-  const { nodes, name, journalProblem } = query.data ?? {}
+  const { nodes, name, journalProblem, hasPassphrase } = query.data ?? {}
+  const isAdmin = useSession().can('admin')
   return (
     <Page
       title="Knowledge graph"
@@ -36,6 +40,14 @@ export default function GraphPage(): ReactNode {
     >
       {journalProblem !== undefined && (
         <p role="status">Changes stay on this node until the journal is available: {journalProblem}</p>
+      )}
+      {hasPassphrase === false && isAdmin && (
+        <Notice tone="warn">
+          {noPassphraseRisk}{' '}
+          <Link page="graph" params={{ tab: 'devices' }}>
+            Set a passphrase
+          </Link>
+        </Notice>
       )}
       <Loaded query={query}>
         {(status) =>

@@ -1,5 +1,6 @@
 // Forms for the passphrase and the recovery code.
 import { Card, Code, Dialog, Field, Form, Grid, Stack, call } from 'troupe/inspector'
+import { earlierBackupsWarning } from '../keys/warnings.ts'
 import type { ReactNode } from 'react'
 
 interface KeyProps {
@@ -49,6 +50,7 @@ export function RecoveryCode({ code, onClose }: { code: string; onClose: () => v
       <Stack>
         <p>Keep it away from this device. It is shown once and replaces any earlier code.</p>
         <Code>{code}</Code>
+        <p>{earlierBackupsWarning}</p>
       </Stack>
     </Dialog>
   )

@@ -35,7 +35,7 @@ test.skipIf(!hasChromium)(
     await click('Tomato soup', 'link')
     await eventually(() => page.evaluate('document.querySelector(".note-text img")?.naturalWidth')).toBe(1)
     await click('pomodori', 'link')
-    await click('Devices', 'tab')
+    await click('Set a passphrase', 'link')
     await page.getByLabel('Code', exact).fill((await phone.call('graph invite')).code)
     await click('Pair')
     const id = 'garden/Tomatoes'
@@ -47,7 +47,7 @@ test.skipIf(!hasChromium)(
 
     const { text } = await phone.call('graph get', { id })
     await phone.call('graph put', { id, text: `From the phone.\n\n${text}` })
-    await click('Notes', 'tab')
+    await ui.goto(`graph?note=${encodeURIComponent(id)}`)
     await click('Edit')
     const addition = '\n- [ ] From the <b>laptop</b> & more\n'
     await page.getByLabel('Text', exact).fill(text + addition)

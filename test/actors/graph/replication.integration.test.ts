@@ -109,3 +109,29 @@ test('a removed device cannot read or write later changes, even if it gets every
   )
   expect(ids).toEqual(['from a,from b,in flight', 'from a,from b,in flight', 'from c,in flight'])
 })
+
+test.each([
+  ['is refused', false],
+  ['is removed, if a member accepted it before learning of the removal', true],
+])('a device that a removed one adds %s', async (_, isAccepted) => {
+  const {
+    devices: [a, b, c],
+    settle,
+  } = await trio()
+  const d = await open('d')
+  a.sync.remove('c')
+  if (!isAccepted) deliver(a, b)
+  d.roster.putDevice(c.roster.self, c.roster.state.seniority)
+  c.roster.putDevice(d.roster.self)
+  deliver(c, b)
+  deliver(b, a)
+  settle()
+  a.put('from a')
+  b.put('from b')
+  d.put('from d')
+  for (const from of [c, a, b]) deliver(from, d)
+  deliver(d, a)
+  for (const { sync } of [a, b])
+    expect(sync.peers().find(({ name }) => name === 'd')?.status).toBe(isAccepted ? 'removed' : undefined)
+  expect([a, d].map((device) => contents(device).map(({ id }) => id))).toEqual([['from a'], ['from d']])
+})

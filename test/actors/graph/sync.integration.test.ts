@@ -53,6 +53,23 @@ test('a device that was paired later cannot remove an earlier one from the other
   })
 })
 
+test('shows who added each device, and marks those that came through a removed one', async () => {
+  const [a, b, c, d] = [await open('a'), await open('b'), await open('c'), await open('d')]
+  await pair(a, b)
+  await a.sync.pause()
+  await pair(c, b)
+  await pair(c, d)
+  await a.sync.resume()
+  const origins = (device: Device) =>
+    Object.fromEntries(device.sync.peers().map(({ name, addedBy }) => [name, addedBy]))
+  for (const device of [a, b, c, d])
+    await eventually(() => origins(device)).toEqual({ a: undefined, b: 'a', c: 'b', d: 'c' })
+  expect(a.sync.peers().find(({ name }) => name === 'b')?.added).toEqual(['c', 'd'])
+  a.sync.remove('b')
+  const marked = a.sync.peers().filter(({ addedByRemoved }) => addedByRemoved === 'b')
+  expect(marked.map(({ name }) => name)).toEqual(['c', 'd'])
+})
+
 test("the holder of a code cannot pair under another device's ID", async () => {
   const [a, b, c] = [await open('a'), await open('b'), await open('c')]
   const pairing = new Pairing(a.log, a.roster)

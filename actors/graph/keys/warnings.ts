@@ -1,0 +1,9 @@
+// What the CLI, the log and the page say about a graph's keys.
+export const noPassphraseRisk =
+  'This graph has no passphrase, so anyone with its data folder or a backup can read the notes.'
+
+export const noPassphraseWarning: string = `${noPassphraseRisk} Set one with "graph passphrase".`
+
+/** A passphrase encrypts the master key and does not replace it. */
+export const earlierBackupsWarning =
+  'Make a new backup and delete the earlier ones: the keys in them also open later backups.'
