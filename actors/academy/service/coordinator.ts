@@ -133,7 +133,7 @@ export class Coordinator implements DriverContext {
     void repeat(context, 'place avatars', reconcileIntervalMs, () => this.#reconcile())
     void repeat(context, 'check join tokens', 1_000, () => this.registry.checkInvitations())
     void repeat(context, 'apply bans and removals', 1_000, () => this.users.refresh())
-    const closures = new NodeClosures(this.node, world, this.registry)
+    const closures = new NodeClosures(this.node, world, this.registry, (id) => this.driver(id))
     void repeat(context, "revoke removed users' nodes", reconcileIntervalMs, () => closures.advance())
     void repeat(context, 'charge rent', this.config.billingMs, () => this.bill())
   }

@@ -4,6 +4,7 @@ import { evacuate, isTrusted } from '../world/nodes.ts'
 import type { Node } from 'troupe'
 import type { Closure } from '../world/records.ts'
 import type { World } from '../world/world.ts'
+import type { AvatarDriver } from './avatar-driver.ts'
 import type { Registry } from './registry.ts'
 
 /** How long the node of a removed academy user may stay online to hand over its avatars. */
@@ -13,9 +14,11 @@ export class NodeClosures {
   readonly #node: Node
   readonly #world: World
   readonly #registry: Registry
+  readonly #driver: (avatar: string) => AvatarDriver
   readonly #onlineSinceMs = new Map<string, number>()
 
-  constructor(node: Node, world: World, registry: Registry) {
+  constructor(node: Node, world: World, registry: Registry, driver: (avatar: string) => AvatarDriver) {
+    this.#driver = driver
     this.#node = node
     this.#world = world
     this.#registry = registry
@@ -28,6 +31,8 @@ export class NodeClosures {
     for (const closure of world.closures.all()) {
       const peer = closure.id
       await world.database.transact(() => evacuate(world, peer))
+      // A move to the node may still be in progress.
+      await Promise.all(closure.avatars.map((id) => this.#driver(id).exclusive(async () => {})))
       const member = cluster.facts.memberByPeer(peer)
       if (cluster.facts.isRevoked(peer) || (member !== undefined && isTrusted(member))) {
         this.#onlineSinceMs.delete(peer)

@@ -173,11 +173,11 @@ test.skipIf(!hasChromium)(
     const { commands } = await school.call('academy node invite', { name: 'spare' }, learner)
     await school.call('academy node set', { name: 'laptop', admits: 'everyone' })
     await school.call('avatar deploy', { name: 'guest', code: ticker })
-    await travel('laptop')
+    await eventually(() => travel('laptop'), waitMs)
     await eventually(async () => expect((await guest()).memory.node).toBe('laptop'), waitMs)
     const { ticks } = (await guest()).memory
     await school.call('academy ban', { name: 'learner', reason: 'A test' })
-    expect((await guest()).status).toBe('refused')
+    await eventually(async () => expect((await guest()).status).toBe('refused'), waitMs)
     await reopened.kill()
     await laptopIs(false)
     await school.call('user remove', { name: 'learner' })
