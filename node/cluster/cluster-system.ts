@@ -209,7 +209,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
 }
 
 async function openTransport(
-  { listen, announce, relays, isDiscovered, sharesAuthority = true }: ClusterOptions,
+  { listen, announce, relays, mesh, isDiscovered, sharesAuthority = true }: ClusterOptions,
   trust: Trust,
   {
     clock,
@@ -229,6 +229,7 @@ async function openTransport(
     announce,
     relays,
     isRelay: trust.kind === 'proxy',
+    relayBytesPerSecond: mesh?.relayBytesPerSecond,
     takesGuests: trust.joinServer !== undefined || (sharesAuthority && isTrusted(trust)),
     ...(isDiscovered === true ? { found: (peer, addresses) => found({ peer, addresses }) } : {}),
   })

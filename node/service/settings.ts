@@ -69,6 +69,12 @@ export const settingTable = {
       'off',
     ]),
   ),
+  relayQuota: param.option(
+    param.count('MiB a second that this node relays for one neighbour; default 64', {
+      min: 1,
+      max: 1_000_000,
+    }),
+  ),
   compressAbove: param.option(
     param.duration('compress traffic to nodes with at least this round-trip time', { min: 0, max: 60_000 }),
   ),
@@ -130,20 +136,23 @@ export function serviceOptionsOf(
 
 /** @throws {Fault} `argument-invalid` for a setting that would have no effect */
 function networkOptionsOf(settings: Settings): Pick<ClusterOptions, 'mesh' | 'packetFilter'> {
-  const { mesh, compressAbove: compressAboveMs, packetFilter, block: blocked } = settings
-  const hasMesh = mesh !== undefined || compressAboveMs !== undefined
+  const { mesh, relayQuota, compressAbove: compressAboveMs, packetFilter, block: blocked } = settings
+  const relayBytesPerSecond = relayQuota === undefined ? undefined : relayQuota * 1_048_576
+  const hasMesh = mesh !== undefined || relayQuota !== undefined || compressAboveMs !== undefined
   const problem =
     packetFilter === undefined && blocked.length > 0
       ? '--block requires --packet-filter'
       : (hasMesh || packetFilter !== undefined) && (settings.cluster ?? settings.store) === undefined
-        ? '--mesh, --compress-above and --packet-filter require --cluster or --store'
+        ? '--mesh, --relay-quota, --compress-above and --packet-filter require --cluster or --store'
         : undefined
   if (problem !== undefined)
     throw new Fault('argument-invalid', `Cannot run "troupe serve": ${problem}`, {
       hint: 'Add the missing option, or remove the other.',
     })
   return {
-    ...(hasMesh && { mesh: { isRouting: mesh !== 'off', isRelay: mesh !== 'no-relay', compressAboveMs } }),
+    ...(hasMesh && {
+      mesh: { isRouting: mesh !== 'off', isRelay: mesh !== 'no-relay', relayBytesPerSecond, compressAboveMs },
+    }),
     ...(packetFilter !== undefined && { packetFilter: { interface: packetFilter, blocked } }),
   }
 }

@@ -11,6 +11,7 @@ import type {
   ThreadStatistics,
 } from '../admin/api/statistics.ts'
 import type { Node } from '../node.ts'
+import type { RelayStatistics } from '../../transports/mesh/tunnels/tunnels.ts'
 
 /** Definitions with their own metric label; the rest are reported as "(other)". */
 const labelledDefinitionsMax = 200
@@ -34,6 +35,7 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
     ...threadMetrics(statistics),
     ...definitionMetrics(statistics),
     ...(status === undefined ? [] : clusterMetrics(status, statistics)),
+    ...(node.cluster === undefined ? [] : relayMetrics(node.cluster.peerNetwork.mesh.relayed)),
   ]
 }
 
@@ -109,6 +111,13 @@ function definitionMetrics({ threads }: NodeStatistics): AppMetric[] {
     metric('actors_failed', 'Actors that are waiting for a restart.', each('failed')),
     metric('mailbox_messages', 'Queued messages.', each('waiting')),
     metric('mailbox_depth_max', 'Messages in the longest mailbox.', each('waitingMax', Math.max)),
+  ]
+}
+
+function relayMetrics({ bytes, throttledBytes }: RelayStatistics): AppMetric[] {
+  return [
+    metric('relay_bytes_total', 'Bytes forwarded for other nodes.', bytes),
+    metric('relay_throttled_bytes_total', 'Bytes that the relay quota delayed.', throttledBytes),
   ]
 }
 

@@ -74,6 +74,8 @@ export interface Transport {
   readonly peer: PeerId
   /** Where others may reach this node now. */
   readonly addresses: readonly string[]
+  /** Bytes that this node has forwarded as a proxy, and those of them that exceeded the sender's quota. */
+  readonly circuitTraffic?: { readonly bytes: number; readonly throttledBytes: number } | undefined
   /** Begins to accept streams. Called once. @throws {Fault} `address-unusable` */
   listen(listener: TransportListener): Promise<void>
   /**

@@ -24,7 +24,7 @@ import {
 import { protocols, purposeStreamsMax } from './purpose-protocols.ts'
 import { Refusals } from './refusals.ts'
 import { RelayReservations } from './relay/relay-reservations.ts'
-import { relayBytesPerSecondDefault } from './relay/relay-quota.ts'
+import { relayBytesPerSecondDefault, RelayQuota } from './relay/relay-quota.ts'
 import { SecureContexts } from './tls/secure-contexts.ts'
 import { makeStack } from './stack.ts'
 import { ConnectionExpiry } from './tls/connection-expiry.ts'
@@ -109,6 +109,7 @@ export async function openLibp2pTransport(options: Libp2pTransportOptions): Prom
   })
   const joinEndpoint = options.takesGuests === true ? new JoinEndpoint(clock, refusals) : undefined
   const expiry = new ConnectionExpiry(contexts, clock, refusals)
+  const relayQuota = new RelayQuota(clock, options.relayBytesPerSecond ?? relayBytesPerSecondDefault)
   const stack = await makeStack({
     identityKey: credentials.identityKey,
     announce: plan.announce.map(String),
@@ -117,11 +118,19 @@ export async function openLibp2pTransport(options: Libp2pTransportOptions): Prom
     refusals,
     expiry,
     joinEndpoint,
-    relayBytesPerSecond:
-      options.isRelay === true ? (options.relayBytesPerSecond ?? relayBytesPerSecondDefault) : undefined,
+    relayQuota: options.isRelay === true ? relayQuota : undefined,
   })
   await stack.node.start()
-  const transport = new NodeTransport({ options, plan, refusals, contexts, expiry, joinEndpoint, stack })
+  const transport = new NodeTransport({
+    options,
+    plan,
+    refusals,
+    contexts,
+    expiry,
+    joinEndpoint,
+    relayQuota,
+    stack,
+  })
   joinEndpoint?.listen((stream) => transport.open(stream))
   return transport
 }
@@ -139,6 +148,7 @@ interface Parts {
   readonly contexts: SecureContexts
   readonly expiry: ConnectionExpiry
   readonly joinEndpoint: JoinEndpoint | undefined
+  readonly relayQuota: RelayQuota
   readonly stack: Stack
 }
 
@@ -176,6 +186,10 @@ class NodeTransport implements Libp2pTransport {
     return [...direct.map((address) => withPeer(address, this.peer)), ...this.#reservations.addresses].map(
       String,
     )
+  }
+
+  get circuitTraffic(): Transport['circuitTraffic'] {
+    return this.#deps.relayQuota.traffic
   }
 
   get refusals(): ReadonlyMap<RefusalReason, number> {

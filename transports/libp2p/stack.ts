@@ -10,6 +10,7 @@ import { tlsTransport } from './tls/tls-transport.ts'
 import type { Libp2p, Logger, StreamMuxerFactory, Transport } from '@libp2p/interface'
 import type { ConnectionManagerInit } from 'libp2p'
 import type { Components } from './components.ts'
+import type { RelayQuota } from './relay/relay-quota.ts'
 import type { TlsTransportInit } from './tls/tls-transport.ts'
 
 /** Streams of one connection, from each side. Only connections to a relay have more than two. */
@@ -43,7 +44,7 @@ export interface StackInit extends Omit<TlsTransportInit, 'muxer' | 'log'> {
   /** Advertised addresses. If empty, the listen addresses are used. */
   readonly announce: readonly string[]
   /** Relay quota per peer; undefined if this node is not a relay. */
-  readonly relayBytesPerSecond: number | undefined
+  readonly relayQuota: RelayQuota | undefined
 }
 
 export interface Stack {
@@ -55,7 +56,7 @@ export interface Stack {
 /** Creates a libp2p node that is neither started nor listening. */
 export async function makeStack(init: StackInit): Promise<Stack> {
   const muxer = makeMuxer()
-  const { relayBytesPerSecond } = init
+  const { relayQuota } = init
   let circuits: Transport | undefined
   let components: Components | undefined
   const node = await createLibp2p({
@@ -76,11 +77,10 @@ export async function makeStack(init: StackInit): Promise<Stack> {
         components = inner
         return {}
       },
-      ...(relayBytesPerSecond === undefined
+      ...(relayQuota === undefined
         ? {}
         : {
-            relay: (inner: Components) =>
-              relayServer(inner, { ...init, bytesPerSecond: relayBytesPerSecond }),
+            relay: (inner: Components) => relayServer(inner, { ...init, quota: relayQuota }),
           }),
     },
   })

@@ -9,7 +9,7 @@ export interface MeshOptions {
   readonly isRelay?: boolean | undefined
   /**
    * Bytes a second that this node relays from each trusted neighbour, and for all untrusted neighbours together.
-   * Faster senders are slowed down. At least 1 MiB; default 64 MiB.
+   * A proxy also applies it to each node's circuits. Faster senders are slowed down. At least 1 MiB; default 64 MiB.
    */
   readonly relayBytesPerSecond?: number | undefined
   /** Compresses what this node sends on paths with at least this round-trip time; 0 means all. Default: none. */

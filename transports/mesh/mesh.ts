@@ -86,9 +86,11 @@ export class Mesh implements Transport {
     return this.#table.routes
   }
 
-  /** What this node carries for others. */
+  /** What this node carries for others. The byte counts include a proxy's circuits. */
   get relayed(): RelayStatistics {
-    return this.#tunnels.relayed
+    const own = this.#tunnels.relayed
+    const { bytes = 0, throttledBytes = 0 } = this.#deps.transport.circuitTraffic ?? {}
+    return { ...own, bytes: own.bytes + bytes, throttledBytes: own.throttledBytes + throttledBytes }
   }
 
   async listen(listener: TransportListener): Promise<void> {

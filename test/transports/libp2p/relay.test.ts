@@ -137,4 +137,5 @@ test('throttles a sender over the relay quota without losing data', async () => 
   // A second's worth at once, and the rest at four megabytes a second.
   expect(performance.now() - startMs).toBeGreaterThan(700)
   expect(relay.transport.refusals.size).toBe(0)
+  expect(relay.transport.circuitTraffic?.bytes).toBeGreaterThan(128 * 65_536)
 })

@@ -16,6 +16,8 @@ interface TokenBucket {
 }
 
 export class RelayQuota {
+  /** Bytes charged since the start, and those of them that exceeded the quota. */
+  readonly traffic: { bytes: number; throttledBytes: number } = { bytes: 0, throttledBytes: 0 }
   readonly #clock: Clock
   readonly #bytesPerSecond: number
   readonly #buckets = new Map<PeerId, TokenBucket>()
@@ -31,6 +33,8 @@ export class RelayQuota {
     const { peer } = secureConnection.proven
     const bucket = this.#bucket(peer)
     bucket.bytes -= bytes
+    this.traffic.bytes += bytes
+    if (bucket.bytes < 0) this.traffic.throttledBytes += bytes
     if (bucket.bytes >= 0 || this.#paused.has(secureConnection)) return
     this.#paused.add(secureConnection)
     secureConnection.setPaused(true)

@@ -5,11 +5,10 @@ import { secureConnectionOf } from '../secure-connection.ts'
 import { withOverrides } from '../components.ts'
 import { CircuitBuffers } from './circuit-buffers.ts'
 import { relayConnections } from './relay-connections.ts'
-import { RelayQuota } from './relay-quota.ts'
 import type { Connection, Stream } from '@libp2p/interface'
-import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Components, ConnectionManager } from '../components.ts'
 import type { Refusals } from '../refusals.ts'
+import type { RelayQuota } from './relay-quota.ts'
 
 /** Nodes that are reached through this relay. */
 export const reservationsMax: number = 1_000
@@ -23,9 +22,8 @@ export const relayedCircuitsMax: number = 1_024
 export const circuitBytesMax: number = 16_777_216
 
 export interface RelayServerInit {
-  readonly clock: Clock
   readonly refusals: Refusals
-  readonly bytesPerSecond: number
+  readonly quota: RelayQuota
 }
 
 interface Side {
@@ -65,13 +63,11 @@ type Registrar = Components['registrar']
  */
 class CircuitLimiter {
   readonly #init: RelayServerInit
-  readonly #quota: RelayQuota
   readonly #buffers = new CircuitBuffers()
   readonly #first = new AsyncLocalStorage<Side>()
 
   constructor(init: RelayServerInit) {
     this.#init = init
-    this.#quota = new RelayQuota(init.clock, init.bytesPerSecond)
   }
 
   registrar(real: Registrar): Registrar {
@@ -127,7 +123,7 @@ class CircuitLimiter {
     to.addEventListener('close', () => this.#buffers.delete(buffer))
     stream.addEventListener('message', ({ data }) => {
       waitingBytes += data.byteLength
-      this.#quota.take(secureConnection, data.byteLength)
+      this.#init.quota.take(secureConnection, data.byteLength)
       if (buffer.bytes() <= circuitBytesMax) this.#buffers.received(data.byteLength)
       else cut(new Error(`more than ${circuitBytesMax} bytes are buffered in a circuit`))
     })
