@@ -26,7 +26,7 @@ interface BackupInput extends CommonInput {
 
 /** A backup must not contain the secrets that decrypt it. */
 const secretsReminder =
-  'Keep separately: the passphrases of cluster nodes and, with "troupe serve", apps/identity/cluster.key.'
+  'Keep separately: the passphrases of cluster nodes and, with "troupe serve", apps/identity/cluster.key.\nAnyone with the backup can read actor records, and a knowledge graph that has no passphrase.'
 
 export const backupTask: ExtensionTask = extensionTask<BackupInput, ClusterBackupSummary>(
   {
