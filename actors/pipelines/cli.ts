@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { defineCliCommand, param } from 'troupe'
-import { dateRange, limit, params, runNumber, taskRows } from './service/parameters.ts'
+import { dateRange, dryRunLimit, params, runNumber, taskRows } from './service/parameters.ts'
 import {
   dryRunText,
   previewText,
@@ -65,15 +65,18 @@ export const commands: readonly CliCommand[] = [
     summary: 'Show the tasks and logs of a run, by default the latest.',
     parameters: { file, run: param.optional(runNumber), data },
     run: async (input) =>
-      (await localRun()).withLocalPipeline(input.file, input, (client) => client.status(input.run)),
-    render: runDetails,
+      (await localRun()).inspectLocalPipeline(input, (client) => client.status(input.run)),
+    render: (view) =>
+      view.status === 'running'
+        ? `${runDetails(view)}, but its process has ended; "pipeline run" finishes it`
+        : runDetails(view),
   }),
   defineCliCommand({
     name: 'pipeline rows',
     summary: 'Show the output or the rejected rows of a task.',
     parameters: { file, ...taskRows, data },
     run: async (input) =>
-      (await localRun()).withLocalPipeline(input.file, input, (client) => client.rows(input.task, input)),
+      (await localRun()).inspectLocalPipeline(input, (client) => client.rows(input.task, input)),
     render: previewText,
   }),
   defineCliCommand({
@@ -81,7 +84,7 @@ export const commands: readonly CliCommand[] = [
     summary: 'Forget cursors and known columns, so that the next run reads everything.',
     parameters: { file, data },
     run: async (input, { signal }) =>
-      (await localRun()).withLocalPipeline(input.file, input, (client) => client.reset(signal)),
+      (await localRun()).inspectLocalPipeline(input, (client) => client.reset(signal)),
   }),
   defineCliCommand({
     name: 'pipeline validate',
@@ -103,7 +106,7 @@ export const commands: readonly CliCommand[] = [
   defineCliCommand({
     name: 'pipeline dry-run',
     summary: 'Run a pipeline on samples, without writing.',
-    parameters: { file, params, limit },
+    parameters: { file, params, limit: dryRunLimit },
     async run(input, { signal }) {
       const { dryRunPipeline } = await import('./execution/dry-run.ts')
       const { pipeline } = await (await pipelineFile()).loadPipelineFile(input.file)

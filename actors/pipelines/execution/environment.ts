@@ -17,6 +17,8 @@ export interface EventExport extends Endpoint {
 }
 
 export interface PipelinesConfig {
+  /** A local command that only looks at the state must not resume an interrupted run. */
+  readonly isInspecting?: boolean
   /** Has a subfolder for the files of each project. */
   readonly files?: string | undefined
   /** A folder, or `s3:NAME` for a connection of the system project. */

@@ -30,13 +30,27 @@ const localApp = defineApp({
     localFolder: param.text('the folder of the definition'),
     stateFolder: param.text('the folder of its state'),
     artifactRuns: param.count('runs whose rows are kept', { min: 1, max: 1 }),
+    isInspecting: param.flag('leave interrupted runs as they are'),
   },
   start: ({ dataDir }) => removeStaleFiles(dataDir),
 })
 
-export async function withLocalPipeline<T>(
+/** Gives access to the state of a pipeline file. No task runs meanwhile. */
+export function inspectLocalPipeline<T>(
+  { file, data }: { file: string; data?: string | undefined },
+  action: (client: PipelineClient) => Promise<T>,
+): Promise<T> {
+  return withLocalPipeline(file, { data, isInspecting: true }, action)
+}
+
+async function withLocalPipeline<T>(
   file: string,
-  { data, params, signal = new AbortController().signal }: LocalRunOptions,
+  {
+    data,
+    params,
+    signal = new AbortController().signal,
+    isInspecting = false,
+  }: LocalRunOptions & { isInspecting?: boolean },
   action: (client: PipelineClient, save: () => Promise<unknown>) => Promise<T>,
 ): Promise<T> {
   const { source, pipeline, folder, stateFolder } = await loadPipelineFile(file, data)
@@ -47,7 +61,7 @@ export async function withLocalPipeline<T>(
     data: stateFolder,
     log: { level: 'error' },
     apps: [localApp],
-    config: { pipelines: { localFolder: folder, stateFolder, artifactRuns: 1 } },
+    config: { pipelines: { localFolder: folder, stateFolder, artifactRuns: 1, isInspecting } },
   })
   const save = (): Promise<unknown> =>
     savePipeline(node, 'default', source, { author: 'local', params, signal })

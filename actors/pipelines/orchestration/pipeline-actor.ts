@@ -245,11 +245,13 @@ async function expireRuns(self: PipelineSelf): Promise<void> {
   // Failed runs are counted apart, so that the successes of a backfill do not prevent their rerun.
   const groups = [...Map.groupBy(stored, ({ status }) => status === 'succeeded').values()]
   const surplus = new Set([...forgotten, ...groups.flatMap((group) => group.slice(0, -artifactRuns))])
-  for (const { number } of stored.filter((run) => surplus.has(run))) {
-    runRef(self, number).tell('removeArtifacts', undefined, { reliable: true })
+  for (const { number, status } of stored.filter((run) => surplus.has(run))) {
+    const keepsRejected = status === 'succeeded'
+    runRef(self, number).tell('removeArtifacts', { keepsRejected }, { reliable: true })
     await self.persist('runChanged', { number, isExpired: true })
   }
-  for (const { number, runId } of forgotten) {
+  for (const { number, runId, rowsRejected = 0 } of forgotten) {
+    if (rowsRejected > 0) runRef(self, number).tell('removeArtifacts', undefined, { reliable: true })
     if (runId !== undefined) runRef(self, number).tell('expire', undefined, { reliable: true })
     await self.persist('forgotten', number)
   }
@@ -278,7 +280,7 @@ function runRef(self: PipelineSelf, number: number): RefOf<typeof runActor> {
 function requireSaved({ current, project, name }: PipelineState): Current {
   if (current !== undefined) return current
   throw new Fault('pipeline-unknown', `There is no pipeline "${name}" in the project "${project}"`, {
-    hint: 'Add it with "pipeline save".',
+    hint: 'Add it with "pipeline save" or, without a server, run its file first.',
   })
 }
 

@@ -228,16 +228,17 @@ export class PipelineClient {
     task: string,
     options: { run?: number | undefined; rejected: boolean; limit: number },
   ): Promise<Preview> {
-    const { number, isExpired } = await this.ask((ref) => ref.ask('run', options.run))
-    const { tasks } = await this.#tasks(number)
+    const { number, isExpired, status } = await this.ask((ref) => ref.ask('run', options.run))
+    const { tasks, isIncremental } = await this.#tasks(number)
     if (!Object.hasOwn(tasks, task)) {
       throw new Fault('task-unknown', `Run ${number} has no task "${task}"`, {
         hint: `Use one of ${Object.keys(tasks).join(', ')}.`,
       })
     }
-    if (isExpired === true) {
+    const isKept = options.rejected && isIncremental && status === 'succeeded'
+    if (isExpired === true && !isKept) {
       throw new Fault('artifact-missing', `The stored rows of run ${number} have expired`, {
-        hint: 'Raise pipelines.artifactRuns.',
+        hint: 'On a server, raise pipelines.artifactRuns. Without one, only the latest rows are kept.',
       })
     }
     const batch = tasks[task]?.[options.rejected ? 'rejected' : 'output']

@@ -1,5 +1,5 @@
 // One run of a pipeline. It journals every change of a task before acting on it, and resumes after recovery.
-import { defineActor } from 'troupe'
+import { appSettings, defineActor } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
 import { variablesOf } from '../definition/variables.ts'
 import { settleSource, timeoutOf } from '../execution/attempt.ts'
@@ -9,6 +9,7 @@ import { afterProgress, initialTasks, isActive, resultOf, schedule, withLog } fr
 import { taskActor } from './task-actor.ts'
 import type { Self, TaskDone, TaskFailed } from 'troupe'
 import type { TaskJob } from '../execution/attempt.ts'
+import type { PipelinesConfig } from '../execution/environment.ts'
 import type { Payloads } from './payloads.ts'
 import type { RunJob, Tasks, TaskState } from './run-state.ts'
 import type { Progress } from './task-actor.ts'
@@ -87,25 +88,37 @@ export const runActor = defineActor('pipeline-run', {
       await end(self)
     },
 
-    async removeArtifacts(self: RunSelf): Promise<void> {
-      const { job } = self.state
+    async removeArtifacts(self: RunSelf, options: { keepsRejected: boolean } | undefined): Promise<void> {
+      const { job, tasks } = self.state
       if (job === undefined) return
+      // An incremental source does not return a row twice, so a rejected row has no other copy.
+      const keepsRejected = options?.keepsRejected === true && job.incremental.length > 0
+      const kept = keepsRejected ? Object.values(tasks).flatMap(({ rejected }) => rejected?.key ?? []) : []
       try {
-        await (await actorEnvironment(self, job.project).store()).remove(`${job.runId}/`)
+        const store = await actorEnvironment(self, job.project).store()
+        const keys = kept.length === 0 ? [`${job.runId}/`] : await store.list(job.runId)
+        for (const key of keys) if (!kept.includes(key)) await store.remove(key)
       } catch (error) {
         self.log.warn(`Cannot remove the stored rows; retrying: ${messageOf(error)}`)
-        self.after(600_000, 'removeArtifacts', undefined, { durable: true })
+        self.after(600_000, 'removeArtifacts', options, { durable: true })
       }
     },
     // The history is deleted outside the reliable message, whose receipt is a record too.
     expire: (self: RunSelf): void => self.after(1000, 'forget'),
     forget: (self: RunSelf): Promise<void> => self.forget(),
-    status: ({ state }: RunSelf): { pipeline: RunJob['pipeline'] | undefined; tasks: Tasks } => ({
+    status: ({
+      state,
+    }: RunSelf): { pipeline: RunJob['pipeline'] | undefined; tasks: Tasks; isIncremental: boolean } => ({
+      isIncremental: (state.job?.incremental.length ?? 0) > 0,
       pipeline: state.job?.pipeline,
       tasks: state.tasks,
     }),
   },
 })
+
+function isInspecting(self: RunSelf): boolean {
+  return appSettings<PipelinesConfig>(self, 'pipelines').config.isInspecting === true
+}
 
 async function resume(self: RunSelf): Promise<void> {
   for (const name of Object.keys(self.state.tasks)) poll(self, name)
@@ -115,7 +128,7 @@ async function resume(self: RunSelf): Promise<void> {
 /** Records the end of a task and the start of its successors in one write. */
 async function advance(self: RunSelf, ended: Tasks = {}): Promise<void> {
   const { job, isRunning, isCancelled } = self.state
-  if (job === undefined || !isRunning) return
+  if (job === undefined || !isRunning || isInspecting(self)) return
   const nowMs = self.now()
   const changes = {
     ...ended,
@@ -139,7 +152,7 @@ async function advance(self: RunSelf, ended: Tasks = {}): Promise<void> {
 function poll(self: RunSelf, name: string, starts = false): void {
   const { job, tasks, isCancelled } = self.state
   const task = tasks[name]
-  if (job === undefined || task?.status !== 'running') return
+  if (job === undefined || task?.status !== 'running' || isInspecting(self)) return
   const request = {
     attempt: task.attempt,
     job: starts ? taskJob(job, tasks, name) : undefined,

@@ -8,6 +8,10 @@ const previewRowsMax = 10_000
 export const runNumber = param.count('run number', { min: 1, max: Number.MAX_SAFE_INTEGER })
 export const params = param.option(param.json<Params>('parameter values, such as {region: "EU"}'))
 export const limit = param.optionOr(param.count('rows to show', { min: 0, max: previewRowsMax }), 100)
+export const dryRunLimit = param.optionOr(
+  param.count('rows to show for each task', { min: 0, max: previewRowsMax }),
+  10,
+)
 export const dateRange = { from: param.text('first date, such as 2025-01-01'), to: param.text('last date') }
 export const taskRows = {
   task: param.text('task name'),

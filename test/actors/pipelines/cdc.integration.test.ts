@@ -1,7 +1,7 @@
 // Change capture from a real PostgreSQL server.
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { withLocalPipeline } from '../../../actors/pipelines/local/local-run.ts'
+import { inspectLocalPipeline } from '../../../actors/pipelines/local/local-run.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { project } from './fixtures.ts'
 import type { PostgresServer } from '../../support/postgres.ts'
@@ -54,7 +54,9 @@ describe.skipIf(postgresBin() === undefined)('change capture', () => {
     await expectSynchronized()
     await server.query(`INSERT INTO items VALUES (50); TRUNCATE items; INSERT INTO items VALUES (51)`)
     await expectSynchronized()
-    await withLocalPipeline(path('test.json'), {}, (client) => client.reset(new AbortController().signal))
+    await inspectLocalPipeline({ file: path('test.json') }, (client) =>
+      client.reset(new AbortController().signal),
+    )
     expect(await slot()).toEqual([])
   })
 

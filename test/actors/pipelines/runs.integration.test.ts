@@ -1,11 +1,12 @@
 // Runs without a server: retries, cursors, reruns, crashes, Python, the CLI and Airflow.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, globSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { describeSource, querySource, writeSalesSample } from 'troupe/pipelines'
+import { describeSource, querySource, runPipelineFile, writeSalesSample } from 'troupe/pipelines'
 import { expect, test } from 'vitest'
+import { inspectLocalPipeline } from '../../../actors/pipelines/local/local-run.ts'
 import { condaBin, offlineEnv } from '../../support/programs.ts'
 import { runCli, troupeArgs } from '../../support/serve.ts'
 import { api, eventually, project, transform } from './fixtures.ts'
@@ -82,6 +83,40 @@ test('retries with backoff, and finishes a partly loaded run before it reads new
   expect(statuses(await run({ tasks }))).toEqual(['succeeded 1', 'succeeded 1', 'succeeded 4', 'succeeded 1'])
   expect(await run({ tasks })).toMatchObject({ number: 2, rowsRead: 1 })
   expect(sql('out.db', 'SELECT group_concat(id) AS ids FROM t')).toEqual([{ ids: '1,2,10' }])
+})
+
+test('shows an interrupted run without resuming it', async () => {
+  let requests = 0
+  const url = await api(() => (++requests === 1 ? new Promise(() => undefined) : []))
+  const tasks = { a: { sql: 'SELECT 1 AS id' }, b: { inputs: ['a'], write: { connector: 'http', url } } }
+  const file = project({ 'p.json': JSON.stringify({ name: 'p', tasks }) }).path('p.json')
+  const child = spawn(process.execPath, [...troupeArgs, 'pipeline', 'run', file], { stdio: 'ignore' })
+  const exited = once(child, 'exit')
+  await expect.poll(() => requests, eventually).toBe(1)
+  child.kill('SIGKILL')
+  await exited
+  const run = await inspectLocalPipeline({ file }, async (client) => {
+    expect((await client.rows('a', { rejected: false, limit: 1 })).rows).toEqual([{ id: 1 }])
+    return client.status()
+  })
+  expect(statuses(run)).toEqual(['succeeded 1', 'running 1'])
+  expect(statuses(await runPipelineFile(file))).toEqual(['succeeded 1', 'succeeded 2'])
+})
+
+test('keeps the rejected rows of an incremental run after its other rows expire', async () => {
+  const { run, path } = project({ 'in.csv': 'id\n-1\n2' })
+  const tasks = {
+    a: { read: { path: 'in.csv', cursor: 'id' } },
+    b: { inputs: ['a'], check: { onFailure: 'reject' as const, rules: [{ column: 'id', min: 0 }] } },
+  }
+  await run({ tasks })
+  await run({ tasks })
+  await inspectLocalPipeline({ file: path('test.json') }, async (client) => {
+    const rows = (rejected: boolean) => client.rows('b', { run: 1, rejected, limit: 10 })
+    await expect(rows(false)).rejects.toThrow('expired')
+    await expect.poll(() => globSync(path('.troupe/**/runs/*/test/1-*/*')), eventually).toHaveLength(1)
+    expect((await rows(true)).rows).toEqual([{ reason: 'id is below 0', row: '{"id":"-1"}' }])
+  })
 })
 
 test('times out, cancels, and reruns with a corrected definition', async () => {
