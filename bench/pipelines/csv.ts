@@ -1,7 +1,10 @@
 // CSV to Parquet. Each conversion has its own process, so that its peak memory can be measured.
 import { execFileSync } from 'node:child_process'
-import { duckdb, median, orders, rounds, runTasks, scratch, timeMs } from './support.ts'
+import { duckdb, median, orders, runTasks, scratch, timeMs } from './support.ts'
 import type { Report } from '../standalone.ts'
+
+/** Single runs differ by more than the two peers do, so this workload needs more rounds than the others. */
+const rounds = 7
 
 export async function csvToParquet(report: Report): Promise<void> {
   for (const millions of [2, 10]) {

@@ -2,7 +2,16 @@
 // and a value that does not fit causes a second attempt with types from all rows.
 import { Fault } from 'troupe'
 import { ColumnProfile } from './column-profile.ts'
-import { familyOf, fromText, isInteger, quoteName, quoteText, requireColumn, scaleOf } from './columns.ts'
+import {
+  familyOf,
+  fromText,
+  instantType,
+  isInteger,
+  quoteName,
+  quoteText,
+  requireColumn,
+  scaleOf,
+} from './columns.ts'
 import { nullWords } from './notations.ts'
 import type { ColumnPlan, Conventions } from './column-profile.ts'
 import type { Column, Table } from './columns.ts'
@@ -103,9 +112,21 @@ async function convertOrFail(
     if (isStandard !== true) return `${checked} AS ${name}`
     // Most values are written as DuckDB would write them, and need no regular expression.
     casts.push(`TRY_CAST(${source} AS ${type}) AS ${source}_cast`)
-    return `if(${source}_cast::VARCHAR = ${source}, ${source}_cast, ${checked}) AS ${name}`
+    const tests = shortcuts(source, `${source}_cast::VARCHAR`, type)
+    return `CASE ${tests.map((test) => `WHEN ${test} THEN ${source}_cast`).join(' ')} ELSE ${checked} END AS ${name}`
   })
   return workspace.table(`SELECT ${list.join(', ')} FROM (SELECT ${casts.join(', ')} FROM ${relation})`)
+}
+
+/** Conditions, each of which proves that a cast has kept the value. `printed` is the result of the cast as text. */
+function shortcuts(source: string, printed: string, type: string): string[] {
+  const isSame = `${printed} = ${source}`
+  // Many programs leave out trailing zeros.
+  if (scaleOf(type) > 0)
+    return [isSame, `starts_with(${printed}, ${source}) AND NOT ends_with(${source}, '.')`]
+  if (type === 'TIMESTAMP') return [isSame, `${printed} = replace(${source}, 'T', ' ')`]
+  if (type === instantType) return [`${printed} = replace(replace(${source}, 'T', ' '), 'Z', '+00')`]
+  return [isSame]
 }
 
 async function convertOrReject(

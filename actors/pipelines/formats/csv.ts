@@ -32,6 +32,8 @@ interface Dialect {
 }
 
 const headBytes = 256 * 1024
+/** DuckDB fills a whole buffer even for the sample, and its default is 32 MB. */
+const nativeBufferBytes = 8 * 1024 * 1024
 /** Files with tabs or bars come from every locale, so their delimiter says nothing about their numbers. */
 const usualDecimals: Readonly<Record<string, string>> = { ',': '.', ';': ',' }
 const formulaStart = /^(\s*[=+\-@]|[\t\r])/
@@ -166,6 +168,7 @@ function nativeRelation(file: string, { delimiter, layout }: Dialect, limit: num
     WHEN c0 >= '!' THEN true ELSE trim(concat(${names.join(', ')}), ' \t') <> '' END`
   return `(FROM read_csv(${quoteText(file)}, auto_detect = false, header = false, skip = ${layout.start},
     delim = ${quoteText(delimiter)}, quote = '"', escape = '"', allow_quoted_nulls = false, hive_partitioning = false,
+    buffer_size = ${nativeBufferBytes},
     columns = {${names.map((name) => `${name}: 'VARCHAR'`).join(', ')}})
     WHERE ${hasValue} ${limit === undefined ? '' : `LIMIT ${limit}`})`
 }
