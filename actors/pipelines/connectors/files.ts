@@ -5,16 +5,18 @@ import { basename, dirname, join, matchesGlob } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGunzip, createGzip } from 'node:zlib'
 import { Fault } from 'troupe'
-import { scan } from '../data/columns.ts'
+import { messageOf } from '../data/libraries.ts'
 import { formatOfPath, formats } from '../formats/formats.ts'
 import { publishFile } from '../storage/files.ts'
 import { S3Client } from '../storage/s3-client.ts'
+import { combineFiles } from './combine-files.ts'
 import type { Transform } from 'node:stream'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { FormatOptions } from '../formats/format.ts'
 import type { FormatName } from '../formats/formats.ts'
 import type { S3Options } from '../storage/s3-client.ts'
+import type { FileTable } from './combine-files.ts'
 import type { Driver, ReadContext, ReadResult } from './connector.ts'
 
 interface FileOptions extends FormatOptions {
@@ -70,25 +72,43 @@ async function readFiles(
   { workspace, limit, typing }: ReadContext,
 ): Promise<ReadResult> {
   const format = await formats[formatOf(options)]()
-  const tables: Table[] = []
+  const files: FileTable[] = []
   for (const name of names.toSorted()) {
-    const file = await transformGzip(workspace, name, await open(name), createGunzip)
-    const previous = tables.at(-1)?.columns ?? typing.previous
+    const stored = await open(name)
+    const previous = files.at(-1)?.table.columns ?? typing.previous
+    const settings = { ...options, ...typing, previous, limit }
     try {
-      tables.push(await format.read(workspace, file, { ...options, ...typing, previous, limit }))
+      const file = await gunzip(workspace, name, stored)
+      files.push({
+        table: await format.read(workspace, file, settings),
+        readAsText(scratch, columns) {
+          const types = { ...settings.types, ...Object.fromEntries(columns.map((each) => [each, 'VARCHAR'])) }
+          return format.read(scratch, file, { ...settings, types })
+        },
+      })
     } catch (error) {
       throw Fault.is(error)
         ? Fault.from({ ...error.toJSON(), message: `${basename(name)}: ${error.message}` })
         : error
     }
   }
-  const [first] = tables
+  const [first] = files
   if (first === undefined) {
-    throw new Fault('file-missing', `There is no file ${options.path}`, { hint: 'Check the path.' })
+    throw new Fault('file-missing', `There is no file ${options.path}`, {
+      hint: 'Check the path. On disk, * matches only in the name of the file, not of a folder.',
+    })
   }
-  if (tables.length === 1) return { table: first }
-  return {
-    table: await workspace.table(tables.map((table) => `FROM ${scan(table)}`).join(' UNION ALL BY NAME ')),
+  return { table: files.length === 1 ? first.table : await combineFiles(workspace, files) }
+}
+
+async function gunzip(workspace: Workspace, name: string, file: string): Promise<string> {
+  try {
+    return await transformGzip(workspace, name, file, createGunzip)
+  } catch (error) {
+    if (!String((error as NodeJS.ErrnoException).code).startsWith('Z_')) throw error
+    throw new Fault('file-invalid', `The file cannot be unpacked as gzip: ${messageOf(error)}`, {
+      hint: 'Check that the file is complete. If it is already unpacked, remove .gz from its name.',
+    })
   }
 }
 

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { Fault } from 'troupe'
-import { parseJson, valueAt } from '../data/json.ts'
+import { parseDataJson, valueAt } from '../data/json.ts'
 import { encodeValue, RecordWriter } from '../data/records.ts'
 import { documentBytesMax } from '../formats/format.ts'
 import { jsonLines, recordsIn, reportRecordsChoice } from '../formats/json.ts'
@@ -46,7 +46,7 @@ export const http: Driver<HttpOptions> = {
         )
       }
       seen.add(digest)
-      const document = response.status === 204 ? [] : parseJson(text)
+      const document = response.status === 204 ? [] : parseDataJson(text)
       if (seen.size === 1 && options.records === undefined) reportRecordsChoice(workspace, document)
       const records = recordsIn(document, options.records)
       for (const record of records) writer.add(record)

@@ -25,6 +25,35 @@ export function parseJson(text: string, keep: (digits: string) => unknown = exac
   )
 }
 
+/** Like `parseJson`, but also accepts `NaN`, `Infinity` and `-Infinity`, which Python writes by default. */
+export function parseDataJson(text: string): unknown {
+  try {
+    return parseJson(text)
+  } catch (error) {
+    if (!/NaN|Infinity/.test(text)) throw error
+  }
+  const marker = crypto.randomUUID()
+  let isInString = false
+  const quoted = text.replaceAll(/\\.|"|NaN|-?Infinity/g, (token) => {
+    if (token === '"') isInString = !isInString
+    return isInString || token === '"' || token.startsWith('\\') ? token : `"${marker}${token}"`
+  })
+  function restore(value: unknown): unknown {
+    if (typeof value === 'string')
+      return value.startsWith(marker) ? Number(value.slice(marker.length)) : value
+    if (Array.isArray(value)) return value.map(restore)
+    if (!isRecord(value)) return value
+    return Object.fromEntries(
+      Object.entries(value).map(([key, item]) => [key.replace(marker, ''), restore(item)]),
+    )
+  }
+  try {
+    return restore(parseJson(quoted))
+  } catch (error) {
+    throw error instanceof SyntaxError ? new SyntaxError(error.message.replaceAll(marker, '')) : error
+  }
+}
+
 export function isRecord(value: unknown): value is Row {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !isExactNumber(value)
 }

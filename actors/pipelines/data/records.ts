@@ -1,6 +1,6 @@
 // Builds a table from JavaScript objects whose keys and types may vary.
 import { checkColumnCount, familyOf, uniqueNames } from './columns.ts'
-import { isExactNumber, isRecord, parseJson } from './json.ts'
+import { isExactNumber, isRecord, parseDataJson } from './json.ts'
 import { typeColumns } from './typing.ts'
 import type { ColumnPlan } from './column-profile.ts'
 import type { Column, Table, TextRow, TypeFamily } from './columns.ts'
@@ -42,7 +42,7 @@ export class RecordWriter {
   addJson(text: string, place: string): void {
     let record
     try {
-      record = parseJson(text)
+      record = parseDataJson(text)
     } catch {
       this.#workspace.reject(`${place} is not valid JSON`, text)
       return

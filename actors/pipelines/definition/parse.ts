@@ -45,6 +45,7 @@ export async function parseDefinition(source: unknown): Promise<Parsed> {
     },
   })
   function locate(issue: Issue): Issue {
+    if (issue.line !== undefined) return issue
     for (const path = issue.path.split('.'); path.length > 0 && typeof source === 'string'; path.pop()) {
       const node = document.getIn(path, true)
       if (yaml.isNode(node)) return { ...issue, line: lineCounter.linePos(node.range?.[0] ?? 0).line }
@@ -64,6 +65,7 @@ export async function parseDefinition(source: unknown): Promise<Parsed> {
     issues = issuesThrown('', () => (value = JSON.parse(JSON.stringify(document.toJS())) as unknown))
   if (issues.length === 0) issues = await schemaIssues(value)
   if (issues.length === 0) issues = [...structureIssues(value as Pipeline)]
+  if (issues.length > 0 && typeof source === 'string') issues = [...pastingIssues(text), ...issues]
   return {
     pipeline: issues.length === 0 ? (value as Pipeline) : undefined,
     issues: issues.map(locate),
@@ -89,6 +91,19 @@ export function pipelineInvalid(issues: readonly Issue[]): Fault {
 
 const error = (path: string, message: string): Issue => ({ severity: 'error', path, message })
 const nameRule = 'A name starts with a letter and has up to 48 ASCII letters, digits, _ or -'
+
+/** Causes that the parser's own message does not reveal. */
+function* pastingIssues(text: string): Generator<Issue> {
+  if (text.trim() === '') yield error('', 'The definition is empty')
+  const lines = text.split('\n')
+  for (const [pattern, message] of [
+    [/^```/, 'Remove the Markdown code fence'],
+    [/^ *(-|[\w-]+:)?\u00A0/, 'Replace the no-break space with an ordinary one'],
+  ] as const) {
+    const index = lines.findIndex((line) => pattern.test(line))
+    if (index >= 0) yield { ...error('', message), line: index + 1 }
+  }
+}
 
 function issuesThrown(path: string, action: () => unknown): Issue[] {
   try {

@@ -149,7 +149,10 @@ export async function withDriver<T>(
       hidePassword(messageOf(error)),
     )
     throw new Fault('connector-failed', `${connector.title}: ${message.slice(0, 1000)}`, {
-      hint: 'Check the options and credentials, and that the system is reachable.',
+      hint:
+        connector.isLocal === true
+          ? 'Check the format and the permissions of the file, and the free disk space.'
+          : 'Check the options and credentials, and that the system is reachable.',
     })
   }
 }

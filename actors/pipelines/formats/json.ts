@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import { Fault } from 'troupe'
 import { nameList } from '../data/columns.ts'
-import { exactNumber, isRecord, parseJson, rowDecoder, valueAt } from '../data/json.ts'
+import { exactNumber, isRecord, parseDataJson, rowDecoder, valueAt } from '../data/json.ts'
 import { messageOf } from '../data/libraries.ts'
 import { RecordWriter } from '../data/records.ts'
 import { chooseEncoding, decodeFile, readText } from './encoding.ts'
@@ -103,6 +103,7 @@ async function readRecords(
     if (line.trim() !== '' && head.push(line.trim()) === 2) break
   }
   const [first = '', second] = head
+  if (first === '' && expectsLines) workspace.log('The file is empty, so it has no rows')
   const hasLines = expectsLines
     ? !/^\[|^\{$/.test(first) || (first.endsWith(']') && second?.startsWith('[') === true)
     : /^\{.*\}$/s.test(first) && second?.startsWith('{') === true
@@ -126,7 +127,7 @@ async function readRecords(
 
 function parseDocument(text: string): unknown {
   try {
-    return parseJson(text)
+    return parseDataJson(text)
   } catch (error) {
     throw new Fault('file-invalid', `The file is not valid JSON: ${messageOf(error)}`, {
       hint: 'Correct the file. JSON allows no comments and no trailing commas.',

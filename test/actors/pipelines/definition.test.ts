@@ -35,6 +35,15 @@ test.each([
 })
 
 test.each([
+  [' \n', 'empty'],
+  ['```yaml\nname: p\ntasks: { a: { waitMs: 0 } }\n```', 'code fence'],
+  ['name:\u00A0p\ntasks: { a: { waitMs: 0 } }', 'no-break space'],
+  ['name: p\ntasks:\n\u00A0\u00A0a: { waitMs: 0 }', 'no-break space'],
+])('names the cause in %j', async (text, cause) => {
+  expect((await validatePipeline(text)).issues[0]?.message).toContain(cause)
+})
+
+test.each([
   '',
   '[',
   'a: &a [*a]',

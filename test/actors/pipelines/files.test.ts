@@ -80,6 +80,7 @@ test.each([
   ['a.csv', 'id,x\na,1\nSubtotal,1\nb,2', '"Subtotal" is read as data'],
   ['a.csv', Buffer.from('id,x\n1,Köln', 'latin1'), 'read as windows-1252'],
   ['a.json', '{"data":{"orders":[{"a":1}]}}', 'set records to "data.orders"'],
+  ['a.jsonl', '', 'is empty'],
   ['a.json', '{"id":1,"items":[{"a":1}]}', 'ignoring "id"'],
 ])('logs its assumption about %s with %j', async (path, content, message) => {
   expect((await read(content, {}, path)).logs).toEqual([expect.stringContaining(message)])
@@ -118,6 +119,8 @@ test.each([
   ['a.csv', '<!DOCTYPE html>\n<p>Sign in</p>', 'HTML'],
   ['a.csv', Buffer.concat([Buffer.from('a\ncafé\n'), Buffer.from('café\n', 'latin1')]), 'only partly UTF-8'],
   ['a.json', '[{"a": 1},]', 'not valid JSON'],
+  ['a.json', '[NaN,]', 'not valid JSON'],
+  ['a.csv.gz', 'a,b', 'a.csv.gz: The file cannot be unpacked'],
   ['a.xlsx', 'a,b', 'cannot be read as XLSX'],
   ['a.parquet', 'a,b', 'cannot be read as Parquet'],
 ])('names the problem of %s with %j', async (path, content, message) => {
@@ -131,6 +134,44 @@ test('reads JSON Lines with varying keys, and keeps a broken line', async () => 
     { a: null, b: { c: ['12345678901234567890'] } },
   ])
   expect(rejected).toEqual([{ reason: 'Line 3 is not valid JSON', row: '{"a' }])
+})
+
+test.each(['a.json', 'a.jsonl'])('reads the NaN and Infinity that Python writes to %s', async (path) => {
+  const content = '{"a": NaN, "b": -Infinity, "c": "\\" NaN \\\\", "d": 12345678901234567890}'
+  expect(await read(content, {}, path)).toMatchObject({
+    rows: [{ a: 'nan', b: '-inf', c: '" NaN \\', d: '12345678901234567890' }],
+    types: ['DOUBLE', 'DOUBLE', 'VARCHAR', 'DECIMAL(38,0)'],
+  })
+})
+
+test.each([
+  ['1.25', ['1.5', '2', '-0.5', '""'], 'DECIMAL(18,2)', [1.5, 2, -0.5, null]],
+  ['1.25', ['-'], 'DECIMAL(18,2)', [null]],
+  ['1.25', ['1.'], 'VARCHAR', ['1.']],
+  ['1.25', ['01.2'], 'VARCHAR', ['01.2']],
+  ['1.25', ['1.251'], 'DECIMAL(18,3)', [1.251]],
+  ['2024-01-31T10:00:00', ['2024-01-31T10:00:00Z'], 'VARCHAR', ['2024-01-31T10:00:00Z']],
+  ['2024-01-31T10:00:00Z', ['2024-01-31T10:00:00'], 'VARCHAR', ['2024-01-31T10:00:00']],
+])('checks the values after a sample of %s: %j', async (first, later, type, values) => {
+  const lines = [...Array.from({ length: 2048 }, () => first), ...later]
+  const { rows, types } = await read(`id,x\n${lines.map((x) => `1,${x}\n`).join('')}`)
+  expect([types[1], rows.slice(2048).map(({ x }) => x)]).toEqual([type, values])
+})
+
+test.each([
+  ['1', '2.5', 'DECIMAL(38,1)', [1, 2.5]],
+  ['1', '2.5e0', 'DOUBLE', [1, 2.5]],
+  ['', '2', 'BIGINT', [null, 2]],
+  ['2024-01-31', '2024-01-31 10:00', 'TIMESTAMP', ['2024-01-31 00:00:00', '2024-01-31 10:00:00']],
+  ['12345678901234567', '2.5e0', 'VARCHAR', ['12345678901234567', '2.5e0']],
+  ['9'.repeat(38), '0.25', 'VARCHAR', ['9'.repeat(38), '0.25']],
+  ['true', '2', 'VARCHAR', ['true', '2']],
+  ['"1,5"', 'x', 'VARCHAR', ['1,5', 'x']],
+  ['2024-01-31 10:00', '2024-01-31T10:00Z', 'VARCHAR', ['2024-01-31 10:00', '2024-01-31T10:00Z']],
+])('keeps %j and %j from two files', async (a, b, type, values) => {
+  const files = { 'a.csv': `id,x\n1,${a}\n1,2,3\n1,2,3,4`, 'b.csv': `id,X\n2,${b}` }
+  const { rows, types, rejected } = await project(files).read({ path: '*.csv', delimiter: ',', skipRows: 0 })
+  expect([types[1], rows.map(({ x }) => x), rejected.length]).toEqual([type, values, 2])
 })
 
 test('finds the table in a workbook', async () => {

@@ -1,0 +1,95 @@
+// Combines the tables of several files by column name. Each file is typed on its own, and DuckDB's union would
+// round numbers or rewrite values where the types differ, so the common type is chosen and checked here.
+import { familyOf, isInteger, quoteName, scaleOf, scan, toText } from '../data/columns.ts'
+import { Workspace } from '../data/workspace.ts'
+import type { Column, Table } from '../data/columns.ts'
+
+export interface FileTable {
+  readonly table: Table
+  /** Reads the file again, with these columns as the text that it has. */
+  readAsText(workspace: Workspace, names: readonly string[]): Promise<Table>
+}
+
+interface FileColumn extends Column {
+  readonly table: Table
+}
+
+/** DuckDB matches names without case. */
+const keyOf = ({ name }: Column): string => name.toLowerCase()
+
+export async function combineFiles(workspace: Workspace, files: readonly FileTable[]): Promise<Table> {
+  const all = files.flatMap(({ table }) => table.columns.map((column) => ({ ...column, table })))
+  const targets = new Map<string, string>()
+  for (const [key, columns] of Map.groupBy(all, keyOf)) {
+    // Nested types are merged field by field.
+    if (typesOf(columns).length === 1 || columns.every(({ type }) => familyOf(type) === 'json')) continue
+    targets.set(key, await commonType(workspace, columns))
+  }
+  const selects = []
+  for (const file of files) {
+    const table = await withOriginalText(workspace, file, targets)
+    const list = table.columns.map((column) => {
+      const name = quoteName(column.name)
+      const target = targets.get(keyOf(column)) ?? column.type
+      if (target === column.type) return name
+      return `${target === 'VARCHAR' ? toText(column) : `${name}::${target}`} AS ${name}`
+    })
+    selects.push(`SELECT ${list.join(', ')} FROM ${scan(table)}`)
+  }
+  return workspace.table(selects.join(' UNION ALL BY NAME '))
+}
+
+function typesOf(columns: readonly Column[]): string[] {
+  return [...new Set(columns.map(({ type }) => type))]
+}
+
+/** The type that keeps every value, which is text if no other does. */
+async function commonType(workspace: Workspace, columns: readonly FileColumn[]): Promise<string> {
+  async function hasRow({ table }: FileColumn, condition: string): Promise<boolean> {
+    return (await workspace.value(`SELECT 1 FROM ${scan(table)} WHERE ${condition} LIMIT 1`)) !== null
+  }
+  const filled = []
+  for (const column of columns) {
+    if (await hasRow(column, `${quoteName(column.name)} IS NOT NULL`)) filled.push(column)
+  }
+  const types = typesOf(filled)
+  if (types.length <= 1) return types[0] ?? columns[0]?.type ?? 'VARCHAR'
+  let target = widerType(types)
+  for (const column of filled) {
+    if (target === undefined || column.type === target) continue
+    const name = quoteName(column.name)
+    const restored = `TRY_CAST(TRY_CAST(${name} AS ${target}) AS ${column.type})`
+    if (await hasRow(column, `${restored} IS DISTINCT FROM ${name}`)) target = undefined
+  }
+  if (target !== undefined) return target
+  workspace.log(
+    `${quoteName(filled[0]?.name ?? '')} is read as text, because the files have it as ${types.join(' and ')}`,
+  )
+  return 'VARCHAR'
+}
+
+function widerType(types: readonly string[]): string | undefined {
+  if (types.every(isInteger)) return 'BIGINT'
+  if (types.every((type) => familyOf(type) === 'number')) {
+    if (types.includes('DOUBLE') || types.includes('FLOAT')) return 'DOUBLE'
+    return `DECIMAL(38,${Math.max(...types.map(scaleOf))})`
+  }
+  // A time without a zone is not an instant.
+  return types.every((type) => /^(DATE|TIMESTAMP(_\w+)?)$/.test(type))
+    ? (types.find((type) => type === 'TIMESTAMP_NS') ?? 'TIMESTAMP')
+    : undefined
+}
+
+async function withOriginalText(
+  workspace: Workspace,
+  file: FileTable,
+  targets: ReadonlyMap<string, string>,
+): Promise<Table> {
+  const names = file.table.columns
+    .filter((column) => column.type !== 'VARCHAR' && targets.get(keyOf(column)) === 'VARCHAR')
+    .map(({ name }) => name)
+  if (names.length === 0) return file.table
+  // The first reading has already logged its assumptions and rejected its rows.
+  await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
+  return await workspace.table(`FROM ${scan(await file.readAsText(scratch, names))}`)
+}
