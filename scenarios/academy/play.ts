@@ -32,6 +32,9 @@ export const academy = defineScenario({
     const retry = (what: string, work: () => Promise<unknown>) =>
       stage.until(what, () => work().then(() => true), timeoutMs)
 
+    const hasPaidRent = async () =>
+      (await call<Statement>('academy account')).entries.some(({ memo }) => memo === 'rent on n1')
+
     let ticks = 0
     async function runsOn(...hosts: string[]): Promise<void> {
       const before = ticks
@@ -77,6 +80,7 @@ export const academy = defineScenario({
     await travelAndKill('n1', 'n1')
     await stage.kill('n4')
     await runsOn('n1')
+    await stage.until('the rent', hasPaidRent, timeoutMs)
     await stage.start('n4')
     await retry('the call home', () => type('home'))
     await runsOn('n4')
@@ -84,11 +88,10 @@ export const academy = defineScenario({
     const { total } = await node.admin.actors({ definition: 'academy-avatar' })
     const { node: host, memory } = await show()
     const audit = await call<{ items: number; lostItems: number; isBalanced: boolean }>('academy audit')
-    const { entries } = await call<Statement>('academy account')
     return [
       `${total} avatar on ${host} with ${memory.items?.join(' and ')}`,
       `${before.items - audit.items + audit.lostItems} items lost`,
-      entries.some(({ memo }) => memo === 'rent on n1') ? 'rent paid' : 'no rent paid',
+      (await hasPaidRent()) ? 'rent paid' : 'no rent paid',
       audit.isBalanced ? 'accounts balanced' : 'accounts not balanced',
     ].join('; ')
   },

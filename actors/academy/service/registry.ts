@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { avatarPath } from '../avatar/protocol.ts'
 import { clean, fail, messageOf } from '../text.ts'
-import { closeNode, registerNode } from '../world/nodes.ts'
+import { closeNode, forgetLostNodes, registerNode } from '../world/nodes.ts'
 import type { Node } from 'troupe'
 import type { NodeIdentity } from '../world/records.ts'
 import type { World } from '../world/world.ts'
@@ -80,6 +80,7 @@ export class Registry {
       if (known?.name !== identity.name || known.lastSeenMs + lastSeenIntervalMs < Date.now())
         registerNode(world, identity)
     }
+    forgetLostNodes(world)
     for (const { id, owner, peer, expiresAtMs } of world.invitations.all()) {
       const hasJoined = peer !== undefined && world.nodes.get(peer) !== undefined
       // A token cannot be withdrawn, so the node that uses one of a removed user is revoked.

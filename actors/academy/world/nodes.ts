@@ -8,23 +8,45 @@ import type { World } from './world.ts'
 
 /** Avatars that a node admits until its owner sets a capacity. */
 const nodeCapacityDefault = 2_000
+/** How long the academy lists a trusted node that is gone and has the default policy. */
+const lostNodeKeptMs = 86_400_000
 
 export function isTrusted({ kind }: Pick<NodeIdentity, 'kind'>): boolean {
   return kind === 'initial' || kind === 'trusted'
 }
 
+function defaultPolicy({ kind }: NodeIdentity): Omit<NodeRecord, keyof NodeIdentity | 'lastSeenMs'> {
+  const admitted = kind === 'local' ? 'listed' : 'everyone'
+  return { owner: '', admits: admitted, users: [], capacity: nodeCapacityDefault, price: 0, capabilities }
+}
+
+/**
+ * A trusted node with new keys, as at each start on a PostgreSQL store, keeps the policy and the avatars of its name.
+ */
 export function registerNode(world: World, identity: NodeIdentity): void {
-  world.nodes.put({
-    owner: '',
-    admits: identity.kind === 'local' ? 'listed' : 'everyone',
-    users: [],
-    capacity: nodeCapacityDefault,
-    price: 0,
-    capabilities,
-    ...world.nodes.get(identity.id),
-    ...identity,
-    lastSeenMs: Date.now(),
-  })
+  const predecessors = world.nodes
+    .group(`name ${identity.name}`)
+    .filter((node) => node.id !== identity.id && isTrusted(node) && isTrusted(identity))
+    .toSorted((a, b) => b.lastSeenMs - a.lastSeenMs)
+  const known = world.nodes.get(identity.id) ?? predecessors[0]
+  world.nodes.put({ ...defaultPolicy(identity), ...known, ...identity, lastSeenMs: Date.now() })
+  for (const { id } of predecessors) {
+    for (const avatar of world.avatars.group(`node ${id}`))
+      world.updateAvatar(avatar.id, { node: identity.id })
+    world.nodes.delete(id)
+  }
+}
+
+/** Forgets trusted nodes that are long gone and have no policy to keep. Their avatars stay where they run now. */
+export function forgetLostNodes(world: World): void {
+  for (const node of world.nodes.all()) {
+    if (!isTrusted(node) || node.lastSeenMs + lostNodeKeptMs > Date.now()) continue
+    const avatars = world.avatars.group(`node ${node.id}`)
+    const isDefault = JSON.stringify({ ...node, ...defaultPolicy(node) }) === JSON.stringify(node)
+    if (!isDefault || avatars.some((avatar) => hostOf(world, avatar) === undefined)) continue
+    for (const { id } of avatars) world.updateAvatar(id, { node: hostOf(world, { id })?.id ?? '' })
+    world.nodes.delete(node.id)
+  }
 }
 
 /** A name can be reused with new keys, so the node that was seen last wins. */
