@@ -125,7 +125,8 @@ export class ChangeHandlers {
         // A replica that takes over must know of the loss, or it would forward messages to the lost node.
         bindings.requireIndex(directory.index)
         bindings.end(member.number, change.end === 'left')
-        note('node-lost', member)
+        // A node that is joining replays the log, whose losses are old.
+        if (this.#deps.member() !== 0) note('node-lost', member)
       }
     } else if (this.#deps.member() !== 0) {
       bindings.requireIndex(directory.index)
