@@ -21,6 +21,8 @@ const usage = [
   'Exit code: 0 if measurement succeeded, even with missed goals; 1 if a workload failed; 2 for a usage error.',
 ].join('\n')
 
+// Workloads fail actors and kill nodes on purpose. Their processes inherit this.
+process.env['TROUPE_LOG'] ??= 'silent'
 // The reader may close the pipe early, as `head` does.
 process.stdout.on('error', () => process.exit(0))
 process.exitCode = await main()
