@@ -85,6 +85,8 @@ class Executor implements Stage {
 
   #launch(incident: Incident, attempt: Attempt): void {
     const service = this.#service
+    // A shutdown interrupts the running attempts, and the next leader decides whether to resume them.
+    if (service.app.signal.aborted) return
     const controller = new AbortController()
     const execution = new Execution(
       service,
