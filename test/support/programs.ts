@@ -7,7 +7,6 @@ import { createServer } from 'node:net'
 import { DatabaseSync } from 'node:sqlite'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import type { AddressInfo } from 'node:net'
 
 /** Outside the home folder, because servers that refuse to run as root must be able to read it. */
 export const toolsFolder: string = process.env['TROUPE_TEST_TOOLS'] ?? join(tmpdir(), 'troupe-test-tools')
@@ -59,11 +58,19 @@ export function pythonBin(name: string, packages: readonly string[] = [name]): s
   })
 }
 
-/** A TCP port that is free on loopback. */
+/** Below the ephemeral range, so that no connection or listener on port 0 takes it before its server starts. */
 export async function freePort(): Promise<number> {
-  await using server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  return (server.address() as AddressInfo).port
+  for (let attempt = 0; attempt < 100; attempt++) {
+    const port = 20_000 + Math.floor(Math.random() * 12_000)
+    const server = createServer()
+    const isFree = await new Promise<boolean>((resolve) => {
+      server.once('error', () => resolve(false)).listen(port, '127.0.0.1', () => resolve(true))
+    })
+    if (!isFree) continue
+    await server[Symbol.asyncDispose]()
+    return port
+  }
+  throw new Error('Cannot find a free port')
 }
 
 function installOnce(name: string, installer: string, install: (folder: string) => void): string | undefined {
