@@ -75,6 +75,7 @@ export class Endpoint {
       {
         opening: (link) => this.router.linked(link),
         arrived: (link, received) => this.inbound.take(link, received),
+        isRelayed: this.thread === 0 ? this.inbound.isRelayed : undefined,
         closed: (link) => this.#closed(link),
         encodeFailed: (_link, unsent, fault) => failUnencodable(this.#routing, unsent, fault),
       },

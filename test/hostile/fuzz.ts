@@ -2,6 +2,7 @@
 import { defineActor } from 'troupe'
 import { frameOf, HostileLink } from './hostile-link.ts'
 import { heapBytes, StallWatch } from './fuzz-bounds.ts'
+import { keeper } from './worker-actors.ts'
 import { encodeMessage } from '../../runtime/cluster/raft/message-codec.ts'
 import { FailureCodec } from '../../node/cluster/membership/failure-codec.ts'
 import { Groups } from '../../runtime/cluster/groups/groups.ts'
@@ -38,15 +39,18 @@ const echo = defineActor('echo', {
 })
 
 const perTurn = 200
+const load = [new URL('worker-actors.ts', import.meta.url).pathname]
 
 export async function fuzzNode(seed: number, frames: number): Promise<NodeFuzzReport> {
   const random = seededRandom(seed)
   await using cluster = new TestCluster({ seed })
-  const [a, b] = (await cluster.startAll(['a', 'b'])) as [ClusterNode, ClusterNode]
+  const [a, b] = (await cluster.startAll(['a', 'b'], { load, threads: 1 })) as [ClusterNode, ClusterNode]
   await cluster.until(() => a.cluster.mayAct && b.cluster.mayAct)
   await cluster.through(a.node.spawn(echo, 'echo'))
+  await cluster.through(a.node.spawn(keeper, { name: 'inner', place: { thread: 1 } }))
   await cluster.through(b.node.spawn(echo, 'far'))
   await cluster.until(() => a.cluster.knows('far'))
+  const workerLink = a.node.coordinator!.rootHost.endpoint.router.links.get(1)!
   const report = { frames: 0, words: 0, cuts: 0 }
   const watch = new StallWatch()
   const words = new Words(a)
@@ -80,7 +84,8 @@ export async function fuzzNode(seed: number, frames: number): Promise<NodeFuzzRe
   const last = await cluster.through(a.node.spawn(echo, 'last'))
   const answer = await cluster.through(last.ask('get'))
   const { stalls, slowestMs } = watch
-  return { ...report, stalls, slowestMs, thrown: [...cluster.thrown], answer, grownBytes }
+  const thrown = [...cluster.thrown, ...(workerLink.isClosed ? ['the worker has cut its link'] : [])]
+  return { ...report, stalls, slowestMs, thrown, answer, grownBytes }
 }
 
 /** Control messages between nodes. */
@@ -163,7 +168,8 @@ function saidBy(random: Random): SentRecord[] {
     const isVerb = kind === 14 || kind === 15
     return {
       kind,
-      to: pick(random, paths),
+      // The main thread relays the messages for its worker.
+      to: random.integer(3) === 0 ? 'inner' : pick(random, paths),
       name: pick(random, names),
       ...(random.integer(2) === 0 ? {} : { from: pick(random, paths) }),
       id: pick(random, [0, 1, 2, 3, -1, 0x7fff_ffff, random.integer(100)]),

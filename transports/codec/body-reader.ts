@@ -1,6 +1,9 @@
 // Decodes the output of `BodyWriter` in one pass, treating every byte as untrusted.
 import { malformed } from './decoder.ts'
 import { decodeTagged } from './decode-tagged.ts'
+import { PackedPayload } from './packed-payload.ts'
+import { PayloadScanner } from './payload-scanner.ts'
+import { plainBytesMax } from './plain.ts'
 import { isForbiddenKey } from './tagged.ts'
 import {
   bodyDepthMax,
@@ -13,9 +16,11 @@ import {
   shortText,
   smallLast,
   tokens,
+  valueBytes,
   wideFlag,
 } from './tokens.ts'
 import type { DecodeContext } from './decode-tagged.ts'
+import type { PackedSource, SourceShape } from './packed-payload.ts'
 
 /** Characters decoded at once. Payload strings are slices of a block, so a retained string pins at most this many. */
 const blockMax = 4_096
@@ -25,8 +30,7 @@ const blockMax = 4_096
  */
 const makerRecordsMin = 32
 
-interface Shape {
-  readonly keys: readonly string[]
+interface Shape extends SourceShape {
   records: number
   make: RecordFactory | undefined
 }
@@ -64,13 +68,15 @@ export class BodyReader {
 
   /**
    * @param count how many payloads there must be
+   * @param isRelayed selects the payloads to return as a `PackedPayload` where possible. They are validated too.
    * @throws {Fault} `frame-malformed`
    */
-  decode(body: Uint8Array, attachments: readonly ArrayBuffer[], count: number): unknown[] {
+  decode(body: Uint8Array, attachments: readonly ArrayBuffer[], count: number, isRelayed?: (index: number) => boolean): unknown[] {
     try {
       this.#begin(body)
       this.#context = { attachments, refAt: this.#refAt }
-      const payloads = this.#row(count)
+      const isPlain = isRelayed === undefined || body.byteLength > plainBytesMax
+      const payloads = isPlain ? this.#row(count) : this.#packedRow(count, isRelayed)
       const isAll = this.#at === this.#end && this.#textAt === body.byteLength
       if (!isAll || this.#blockAt !== this.#block.length) throw new Error('it has trailing data')
       return payloads
@@ -101,11 +107,62 @@ export class BodyReader {
     this.#end = this.#view.getUint32(1, true)
     if (this.#end < bodyHeadBytes || this.#end > byteLength)
       throw new Error('the text offset is out of bounds')
+    if (this.#isWide && (byteLength - this.#end) % 2 !== 0) throw new Error('its text ends in half a character')
     this.#textAt = this.#end
     this.#block = ''
     this.#blockAt = 0
     this.#depth = 0
     this.#values = 0
+  }
+
+  #packedRow(count: number, isRelayed: (index: number) => boolean): unknown[] {
+    const row: unknown[] = []
+    let source: PackedSource | undefined
+    let scanner: PayloadScanner | undefined
+    for (let index = 0; index < count; index++) {
+      if (isRelayed(index)) {
+        source ??= this.#copyBody()
+        scanner ??= new PayloadScanner(source)
+        row.push(this.#packed(source, scanner))
+      } else row.push(this.#value())
+    }
+    return row
+  }
+
+  #copyBody(): PackedSource {
+    return {
+      tokens: Buffer.from(this.#bytes.subarray(0, this.#end)),
+      text: this.#bytes.toString(this.#isWide ? 'utf16le' : 'latin1', this.#end),
+      shapes: this.#shapes,
+    }
+  }
+
+  /** Decodes what the scanner does not accept, so that only the decoder reports a malformed body. */
+  #packed(source: PackedSource, scanner: PayloadScanner): unknown {
+    const at = this.#at
+    const width = this.#isWide ? 2 : 1
+    const textAt = (this.#textAt - this.#end) / width - (this.#block.length - this.#blockAt)
+    if (!scanner.scan(at)) return this.#value()
+    const textTo = textAt + scanner.characters
+    if (textTo > source.text.length || this.#values + scanner.values > bodyValuesMax) return this.#value()
+    if (scanner.hasTags) {
+      // Only decoding validates a tagged value.
+      const value = this.#value()
+      if (this.#context.attachments.length > 0) return value
+    } else {
+      this.#at = scanner.at
+      this.#values += scanner.values
+      this.#skipText(scanner.characters, this.#end + textTo * width)
+    }
+    return new PackedPayload(source, at, textAt, scanner.bytes)
+  }
+
+  #skipText(length: number, endAt: number): void {
+    this.#blockAt += length
+    if (this.#blockAt <= this.#block.length) return
+    this.#block = ''
+    this.#blockAt = 0
+    this.#textAt = endAt
   }
 
   #value(): unknown {
@@ -245,10 +302,12 @@ export class BodyReader {
     return record
   }
 
-  #defineShape(keys: number): number {
-    if (keys > shapeKeysMax || this.#shapes.length === shapesMax)
+  #defineShape(length: number): number {
+    if (length > shapeKeysMax || this.#shapes.length === shapesMax)
       throw new Error('too many shapes or shape keys')
-    this.#shapes.push({ keys: Array.from({ length: keys }, () => this.#key()), records: 0, make: undefined })
+    const keys = Array.from({ length }, () => this.#key())
+    const keyBytes = keys.reduce((sum, key) => sum + valueBytes + key.length * 3, 0)
+    this.#shapes.push({ keys, keyBytes, records: 0, make: undefined })
     return this.#shapes.length - 1
   }
 

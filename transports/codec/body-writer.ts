@@ -1,11 +1,13 @@
 // Encodes the payloads of a lane's frames. Each object shape (list of keys) is sent once; later objects send only
 // values.
 import { Fault } from '../../runtime/fault.ts'
+import { PackedPayload } from './packed-payload.ts'
 import { ShapeCache } from './shape-cache.ts'
 import { firstBytesTag, Tagged } from './tagged.ts'
 import {
   bodyDepthMax,
   bodyHeadBytes,
+  operandBytes,
   resetFlag,
   shortShape,
   shortShapeLast,
@@ -13,9 +15,11 @@ import {
   shortTextLast,
   smallLast,
   tokens,
+  valueBytes,
   wideFlag,
 } from './tokens.ts'
 import type { Encoded } from './encoder.ts'
+import type { PackedSource } from './packed-payload.ts'
 import type { Shape } from './shape-cache.ts'
 import type { Bytes } from './tagged.ts'
 
@@ -23,8 +27,6 @@ import type { Bytes } from './tagged.ts'
 export const scratchKeptMax = 1_048_576
 /** Initial size of the scratch buffer. */
 const scratchBytes = 8_192
-/** Maximum size of a value, excluding its text, binary data and members. */
-const valueBytes = 9
 
 const emptyBuffer = Buffer.alloc(0)
 const emptyView = new DataView(emptyBuffer.buffer, 0, 0)
@@ -44,6 +46,10 @@ export class BodyWriter {
   #depth = 0
   #isReset = false
   #attachments: ArrayBuffer[] = []
+  /** In the source of the packed payload being copied: the next token, and the text that is not appended yet. */
+  #sourceAt = 0
+  #sourceTextFrom = 0
+  #sourceTextTo = 0
 
   /**
    * Encodes the first `count` payloads returned by `Encoder.admit`. All frames must reach the same reader, in
@@ -58,7 +64,11 @@ export class BodyWriter {
     this.#attachments = []
     let index = 0
     try {
-      for (; index < count; index++) this.#value(list[index])
+      for (; index < count; index++) {
+        const payload = list[index]
+        if (PackedPayload.is(payload)) this.#copy(payload)
+        else this.#value(payload)
+      }
     } catch (cause) {
       // The reader will never see the shapes defined in this frame.
       this.#resetShapes()
@@ -176,11 +186,7 @@ export class BodyWriter {
     const shape = shapes.find(record, position)
     if (shape === undefined) return this.#loose(record)
     if (shape.number < known) this.#shape(shape.number)
-    else {
-      this.#byte(tokens.newShape)
-      this.#byte(shape.keys.length)
-      for (const key of shape.keys) this.#value(key)
-    }
+    else this.#defineShape(shape)
     for (const key of shape.keys) this.#value(record[key])
   }
 
@@ -217,6 +223,12 @@ export class BodyWriter {
     this.#at += 2
   }
 
+  #defineShape({ keys }: Shape): void {
+    this.#byte(tokens.newShape)
+    this.#byte(keys.length)
+    for (const key of keys) this.#value(key)
+  }
+
   #loose(record: Record<string, unknown>): void {
     const keys = Object.keys(record)
     this.#byte(tokens.loose)
@@ -244,6 +256,72 @@ export class BodyWriter {
   #attach(buffer: ArrayBuffer): number {
     const known = this.#attachments.indexOf(buffer)
     return known < 0 ? this.#attachments.push(buffer) - 1 : known
+  }
+
+  /** Copies the tokens and the text. Only the shape ids change, because each lane has its own. */
+  #copy({ source, at, textAt, bytes }: PackedPayload): void {
+    if (this.#at + bytes + valueBytes > this.#capacity) this.#reserve(bytes + valueBytes)
+    this.#sourceAt = at
+    this.#sourceTextFrom = this.#sourceTextTo = textAt
+    this.#copyRow(source, 1)
+    this.#copyText(source)
+  }
+
+  #copyRow(source: PackedSource, length: number): void {
+    const from = source.tokens
+    const to = this.#bytes
+    for (let index = 0; index < length; index++) {
+      const token = from[this.#sourceAt++] ?? 0
+      if (token < shortShape) {
+        to[this.#at++] = token
+        if (token > smallLast) this.#sourceTextTo += token - shortText
+      } else if (token < tokens.null) this.#copyRecord(source, token - shortShape)
+      else if (token === tokens.shape) {
+        this.#sourceAt += 2
+        this.#copyRecord(source, from.readUInt16LE(this.#sourceAt - 2))
+      } else {
+        const size = operandBytes[token] ?? 0
+        to[this.#at++] = token
+        for (let left = size; left > 0; left--) to[this.#at++] = from[this.#sourceAt++] ?? 0
+        if (token >= tokens.text) this.#copyContents(source, token, from.readUIntLE(this.#sourceAt - size, size))
+      }
+    }
+  }
+
+  #copyContents(source: PackedSource, token: number, operand: number): void {
+    if (token <= tokens.longText) this.#sourceTextTo += operand
+    else if (token === tokens.bytes) {
+      this.#at += source.tokens.copy(this.#bytes, this.#at, this.#sourceAt, this.#sourceAt + operand)
+      this.#sourceAt += operand
+    } else this.#copyRow(source, token === tokens.tagged ? 1 : operand)
+  }
+
+  #copyRecord(source: PackedSource, number: number): void {
+    const keys = source.shapes[number]?.keys ?? []
+    const known = this.#shapes.count
+    const shape = this.#shapes.findByKeys(keys)
+    if (shape === undefined) return this.#copyLoose(source, keys)
+    if (shape.number < known) this.#shape(shape.number)
+    else {
+      this.#copyText(source)
+      this.#defineShape(shape)
+    }
+    this.#copyRow(source, keys.length)
+  }
+
+  #copyLoose(source: PackedSource, keys: readonly string[]): void {
+    this.#byte(tokens.loose)
+    this.#word(keys.length)
+    for (const key of keys) {
+      this.#copyText(source)
+      this.#value(key)
+      this.#copyRow(source, 1)
+    }
+  }
+
+  #copyText({ text }: PackedSource): void {
+    this.#text += text.slice(this.#sourceTextFrom, this.#sourceTextTo)
+    this.#sourceTextFrom = this.#sourceTextTo
   }
 
   #reserve(bytes: number): void {

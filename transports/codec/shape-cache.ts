@@ -25,6 +25,8 @@ export class ShapeCache {
   #nodeCount = 0
   /** The final trie node of each shape, by id. */
   #ends: TrieNode[] = []
+  /** The results of `findByKeys`. */
+  #byKeys = new WeakMap<readonly string[], Shape>()
   #frames = 0
   #isFull = false
 
@@ -55,14 +57,26 @@ export class ShapeCache {
       if (next === undefined || keys > shapeKeysMax) return undefined
       node = next
     }
-    const shape = node.shape ?? this.#shapeAt(node, record)
+    const shape = node.shape ?? this.#shapeAt(node, Object.keys(record))
     if (position < placesMax) this.#previous[position] = shape
+    return shape
+  }
+
+  /** Like `find`, for a shape of another lane. */
+  findByKeys(keys: readonly string[]): Shape | undefined {
+    const known = this.#byKeys.get(keys)
+    if (known !== undefined) return known
+    let node: TrieNode | undefined = this.#root
+    for (const key of keys) node &&= node.next?.get(key) ?? this.#addChild(node, key)
+    const shape = node && (node.shape ?? this.#shapeAt(node, keys))
+    if (shape !== undefined) this.#byKeys.set(keys, shape)
     return shape
   }
 
   /** Removes the shapes from this id on, because their definitions were not sent. */
   rollBack(number: number): void {
     for (const node of this.#ends.splice(number)) node.shape = undefined
+    this.#byKeys = new WeakMap()
     this.#previous = []
   }
 
@@ -75,6 +89,7 @@ export class ShapeCache {
     this.#root = newTrieNode()
     this.#nodeCount = 0
     this.#ends = []
+    this.#byKeys = new WeakMap()
     this.#frames = 0
     this.#isFull = false
   }
@@ -89,10 +104,10 @@ export class ShapeCache {
     return next
   }
 
-  #shapeAt(node: TrieNode, record: object): Shape | undefined {
+  #shapeAt(node: TrieNode, keys: readonly string[]): Shape | undefined {
     this.#isFull ||= this.#ends.length === shapesMax
     if (this.#isFull) return undefined
-    node.shape = { number: this.#ends.length, keys: Object.keys(record) }
+    node.shape = { number: this.#ends.length, keys }
     this.#ends.push(node)
     return node.shape
   }

@@ -42,6 +42,17 @@ export const tokens = {
   bytes: 0xf0,
 } as const
 
+/** Maximum size of a value, excluding its text, binary data and members. */
+export const valueBytes = 9
+
+/** By token, the size of the number that follows it. */
+export const operandBytes: Uint8Array = new Uint8Array(256)
+for (const token of [tokens.text, tokens.list, tokens.newShape, tokens.tagged]) operandBytes[token] = 1
+for (const token of [tokens.int16, tokens.shape]) operandBytes[token] = 2
+for (const token of [tokens.int32, tokens.longText, tokens.longList, tokens.loose, tokens.bytes])
+  operandBytes[token] = 4
+for (const token of [tokens.float, tokens.bigint]) operandBytes[token] = 8
+
 /** Shapes cached per lane. The two-byte id would allow more. */
 export const shapesMax = 1_024
 /** Keys of a shape; records with more are dictionaries. */

@@ -20,11 +20,16 @@ export interface InboundRecord<P> {
   beside: HeaderExtension | undefined
 }
 
+/** Predicts from a record's header whether its payload will only be copied to another link. */
+export type RelayHint<P> = (kind: number, to: P | undefined, id: number) => boolean
+
 export interface ReaderDeps<P> {
   readonly body: BodyReader
   /** Creates the object for a path. Called once per dictionary entry used as a path. */
   partyAt(path: string): P
   arrived(received: InboundRecord<P>): void
+  /** Selects the records whose payload may arrive as a `PackedPayload`. */
+  readonly isRelayed?: RelayHint<P> | undefined
   /** Called with the header extension of a record that the sender removed from its frame. */
   missing?(beside: HeaderExtension): void
 }
@@ -59,7 +64,7 @@ export class LaneReader<P> {
   /** @throws {Fault} `frame-malformed` the lane can't be read any further */
   take(frame: Frame): void {
     const { words, count } = frame
-    const payloads = this.#deps.body.decode(frame.body, frame.attachments, count)
+    const payloads = this.#deps.body.decode(frame.body, frame.attachments, count, this.#hintFor(words))
     for (let index = 0; index < count; index++) {
       const at = index * recordWords
       const word = words[at] ?? 0
@@ -67,6 +72,17 @@ export class LaneReader<P> {
       const payload = payloads[index]
       if (kind <= record.beside) this.#takeLaneRecord(kind, words[at + 1] ?? 0, payload)
       else this.#takeMessage(word, words, at, payload)
+    }
+  }
+
+  /** The frame's own dictionary records are not applied yet, which can make the hint wrong. */
+  #hintFor(words: Int32Array): ((index: number) => boolean) | undefined {
+    const { isRelayed } = this.#deps
+    if (isRelayed === undefined) return undefined
+    return (index) => {
+      const at = index * recordWords
+      const to = this.#entries[words[at + 1] ?? 0]?.party
+      return isRelayed(record.kindOf(words[at] ?? 0), to, words[at + 4] ?? 0)
     }
   }
 

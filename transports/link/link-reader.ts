@@ -7,10 +7,11 @@ import { LargeMessageSequencer } from './large-messages.ts'
 import * as record from './record.ts'
 import type { Frame, Lane, Wire } from '../../runtime/contracts/wire.ts'
 import type { HeaderExtension } from './record.ts'
-import type { InboundRecord } from './lane-reader.ts'
+import type { InboundRecord, RelayHint } from './lane-reader.ts'
 
 export interface LinkReaderDeps {
   refAt(path: string): unknown
+  readonly isRelayed: RelayHint<RemoteAddress> | undefined
   arrived(arrival: InboundRecord<RemoteAddress>): void
 }
 
@@ -28,6 +29,7 @@ export class LinkReader {
         body: new BodyReader({ refAt: (path) => deps.refAt(path) }),
         partyAt: (path) => new RemoteAddress(path),
         arrived,
+        isRelayed: deps.isRelayed,
         missing,
       })
     this.#lanes = {

@@ -11,7 +11,7 @@ import type { Envelope, Addressable } from '../../runtime/messaging/envelope.ts'
 import { largeMessageBytesMin } from './large-messages.ts'
 import type { Frame, Lane, Wire } from '../../runtime/contracts/wire.ts'
 import type { IdTranslator } from './id-translation.ts'
-import type { InboundRecord } from './lane-reader.ts'
+import type { InboundRecord, RelayHint } from './lane-reader.ts'
 import type { UnsentRecord } from './lane-writer.ts'
 import type { HeaderExtension } from './record.ts'
 
@@ -26,6 +26,8 @@ export interface LinkListener {
   /** Called before any record arrives. Buffered records arrive immediately and may need replies on this link. */
   opening?(link: Link): void
   arrived(link: Link, arrival: InboundRecord<RemoteAddress>): void
+  /** Set on the main thread. */
+  readonly isRelayed?: RelayHint<RemoteAddress> | undefined
   closed(link: Link): void
   /** A message was changed after it was sent, and cannot be sent any more. */
   encodeFailed(link: Link, unsent: UnsentRecord, fault: Fault): void
@@ -99,6 +101,7 @@ export class Link {
     const reader = new LinkReader({
       refAt: (path) => deps.refAt(path),
       arrived: (arrival) => listener.arrived(this, arrival),
+      isRelayed: listener.isRelayed,
     })
     const take = (lane: Lane | 'bulk', frame: Frame): void => {
       this.#frameMs = undefined
@@ -172,7 +175,7 @@ export class Link {
 
   message(
     kind: number,
-    { to, name, from }: Envelope,
+    { to, name, from }: Pick<Envelope, 'to' | 'name' | 'from'>,
     body: Body,
     { id, timeoutMs, flags, chain }: Partial<RequestFields> & { readonly flags?: number },
   ): void {

@@ -14,7 +14,7 @@ import type { Body, Link, RequestFields } from '../link/link.ts'
 import type { ReplyRouterDeps } from '../rpc/reply-router.ts'
 import type { RoutedMessage } from './routed-message.ts'
 
-const noRequest: RequestFields = { id: 0, timeoutMs: 0, chain: noChain }
+export const noRequest: RequestFields = { id: 0, timeoutMs: 0, chain: noChain }
 
 export class Dispatcher {
   readonly #deps: ReplyRouterDeps
@@ -79,6 +79,14 @@ export class Dispatcher {
     else if (routed.type === 'offer') routed.offer.refuse(fault ?? deadLetterFault(routed.envelope, reason))
   }
 
+  /** Registers another runtime's ask, which is about to be sent on `link`. */
+  proxy(link: Link, origin: RemoteOrigin): RequestFields {
+    const { replies, thread } = this.#deps
+    const id = replies.open(new ProxiedAsk(origin), link.thread)
+    const chain = expandChain(origin.ask.chain, thread, replies)
+    return { id, timeoutMs: this.#leftMs(origin.dueMs), chain }
+  }
+
   /** Registers an ask or offer in the reply table. Returns undefined after failing it. */
   #register(link: Link, routed: RoutedMessage): RequestFields | undefined {
     const { host, replies, thread } = this.#deps
@@ -94,11 +102,8 @@ export class Dispatcher {
       else return { id: replies.open(new ProxiedOffer(offer, host.clock), link.thread), timeoutMs }
     } else if (origin?.wanted !== true) this.refuse(routed, 'message-unwanted')
     else if (replies.isFull) this.refuse(routed, 'wire-full')
-    else if (origin instanceof RemoteOrigin) {
-      const id = replies.open(new ProxiedAsk(origin), link.thread)
-      const chain = expandChain(origin.ask.chain, thread, replies)
-      return { id, timeoutMs: this.#leftMs(origin.dueMs), chain }
-    } else if (origin instanceof Ask) {
+    else if (origin instanceof RemoteOrigin) return this.proxy(link, origin)
+    else if (origin instanceof Ask) {
       replies.track(origin, link.thread)
       return { id: origin.id, timeoutMs: this.#leftMs(origin.dueMs), chain: chainOf(origin.cause) }
     }

@@ -5,6 +5,8 @@ import { deliverLocally } from './local-delivery.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
 import { markedUntrusted } from '../../runtime/messaging/call-message.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { PackedPayload } from '../codec/packed-payload.ts'
+import { PayloadRelay } from './payload-relay.ts'
 import { Route } from './route.ts'
 import { deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
 import { isMessage } from '../link/link.ts'
@@ -14,7 +16,7 @@ import { handleRpc } from '../rpc/link-rpc.ts'
 import { decodeReceived, takeBack } from './record-decoder.ts'
 import type { RecordDecoderDeps } from './record-decoder.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
-import type { InboundRecord } from '../link/lane-reader.ts'
+import type { InboundRecord, RelayHint } from '../link/lane-reader.ts'
 import type { Message } from '../../runtime/messaging/call-message.ts'
 import type { Link } from '../link/link.ts'
 import type { IdTranslator } from '../link/id-translation.ts'
@@ -42,20 +44,25 @@ export interface InboundFilter {
   allows(node: number, path: string, message: Message, isReturned: boolean): boolean
   /** Whether the receiver must be told that the message comes from an untrusted node. */
   isUntrusted(node: number, message: Message): boolean
+  /** Whether `allows` needs the payload of a message with this name. Otherwise it may get a `PackedPayload`. */
+  readsPayload(name: string): boolean
 }
 
 export class InboundHandler {
   filter: InboundFilter | undefined = undefined
+  readonly isRelayed: RelayHint<RemoteAddress> = (kind, to, id) => this.#relay.expects(kind, to, id)
   readonly #deps: InboundHandlerDeps
+  readonly #relay: PayloadRelay
 
   constructor(deps: InboundHandlerDeps) {
     this.#deps = deps
+    this.#relay = new PayloadRelay(deps)
   }
 
   take(link: Link, received: InboundRecord<RemoteAddress>): void {
     const { router, replyRouter, rpc } = this.#deps
     const { kind, to, id, payload } = received
-    if (kind === record.reply) replyRouter.take(id, link.thread)?.settle(payload)
+    if (kind === record.reply) this.#relay.settle(replyRouter.take(id, link.thread), payload)
     else if (kind === record.refusal) replyRouter.take(id, link.thread)?.refuse(faultOf(payload))
     else if (kind === record.call || kind === record.control) handleRpc(rpc, link, received)
     else if (to === undefined) return
@@ -70,29 +77,33 @@ export class InboundHandler {
 
   #marked(link: Link, received: InboundRecord<RemoteAddress>): InboundRecord<RemoteAddress> {
     const isUntrusted = this.filter?.isUntrusted(link.thread, received) === true
+    if (isUntrusted || this.filter?.readsPayload(received.name) === true)
+      received.payload = this.#relay.unpacked(received.payload)
     return isUntrusted ? { ...received, ...markedUntrusted(received) } : received
   }
 
   #takeMessage(link: Link, to: RemoteAddress, received: InboundRecord<RemoteAddress>): void {
     const { host, router, ids } = this.#deps
-    const { kind, name, payload, from, flags, id, timeoutMs } = received
+    const { kind, name, from, flags, id, timeoutMs } = received
     const isPeer = isNode(link.thread)
     if (isPeer && !this.#isSenderValid(link.thread, received)) {
       // No reply, and no record of the claimed sender.
-      if (isMessage(kind))
-        rejectUndeliverable(host, new Envelope(to, name, payload, undefined, undefined), 'sender-elsewhere')
+      const letter = new Envelope(to, name, this.#relay.unpacked(received.payload), undefined, undefined)
+      if (isMessage(kind)) rejectUndeliverable(host, letter, 'sender-elsewhere')
       return
     }
     // A node that is not a member has lost all of its peers.
     const reason = isPeer && (ids?.member === 0 ? 'node-lost' : this.#denial(link, to, received))
+    const chain = received.beside?.chain
+    const localChain = chain !== undefined && isPeer ? ids?.chainIn(chain, link.thread) : chain
+    if (!reason && PackedPayload.is(received.payload) && this.#relay.trySend(link, to, received, localChain)) return
+    const payload = this.#relay.unpacked(received.payload)
     const cell = link.rejected.size > 0 && link.rejected.has(to.path) ? undefined : this.#cellOf(to)
     if (!reason && cell !== undefined && kind === record.tell) {
       const isFromPeer = isPeer || (flags & record.fromPeerFlag) !== 0
       deliver(cell, new Envelope(cell, name, payload, from, undefined, isFromPeer))
       return
     }
-    const chain = received.beside?.chain
-    const localChain = chain !== undefined && isPeer ? ids?.chainIn(chain, link.thread) : chain
     const routed = decodeReceived(this.#deps, link, {
       kind,
       flags,
@@ -112,6 +123,7 @@ export class InboundHandler {
   /** A peer could invent a return, so it is checked like a message from that peer. */
   #takeReturned(link: Link, to: RemoteAddress, received: InboundRecord<RemoteAddress>): void {
     const isPeer = isNode(link.thread)
+    received.payload = this.#relay.unpacked(received.payload)
     if (!isPeer) return takeBack(this.#deps, link, { ...received, to })
     const reason = this.#isSenderValid(0, received) ? this.#denial(link, to, received) : 'sender-elsewhere'
     takeBack(this.#deps, link, { ...received, to, flags: received.flags | record.fromPeerFlag }, reason)

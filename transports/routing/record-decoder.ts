@@ -1,11 +1,10 @@
 // Converts message records into routed messages: received ones, and this runtime's own that were returned or unsent.
 import { Ask } from '../../runtime/messaging/ask.ts'
-import { Decoder } from '../codec/decoder.ts'
-import { Encoder } from '../codec/encoder.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
 import { ProxiedAsk, ProxiedOffer } from '../rpc/request-proxy.ts'
 import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import { noChain, RemoteOrigin } from '../rpc/remote-origin.ts'
+import { Unpacker } from '../codec/unpacker.ts'
 import { isNode } from '../link/id-translation.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { rejectUndeliverable } from '../../runtime/messaging/router.ts'
@@ -16,6 +15,7 @@ import type { Link } from '../link/link.ts'
 import type { Origin } from '../../runtime/messaging/envelope.ts'
 import type { RemoteRouter } from './remote-router.ts'
 import type { ReplyRouter, ReplyRouterDeps } from '../rpc/reply-router.ts'
+import { tagsOf } from './routed-message.ts'
 import type { Provenance, RemoteOffer, RoutedMessage } from './routed-message.ts'
 import type { UnsentRecord } from '../link/lane-writer.ts'
 
@@ -40,10 +40,9 @@ export function decodeReceived(
   const { kind, id, flags, chain = noChain } = received
   const { thread } = link
   const dueMs = kind === record.ask || kind === record.offer ? link.frameMs + received.timeoutMs : 0
-  const tags = flags & (isNode(thread) ? record.workerTagMask : record.workerTagMask | record.nodeTagMask)
   return toRouted(received, isNode(thread), {
     upstream: link,
-    tags,
+    tags: tagsOf(link, flags),
     origin: kind === record.ask ? new RemoteOrigin({ thread, id, dueMs, chain }, replyRouter) : undefined,
     offer: kind === record.offer ? replyRouter.offerOf({ dueMs, replyTo: thread, id }) : undefined,
   })
@@ -76,12 +75,9 @@ export function takeBack(
 
 /** Reroutes the messages that a closed link had not written. Unwritten returns have lost their origin. */
 export function takeBackUnsent(deps: RecordDecoderDeps, link: Link): void {
-  const decoder = new Decoder({ refAt: (path) => refAt(deps.host, path) })
+  const unpacker = new Unpacker({ refAt: (path) => refAt(deps.host, path) })
   for (const unsent of link.takeUnsent()) {
-    // Restores the original payload from its normalized form.
-    const { bytes, attachments } = new Encoder().encode([unsent.payload ?? null], 1)
-    const payload = unsent.payload === undefined ? undefined : decoder.decode(bytes, attachments)[0]
-    const sent = { ...unsent, ...addressesOf(unsent), payload }
+    const sent = { ...unsent, ...addressesOf(unsent), payload: unpacker.unpack(unsent.payload) }
     if ((unsent.flags & record.returnedFlag) === 0) takeBack(deps, link, sent)
     else deps.router.dispatch.sendBack(link, decodeReceived(deps, link, sent))
   }

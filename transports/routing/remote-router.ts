@@ -91,6 +91,13 @@ export class RemoteRouter {
     }
   }
 
+  /** Whether `receive` would send a tell or ask from `upstream` on the route at once. */
+  canRelay(upstream: Link, route: Route): boolean {
+    const link = route.openLink
+    if (!this.#isRelay || link === undefined || link.isFull || upstream.isClosed) return false
+    return mayRelay(upstream, link) && !(upstream.rejected.size > 0 && upstream.rejected.has(route.path))
+  }
+
   /** Counts a message that is about to be sent on an open route. */
   countSent(route: Route, sender: string | undefined): void {
     route.sent++

@@ -1,4 +1,6 @@
 // A message, offer, stop or kill addressed to a remote actor.
+import { isNode } from '../link/id-translation.ts'
+import { nodeTagMask, workerTagMask } from '../link/record.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -26,6 +28,11 @@ export interface RemoteOffer {
   readonly id: number
   settle(reply: unknown): void
   refuse(fault: Fault): void
+}
+
+/** The tags in the flags of a record from `upstream`. Another node cannot name this node's links to nodes. */
+export function tagsOf(upstream: Link, flags: number): number {
+  return flags & (isNode(upstream.thread) ? workerTagMask : workerTagMask | nodeTagMask)
 }
 
 /** The sender's path, if an actor in this runtime sent the message. */

@@ -81,6 +81,10 @@ export class MessageFilters implements InboundFilter {
     return !name.startsWith('$') || wrapperNames.includes(name)
   }
 
+  readsPayload(name: string): boolean {
+    return this.#filters.size > 0 && wrapperNames.includes(name)
+  }
+
   #accepts(sender: Member, path: string, message: string): boolean {
     const remote = { path, message, ...this.#describe(sender) }
     try {
