@@ -23,7 +23,9 @@ async function stage(kindOfM: NodeKind = 'trusted') {
   const cluster = new TestCluster()
   const [a, b] = (await cluster.startAll(['a', 'b'], { load, threads: 1 })) as [ClusterNode, ClusterNode]
   const [m] = (await cluster.startAll(['m'], { kind: kindOfM })) as [ClusterNode]
-  await cluster.until(() => [a, b, m].every((one) => one.cluster.mayAct && one.cluster.facts.memberCount === 3))
+  await cluster.until(() =>
+    [a, b, m].every((one) => one.cluster.mayAct && one.cluster.facts.memberCount === 3),
+  )
   const inner = await cluster.through(a.node.spawn(keeper, { name: 'inner', place: { thread: 1 } }))
   const far = await cluster.through(b.node.spawn(keeper, { name: 'far', place: { thread: 1 } }))
   await cluster.until(() => a.cluster.knows('far') && b.cluster.knows('inner'))
@@ -38,7 +40,16 @@ async function stage(kindOfM: NodeKind = 'trusted') {
   }
   const dead = (): unknown[] =>
     a.node.runtime.host.deadLetters.list().map(({ reason, envelope }) => [reason, envelope.payload])
-  return { cluster, a, inner, far, kept, attack, dead, [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose]() }
+  return {
+    cluster,
+    a,
+    inner,
+    far,
+    kept,
+    attack,
+    dead,
+    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+  }
 }
 
 function put(payload: unknown, more?: Partial<SentRecord>): SentRecord {
@@ -61,7 +72,13 @@ test('both main threads copy tells, asks and replies between workers', async () 
 test('a forged sender or a forged return becomes a dead letter with its payload', async () => {
   await using on = await stage()
   const link = await on.attack()
-  link.say('messages', put({ n: 1 }), put({ n: 2 }, { from: 'far' }), put({ n: 3 }, { flags: record.returnedFlag }), put({ n: 4 }))
+  link.say(
+    'messages',
+    put({ n: 1 }),
+    put({ n: 2 }, { from: 'far' }),
+    put({ n: 3 }, { flags: record.returnedFlag }),
+    put({ n: 4 }),
+  )
   expect(await on.kept()).toEqual([{ n: 1 }, { n: 4 }])
   expect(on.dead()).toEqual([
     ['sender-elsewhere', { n: 2 }],
@@ -76,19 +93,33 @@ test('an expired ask becomes a dead letter with its payload', async () => {
   expect([await on.kept(), on.dead()]).toEqual([[{ n: 1 }], [['message-unwanted', { n: 2 }]]])
 })
 
-test.each(['trusted', 'local'] as const)('a message policy sees inside the wrappers of a %s node', async (kind) => {
-  await using on = await stage(kind)
-  const link = await on.attack()
-  on.a.cluster.messageFilters.set('test', ({ message }) => message === 'put')
-  const wrapped = (name: string, n: number): SentRecord => put({ name, payload: { n } }, { name: callName })
-  link.say('messages', wrapped('put', 1), wrapped('take', 2), wrapped('put', 3), put({ n: 4 }, { name: 'take' }), put({ n: 5 }))
-  expect(await on.kept()).toEqual([{ n: 1 }, { n: 3 }, { n: 5 }])
-  const marked = (n: number): unknown => ({ name: 'take', payload: { n }, ...(kind === 'local' && { isUntrusted: true }) })
-  expect(on.dead()).toEqual([
-    ['message-denied', marked(2)],
-    ['message-denied', kind === 'local' ? marked(4) : { n: 4 }],
-  ])
-})
+test.each(['trusted', 'local'] as const)(
+  'a message policy sees inside the wrappers of a %s node',
+  async (kind) => {
+    await using on = await stage(kind)
+    const link = await on.attack()
+    on.a.cluster.messageFilters.set('test', ({ message }) => message === 'put')
+    const wrapped = (name: string, n: number): SentRecord => put({ name, payload: { n } }, { name: callName })
+    link.say(
+      'messages',
+      wrapped('put', 1),
+      wrapped('take', 2),
+      wrapped('put', 3),
+      put({ n: 4 }, { name: 'take' }),
+      put({ n: 5 }),
+    )
+    expect(await on.kept()).toEqual([{ n: 1 }, { n: 3 }, { n: 5 }])
+    const marked = (n: number): unknown => ({
+      name: 'take',
+      payload: { n },
+      ...(kind === 'local' && { isUntrusted: true }),
+    })
+    expect(on.dead()).toEqual([
+      ['message-denied', marked(2)],
+      ['message-denied', kind === 'local' ? marked(4) : { n: 4 }],
+    ])
+  },
+)
 
 test('messages that a lost worker was not sent keep their payloads', async () => {
   await using on = await stage()

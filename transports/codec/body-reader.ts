@@ -71,7 +71,12 @@ export class BodyReader {
    * @param isRelayed selects the payloads to return as a `PackedPayload` where possible. They are validated too.
    * @throws {Fault} `frame-malformed`
    */
-  decode(body: Uint8Array, attachments: readonly ArrayBuffer[], count: number, isRelayed?: (index: number) => boolean): unknown[] {
+  decode(
+    body: Uint8Array,
+    attachments: readonly ArrayBuffer[],
+    count: number,
+    isRelayed?: (index: number) => boolean,
+  ): unknown[] {
     try {
       this.#begin(body)
       this.#context = { attachments, refAt: this.#refAt }
@@ -107,7 +112,8 @@ export class BodyReader {
     this.#end = this.#view.getUint32(1, true)
     if (this.#end < bodyHeadBytes || this.#end > byteLength)
       throw new Error('the text offset is out of bounds')
-    if (this.#isWide && (byteLength - this.#end) % 2 !== 0) throw new Error('its text ends in half a character')
+    if (this.#isWide && (byteLength - this.#end) % 2 !== 0)
+      throw new Error('its text ends in half a character')
     this.#textAt = this.#end
     this.#block = ''
     this.#blockAt = 0

@@ -283,7 +283,8 @@ export class BodyWriter {
         const size = operandBytes[token] ?? 0
         to[this.#at++] = token
         for (let left = size; left > 0; left--) to[this.#at++] = from[this.#sourceAt++] ?? 0
-        if (token >= tokens.text) this.#copyContents(source, token, from.readUIntLE(this.#sourceAt - size, size))
+        if (token >= tokens.text)
+          this.#copyContents(source, token, from.readUIntLE(this.#sourceAt - size, size))
       }
     }
   }

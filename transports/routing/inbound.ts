@@ -96,7 +96,8 @@ export class InboundHandler {
     const reason = isPeer && (ids?.member === 0 ? 'node-lost' : this.#denial(link, to, received))
     const chain = received.beside?.chain
     const localChain = chain !== undefined && isPeer ? ids?.chainIn(chain, link.thread) : chain
-    if (!reason && PackedPayload.is(received.payload) && this.#relay.trySend(link, to, received, localChain)) return
+    if (!reason && PackedPayload.is(received.payload) && this.#relay.trySend(link, to, received, localChain))
+      return
     const payload = this.#relay.unpacked(received.payload)
     const cell = link.rejected.size > 0 && link.rejected.has(to.path) ? undefined : this.#cellOf(to)
     if (!reason && cell !== undefined && kind === record.tell) {

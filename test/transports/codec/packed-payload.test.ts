@@ -35,10 +35,16 @@ function valueOf(random: Random, depth: number, keys: number): unknown {
   if (kind < 10) return plainLeaves[random.integer(plainLeaves.length)]
   if (kind === 10) return new Map([['key', inner()]])
   if (kind < 13) return Array.from({ length: random.integer(4) }, inner)
-  return Object.fromEntries(Array.from({ length: random.integer(3) }, () => [`k${random.integer(keys)}`, inner()]))
+  return Object.fromEntries(
+    Array.from({ length: random.integer(3) }, () => [`k${random.integer(keys)}`, inner()]),
+  )
 }
 
-function receive(lane: LaneCodec, payloads: readonly unknown[], isRelayed: (index: number) => boolean = always): unknown[] {
+function receive(
+  lane: LaneCodec,
+  payloads: readonly unknown[],
+  isRelayed: (index: number) => boolean = always,
+): unknown[] {
   const { bytes, attachments } = lane.pack(payloads.map((payload) => admit(payload)))
   const received = lane.reader.decode(bytes, attachments, payloads.length, isRelayed)
   // A frame is valid only during the call.
@@ -105,36 +111,44 @@ test('decodes a payload with an attachment, and one that may exceed a limit', ()
     return new LaneCodec().reader.decode(body, [], 1, always)[0]
   }
   expect(PackedPayload.is(nested(payloadDepthMax))).toBe(true)
-  expect(() => admit(nested(payloadDepthMax + 1))).toThrow(expect.objectContaining({ code: 'payload-unencodable' }))
+  expect(() => admit(nested(payloadDepthMax + 1))).toThrow(
+    expect.objectContaining({ code: 'payload-unencodable' }),
+  )
   const longKeys = Array.from({ length: 30 }, () => ({ ['k'.repeat(100_000)]: 0 }))
   expect(Array.isArray(receive(new LaneCodec(), [longKeys, longKeys])[1])).toBe(true)
 })
 
-test.each(['text', 'ж🙂'])('accepts exactly the mutated frames that the decoder accepts, with "%s"', (text) => {
-  const random = seededRandom(`${seed} ${text}`)
-  const payloads = [
-    { user: text, amount: 3.5, list: [1, -1, 70_000, null, text.repeat(11)], by: { desk: 7n } },
-    [new Date(0), Uint8Array.of(1, 2), new Set([text]), { desk: 1 }],
-    text,
-  ]
-  const sound = Uint8Array.from(new LaneCodec().pack([...payloads, ...payloads].map((one) => admit(one))).bytes)
-  sound[0]! |= resetFlag
-  const [decoding, relaying, onward] = [new LaneCodec(), new LaneCodec(), new LaneCodec()]
-  let accepted = 0
-  for (let round = 0; round < 8_000; round++) {
-    const mutant = sound.slice(0, sound.length - (random.integer(8) === 0 ? random.integer(20) : 0))
-    for (let change = random.integer(2); change >= 0; change--)
-      mutant[1 + random.integer(mutant.length - 1)] = random.integer(2) === 0 ? random.integer(256) : 0xd8 + random.integer(26)
-    const decoded = unlessMalformed(() => decoding.unpack(mutant, [], 6))
-    const relayed = unlessMalformed(() => relaying.reader.decode(mutant, [], 6, always))
-    const arrived = relayed && send(onward, ...relayed)
-    // Strict equality rejects two invalid dates, so a mismatch is compared again.
-    if (!isDeepStrictEqual(arrived, decoded)) expect(arrived).toEqual(decoded)
-    if (decoded !== undefined) accepted++
-  }
-  expect(accepted).toBeGreaterThan(1_000)
-  expect(accepted).toBeLessThan(7_000)
-})
+test.each(['text', 'ж🙂'])(
+  'accepts exactly the mutated frames that the decoder accepts, with "%s"',
+  (text) => {
+    const random = seededRandom(`${seed} ${text}`)
+    const payloads = [
+      { user: text, amount: 3.5, list: [1, -1, 70_000, null, text.repeat(11)], by: { desk: 7n } },
+      [new Date(0), Uint8Array.of(1, 2), new Set([text]), { desk: 1 }],
+      text,
+    ]
+    const sound = Uint8Array.from(
+      new LaneCodec().pack([...payloads, ...payloads].map((one) => admit(one))).bytes,
+    )
+    sound[0]! |= resetFlag
+    const [decoding, relaying, onward] = [new LaneCodec(), new LaneCodec(), new LaneCodec()]
+    let accepted = 0
+    for (let round = 0; round < 8_000; round++) {
+      const mutant = sound.slice(0, sound.length - (random.integer(8) === 0 ? random.integer(20) : 0))
+      for (let change = random.integer(2); change >= 0; change--)
+        mutant[1 + random.integer(mutant.length - 1)] =
+          random.integer(2) === 0 ? random.integer(256) : 0xd8 + random.integer(26)
+      const decoded = unlessMalformed(() => decoding.unpack(mutant, [], 6))
+      const relayed = unlessMalformed(() => relaying.reader.decode(mutant, [], 6, always))
+      const arrived = relayed && send(onward, ...relayed)
+      // Strict equality rejects two invalid dates, so a mismatch is compared again.
+      if (!isDeepStrictEqual(arrived, decoded)) expect(arrived).toEqual(decoded)
+      if (decoded !== undefined) accepted++
+    }
+    expect(accepted).toBeGreaterThan(1_000)
+    expect(accepted).toBeLessThan(7_000)
+  },
+)
 
 function unlessMalformed(decode: () => unknown[]): unknown[] | undefined {
   try {
