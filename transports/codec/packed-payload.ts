@@ -22,6 +22,7 @@ export class PackedPayload {
   readonly textAt: number
   /** Upper bound on its size in any body, like `Encoder.admittedBytes`. */
   readonly bytes: number
+  // oxlint-disable-next-line no-unused-private-class-members
   readonly #isPacked = true
 
   constructor(source: PackedSource, at: number, textAt: number, bytes: number) {
