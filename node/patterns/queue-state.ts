@@ -24,12 +24,18 @@ export interface QueueRequest {
 /** When a start stops counting against the overall rate, and against that of its key. */
 type RateEnds = readonly [overall: number, perKey: number]
 
+interface Holder extends QueueRequest {
+  readonly isStarted: boolean
+  /** Set once the run has given up an attempt whose function may still be running. */
+  readonly leaseEndMs?: number
+}
+
 export interface QueueState {
   /** By priority, in the order of arrival. */
   readonly waiting: Map<number, Map<string, QueueRequest>>
   /** Of the waiting requests, by id. */
   readonly priorities: Map<string, number>
-  readonly holders: Map<string, QueueRequest & { readonly isStarted: boolean }>
+  readonly holders: Map<string, Holder>
   starts: { readonly key: string; readonly untilMs: RateEnds }[]
   checkedMs: number
 }
@@ -39,6 +45,7 @@ export interface QueueEvents {
   admitted: { readonly ids: readonly string[]; readonly nowMs: number }
   started: { readonly id: string; readonly untilMs: RateEnds }
   released: { readonly id: string; readonly untilMs: RateEnds }
+  lingered: { readonly id: string; readonly leaseEndMs: number }
   checked: number
 }
 
@@ -64,6 +71,10 @@ export const queueEvents: Events<QueueState, QueueEvents> = {
     markStarted(state, release)
     state.holders.delete(release.id)
     takeWaiting(state, release.id)
+  },
+  lingered({ holders }, { id, leaseEndMs }) {
+    const holder = holders.get(id)
+    if (holder !== undefined) holders.set(id, { ...holder, leaseEndMs })
   },
   checked(state, nowMs) {
     state.checkedMs = nowMs

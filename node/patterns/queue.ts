@@ -9,6 +9,8 @@ import type { QueueEvents, QueueLimits, QueueOptions, QueueRequest, QueueState }
 export const queueWaitingMax = 50_000
 /** How often a queue asks whether its slots are still used, in case a message was lost. */
 export const queueCheckMs = 10_000
+/** How long a queue keeps the slot of an aborted workflow step after its node last reported that it is running. */
+export const slotLeaseMs = 10_000
 /** The key of a queue's entity. */
 export const queueKey = 'all'
 const admittedAtOnce = 1_000
@@ -38,7 +40,7 @@ export function defineQueue(name: string, options: QueueOptions): Queue {
     state: newQueueState,
     events: queueEvents,
     snapshots: { every: 5_000, deletesEvents: true },
-    internal: ['request', 'confirm', 'release', 'check'],
+    internal: ['request', 'confirm', 'release', 'linger', 'vacate', 'check'],
     on: {
       async request(self, request: QueueRequest) {
         const { state } = self
@@ -53,16 +55,23 @@ export function defineQueue(name: string, options: QueueOptions): Queue {
         await self.persist('started', { id, untilMs: rateEndMs(self, options) })
         await admit(self, options)
       },
+      /** Only its lease or the attempt itself ends a slot that lingers, because the run no longer knows of it. */
       async release(self, id: string) {
-        if (!self.state.holders.has(id) && !self.state.priorities.has(id)) return
-        await self.persist('released', { id, untilMs: rateEndMs(self, options) })
+        if (self.state.holders.get(id)?.leaseEndMs === undefined) await vacate(self, id, options)
+      },
+      async linger(self, id: string) {
+        if (!self.state.holders.has(id)) return
+        await self.persist('lingered', { id, leaseEndMs: self.now() + slotLeaseMs })
         await admit(self, options)
       },
+      vacate: (self, id: string) => vacate(self, id, options),
       async check(self) {
         const { state } = self
+        for (const { id, leaseEndMs = Infinity } of state.holders.values())
+          if (leaseEndMs <= self.now()) await self.persist('released', { id, untilMs: rateEndMs(self, options) })
         if (self.now() >= state.checkedMs + queueCheckMs) {
           await self.persist('checked', self.now())
-          for (const holder of state.holders.values()) offer(self, holder)
+          for (const holder of state.holders.values()) if (holder.leaseEndMs === undefined) offer(self, holder)
         }
         await admit(self, options)
       },
@@ -72,6 +81,12 @@ export function defineQueue(name: string, options: QueueOptions): Queue {
   return definition
 }
 
+async function vacate(self: QueueSelf, id: string, options: QueueOptions): Promise<void> {
+  if (!self.state.holders.has(id) && !self.state.priorities.has(id)) return
+  await self.persist('released', { id, untilMs: rateEndMs(self, options) })
+  await admit(self, options)
+}
+
 async function admit(self: QueueSelf, options: QueueOptions): Promise<void> {
   const nowMs = self.now()
   const admitted = admissible(self.state, options, nowMs, admittedAtOnce)
@@ -79,7 +94,8 @@ async function admit(self: QueueSelf, options: QueueOptions): Promise<void> {
   const lastCheckMs = holders.size === 0 ? nowMs : checkedMs
   const checkMs = holders.size + admitted.length > 0 ? Math.max(lastCheckMs + queueCheckMs, nowMs) : Infinity
   const rateMs = priorities.size > admitted.length ? nextRateChangeMs(self.state, nowMs) : Infinity
-  const dueMs = admitted.length === admittedAtOnce ? nowMs : Math.min(checkMs, rateMs)
+  let dueMs = admitted.length === admittedAtOnce ? nowMs : Math.min(checkMs, rateMs)
+  for (const { leaseEndMs = Infinity } of holders.values()) dueMs = Math.min(dueMs, Math.max(leaseEndMs, nowMs))
   if (dueMs === Infinity) self.cancel('check')
   else self.after(dueMs - nowMs, 'check', undefined, { durable: true })
   if (admitted.length === 0) return

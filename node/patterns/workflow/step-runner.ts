@@ -3,6 +3,7 @@ import { withOwner } from '../../../runtime/context.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { retryDelayMs } from '../retry.ts'
 import { isBug, stepUnrecorded, workflowBroken } from './faults.ts'
+import { keepingSlot } from './slot-keeper.ts'
 import { Tickets } from './tickets.ts'
 import type { Owner } from '../../../runtime/context.ts'
 import type { StepRequest } from './execution.ts'
@@ -48,9 +49,13 @@ export class StepRunner {
 
   attemptEnded(result: AttemptResult): void {
     const attempt = this.#attempts.get(result.key)
-    if (attempt === undefined || this.#log.history.steps.get(result.key)?.attempts !== result.context) return
+    const step = this.#log.history.steps.get(result.key)
+    if (attempt === undefined || step?.attempts !== result.context) return
     if (result.fault?.code === 'task-interrupted') this.#attempts.delete(result.key)
-    else attempt.result = result
+    else {
+      attempt.result = result
+      if (step.ticket !== undefined) this.tickets.finished(step.ticket)
+    }
   }
 
   isRunning(key: string): boolean {
@@ -94,6 +99,7 @@ export class StepRunner {
         fault === undefined ? this.#completed(ended, result?.value) : this.#failed(request, ended, fault),
       )
       this.#log.afterCommit(() => {
+        if (step.ticket !== undefined) this.tickets.finished(step.ticket)
         this.#self.cancel(key)
         if (this.#attempts.get(key) === attempt) this.#attempts.delete(key)
       })
@@ -221,8 +227,12 @@ export class StepRunner {
       }
     }
     const options = { key, done: 'attemptEnded', failed: 'attemptEnded', context: number }
-    const owner = { ...this.#owner, round: self.state.steps.get(key)?.attemptsBefore }
-    self.task((signal) => withOwner(owner, () => body(signal)), options)
+    const { attemptsBefore, ticket, dueMs } = self.state.steps.get(key) ?? {}
+    const owner = { ...this.#owner, round: attemptsBefore }
+    const task = (signal: AbortSignal): Promise<unknown> =>
+      ticket === undefined ? body(signal) : keepingSlot(self, ticket, { signal, dueMs }, () => body(signal))
+    self.task((signal) => withOwner(owner, () => task(signal)), options)
+    if (ticket !== undefined) this.tickets.started(ticket)
     attempt.isStarted = true
   }
 

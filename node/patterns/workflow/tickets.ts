@@ -16,11 +16,24 @@ export class Tickets {
   readonly #self: WorkflowSelf
   /** The tickets at the last commit, and when each was last requested; Infinity once its queue has stored it. */
   readonly #known = new Map<string, { readonly queue: string; requestedMs: number }>()
+  /** The tickets of attempts whose function may still be running, here or on an earlier node. */
+  readonly #unfinished = new Set<string>()
 
   constructor(self: WorkflowSelf) {
     this.#self = self
     for (const [{ id, queue }] of ticketsIn(self.state))
       this.#known.set(id, { queue, requestedMs: -Infinity })
+    for (const { ticket, status } of self.state.steps.values())
+      if (ticket !== undefined && status === 'running') this.started(ticket)
+  }
+
+  started({ id }: Ticket): void {
+    this.#unfinished.add(id)
+  }
+
+  /** The attempt's function has ended or timed out. */
+  finished({ id }: Ticket): void {
+    this.#unfinished.delete(id)
   }
 
   issue({ queue, key = '', priority = 0 }: QueuedAs): Ticket {
@@ -54,7 +67,7 @@ export class Tickets {
     for (const [id, { queue }] of this.#known) {
       if (wanted.has(id)) continue
       this.#known.delete(id)
-      self.lookup(queue).tell('release', id)
+      self.lookup(queue).tell(this.#unfinished.delete(id) ? 'linger' : 'release', id)
     }
     for (const [{ id, queue, key, priority }, isUsed] of tickets) {
       const known = this.#known.get(id) ?? { queue, requestedMs: -Infinity }

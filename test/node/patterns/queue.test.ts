@@ -16,10 +16,8 @@ test.each([1, 2])('limits hold while every node is killed in turn, with seed %i'
   await cluster.startAll(names, { load })
   await cluster.advance(3_000)
   const attempts = []
-  world.work = async ({ key, node, signal }) => {
+  world.work = async ({ key, node }) => {
     const attempt = { key, node, fromMs: clock.now(), toMs: Infinity }
-    // A rebalance interrupts the attempts of the runs that it moves.
-    signal.addEventListener('abort', () => (attempt.toMs = Math.min(attempt.toMs, clock.now())))
     attempts.push(attempt)
     await pause(clock, random.next() * 3_000)
     attempt.toMs = Math.min(attempt.toMs, clock.now())
@@ -100,6 +98,26 @@ test('runs start by priority, and a paused or cancelled one holds up no other', 
   await run('paused').ask('resume')
   await node.workflowResult(run('paused'))
   expect(started).toEqual(['first', 'high', 'low', 'late', 'paused'])
+})
+
+test.each([
+  ['its end', undefined, 45_000],
+  ['its timeout', 25_000, 25_000],
+])('a step that outlives its run keeps its slot until %s', async (_, timeoutMs, expectedMs) => {
+  await using node = await startTestNode()
+  const queue = defineQueue('one', { concurrency: 1 })
+  const startMs = node.clock.now()
+  const hasty = defineWorkflow('hasty', (flow) =>
+    Promise.race([
+      flow.step('slow', () => pause(node.clock, 45_000), { queue, ...(timeoutMs && { timeoutMs }) }),
+      flow.sleep('limit', 1_000),
+    ]),
+  )
+  const next = defineWorkflow('next', (flow) => flow.step('time', () => node.clock.now() - startMs, { queue }))
+  await node.entity(hasty, 'a').ask('start')
+  await node.workflowResult(node.entity(hasty, 'a'))
+  await node.entity(next, 'a').ask('start')
+  expect(await node.workflowResult(node.entity(next, 'a'))).toBeCloseTo(expectedMs, -2)
 })
 
 test('a rate limit spaces the starts', async () => {

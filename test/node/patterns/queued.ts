@@ -10,14 +10,14 @@ export const mail = defineQueue('mail', limits)
 
 /** Set by the test, because the nodes of a test cluster share this module. */
 export const world = {
-  work: async (_attempt: { key: string; node: string; signal: AbortSignal }): Promise<void> => {},
+  work: async (_attempt: { key: string; node: string }): Promise<void> => {},
 }
 
 export const send = defineWorkflow('send', async (flow, key: string) => {
   const options = { queue: mail, key, retry: { attemptsMax: 20, delayMs: 100 } }
   await Promise.all(
     [1, 2].map(() =>
-      flow.step('send', ({ node, signal }) => world.work({ key, node: node.name, signal }), options),
+      flow.step('send', ({ node }) => world.work({ key, node: node.name }), options),
     ),
   )
 })
