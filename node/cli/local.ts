@@ -6,6 +6,7 @@ import { commandsOf, consoleCommand } from '../console/console-commands.ts'
 import { startNode } from '../start-node.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
 import { temporaryFolder } from '../service/temporary-folder.ts'
+import { checkDataFolder } from './data-folder.ts'
 import { runShell } from './shell.ts'
 import type { CommandContext } from '../commands/context.ts'
 import type { CliCommand } from '../apps/app-command.ts'
@@ -20,6 +21,7 @@ export async function runOnTemporaryNode(
   { settings, ...appConfig }: AppConfiguration & { readonly settings: Settings },
   signal: AbortSignal,
 ): Promise<number> {
+  await checkDataFolder(options, settings)
   await using cleanup = new AsyncDisposableStack()
   const { http: _http, adminToken: _token, ...nodeOptions } = serviceOptionsOf(settings, process.env)
   const data = settings.data ?? settings.cluster ?? (await temporaryFolder(cleanup))

@@ -51,3 +51,8 @@ export interface Signature<I> extends CommandMetadata {
 export interface AnySignature extends CommandMetadata {
   readonly parameters: Readonly<Record<string, AnyParameter>>
 }
+
+/** A low risk alone does not promise that a command changes nothing. */
+export function isReadOnly({ risk, role, http }: CommandMetadata): boolean {
+  return risk === 'low' && (http === undefined ? role === 'view' : http.method === 'GET')
+}

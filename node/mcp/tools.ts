@@ -1,4 +1,5 @@
 // Presents commands as MCP tools, and their outcomes as tool results.
+import { isReadOnly } from '../commands/signature.ts'
 import { schemaOf } from '../http/openapi.ts'
 import { toJson } from '../platform/to-json.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -26,12 +27,8 @@ export function toolOf(command: AppCommand): object {
       required: parameters.filter(([, { isRequired }]) => isRequired).map(([name]) => name),
       additionalProperties: false,
     },
-    // Clients skip the user's confirmation for a read-only tool. A low risk alone does not promise that.
-    annotations: {
-      readOnlyHint:
-        command.risk === 'low' &&
-        (command.http === undefined ? command.role === 'view' : command.http.method === 'GET'),
-    },
+    // Clients skip the user's confirmation for a read-only tool.
+    annotations: { readOnlyHint: isReadOnly(command) },
   }
 }
 

@@ -1,4 +1,5 @@
 // End-to-end tests of the CLI process.
+import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -60,6 +61,19 @@ test('runs actors in the requested number of threads', async () => {
     /^a {2}thread 2\n3\n✔ moved a from thread 2 to thread 1: .*\n3\nPATH {2}THREAD .*\na +1 {2}counter/,
   )
 })
+
+test('refuses to read from a data folder that does not exist, and creates it for a change', async () => {
+  const data = join(folder, 'typo')
+  const refused = await Promise.all([
+    runProgram(['ledger', 'export', '--data', data]),
+    runProgram(['--data', data, '-e', 'ls']),
+  ])
+  for (const ended of refused)
+    expect(ended).toMatchObject({ code: 1, out: '', err: expect.stringMatching(/^data-missing/) })
+  expect(existsSync(data)).toBe(false)
+  await runProgram(['ledger', 'note', '--data', data, 'Begun'])
+  expect((await runProgram(['ledger', 'export', '--data', data])).out).toContain('Begun')
+}, 60_000)
 
 test('rejects an invalid thread count as a usage error', async () => {
   for (const number of ['x', '64', '-1', '1.5']) {
