@@ -39,6 +39,7 @@ export const log = defineActor('ledger-log', {
       state.tail.splice(0, tileSize)
     },
   },
+  outputGate: true,
   snapshots: { deletesEvents: true },
   internal: ['append', 'contents'],
   on: {
@@ -47,7 +48,7 @@ export const log = defineActor('ledger-log', {
       const [writer = '', sequence] = batch.split('\n', 2)
       const last = writer === '' ? undefined : self.state.writers.get(writer)
       if (last !== undefined && last.sequence >= Number(sequence)) return last.indexes
-      if (self.state.tail.length < tileSize) await self.persist('appended', batch)
+      if (self.state.tail.length < tileSize) void self.persist('appended', batch)
       else {
         // The tile is durable before its leaves are dropped here. A batch has at most one tile's worth of entries.
         const leaves = self.state.tail.slice(0, tileSize)
@@ -55,7 +56,7 @@ export const log = defineActor('ledger-log', {
         await sendText(self, `store ${root}`, leaves.join('\n'), (text) =>
           self.entity(tile, root).ask('store', text),
         )
-        await self.persistAll([
+        void self.persistAll([
           ['archived', root],
           ['appended', batch],
         ])

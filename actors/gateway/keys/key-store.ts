@@ -58,10 +58,11 @@ export const keyStore = defineActor('gateway-keys', {
       usage.archivedDays.push(day)
     },
   },
+  outputGate: true,
   snapshots: { deletesEvents: true },
   internal: ['create', 'update', 'account', 'find', 'archived'],
   on: {
-    async create(self, key: NewKey): Promise<void> {
+    create(self, key: NewKey): void {
       const { keys, namesByHash } = self.state
       if (namesByHash.has(key.hash)) return
       if (keys.has(key.policy.name) || keys.size >= gatewayKeysMax) {
@@ -71,21 +72,21 @@ export const keyStore = defineActor('gateway-keys', {
           details: { status: 409 },
         })
       }
-      await self.persist('created', key)
+      void self.persist('created', key)
     },
-    async update(self, update: Update): Promise<void> {
+    update(self, update: Update): void {
       if (!self.state.keys.has(update.name)) {
         throw new Fault('gateway-key-invalid', `There is no key "${update.name}"`, {
           hint: 'List the keys with: troupe gateway key ls',
           details: { status: 404 },
         })
       }
-      await self.persist('updated', update)
+      void self.persist('updated', update)
     },
     /** A retried batch gets its original decisions. */
-    async account(self, { sender, sequence, reserve, settle, version }: Batch): Promise<Decision[]> {
+    account(self, { sender, sequence, reserve, settle, version }: Batch): Decision[] {
       if (sequence > (self.state.senders.get(sender)?.sequence ?? 0))
-        await self.persist('accounted', {
+        void self.persist('accounted', {
           sender,
           sequence,
           reserve: [...reserve],
@@ -99,8 +100,8 @@ export const keyStore = defineActor('gateway-keys', {
       days: Array.from(usage.days, ([day, sums]) => [day, Array.from(sums.values(), (sum) => ({ ...sum }))]),
       archivedDays: [...usage.archivedDays],
     }),
-    async archived(self, day: string): Promise<void> {
-      if (self.state.usage.days.has(day)) await self.persist('archived', day)
+    archived(self, day: string): void {
+      if (self.state.usage.days.has(day)) void self.persist('archived', day)
     },
     find: ({ state }, hash: string): KeyPolicy | undefined =>
       state.keys.get(state.namesByHash.get(hash) ?? '')?.policy,
