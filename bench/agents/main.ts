@@ -7,7 +7,7 @@ import { publicData } from '../../test/support/public-data.ts'
 import type { Score } from '../../actors/agents/eval/evaluate.ts'
 import type { Workloads } from '../standalone.ts'
 
-const tasks = 12
+const tasks = Number(process.env['TROUPE_BENCH_TASKS'] ?? 12)
 const runMsMax = 40 * 60_000
 
 export const workloads: Workloads = {

@@ -61,7 +61,8 @@ export async function* evaluate(
   const options = { environment: generations.environment, signal }
   const tasks = referenceRows(options.environment.resolvePath(path), count)
   const schema = schemaText(await describeSource({ path }, options))
-  const scores: Score[] = []
+  // The two methods do not alternate, so that a local server can keep the schema in its prefix cache.
+  const singles: Score['singlePrompt'][] = []
   for (const { request, expected } of tasks) {
     const prompt = `${schema}\n\nWrite one DuckDB SELECT that returns only the requested columns for: ${request}\nReply with one sql code block.`
     const { message } = (await app.call(
@@ -74,13 +75,17 @@ export async function* evaluate(
       codeOf(typeof message.content === 'string' ? message.content : ''),
       options,
     ).catch(() => undefined)
+    singles.push(judge(single?.rows, expected))
+  }
+  const scores: Score[] = []
+  for (const [index, { request, expected }] of tasks.entries()) {
     let rows: Row[] | undefined
     for await (const { check } of generations.follow(await generations.start({ request, source: path })))
       rows = check?.output?.rows
     const score = {
       task: request,
       agents: judge(rows, expected),
-      singlePrompt: judge(single?.rows, expected),
+      singlePrompt: singles[index] as string,
     }
     scores.push(score)
     yield score
