@@ -47,7 +47,8 @@ export async function complete(
       if (text) onText?.(text)
     }
   }
-  let streamed: RequestRecord | undefined
+  let hasStreamed = false
+  let costUsd = 0
   try {
     const { text, record } = await gateway.handle({
       api: 'chat',
@@ -56,8 +57,9 @@ export async function complete(
       controller,
       costUsdMax,
       skipsCache,
-      write(frames, current) {
-        streamed = current
+      onEnd: (ended) => (costUsd = ended.costUsd),
+      write(frames) {
+        hasStreamed = true
         collect(frames)
         return undefined
       },
@@ -73,8 +75,8 @@ export async function complete(
     return { ...record, message: choice.message, finishReason: choice.finish_reason }
   } catch (error) {
     const fault = Fault.wrap(error, 'gateway-failed', 'Cannot call the model')
-    if (streamed === undefined) throw fault
-    throw Fault.from({ ...fault.toJSON(), details: { ...fault.details, costUsd: streamed.costUsd } })
+    if (!hasStreamed && costUsd === 0) throw fault
+    throw Fault.from({ ...fault.toJSON(), details: { ...fault.details, costUsd, hasStreamed } })
   } finally {
     signal?.removeEventListener('abort', cancel)
   }
@@ -125,8 +127,8 @@ export const relay = defineActor('gateway-relay', {
 })
 
 /**
- * Calls a model from an actor and charges the key `internal`. The node must run the gateway app. The fault of a stream
- * that broke off has its `details.costUsd`.
+ * Calls a model from an actor and charges the key `internal`. The node must run the gateway app. The fault of a call
+ * that was billed has its `details.costUsd`.
  */
 export async function chat(
   self: Pick<Self, 'lookup' | 'node'>,

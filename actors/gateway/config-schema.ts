@@ -18,6 +18,7 @@ const provider = Schema.Struct({
   timeoutMs: count(1, 600_000),
   models: optional(Schema.Array(text)),
   responses: optional(Schema.Boolean),
+  region: optional(text),
 })
 
 const rate = between(0, 1e6)
@@ -33,7 +34,13 @@ const rates = {
   reasoning: optional(rate),
 }
 const tier = Schema.Struct({ ...rates, above: count(0, 1e9), serviceTier: optional(text) })
-const price = Schema.Struct({ ...rates, tiers: optional(Schema.Array(tier)) })
+const factors = optional(Schema.Record(Schema.String, between(0, 1_000)))
+const price = Schema.Struct({
+  ...rates,
+  tiers: optional(Schema.Array(tier)),
+  regions: factors,
+  speeds: factors,
+})
 
 const target = Schema.Struct({
   provider: text,

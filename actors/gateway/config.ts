@@ -10,6 +10,8 @@ export interface ProviderConfig {
   readonly models?: readonly string[]
   /** Whether the provider serves `/responses` itself. Default: true for the type `openai`. */
   readonly responses?: boolean
+  /** The entry of a price's `regions` that applies to every call. Default: from an OpenAI or Vertex AI host name. */
+  readonly region?: string
 }
 
 /** Dollars per million tokens. A kind without a price costs as input or output does, or follows Anthropic's cache ratios. */
@@ -25,10 +27,14 @@ export interface Price {
   readonly reasoning?: number
   /** Of the tiers that apply, the one with the highest `above` prices the whole request. */
   readonly tiers?: readonly PriceTier[]
+  /** Factors for the whole cost, by the provider's `region` or Anthropic's `inference_geo`, such as `{ us: 1.1 }`. */
+  readonly regions?: Readonly<Record<string, number>>
+  /** Factors for the whole cost, by Anthropic's `speed`, such as `{ fast: 2 }`. */
+  readonly speeds?: Readonly<Record<string, number>>
 }
 
 /** A kind without a price changes in proportion to input or output. */
-export interface PriceTier extends Omit<Price, 'tiers'> {
+export interface PriceTier extends Omit<Price, 'tiers' | 'regions' | 'speeds'> {
   /** Applies to requests with more input tokens than this. */
   readonly above?: number
   /** Applies to requests that the provider serves in this `service_tier`, such as `priority` or `flex`. */

@@ -3,19 +3,13 @@ import { Fault } from 'troupe'
 import { clusterKey } from 'troupe/identity'
 import { ResponseCache, cachedResponseLengthMax } from './cache/response-cache.ts'
 import { modelRequestMsMax, nanosPerUsd } from './keys/accounting.ts'
+import { Bill, typicalOutputTokens } from './keys/bill.ts'
 import { KeyClient } from './keys/key-client.ts'
 import { keyStorePath } from './keys/key-store.ts'
 import { badResponse } from './protocol/errors.ts'
-import {
-  checkBounded,
-  complexityOf,
-  measureRequest,
-  parseRequest,
-  thinkingTokensOf,
-} from './protocol/request.ts'
+import { checkBounded, complexityOf, measureRequest, parseRequest } from './protocol/request.ts'
 import { countTokens } from './providers/count-tokens.ts'
 import { callWithFallback } from './providers/fallback.ts'
-import { costOf, highestRates } from './providers/prices.ts'
 import { orderTargets } from './providers/routing.ts'
 import { ResponseStore } from './responses/response-store.ts'
 import { RouteTable } from './settings/route-table.ts'
@@ -27,18 +21,12 @@ import type { KeyPolicy } from './keys/accounting.ts'
 import type { keyStore } from './keys/key-store.ts'
 import type { Redaction } from './protocol/redact.ts'
 import type { Api, RequestBody } from './protocol/types.ts'
-import type { Attempt, Call } from './providers/attempt.ts'
+import type { Call } from './providers/attempt.ts'
 import type { Route } from './providers/routing.ts'
 import type { RequestRecord } from './statistics.ts'
 
 /** Concurrent gateway requests on one node. */
 const modelRequestsMax = 10_000
-/** The output that the gateway reserves for a request without a limit. */
-const outputTokensDefault = 128_000
-/** Assumed of a request without a limit, to compare prices and to charge it if its node is lost. */
-const typicalOutputTokens = 4_096
-/** The lowest output limit that all providers accept. */
-const outputTokensFloor = 16
 
 export interface GatewayRequest {
   readonly api: Api
@@ -52,6 +40,8 @@ export interface GatewayRequest {
   readonly costUsdMax?: number | undefined
   write?(text: string, record: RequestRecord): Promise<unknown> | undefined
   onHeaders?(headers: IncomingHttpHeaders): void
+  /** Gets the final record, also of a request that failed. */
+  onEnd?(record: RequestRecord): void
 }
 
 type Host = Pick<AppContext<GatewayConfig>, 'config' | 'node' | 'ref' | 'log' | 'signal'>
@@ -133,6 +123,7 @@ export class Gateway {
       clearTimeout(deadline)
       record.latencyMs = performance.now() - startedMs
       this.statistics.add(record)
+      request.onEnd?.(record)
     }
   }
 
@@ -164,7 +155,7 @@ export class Gateway {
     route: Route,
     record: RequestRecord,
   ): Promise<string> {
-    const { api, key, beta } = request
+    const { api, key, beta, costUsdMax = Infinity } = request
     const { signal } = request.controller
     const original = api === 'responses' ? await this.responses.expand(given, key.tenant) : given
     // Measuring comes first, because it refuses a request that is nested too deeply.
@@ -177,17 +168,10 @@ export class Gateway {
     const scope = [key.tenant, api, complexity, beta]
     const cacheKey = isCacheable(request, body) ? this.cache.keyOf(scope, body) : undefined
     const exact = cacheKey === undefined ? undefined : this.cache.get(cacheKey)
-    const { id, hasBudget, bound, limit } = await this.#reserve(
-      request,
-      body,
-      route,
-      size,
-      exact !== undefined,
-    )
-    let charged: Attempt | undefined
-    const cost = () => (charged ? costOf(charged.target, charged.tokens, charged.serviceTier) : 0)
+    const bill = new Bill(this.keys, { api, body, route, size, costUsdMax, signal }, record)
+    const { bound, limit } = await bill.reserve(exact !== undefined)
     try {
-      if (hasBudget) checkBounded(body)
+      if (bill.hasBudget) checkBounded(body)
       const semantic =
         cacheKey && !exact && key.cache === 'semantic'
           ? await this.cache.semanticKeyOf(scope, body)
@@ -218,62 +202,15 @@ export class Gateway {
       const text = await callWithFallback(
         call,
         orderTargets(route, complexity, { ...bound, output: Math.min(bound.output, typicalOutputTokens) }),
-        (attempt) => {
-          charged = attempt
-          record.provider = attempt?.target.provider.name ?? ''
-        },
+        bill,
       )
-      if (charged?.response) await this.responses.save(original, charged.response, key.tenant)
+      if (bill.attempt?.response) await this.responses.save(original, bill.attempt.response, key.tenant)
       if (cacheKey && copy !== undefined)
-        this.cache.put(cacheKey, { text: copy + text, costUsd: cost() / nanosPerUsd, semantic })
+        this.cache.put(cacheKey, { text: copy + text, costUsd: bill.attemptCost / nanosPerUsd, semantic })
       return text
     } finally {
-      const amount = cost()
-      const { input = 0, output = 0 } = charged?.tokens ?? {}
-      const isEstimate = charged?.isEstimate === true
-      Object.assign(
-        record,
-        { costUsd: amount / nanosPerUsd, tokens: input + output },
-        isEstimate && { isEstimate },
-      )
-      if (charged || record.cache !== 'miss')
-        this.keys.settle(id, amount, record.tokens, [record.provider, input, isEstimate])
-      else this.keys.settle(id, 0, 0)
+      bill.settle()
     }
-  }
-
-  /** A request without an output limit gets one only if the money that is left requires it. */
-  async #reserve(
-    { api, key, costUsdMax = Infinity, controller }: GatewayRequest,
-    body: RequestBody,
-    route: Route,
-    size: ReturnType<typeof measureRequest>,
-    isFree: boolean,
-  ): Promise<{ id: number; hasBudget: boolean } & Pick<Call, 'bound' | 'limit'>> {
-    const asked = body.max_completion_tokens ?? body.max_tokens ?? body.max_output_tokens ?? undefined
-    const fixed = asked ?? route.outputTokens
-    const choices = api === 'embeddings' ? 0 : (body.n ?? 1)
-    const rates = highestRates(route.targets, size, body['service_tier'])
-    const costAt = (tokens: number) =>
-      isFree ? 0 : Math.round(size.inputBound * rates.input + tokens * choices * rates.output)
-    const needed = costAt(fixed ?? outputTokensFloor + thinkingTokensOf(body))
-    checkCost(needed / nanosPerUsd, costUsdMax)
-    const full = costAt(fixed ?? outputTokensDefault)
-    const wanted = Math.max(needed, Math.min(full, Math.floor(costUsdMax * nanosPerUsd)))
-    const isPriced = route.targets.every(({ price }) => price)
-    const { id, hasBudget, amount } = await this.keys.reserve(key.name, isPriced ? wanted : null, {
-      needed,
-      model: body.model,
-      estimate: costAt(fixed ?? typicalOutputTokens),
-      signal: controller.signal,
-    })
-    const isSet = asked !== undefined || (fixed !== undefined && (hasBudget || costUsdMax < Infinity))
-    const granted = isPriced ? amount : wanted
-    const limit: Call['limit'] =
-      granted < full
-        ? { tokens: Math.floor((granted - costAt(0)) / (choices * rates.output)), source: 'budget' }
-        : { tokens: fixed ?? outputTokensDefault, source: isSet ? 'set' : 'assumed' }
-    return { id, hasBudget, limit, bound: { input: size.inputBound, output: limit.tokens * choices } }
   }
 
   async #redact(body: RequestBody, tenant: string): Promise<Redaction> {
@@ -287,11 +224,4 @@ export class Gateway {
 function isCacheable({ api, key, skipsCache }: GatewayRequest, body: RequestBody): boolean {
   if (key.cache === 'off' || skipsCache || api === 'responses') return false
   return key.cache !== 'exact' || api === 'embeddings' || body['temperature'] === 0
-}
-
-function checkCost(boundUsd: number, limitUsd = Infinity): void {
-  if (boundUsd <= limitUsd) return
-  throw new Fault('model-spend-exceeded', `The model call can cost $${boundUsd}, and $${limitUsd} is left`, {
-    hint: 'Raise the spend limit, or lower the output limit.',
-  })
 }

@@ -13,7 +13,7 @@ export interface RequestRecord {
   latencyMs: number
   tokens: number
   costUsd: number
-  /** Set if the provider reported no usage, as for a cancelled stream. */
+  /** Set if a provider reported no usage, as for a cancelled stream, or served an option that has no price. */
   isEstimate?: true
 }
 

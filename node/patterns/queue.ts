@@ -68,10 +68,12 @@ export function defineQueue(name: string, options: QueueOptions): Queue {
       async check(self) {
         const { state } = self
         for (const { id, leaseEndMs = Infinity } of state.holders.values())
-          if (leaseEndMs <= self.now()) await self.persist('released', { id, untilMs: rateEndMs(self, options) })
+          if (leaseEndMs <= self.now())
+            await self.persist('released', { id, untilMs: rateEndMs(self, options) })
         if (self.now() >= state.checkedMs + queueCheckMs) {
           await self.persist('checked', self.now())
-          for (const holder of state.holders.values()) if (holder.leaseEndMs === undefined) offer(self, holder)
+          for (const holder of state.holders.values())
+            if (holder.leaseEndMs === undefined) offer(self, holder)
         }
         await admit(self, options)
       },
@@ -95,7 +97,8 @@ async function admit(self: QueueSelf, options: QueueOptions): Promise<void> {
   const checkMs = holders.size + admitted.length > 0 ? Math.max(lastCheckMs + queueCheckMs, nowMs) : Infinity
   const rateMs = priorities.size > admitted.length ? nextRateChangeMs(self.state, nowMs) : Infinity
   let dueMs = admitted.length === admittedAtOnce ? nowMs : Math.min(checkMs, rateMs)
-  for (const { leaseEndMs = Infinity } of holders.values()) dueMs = Math.min(dueMs, Math.max(leaseEndMs, nowMs))
+  for (const { leaseEndMs = Infinity } of holders.values())
+    dueMs = Math.min(dueMs, Math.max(leaseEndMs, nowMs))
   if (dueMs === Infinity) self.cancel('check')
   else self.after(dueMs - nowMs, 'check', undefined, { durable: true })
   if (admitted.length === 0) return

@@ -91,18 +91,19 @@ async function callModel(
     } catch (error) {
       if (!Fault.is(error)) throw error
       const { code, message, hint, details = {} } = error
-      if (details['needsOperator']) {
-        const fix = 'Correct the provider\'s key or balance, then send the agent "retry".'
-        return { cause: { code: 'provider-account-refused', message, hint: fix } }
-      }
-      // Only a stream that broke off has a cost.
+      // An attempt that broke off or timed out is billed.
       const costUsd = details['costUsd'] as number | undefined
       const isTransient =
         /-(unavailable|limited|full|interrupted)$|^actor-/.test(code) ||
-        (code === 'provider-failed' && costUsd !== undefined)
+        (code === 'provider-failed' && details['hasStreamed'] === true)
+      const needsOperator = Boolean(details['needsOperator'])
       spentUsd += costUsd ?? 0
-      if (costUsd !== undefined || (isTransient && message !== reported))
+      if (costUsd !== undefined || (isTransient && !needsOperator && message !== reported))
         await input.report({ cause: { code, message, hint }, spentUsd })
+      if (needsOperator) {
+        const fix = 'Correct the provider\'s key or balance, then send the agent "retry".'
+        return { cause: { code: 'provider-account-refused', message, hint: fix } }
+      }
       reported = message
       if (!isTransient || waitedMs >= outageMsMax) throw error
       const pauseMs = Math.max(

@@ -40,15 +40,16 @@ export interface Account {
   bucket: { level: number; atMs: number }
 }
 
-/** A null amount means that the model has no price. */
+/** A null amount means that the model has no price. A repeat is for another attempt, and does not count as a request. */
 export type Reservation = readonly [
   id: number,
   key: string,
   amount: number | null,
   estimate?: number,
   model?: string,
+  isRepeat?: boolean,
 ]
-export type Settlement = readonly [id: number, amount: number, tokens: number, usage?: Usage]
+export type Settlement = readonly [id: number, amount: number, tokens: number, usage?: Usage | undefined]
 /** A number is the time in milliseconds until the rate limit allows a request. `unspent` ignores reservations. */
 export type Decision =
   | 'unlimited'
@@ -138,8 +139,8 @@ export function applyBatch(state: Accounts, batch: Batch & { atMs: number }): vo
     }
     if (other.open.size === 0 && other.atMs + reservationMs < atMs) state.senders.delete(name)
   }
-  for (const [id, key, amount, estimate, model] of batch.reserve) {
-    const decision = admit(state.keys.get(key), amount, atMs, day)
+  for (const [id, key, amount, estimate, model, isRepeat = false] of batch.reserve) {
+    const decision = admit(state.keys.get(key), amount, atMs, day, isRepeat)
     if (decision === 'unlimited' || decision === 'budgeted')
       sender.open.set(id, {
         key,
@@ -154,7 +155,13 @@ export function applyBatch(state: Accounts, batch: Batch & { atMs: number }): vo
   }
 }
 
-function admit(account: Account | undefined, amount: number | null, atMs: number, day: string): Decision {
+function admit(
+  account: Account | undefined,
+  amount: number | null,
+  atMs: number,
+  day: string,
+  isRepeat: boolean,
+): Decision {
   if (account === undefined || account.limits.isRevoked) return 'revoked'
   const { budgetUsd, period = 'total', requestsPerMinute } = account.limits
   if (budgetUsd !== undefined) {
@@ -162,7 +169,7 @@ function admit(account: Account | undefined, amount: number | null, atMs: number
     const unspent = Math.round(budgetUsd * nanosPerUsd) - spentOn(account, day)[period]
     if (account.reserved + amount > unspent) return { unspent }
   }
-  if (requestsPerMinute !== undefined) {
+  if (requestsPerMinute !== undefined && !isRepeat) {
     const intervalMs = 60_000 / requestsPerMinute
     const elapsedMs = Math.max(0, atMs - account.bucket.atMs)
     const level = Math.max(0, Math.min(account.bucket.level, requestsPerMinute) - elapsedMs / intervalMs) + 1
@@ -170,6 +177,6 @@ function admit(account: Account | undefined, amount: number | null, atMs: number
     account.bucket = { level, atMs: account.bucket.atMs + elapsedMs }
   }
   account.reserved += amount ?? 0
-  account.requests++
+  if (!isRepeat) account.requests++
   return budgetUsd === undefined ? 'unlimited' : 'budgeted'
 }

@@ -12,6 +12,16 @@ const settleDelayMs = 20
 /** How long a gateway request waits for other requests to release their part of a budget. */
 const budgetWaitMsMax = 30_000
 
+interface ReserveOptions {
+  readonly needed?: number
+  readonly estimate?: number
+  readonly model?: string
+  /** Why the amount is null, if the model has a price. */
+  readonly unpricedOption?: string | undefined
+  readonly isRepeat?: boolean
+  readonly signal?: AbortSignal
+}
+
 export class KeyClient {
   readonly #store: RefOf<typeof keyStore>
   readonly #log: Log
@@ -66,24 +76,22 @@ export class KeyClient {
   async reserve(
     key: string,
     wanted: number | null,
-    {
-      needed = 0,
-      estimate = 0,
-      model = '',
-      signal,
-    }: { needed?: number; estimate?: number; model?: string; signal?: AbortSignal } = {},
+    { needed = 0, estimate = 0, model = '', unpricedOption, isRepeat = false, signal }: ReserveOptions = {},
   ): Promise<{ id: number; hasBudget: boolean; amount: number }> {
     const deadlineMs = performance.now() + budgetWaitMsMax
     let amount = wanted ?? 0
     for (let pauseMs = settleDelayMs; ; pauseMs = Math.min(pauseMs * 1.5, 500)) {
       const id = ++this.#lastId
       const result = Promise.withResolvers<Decision>()
-      this.#waiting.push({ reservation: [id, key, wanted === null ? null : amount, estimate, model], result })
+      this.#waiting.push({
+        reservation: [id, key, wanted === null ? null : amount, estimate, model, isRepeat],
+        result,
+      })
       void this.flush()
       const decision = await result.promise
       if (decision === 'unlimited' || decision === 'budgeted')
         return { id, amount, hasBudget: decision === 'budgeted' }
-      if (typeof decision !== 'object') throw refusal(decision, needed)
+      if (typeof decision !== 'object') throw refusal(decision, needed, unpricedOption)
       if (decision.unspent < needed) throw refusal('over-budget', needed)
       if (performance.now() > deadlineMs) throw refusal(decision, needed)
       if (amount <= decision.unspent) await sleep(pauseMs * (0.5 + Math.random()), undefined, { signal })
@@ -130,7 +138,7 @@ export class KeyClient {
   }
 }
 
-function refusal(decision: Decision, amount: number): Fault {
+function refusal(decision: Decision, amount: number, unpriced = 'a model'): Fault {
   if (typeof decision === 'number') {
     return new Fault('gateway-rate-limited', "The key's rate limit is reached", {
       hint: 'Retry after the time in Retry-After.',
@@ -158,8 +166,8 @@ function refusal(decision: Decision, amount: number): Fault {
     )
   }
   if (decision === 'unpriced') {
-    return new Fault('model-price-missing', 'A key with a budget cannot use a model that has no price', {
-      hint: "Set price on each of the model's targets; it may be zero.",
+    return new Fault('model-price-missing', `A key with a budget cannot use ${unpriced} without a price`, {
+      hint: "Set price on each of the model's targets, with any tiers, speeds and regions; it may be zero.",
       details: { status: 403 },
     })
   }

@@ -27,10 +27,15 @@ export function request(input: RequestBody): Json {
   if ((body.n ?? 1) > 1) throw untranslatable('n')
   for (const field of ['logprobs', 'audio', 'functions', 'web_search_options'])
     if (body[field]) throw untranslatable(field)
+  if (Object.keys(body['logit_bias'] ?? {}).length > 0) throw untranslatable('logit_bias')
+  // A model copies a label that all of its own turns have, so its only name is stated once instead.
+  const ownNames = new Set(body.messages.filter(({ role }) => role === 'assistant').map(({ name }) => name))
+  const [ownName] = ownNames.size === 1 ? ownNames : []
   const system: Json[] = []
   const messages: { role: string; content: Json[] }[] = []
   for (const message of body.messages) {
-    const content = blocksOf(message)
+    const isLabelled = message.role !== 'assistant' || ownName === undefined
+    const content = blocksOf(message, isLabelled ? message.name : undefined)
     const role = message.role === 'tool' ? 'user' : message.role
     const previous = messages.at(-1)
     if (role === 'system' || role === 'developer') system.push(...content)
@@ -43,6 +48,7 @@ export function request(input: RequestBody): Json {
     if (content.length === 0) content.push({ type: 'text', text: '(empty)' })
   const last = messages.at(-1)?.role === 'assistant' ? messages.at(-1)?.content.at(-1) : undefined
   if (typeof last?.['text'] === 'string') last['text'] = last['text'].trimEnd()
+  if (ownName) system.push({ type: 'text', text: `Your name in this conversation is ${ownName}.` })
   if (body.response_format?.type === 'json_object')
     system.push({ type: 'text', text: 'Reply with one JSON object and nothing else.' })
   const schema = body.response_format?.json_schema?.schema
@@ -52,6 +58,8 @@ export function request(input: RequestBody): Json {
     stream: body.stream ?? undefined,
     ...samplingOf(body),
     thinking: body['thinking'] ?? undefined,
+    speed: body['speed'] ?? undefined,
+    inference_geo: body['inference_geo'] ?? undefined,
     stop_sequences: body['stop'] ? [body['stop']].flat() : undefined,
     ...(body.tools?.length && {
       tools: body.tools.map(({ function: { name, description, parameters, strict } }) => ({
@@ -80,14 +88,11 @@ function toolChoice(body: ChatRequest): Json {
   return { type: choice === 'required' ? 'any' : 'auto', ...serial }
 }
 
-function blocksOf({
-  role,
-  content,
-  refusal,
-  tool_calls,
-  tool_call_id,
-  thinking_blocks,
-}: ChatMessage): Json[] {
+/** Anthropic's messages have no name, so it precedes the content as text. A tool's result is identified by its call. */
+function blocksOf(message: ChatMessage, name: string | undefined): Json[] {
+  const { role, content, refusal, tool_calls, tool_call_id, thinking_blocks } = message
+  for (const field of ['audio', 'function_call'])
+    if (Reflect.get(message, field)) throw untranslatable(`a message with ${field}`)
   const parts: ChatPart[] = Array.isArray(content)
     ? content
     : [{ type: 'text', text: (content ?? '') + (refusal ?? '') }]
@@ -97,7 +102,9 @@ function blocksOf({
       { type: 'tool_result', tool_use_id: tool_call_id, content: blocks.length > 0 ? blocks : undefined },
     ]
   const said = [...blocks, ...(tool_calls ?? []).map(earlierToolUseOf)]
-  return said.length === 0 ? [] : [...(thinking_blocks ?? []), ...said]
+  return said.length === 0
+    ? []
+    : [...(thinking_blocks ?? []), ...(name ? [{ type: 'text', text: `${name}:` }] : []), ...said]
 }
 
 /** A conversation can hold a call whose arguments were not a JSON object, which Anthropic cannot represent. */

@@ -38,11 +38,12 @@ export function outputBytesOf(frames: string): number {
 
 /**
  * Yields the events of each chunk, which may be none. With `keepsFrames`, a run of frames after the first content that
- * only adds output is yielded as its text. Throws if the stream reports an error or ends early.
+ * only adds output is yielded as its text. Throws if the stream reports an error or ends early. `faultOf` also gets the
+ * events that will not be yielded, because they can have usage.
  */
 export async function* readEvents(
   chunks: AsyncIterable<string>,
-  faultOf: (error: string) => Error,
+  faultOf: (error: string, unread: readonly (StreamEvent | string)[]) => Error,
   keepsFrames: boolean,
 ): AsyncGenerator<(StreamEvent | string)[], void> {
   let rest = ''
@@ -76,7 +77,7 @@ export async function* readEvents(
       const event = parseResponse(data) as StreamEvent
       data = ''
       if (event.error || event.type === 'error' || event.type === 'response.failed')
-        throw faultOf(JSON.stringify(event.response ?? event))
+        throw faultOf(JSON.stringify(event.response ?? event), [...events, event])
       hasBegun ||= keepsFrames && hasContent(event)
       hasStopReason ||=
         endsResponse(event) ||

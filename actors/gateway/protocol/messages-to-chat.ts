@@ -26,6 +26,8 @@ export function request(input: RequestBody): Json {
   const body = input as MessagesRequest
   for (const field of ['mcp_servers', 'container'])
     if ([body[field] ?? []].flat().length > 0) throw untranslatable(field)
+  // The request must not leave the region that it names.
+  if ((body['inference_geo'] ?? 'global') !== 'global') throw untranslatable('inference_geo')
   const messages: ChatMessage[] = body.system ? [{ role: 'system', content: textOf(body.system) }] : []
   for (const { role, content } of body.messages) {
     if (typeof content === 'string') messages.push({ role, content })

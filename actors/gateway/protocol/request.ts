@@ -70,8 +70,13 @@ export function thinkingTokensOf({ thinking }: RequestBody): number {
   return typeof tokens === 'number' && tokens > 0 && tokens < 100_000 ? Math.ceil(tokens) : 0
 }
 
+export interface RequestSize {
+  readonly inputBound: number
+  readonly writesCache: boolean
+}
+
 /** The bound holds for text, because a token has at least one byte. Images, pages and audio get an allowance. */
-export function measureRequest(body: RequestBody): { inputBound: number; writesCache: boolean } {
+export function measureRequest(body: RequestBody): RequestSize {
   let writesCache = false
   const measure = (value: unknown, depth: number, isData: boolean): number => {
     if (depth > modelRequestDepthMax)

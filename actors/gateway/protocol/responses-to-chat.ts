@@ -37,6 +37,7 @@ export function request(input: RequestBody): Json {
     temperature: body['temperature'] ?? undefined,
     top_p: body['top_p'] ?? undefined,
     reasoning_effort: body.reasoning?.effort ?? undefined,
+    service_tier: body['service_tier'] ?? undefined,
     verbosity: text?.verbosity ?? undefined,
     response_format: type === 'text' ? undefined : { type, ...(type === 'json_schema' && { json_schema }) },
     ...(tools?.length && {

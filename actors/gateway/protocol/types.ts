@@ -45,6 +45,8 @@ export type ChatPart =
 
 export interface ChatMessage {
   role: 'system' | 'developer' | 'user' | 'assistant' | 'tool'
+  /** Tells participants with the same role apart. */
+  name?: string
   content?: string | ChatPart[] | null
   refusal?: string | null
   tool_calls?: ToolCall[]
@@ -78,6 +80,8 @@ export interface WireUsage {
   prompt_cache_hit_tokens?: number
   total_tokens?: number
   service_tier?: string | null
+  speed?: string | null
+  inference_geo?: string | null
   prompt_tokens_details?: TokenDetails
   input_tokens_details?: TokenDetails
   completion_tokens_details?: TokenDetails

@@ -1,4 +1,5 @@
 // One call to one target: sends the request, relays the response and counts its tokens.
+import { Fault } from 'troupe'
 import { checkFinished, normalizeChat } from '../protocol/chat-collector.ts'
 import { badResponse, budgetEnded } from '../protocol/errors.ts'
 import {
@@ -17,11 +18,13 @@ import { readUsage } from '../protocol/usage.ts'
 import { providerFault } from './failures.ts'
 import { providerRequest, withOutputLimit } from './provider-request.ts'
 import { readBody } from './provider.ts'
+import { readService, requestedService } from './service.ts'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { Redaction } from '../protocol/redact.ts'
 import type { Api, Json, RequestBody, StreamEvent, Tokens } from '../protocol/types.ts'
 import type { ProviderRequest } from './provider-request.ts'
 import type { Target } from './routing.ts'
+import type { Service } from './service.ts'
 
 /** While a provider sends nothing that the client can be given, the client gets a comment at this interval. */
 const keepAliveMs = 5_000
@@ -29,16 +32,20 @@ const keepAliveMs = 5_000
 const unmeasuredLength = 65_536
 const resultFields = { chat: 'choices', messages: 'content', embeddings: 'data', responses: 'output' }
 
-export interface Call {
+/** What a reservation covers. */
+export interface Allowance {
+  readonly bound: Tokens
+  /** Output tokens per choice: what the client or operator `set`, all that a `budget` covers, or what is `assumed` of a model. */
+  readonly limit: { readonly tokens: number; readonly source: 'set' | 'budget' | 'assumed' }
+}
+
+export interface Call extends Allowance {
   readonly api: Api
   readonly body: RequestBody
   readonly keyName: string
   readonly beta: string | undefined
   readonly signal: AbortSignal
   readonly redaction: Redaction | undefined
-  readonly bound: Tokens
-  /** Output tokens per choice: what the client or operator `set`, all that a `budget` covers, or what is `assumed` of a model. */
-  readonly limit: { readonly tokens: number; readonly source: 'set' | 'budget' | 'assumed' }
   /** Receives a stream's frames. A returned promise applies backpressure. */
   write(text: string): Promise<unknown> | undefined
   onHeaders(headers: IncomingHttpHeaders): void
@@ -51,7 +58,7 @@ export class Attempt {
   /** The complete response, if the client uses the Responses API. */
   response: Json | undefined
   /** As the provider reports it, or else as requested. */
-  serviceTier: unknown
+  readonly service: Service
   readonly #call: Call
   readonly #request: ProviderRequest
   readonly #reported: Partial<Tokens> = {}
@@ -59,13 +66,15 @@ export class Attempt {
   #outputBytes = 0
   #unmeasured = ''
   #isCutByBudget = false
+  /** The provider has the request, and has not answered it with a failure. */
+  #isAccepted = false
 
   /** Throws `model-request-invalid` if the target's API cannot express the request. */
   constructor(call: Call, target: Target) {
     this.target = target
     this.#call = call
     this.#request = providerRequest(call.api, call.body, target)
-    this.serviceTier = this.#request.body['service_tier']
+    this.service = requestedService(this.#request.body, target.provider)
     const { tokens, source } = call.limit
     if (source === 'set') this.#limit = tokens
     else if (source === 'budget' || this.#request.api === 'messages')
@@ -83,6 +92,11 @@ export class Attempt {
     }
   }
 
+  /** A provider bills a request that times out, is cancelled or breaks off, and does not bill one that it fails. */
+  get isBilled(): boolean {
+    return this.#isAccepted || this.hasOutput || this.#reported.input !== undefined
+  }
+
   get isEstimate(): boolean {
     const { input, output } = this.#reported
     return input === undefined || (output === undefined && this.#call.api !== 'embeddings')
@@ -95,11 +109,14 @@ export class Attempt {
     const response = await this.#post()
     if (request.stream) return this.#relay(response)
     const text = await readBody(response)
+    this.#isAccepted = false
     let body = parseResponse(text) as Json
     const result = isObject(body) ? body[resultFields[this.#request.api]] : undefined
+    if (isObject(body)) this.#count(body)
     if (!Array.isArray(result) || (this.#request.api === 'chat' && result.length === 0))
       throw badResponse('it has no result')
     if (body['status'] === 'failed') throw providerFault(undefined, this.target.provider.hideKey(text))
+    this.#isAccepted = true
     this.#outputBytes = text.length
     this.#observe(body)
     if (this.#isCutByBudget) throw budgetEnded(this.#call.limit.tokens)
@@ -120,7 +137,14 @@ export class Attempt {
     for (let tries = 1; ; tries++) {
       const startedMs = performance.now()
       const body = JSON.stringify(withOutputLimit(this.#request, this.target, this.#limit))
-      const response = await provider.post(this.#request.api, body, signal, beta)
+      const response = await provider
+        .post(this.#request.api, body, signal, beta, () => (this.#isAccepted = true))
+        .catch((error: unknown) => {
+          // A fault says that the gateway gave up. Anything else is the provider's connection failing.
+          this.#isAccepted &&= Fault.is(error)
+          throw error
+        })
+      this.#isAccepted = response.statusCode === 200
       this.#call.onHeaders(response.headers)
       if (response.statusCode === 200) {
         health.latencyMs +=
@@ -150,16 +174,21 @@ export class Attempt {
     return true
   }
 
-  /** Reads the usage and the stop reason of a response or an event. */
-  #observe(event: StreamEvent): void {
+  /** Reads what a response or an event says about the cost. */
+  #count(event: StreamEvent): void {
     const body = event.response ?? event
     const usage = event.message?.usage ?? body.usage
     readUsage(usage, this.#reported)
-    this.serviceTier = body['service_tier'] ?? usage?.service_tier ?? this.serviceTier
-    checkFinished(event)
-    if (this.#request.translations.length > 0) normalizeChat(event)
+    readService(body, usage, this.service)
     // The first Messages event has only a placeholder for the output count.
     if (event.type === 'message_start') delete this.#reported.output
+  }
+
+  /** Reads the stop reason of a response or an event. */
+  #observe(event: StreamEvent): void {
+    const body = event.response ?? event
+    checkFinished(event)
+    if (this.#request.translations.length > 0) normalizeChat(event)
     const { source, tokens } = this.#call.limit
     if (source !== 'budget' || this.#limit !== tokens) return
     this.#isCutByBudget ||=
@@ -175,7 +204,11 @@ export class Attempt {
     if (encoders.length === 0) encoders.push(passThrough(body.stream_options?.include_usage === true))
     if (redaction) encoders.unshift(redaction.restoreStream())
     const encoder = encoders.reduce(pipe)
-    const faultOf = (error: string) => providerFault(undefined, this.target.provider.hideKey(error))
+    const faultOf = (error: string, unread: readonly (StreamEvent | string)[]) => {
+      this.#isAccepted = false
+      for (const event of unread) if (typeof event !== 'string') this.#count(event)
+      return providerFault(undefined, this.target.provider.hideKey(error))
+    }
     let unsent = ''
     let hasBegun = false
     let writtenMs = performance.now()
@@ -187,6 +220,7 @@ export class Attempt {
           unsent += event
           continue
         }
+        this.#count(event)
         this.#observe(event)
         const delta = event.delta ?? event.choices?.[0]?.delta
         const content =

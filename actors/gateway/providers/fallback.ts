@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { badResponse, statusOf } from '../protocol/errors.ts'
 import { Attempt } from './attempt.ts'
-import type { Call } from './attempt.ts'
+import type { Allowance, Call } from './attempt.ts'
 import type { Blame } from './failures.ts'
 import type { Target } from './routing.ts'
 
@@ -27,12 +27,19 @@ function recordFailure(target: Target, fault: Fault, keyName: string): void {
   health.lastError = summary
 }
 
-/** `onCurrent` gets the attempt to charge for, and undefined when that attempt failed without output. */
+/** Charges the attempts of a request. */
+interface Billing {
+  readonly attempt: Attempt | undefined
+  begin(attempt: Attempt): void
+  reserve(): Promise<Allowance>
+}
+
 export async function callWithFallback(
-  call: Call,
+  first: Call,
   targets: readonly Target[],
-  onCurrent: (attempt?: Attempt) => void,
+  billing: Billing,
 ): Promise<string> {
+  let call = first
   const usable = new Set(targets)
   // A provider's message can quote the request, so it goes only to this caller and not into shared health.
   const messages = new Map<Target, string>()
@@ -43,6 +50,8 @@ export async function callWithFallback(
     if (round > 0) await sleep(waitMs() + 50 + Math.random() * 100, undefined, { signal: call.signal })
     for (const target of usable) {
       call.signal.throwIfAborted()
+      // A failed attempt that is billed has used part of the reservation.
+      if (billing.attempt?.isBilled) call = { ...call, ...(await billing.reserve()) }
       let attempt: Attempt
       try {
         attempt = new Attempt(call, target)
@@ -54,7 +63,7 @@ export async function callWithFallback(
       if (!target.breaker.tryAcquire(call.keyName)) continue
       hasTried = true
       target.health.requests++
-      onCurrent(attempt)
+      billing.begin(attempt)
       try {
         const text = await attempt.run()
         target.breaker.succeed()
@@ -66,7 +75,6 @@ export async function callWithFallback(
           ? error
           : badResponse((error as { code?: string }).code ?? 'it is malformed')
         if (fault.code === 'gateway-budget-exceeded') throw fault
-        if (!attempt.hasOutput) onCurrent()
         recordFailure(target, fault, call.keyName)
         if (attempt.hasOutput || fault.details?.['blame'] === 'request') throw fault
         const reason = fault.details?.['reason']

@@ -1,9 +1,12 @@
 // Prices a call by its kinds of tokens. Prices are dollars per million tokens, and costs are nanodollars.
-import type { Price, PriceTier } from '../config.ts'
-import type { Tokens } from '../protocol/types.ts'
+import { requestedService } from './service.ts'
+import type { PriceTier } from '../config.ts'
+import type { RequestSize } from '../protocol/request.ts'
+import type { Json, Tokens } from '../protocol/types.ts'
 import type { Target } from './routing.ts'
+import type { Service } from './service.ts'
 
-export type Rates = Required<Omit<Price, 'tiers'>>
+export type Rates = Required<Omit<PriceTier, 'above' | 'serviceTier'>>
 
 const kindsOf = {
   input: ['cacheRead', 'cacheWrite', 'cacheWriteHour', 'image', 'audioInput'],
@@ -34,8 +37,44 @@ function pricesOf({ price = { input: 0, output: 0 }, provider }: Target, tier?: 
   return { ...scaled, ...tier }
 }
 
-export function costOf(target: Target, tokens: Tokens, serviceTier?: unknown): number {
-  const prices = pricesOf(target, tiersOf(target, tokens.input, serviceTier).at(-1))
+const factorIn = (factors: Readonly<Record<string, number>> = {}, name = '') =>
+  Object.hasOwn(factors, name) ? factors[name] : undefined
+
+/** A price without a factor for the provider's own region is taken to be that region's price. */
+function factorOf({ price, provider }: Target, { speed, region = provider.region }: Service): number {
+  return (factorIn(price?.speeds, speed) ?? 1) * (factorIn(price?.regions, region) ?? 1)
+}
+
+/** The first option that the target's price does not cover. A free model is free with any option. */
+function missingOption(
+  target: Target,
+  inputTokens: number,
+  { tier, speed, region }: Service,
+): string | undefined {
+  const { price } = target
+  if (price === undefined || price.input + price.output === 0) return undefined
+  if (tier && tiersOf(target, inputTokens, tier).at(-1)?.serviceTier !== tier)
+    return `the service tier "${tier}"`
+  if (speed && factorIn(price.speeds, speed) === undefined) return `the speed "${speed}"`
+  return region && factorIn(price.regions, region) === undefined ? `the region "${region}"` : undefined
+}
+
+export function isPriced(target: Target, inputTokens: number, service: Service): boolean {
+  return missingOption(target, inputTokens, service) === undefined
+}
+
+/** An option of the request whose cost at one of the targets has no bound. The tier `flex` costs less than the standard. */
+export function unpricedOption(targets: readonly Target[], body: Json): string | undefined {
+  for (const target of targets) {
+    const service = requestedService(body, target.provider)
+    const option = service.tier === 'flex' ? undefined : missingOption(target, 0, service)
+    if (option !== undefined) return option
+  }
+  return undefined
+}
+
+export function costOf(target: Target, tokens: Tokens, service: Service = {}): number {
+  const prices = pricesOf(target, tiersOf(target, tokens.input, service.tier).at(-1))
   const cacheWrite = Math.max(0, (tokens.cacheWrite ?? 0) - (tokens.cacheWriteHour ?? 0))
   const counts = { ...tokens, cacheWrite }
   const sum = (total: 'input' | 'output') => {
@@ -48,25 +87,33 @@ export function costOf(target: Target, tokens: Tokens, serviceTier?: unknown): n
     }
     return cost + left * prices[total]
   }
-  return Math.round((sum('input') + sum('output')) * 1_000)
+  return Math.round((sum('input') + sum('output')) * factorOf(target, service) * 1_000)
 }
 
 /** The highest cost of one input and one output token at any of the targets. */
 export function highestRates(
   targets: readonly Target[],
-  { inputBound, writesCache }: { inputBound: number; writesCache: boolean },
-  serviceTier: unknown,
+  { inputBound, writesCache }: RequestSize,
+  body: Json,
 ): { input: number; output: number } {
   let input = 0
   let output = 0
   for (const target of targets) {
-    for (const tier of [undefined, ...tiersOf(target, inputBound, serviceTier)]) {
+    const service = requestedService(body, target.provider)
+    // Anthropic serves a request that names no region in the default one of the workspace.
+    const isAnywhere = target.provider.type === 'anthropic' && !body['inference_geo']
+    const regions = [service.region, ...(isAnywhere ? Object.keys(target.price?.regions ?? {}) : [])]
+    const factor = Math.max(...regions.map((region) => factorOf(target, { speed: service.speed, region })))
+    for (const tier of [undefined, ...tiersOf(target, inputBound, service.tier)]) {
       const prices = pricesOf(target, tier)
       const write = writesCache
         ? Math.max(prices.cacheWrite, prices.cacheWriteHour)
         : (tier?.cacheWrite ?? (target.price?.cacheWrite ? prices.cacheWrite : 0))
-      input = Math.max(input, prices.input, prices.cacheRead, prices.image, prices.audioInput, write)
-      output = Math.max(output, prices.output, prices.reasoning, prices.audioOutput)
+      input = Math.max(
+        input,
+        factor * Math.max(prices.input, prices.cacheRead, prices.image, prices.audioInput, write),
+      )
+      output = Math.max(output, factor * Math.max(prices.output, prices.reasoning, prices.audioOutput))
     }
   }
   return { input: input * 1_000, output: output * 1_000 }

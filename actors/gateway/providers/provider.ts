@@ -5,6 +5,7 @@ import { urlToHttpOptions } from 'node:url'
 import { Fault } from 'troupe'
 import { badResponse } from '../protocol/errors.ts'
 import { modelBodyBytesMax } from '../protocol/request.ts'
+import { regionOfHost } from './service.ts'
 import type { ProviderConfig } from '../config.ts'
 import type { Api } from '../protocol/types.ts'
 
@@ -32,6 +33,7 @@ export class Provider {
   readonly name: string
   readonly type: NonNullable<ProviderConfig['type']>
   readonly hasResponses: boolean
+  readonly region: string | undefined
   readonly config: ProviderConfig
   readonly #readSecret: ReadSecret
   readonly #url: URL
@@ -52,6 +54,7 @@ export class Provider {
     this.name = name
     this.type = config.type ?? 'compatible'
     this.hasResponses = this.type !== 'anthropic' && (config.responses ?? this.type === 'openai')
+    this.region = config.region ?? regionOfHost(url.hostname)
     this.config = config
     this.#readSecret = readSecret
     this.#url = url
@@ -63,12 +66,13 @@ export class Provider {
     this.#options = { hostname, port, auth, method: 'POST', agent: this.#agent, timeout }
   }
 
-  /** Resolves when the response headers arrive. */
+  /** Resolves when the response headers arrive. Calls `onSent` once the whole request has left. */
   async post(
     api: keyof typeof apiPaths,
     body: string,
     signal: AbortSignal,
     beta?: string,
+    onSent?: () => void,
   ): Promise<http.IncomingMessage> {
     if (this.config.apiKeySecret !== undefined && performance.now() > this.#secretExpiresMs) {
       this.#apiKey = (await this.#readSecret(this.config.apiKeySecret)).trim()
@@ -94,7 +98,9 @@ export class Provider {
       signal.addEventListener('abort', () => stop('the request was cancelled'))
       request.on('timeout', () => stop(`no data for ${this.#options.timeout} ms`))
       // A string would be copied to join the headers, and then measured and encoded.
-      request.on('error', reject).end(Buffer.from(body))
+      request.on('error', reject).end(Buffer.from(body), () => {
+        if (response === undefined && !request.destroyed) onSent?.()
+      })
     })
   }
 

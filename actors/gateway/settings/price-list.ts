@@ -39,6 +39,25 @@ function perMillion(entry: Json, suffix = ''): Json {
   return Object.fromEntries(rates)
 }
 
+/** LiteLLM's fields for the factor of a region, which `regionOfHost` names in the same way. */
+const regionField =
+  /^(?:regional_processing_uplift_multiplier_(\w+)|(fedramp|regional)(?:_endpoint)?_uplift_multiplier)$/
+
+/** LiteLLM has Anthropic's factors in `provider_specific_entry`, beside unrelated settings of other providers. */
+function factorsOf(entry: Json): Json {
+  const { fast, us } = Object(entry['provider_specific_entry']) as Json
+  const regions: Json = us === undefined ? {} : { us }
+  for (const [field, factor] of Object.entries(entry)) {
+    const [, region, kind] = regionField.exec(field) ?? []
+    const name = region ?? kind
+    if (name !== undefined && factor !== null) regions[name] = factor
+  }
+  return {
+    ...(Object.keys(regions).length > 0 && { regions }),
+    ...(fast !== undefined && { speeds: { fast } }),
+  }
+}
+
 /** LiteLLM writes a tier as a suffix of its fields, or as a range of input tokens in `tiered_pricing`. */
 function fromLiteLlm(entry: Json): Json {
   const [first = {}, ...ranges] = [entry['tiered_pricing']].flat().filter(isObject)
@@ -46,6 +65,7 @@ function fromLiteLlm(entry: Json): Json {
     ...(entry['mode'] === 'embedding' && { output: 0 }),
     ...perMillion(entry),
     ...perMillion(first),
+    ...factorsOf(entry),
   }
   const totals = { input: base['input'], output: base['output'] }
   const tiers = new Map<unknown, Json>(
@@ -74,8 +94,12 @@ function checkRates(name: string, rates: Json): void {
   }
 }
 
-function checkPrice(model: string, { tiers = [], ...rates }: Json): void {
+function checkPrice(model: string, { tiers = [], regions = {}, speeds = {}, ...rates }: Json): void {
   checkRates(`"${model}"`, rates)
+  const isFactor = (factor: unknown) => typeof factor === 'number' && factor >= 0 && factor <= 1_000
+  for (const [field, factors] of Object.entries({ regions, speeds }))
+    if (!isObject(factors) || !Object.values(factors).every(isFactor))
+      throw invalidList(`${field} of "${model}" is not an object of factors from 0 to 1,000`)
   if (!Array.isArray(tiers) || !tiers.every(isObject))
     throw invalidList(`tiers of "${model}" is not a list of objects`)
   for (const { above, serviceTier, ...tierRates } of tiers) {

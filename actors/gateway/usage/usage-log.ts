@@ -1,7 +1,7 @@
 // Sums usage by day, key, model and provider. Amounts are whole nanodollars.
 // Invariant: only the latest day changes, so an earlier one can be copied to its archive at any time.
 
-/** What a node reports of a finished request, besides its cost. */
+/** What a node reports of a billed attempt or a cache hit, besides its cost. */
 export type Usage = readonly [provider: string, inputTokens: number, isEstimate: boolean]
 
 export interface UsageSum {
@@ -12,7 +12,7 @@ export interface UsageSum {
   inputTokens: number
   outputTokens: number
   spent: number
-  /** The part of `spent` that no provider has reported. */
+  /** The part of `spent` that rests on estimated tokens or on an incomplete price. */
   estimated: number
 }
 

@@ -260,6 +260,30 @@ test('keeps every valid chat valid and whole for Anthropic', async () => {
   )
 })
 
+test('tells Anthropic who wrote each message', async () => {
+  const { ask, anthropic } = await client()
+  const turn = fc.record({
+    role: fc.constantFrom('user', 'assistant', 'system'),
+    name: fc.constantFrom('ada', 'bob', undefined),
+  })
+  for (const turns of fc.sample(fc.array(turn, { minLength: 1, maxLength: 6 }), { seed: 1, numRuns: 40 })) {
+    const given = turns.map((one, index) => ({ ...one, content: `Text ${index}` }))
+    await ask({ model: 'anthropic', messages: given })
+    const { system = [], messages: sent } = seen.at(-1)
+    const texts = [...system, ...sent.flatMap(({ content }) => content)].map(({ text }) => text)
+    const ownName = /Your name in this conversation is (\w+)/.exec(texts.join())?.[1]
+    for (const { role, name, content } of given) {
+      const label = /^(\w+):$/.exec(texts[texts.indexOf(content) - 1])?.[1]
+      expect(label ?? (role === 'assistant' ? ownName : undefined)).toBe(name)
+    }
+  }
+  for (const more of [{ logit_bias: { 7: -100 } }, { messages: [{ role: 'assistant', audio: { id: 'a' } }] }])
+    await expect(ask({ model: 'anthropic', ...more })).rejects.toThrow('cannot be translated')
+  await expect(
+    anthropic.messages.create({ model: 'compatible', max_tokens: 9, messages, inference_geo: 'us' }),
+  ).rejects.toThrow('inference_geo')
+})
+
 test('keeps 64-bit integers and failed tool results', async () => {
   const { ask, anthropic } = await client()
   const json = '{"id":9007199254740993}'

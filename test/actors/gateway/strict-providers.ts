@@ -16,7 +16,9 @@ function messagesProblem({ messages, tools = [], temperature, top_p, max_tokens 
   if (tools.some((tool) => Object.values(tool).includes(null) || tool.input_schema.type !== 'object'))
     return 'tools: invalid'
   const ids = new Set()
-  for (const [index, { content }] of messages.entries()) {
+  for (const [index, { role, content, ...extra }] of messages.entries()) {
+    if (role !== 'user' && role !== 'assistant') return `Unexpected role "${role}"`
+    if (Object.keys(extra).length > 0) return `messages.${index}: Extra inputs are not permitted`
     if (list(content).length === 0) return 'content must not be empty'
     for (const block of list(content).flatMap((outer) => [outer, ...list(outer.content)])) {
       if (block.type === 'text' && block.text.trim() === '') return 'text must contain non-whitespace text'

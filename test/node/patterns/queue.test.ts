@@ -113,7 +113,9 @@ test.each([
       flow.sleep('limit', 1_000),
     ]),
   )
-  const next = defineWorkflow('next', (flow) => flow.step('time', () => node.clock.now() - startMs, { queue }))
+  const next = defineWorkflow('next', (flow) =>
+    flow.step('time', () => node.clock.now() - startMs, { queue }),
+  )
   await node.entity(hasty, 'a').ask('start')
   await node.workflowResult(node.entity(hasty, 'a'))
   await node.entity(next, 'a').ask('start')

@@ -16,8 +16,6 @@ export const world = {
 export const send = defineWorkflow('send', async (flow, key: string) => {
   const options = { queue: mail, key, retry: { attemptsMax: 20, delayMs: 100 } }
   await Promise.all(
-    [1, 2].map(() =>
-      flow.step('send', ({ node }) => world.work({ key, node: node.name }), options),
-    ),
+    [1, 2].map(() => flow.step('send', ({ node }) => world.work({ key, node: node.name }), options)),
   )
 })
