@@ -51,7 +51,7 @@ export async function callWithFallback(
     for (const target of usable) {
       call.signal.throwIfAborted()
       // A failed attempt that is billed has used part of the reservation.
-      if (billing.attempt?.isBilled) call = { ...call, ...(await billing.reserve()) }
+      if (billing.attempt?.isBilled) call = { ...first, ...(await billing.reserve()) }
       let attempt: Attempt
       try {
         attempt = new Attempt(call, target)

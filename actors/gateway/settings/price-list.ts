@@ -94,9 +94,10 @@ function checkRates(name: string, rates: Json): void {
   }
 }
 
+const isFactor = (factor: unknown) => typeof factor === 'number' && factor >= 0 && factor <= 1_000
+
 function checkPrice(model: string, { tiers = [], regions = {}, speeds = {}, ...rates }: Json): void {
   checkRates(`"${model}"`, rates)
-  const isFactor = (factor: unknown) => typeof factor === 'number' && factor >= 0 && factor <= 1_000
   for (const [field, factors] of Object.entries({ regions, speeds }))
     if (!isObject(factors) || !Object.values(factors).every(isFactor))
       throw invalidList(`${field} of "${model}" is not an object of factors from 0 to 1,000`)

@@ -151,7 +151,7 @@ test.each(Object.keys(failures))(
 )
 
 test('does not fall back beyond the budget after a billed attempt', async () => {
-  script = vi.fn(() => ({ text: 'Hi' }))
+  script = vi.fn<() => object>(() => ({ text: 'Hi' }))
   const { chat, settled } = await client({ budget: 0.0015 })
   await expect(chat.stream({ ...request, model: 'counted' }).done()).rejects.toMatchObject({ status: 402 })
   expect([(await settled()).spentUsd, script.mock.calls]).toEqual([0.0007, []])
