@@ -1,4 +1,7 @@
 // Entry point of a worker thread.
 import { bootstrapWorker } from './threads/worker-bootstrap.ts'
 
-await bootstrapWorker(() => import('./worker-thread.ts'))
+await bootstrapWorker(
+  () => import('./worker-thread.ts'),
+  async (port, endpoint) => (await import('./http/calls/worker-listener.ts')).listenInWorker(port, endpoint),
+)

@@ -26,6 +26,7 @@ import type { ThreadContext } from './commands/context.ts'
 import type { CommandServer } from './commands/dispatch/command-server.ts'
 import type { CommandRequest } from './rpc/command-protocol.ts'
 import type { DirectoryClient } from './threads/directory/directory-client.ts'
+import type { Endpoint } from './threads/endpoint.ts'
 import type { ThreadCalls } from './rpc/thread-protocol.ts'
 import type { MoveStep } from './migration/thread/mover.ts'
 
@@ -42,7 +43,7 @@ export interface ThreadContracts {
 }
 
 /** Runs a thread until it is ended. It listens once its definitions are loaded: what was sent before waits in the wires. */
-export async function runThread(inside: ThreadInside, contracts: ThreadContracts): Promise<void> {
+export async function runThread(inside: ThreadInside, contracts: ThreadContracts): Promise<Endpoint> {
   const { request } = inside
   const { failpoint, definitions = new Definitions() } = contracts
   const runtime = new Runtime({
@@ -91,6 +92,7 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   )
   inside.onConnect((id, wire) => void rootHost.endpoint.link(id, wire))
   main.control('ready', { fault: fault?.toJSON() ?? null })
+  return rootHost.endpoint
 }
 
 function proxyDurability(thread: number, clock: Clock, rootHost: () => RootHost): Durability {

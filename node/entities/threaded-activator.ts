@@ -66,6 +66,14 @@ export class ThreadedActivator<H> {
     else this.#activate({ path, kind, dueMs: host.clock.now() + waitMs, answer }, activationTriesMax)
   }
 
+  /** Starts an entity that has no home, unless it is cooling down or would have to wait for capacity. */
+  startIfPossible(path: string): void {
+    const { host, register, cooldowns } = this.#deps
+    const kind = register.find(path)
+    if (kind !== undefined && this.#hasRoom(kind) && !cooldowns.isCooling(path, host.clock.now()))
+      this.#begin(path, kind)
+  }
+
   /** Called when an entity has stopped or failed to activate. */
   released(path: string, exit: Exit | undefined): void {
     const { host, register, cooldowns, waiting } = this.#deps
@@ -78,32 +86,40 @@ export class ThreadedActivator<H> {
   }
 
   #activate(request: ActivationRequest<H>, triesLeft: number): void {
-    const { host, cooldowns, register, hasHome } = this.#deps
+    const { host, cooldowns, hasHome } = this.#deps
     const { path, kind, answer } = request
     if (hasHome(path)) this.#resolve(request, triesLeft)
     else if (cooldowns.isCooling(path, host.clock.now())) {
       kind.tally.refusedCooling++
       answer('entity-cooling')
     } else if (triesLeft === 0) answer('actor-failed')
-    else if (this.#pending.length === 0 && register.checkCapacity(kind) === 'room')
-      this.#start(request, triesLeft)
+    else if (this.#hasRoom(kind)) this.#start(request, triesLeft)
     else {
       this.#pending.push(request)
       void this.#makeRoom()
     }
   }
 
+  #hasRoom(kind: EntityType): boolean {
+    return this.#pending.length === 0 && this.#deps.register.checkCapacity(kind) === 'room'
+  }
+
+  /** The home is assigned synchronously, before the entity runs. */
+  #begin(path: string, kind: EntityType): void {
+    const { register, start } = this.#deps
+    register.add(kind, 1)
+    kind.tally.activated++
+    void start(path, kind).catch((error: unknown) => this.#notStarted(path, error))
+  }
+
   #start(request: ActivationRequest<H>, triesLeft: number): void {
-    const { register, start, keeps } = this.#deps
+    const { keeps } = this.#deps
     const { path, kind } = request
     if (keeps?.(path) === false) {
       request.answer(undefined)
       return
     }
-    register.add(kind, 1)
-    kind.tally.activated++
-    // The home is assigned synchronously, before the entity runs.
-    void start(path, kind).catch((error: unknown) => this.#notStarted(path, error))
+    this.#begin(path, kind)
     if (this.#deps.hasHome(path)) this.#resolve(request, triesLeft)
     else this.#activate(request, triesLeft - 1)
   }

@@ -1,34 +1,21 @@
 // Authorizes and validates clients' messages and subscriptions against what the apps expose.
 import { Fault } from '../../runtime/fault.ts'
-import { timeoutMsDefault } from '../../runtime/messaging/ask.ts'
 import { decodeKey, entityPath } from '../../runtime/entity-key.ts'
-import { escapeText } from '../../runtime/escape.ts'
 import { isPath } from '../../runtime/path.ts'
-import { refAt } from '../../runtime/messaging/ref.ts'
 import { validateMessage } from '../commands/actors/validate-message.ts'
-import { requestInvalid } from './fault-status.ts'
+import { acceptedFrom, answerAsk, readMessage, refuseKey } from './client-message.ts'
 import { topic } from '../patterns/topic.ts'
-import { decodePayload, encodeReply, readCodec } from './value-codec.ts'
-import type { Ref } from '../../runtime/actor.ts'
+import { encodeReply } from './value-codec.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Caller } from '../commands/access.ts'
 import type { ExposedMessages, Exposure } from '../apps/app.ts'
 import type { MessageRequest } from '../client/protocol.ts'
 import type { Node } from '../node.ts'
+import type { AcceptedMessage } from './client-message.ts'
 import type { JsonObject } from './json.ts'
 
-/** The longest that a client's ask may wait. */
-export const clientAskMsMax = 3_600_000
 /** The longest timeout of an ask. A stream without a timeout ends with its client or its actor. */
 const untimedMs = 2 ** 31 - 1
-/** Characters of a path, message name or topic in a request. */
-export const requestNameLengthMax = 4_096
-
-/** A message that has passed authorization. Its receiver applies the `accepts` schema. */
-export interface AcceptedMessage extends MessageRequest {
-  readonly ref: Ref
-  readonly metadata: Readonly<Record<string, string>>
-}
 
 export class ActorGateway {
   readonly #node: Node
@@ -47,7 +34,7 @@ export class ActorGateway {
   ): Promise<AcceptedMessage> {
     const { apps, runtime } = this.#node
     const request = readMessage(body)
-    const { path, message, payload, timeout, idempotencyKey, codec } = request
+    const { path, message, payload } = request
     if (action === 'tell') refuseKey(request, 'a tell')
     const isExposed = caller.kind !== 'system' && (await this.#authorizeMessage(action, request, caller))
     // A tell has no reply that could carry the receiver's refusal, so it is also checked here.
@@ -57,29 +44,18 @@ export class ActorGateway {
     }
     if (!isExposed)
       apps.access.audit({ caller, action, resource: path, details: { input: { actor: path, message } } })
-    const ref = refAt(runtime.host, path)
-    return { path, message, payload, timeout, idempotencyKey, codec, ref, metadata: { caller: caller.id } }
+    return acceptedFrom(caller.id, request, runtime.host)
+  }
+
+  /** Sends a message that came over HTTP, and resolves with the body of the response. */
+  send(action: 'ask' | 'tell', accepted: AcceptedMessage, closed: AbortSignal): Promise<object> {
+    if (action === 'ask') return answerAsk(accepted, closed)
+    this.tell(accepted)
+    return Promise.resolve({ path: accepted.path, message: accepted.message })
   }
 
   tell({ ref, message, payload, metadata }: AcceptedMessage): void {
     ref.tell(message, payload, { metadata, isExternal: true })
-  }
-
-  async ask(accepted: AcceptedMessage, signal: AbortSignal | undefined): Promise<unknown> {
-    const {
-      ref,
-      message,
-      payload,
-      metadata,
-      timeout: timeoutMs = timeoutMsDefault,
-      idempotencyKey,
-    } = accepted
-    // A client that sends a key will retry, so its disconnection does not cancel the handler.
-    const options =
-      idempotencyKey === undefined
-        ? { timeoutMs, metadata, isExternal: true, signal }
-        : { timeoutMs, metadata, isExternal: true, idempotencyKey }
-    return encodeReply(await ref.ask(message, payload, options), accepted.codec)
   }
 
   async *stream(accepted: AcceptedMessage, signal: AbortSignal): AsyncGenerator {
@@ -197,66 +173,4 @@ export class ActorGateway {
       throw new Fault('actor-unknown', error.message, { hint: 'Check the path.' })
     }
   }
-}
-
-const messageFields = new Set([
-  'path',
-  'key',
-  'actor',
-  'message',
-  'payload',
-  'timeout',
-  'idempotencyKey',
-  'codec',
-])
-
-/** Ignoring the key would let a retry take effect twice. */
-function refuseKey({ idempotencyKey }: MessageRequest, what: string): void {
-  if (idempotencyKey !== undefined)
-    throw requestInvalid(`${what} cannot have an idempotency key; send an ask`)
-}
-
-function readMessage(body: JsonObject): MessageRequest {
-  const { actor, path = actor, message, payload, timeout, idempotencyKey } = body
-  for (const key in body)
-    if (!messageFields.has(key)) throw requestInvalid(`there is no field "${key.slice(0, 60)}"`)
-  if (timeout !== undefined && (typeof timeout !== 'number' || timeout < 1 || timeout > clientAskMsMax))
-    throw requestInvalid(`"timeout" must be 1 to ${clientAskMsMax} milliseconds`)
-  const codec = readCodec(body['codec'])
-  return {
-    path: actorPath(readName('path', path), body['key']),
-    message: messageName(readName('message', message)),
-    payload: decodePayload(payload, codec),
-    codec,
-    timeout,
-    idempotencyKey: idempotencyKey === undefined ? undefined : readName('idempotencyKey', idempotencyKey),
-  }
-}
-
-/** An entity's key may be given separately, or unencoded as in `cart/josé`. @throws {Fault} `name-invalid` */
-function actorPath(path: string, key: unknown): string {
-  if (isPath(path)) return key === undefined ? path : entityPath({ name: path }, key)
-  const [name = '', ...rest] = path.split('/')
-  if (key === undefined && isPath(name) && rest.length === 1) return entityPath({ name }, rest[0])
-  throw new Fault('name-invalid', `Cannot send to "${escapeText(path, 100)}": it is not an actor path`, {
-    hint: 'For an entity, pass its type as "path" and any string as "key".',
-  })
-}
-
-/** The runtime's own messages could otherwise be used to forge metadata. */
-function messageName(name: string): string {
-  if (!name.startsWith('$')) return name
-  throw new Fault(
-    'message-unknown',
-    `Cannot send "${escapeText(name, 60)}": names that begin with "$" are reserved`,
-    {
-      hint: "Send one of the actor's own messages.",
-    },
-  )
-}
-
-/** @throws {Fault} `request-invalid` */
-export function readName(field: string, value: unknown): string {
-  if (typeof value === 'string' && value !== '' && value.length <= requestNameLengthMax) return value
-  throw requestInvalid(`"${field}" must be a string of 1 to ${requestNameLengthMax} characters`)
 }

@@ -2,7 +2,6 @@
 import { once, setMaxListeners } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
-import { traceMetadata } from '../commands/api/trace-context.ts'
 import { fromText } from '../commands/validate-input.ts'
 import { describeCommand } from '../commands/description.ts'
 import { addMcpRoutes } from '../mcp/mcp-routes.ts'
@@ -11,14 +10,13 @@ import { publicRoute } from './http-context.ts'
 import { checkDepth, parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
 import { openApiDocument } from './openapi.ts'
-import { isKey, keyCharactersMax } from '../../runtime/durable/system-messages.ts'
-import { requestInvalid } from './fault-status.ts'
+import { idempotencyKeyOf, withKey, withTrace } from './client-message.ts'
 import { queryFor } from './query-gateway.ts'
 import { pump } from './pump.ts'
 import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { BoundCommand } from '../commands/runner.ts'
-import type { AcceptedMessage } from './actor-gateway.ts'
+import type { AcceptedMessage } from './client-message.ts'
 import type { HttpContext } from './http-context.ts'
 import type { JsonObject } from './json.ts'
 
@@ -55,65 +53,32 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
 
   addMcpRoutes(http, context)
   http.post('/entities/query', publicRoute, (request) => queryFor(node, request.caller, bodyOf(request)))
-  http.post('/actors/ask', publicRoute, (request) => sendMessage(context, 'ask', request))
-  http.post('/actors/tell', publicRoute, (request) => sendMessage(context, 'tell', request))
+  for (const action of ['ask', 'tell'] as const) {
+    http.post(`/actors/${action}`, publicRoute, async (request) => {
+      const closed = connectionSignal(request.raw.socket)
+      return await gateway.send(action, await accept(context, action, request, closed), closed)
+    })
+  }
   http.post('/actors/stream', publicRoute, (request, reply) =>
     streamResponse(context, reply, async (signal) =>
-      gateway.stream(
-        withTrace(await gateway.accept('ask', messageOf(request), request.caller, signal), request),
-        signal,
-      ),
+      gateway.stream(await accept(context, 'ask', request, signal), signal),
     ),
   )
 }
 
-async function sendMessage(
+async function accept(
   { gateway }: HttpContext,
   action: 'ask' | 'tell',
   request: FastifyRequest,
-): Promise<object> {
-  const signal = connectionSignal(request.raw.socket)
-  const accepted = withTrace(
-    await gateway.accept(action, messageOf(request), request.caller, signal),
-    request,
-  )
-  const { path, message } = accepted
-  // Cancellation has a cost for each message, so only asks that set their own timeout support it.
-  const cancellation = accepted.timeout === undefined ? undefined : signal
-  if (action === 'ask') return { path, message, reply: await gateway.ask(accepted, cancellation) }
-  gateway.tell(accepted)
-  return { path, message }
-}
-
-/** Continues the caller's W3C trace. */
-function withTrace(accepted: AcceptedMessage, { headers }: FastifyRequest): AcceptedMessage {
-  if (headers['traceparent'] === undefined && headers['baggage'] === undefined) return accepted
-  return { ...accepted, metadata: { ...accepted.metadata, ...traceMetadata(headers) } }
+  signal: AbortSignal,
+): Promise<AcceptedMessage> {
+  const { headers, caller } = request
+  return withTrace(await gateway.accept(action, withKey(bodyOf(request), headers), caller, signal), headers)
 }
 
 /** @throws {Fault} `request-invalid` */
 function bodyOf({ body }: FastifyRequest): JsonObject {
   return typeof body === 'string' ? parseObject(body) : {}
-}
-
-/** @throws {Fault} `request-invalid` */
-function messageOf(request: FastifyRequest): JsonObject {
-  const [body, idempotencyKey] = [bodyOf(request), idempotencyKeyOf(request)]
-  if (idempotencyKey === undefined) return body
-  if ((body['idempotencyKey'] ?? idempotencyKey) !== idempotencyKey)
-    throw requestInvalid('the header Idempotency-Key differs from the field "idempotencyKey"')
-  return { ...body, idempotencyKey }
-}
-
-/** The IETF draft quotes the value, and most clients do not. @throws {Fault} `request-invalid` */
-function idempotencyKeyOf({ headers }: FastifyRequest): string | undefined {
-  const header = headers['idempotency-key']
-  if (header === undefined) return undefined
-  const key = /^"(.*)"$/.exec(String(header))?.[1]?.replaceAll(/\\(["\\])/g, '$1') ?? header
-  if (isKey(key)) return key
-  throw requestInvalid(
-    `the header Idempotency-Key must be 1 to ${keyCharactersMax} printable ASCII characters`,
-  )
 }
 
 /** The path overrides the body, and the body the query. */
@@ -149,7 +114,7 @@ async function runCommand(
   const result = await runner.call(command, input, {
     caller,
     signal: controller.signal,
-    idempotencyKey: idempotencyKeyOf(reply.request),
+    idempotencyKey: idempotencyKeyOf(reply.request.headers),
   })
   reply.type('application/json')
   return toJson(result)

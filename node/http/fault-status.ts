@@ -27,6 +27,13 @@ export function statusOf({ code, details }: Fault): number {
   return statuses.find(([pattern]) => pattern.test(code))?.[1] ?? 400
 }
 
+export function faultHeaders(fault: Fault): (readonly [name: string, value: string])[] {
+  const status = statusOf(fault)
+  if (status === 401) return [['www-authenticate', 'Bearer']]
+  if (status !== 429 && status !== 503) return []
+  return [['retry-after', String(Math.ceil(Number(fault.details?.['retryAfterMs']) / 1_000) || 1)]]
+}
+
 /** Fastify's own client errors keep their status. */
 export function toFault(error: unknown): Fault {
   if (Fault.is(error)) return error

@@ -1,5 +1,4 @@
 // What the routes and sockets of one server share.
-import type { IncomingMessage } from 'node:http'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Node } from '../node.ts'
 import type { ActorGateway } from './actor-gateway.ts'
@@ -7,7 +6,7 @@ import type { Authenticator } from './authenticator.ts'
 import type { HttpOptions } from './http-options.ts'
 import type { LiveGateway } from './live/live-gateway.ts'
 import type { Listener } from './listener.ts'
-import type { RequestGuard } from './request-guard.ts'
+import type { RequestGuard, RequestSource } from './request-guard.ts'
 
 export interface HttpContext {
   readonly node: Node
@@ -22,7 +21,7 @@ export interface HttpContext {
   readonly nodeUrls?: (() => readonly string[]) | undefined
   readonly cookieName: string
   /** The bearer token, or else the session cookie. */
-  tokenOf(request: IncomingMessage): string | undefined
+  tokenOf(request: RequestSource): string | undefined
   /** Converts an error for a response, and logs it if it is the server's fault. */
   report(error: unknown): Fault
 }

@@ -7,6 +7,10 @@ export const httpPortDefault = 7400
 export const bodyBytesMaxDefault = 16_777_216
 /** Requests per second for one caller, or for one address without a login. */
 export const requestsPerSecondMaxDefault = 2_000
+/** How long an idle connection stays open: longer than the usual 60 s of load balancers, so that they close it first. */
+export const keepAliveMs = 72_000
+/** How long a client may take to send the headers of a request. */
+export const headersMsMax = 30_000
 
 export interface HttpOptions {
   /** `HOST:PORT` or `PORT`; default `127.0.0.1:7400`. Port 0 picks a free one. */

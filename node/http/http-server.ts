@@ -6,10 +6,12 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { logOf } from '../apps/apps.ts'
 import { policyDirectives } from '../front-end/front-end.ts'
-import { ActorGateway, requestNameLengthMax } from './actor-gateway.ts'
+import { ActorGateway } from './actor-gateway.ts'
 import { addApiRoutes } from './api-routes.ts'
 import { addBodyLimits } from './body-limits.ts'
-import { statusOf, toFault } from './fault-status.ts'
+import { CallServer } from './calls/call-server.ts'
+import { requestNameLengthMax } from './client-message.ts'
+import { faultHeaders, statusOf, toFault } from './fault-status.ts'
 import { addHealthRoutes } from './health-routes.ts'
 import { bodyBytesMaxDefault } from './http-options.ts'
 import { LiveGateway } from './live/live-gateway.ts'
@@ -29,7 +31,7 @@ export type HttpDeps = Pick<
   readonly origins: () => readonly string[]
   readonly frontEnd: FrontEnd | undefined
   /** Adds hooks that see every request, before any check. */
-  readonly observe?: (http: FastifyInstance) => void
+  readonly observe: ((http: FastifyInstance) => void) | undefined
 }
 
 export interface HttpServer {
@@ -65,6 +67,9 @@ export async function openHttpServer(deps: HttpDeps): Promise<HttpServer> {
   await http.ready()
   const sockets = new SocketServer(context)
   listener.serve((request, response) => http.routing(request, response))
+  // Hooks see only what Fastify serves, and a TLS session cannot leave its thread.
+  if (deps.observe === undefined && options.tlsCert === undefined)
+    listener.serveCalls(new CallServer(context))
   return {
     sockets,
     async close() {
@@ -180,9 +185,6 @@ function sendNoRoute(http: FastifyInstance, request: FastifyRequest, reply: Fast
 }
 
 function sendFault(reply: FastifyReply, error: Fault): void {
-  const status = statusOf(error)
-  if (status === 401) reply.header('www-authenticate', 'Bearer')
-  if ((status === 429 || status === 503) && !reply.hasHeader('retry-after'))
-    reply.header('retry-after', Math.ceil(Number(error.details?.['retryAfterMs']) / 1_000) || 1)
-  reply.code(status).type('application/json').send(JSON.stringify({ error }))
+  for (const [name, value] of faultHeaders(error)) if (!reply.hasHeader(name)) reply.header(name, value)
+  reply.code(statusOf(error)).type('application/json').send(JSON.stringify({ error }))
 }

@@ -7,10 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../runtime/fault.ts'
 import { tunnelPath } from '../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import { serviceUnavailable } from './fault-status.ts'
-import { listenAddress } from './http-options.ts'
+import { headersMsMax, keepAliveMs, listenAddress } from './http-options.ts'
+import { RequestCounts } from './request-counts.ts'
 import { addressOf } from './request-guard.ts'
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http'
-import type { AddressInfo, Server as NetServer } from 'node:net'
+import type { AddressInfo, Server as NetServer, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TunnelUpgrade } from '../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import type { HttpOptions } from './http-options.ts'
@@ -18,10 +19,9 @@ import type { HttpOptions } from './http-options.ts'
 /** How long a shutdown waits for requests in progress. */
 export const requestDrainMsMax = 10_000
 
-/** The keep-alive time exceeds the usual 60 s of load balancers, so that they close idle connections first. */
 const serverOptions = {
-  keepAliveTimeout: 72_000,
-  headersTimeout: 30_000,
+  keepAliveTimeout: keepAliveMs,
+  headersTimeout: headersMsMax,
   requestTimeout: 120_000,
   // Some clients offer an upgrade to HTTP/2 with ordinary requests.
   shouldUpgradeCallback: ({ headers }: IncomingMessage) => headers.upgrade?.toLowerCase() === 'websocket',
@@ -29,21 +29,29 @@ const serverOptions = {
 
 type UpgradeListener = (request: IncomingMessage, connection: Duplex, head: Buffer) => void
 
+/** Gets each new connection before the HTTP server does. */
+export interface ConnectionFront {
+  /** Connections that workers serve. */
+  readonly lentCount: number
+  accept(socket: Socket): unknown
+  close(): void
+}
+
 export class Listener {
   readonly server: Server
-  /** Completed requests by the first digit of their status. */
-  readonly responses: number[] = [0, 0, 0, 0, 0, 0]
-  /** HTTP requests and WebSocket calls in progress. */
-  active = 0
+  readonly counts: RequestCounts = new RequestCounts()
   readonly #options: HttpOptions
   readonly #forwardedFrom: AddressInfo | undefined
   readonly #stopping = new AbortController()
+  readonly #httpListeners: ReturnType<Server['listeners']>
+  #front: ConnectionFront | undefined
   #handler: RequestListener | undefined
   #upgrades: UpgradeListener | undefined
   #tunnels: ((upgrade: TunnelUpgrade) => void) | undefined
 
   private constructor(server: Server, options: HttpOptions, forwardedFrom: AddressInfo | undefined) {
     this.server = server
+    this.#httpListeners = server.listeners('connection')
     this.#options = options
     this.#forwardedFrom = forwardedFrom
     server.on('request', (request, response) => this.#handle(request, response))
@@ -79,6 +87,10 @@ export class Listener {
       : `https://${allowedHosts[0] ?? literal}:${port}`
   }
 
+  get workerConnections(): number {
+    return this.#front?.lentCount ?? 0
+  }
+
   /** Aborts when the shutdown begins. */
   get stopping(): AbortSignal {
     return this.#stopping.signal
@@ -86,6 +98,17 @@ export class Listener {
 
   serve(handler: RequestListener): void {
     this.#handler = handler
+  }
+
+  serveCalls(front: ConnectionFront): void {
+    this.#front = front
+    this.server.removeAllListeners('connection').on('connection', (socket) => front.accept(socket))
+  }
+
+  /** Passes a paused connection from the front to the HTTP server. */
+  serveHttp(socket: Socket): void {
+    for (const listener of this.#httpListeners) listener.call(this.server, socket)
+    socket.resume()
   }
 
   serveUpgrades(handler: UpgradeListener): void {
@@ -102,13 +125,14 @@ export class Listener {
     this.#handler = undefined
     this.#stopping.abort(serviceUnavailable('stopping'))
     const deadlineMs = performance.now() + requestDrainMsMax
-    while (this.active > 0 && performance.now() < deadlineMs) await sleep(10)
-    return this.active
+    while (this.counts.active > 0 && performance.now() < deadlineMs) await sleep(10)
+    return this.counts.active
   }
 
   close(): void {
     this.server.close()
     this.server.closeAllConnections()
+    this.#front?.close()
   }
 
   #upgrade(request: IncomingMessage, connection: Duplex, head: Buffer): void {
@@ -135,12 +159,8 @@ export class Listener {
       )
       return
     }
-    this.active++
-    response.on('close', () => {
-      const digit = Math.floor(response.statusCode / 100)
-      this.responses[digit] = (this.responses[digit] ?? 0) + 1
-      this.active--
-    })
+    this.counts.own.begin()
+    response.on('close', () => this.counts.own.end(response.statusCode))
     this.#handler(request, response)
   }
 }

@@ -1,5 +1,5 @@
 // Derives the OpenAPI document from the command declarations.
-import { clientAskMsMax, requestNameLengthMax } from './actor-gateway.ts'
+import { clientAskMsMax, requestNameLengthMax } from './client-message.ts'
 import { commandBinding, restBindings } from './command-paths.ts'
 import type { StandardJSONSchemaV1 } from '@standard-schema/spec'
 import type { HttpBinding } from '../commands/signature.ts'

@@ -3,9 +3,15 @@ import { isIP } from 'node:net'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { requestsPerSecondMaxDefault } from './http-options.ts'
-import type { IncomingMessage } from 'node:http'
+import type { IncomingHttpHeaders } from 'node:http'
 import type { Caller } from '../commands/access.ts'
 import type { HttpOptions } from './http-options.ts'
+
+/** The parts of a request that say where it is from. */
+export interface RequestSource {
+  readonly headers: IncomingHttpHeaders
+  readonly socket: { readonly remoteAddress?: string | undefined }
+}
 
 export class RequestGuard {
   readonly #options: HttpOptions
@@ -22,7 +28,7 @@ export class RequestGuard {
   }
 
   /** Stops DNS rebinding and cross-site requests. @throws {Fault} `host-forbidden` `origin-forbidden` */
-  checkSource(request: IncomingMessage): void {
+  checkSource(request: RequestSource): void {
     const { host = '', origin = '' } = request.headers
     if (host !== this.#acceptedHost && !this.#allowsHost(host)) {
       throw new Fault('host-forbidden', `Cannot serve the host name "${escapeText(host, 100)}"`, {
@@ -37,7 +43,7 @@ export class RequestGuard {
   }
 
   /** Whether the request's cookie may be used. */
-  trustsOrigin({ headers }: IncomingMessage): boolean {
+  trustsOrigin({ headers }: RequestSource): boolean {
     const { origin, host } = headers
     if (origin === undefined || this.#origins().includes(origin)) return true
     const forwarded = this.#options.behindProxy === true ? headers['x-forwarded-host'] : undefined
@@ -45,7 +51,7 @@ export class RequestGuard {
   }
 
   /** The administrator token is exempt. @throws {Fault} `rate-limited` */
-  checkRate(caller: Caller, request: IncomingMessage): void {
+  checkRate(caller: Caller, request: RequestSource): void {
     if (caller.kind === 'system') return
     const second = Math.floor(performance.now() / 1_000)
     if (second !== this.#second) this.#counts.clear()
@@ -62,7 +68,7 @@ export class RequestGuard {
   }
 
   /** Gives an anonymous caller the attribute `address`, by which commands can limit attempts. */
-  withAddress(caller: Caller, request: IncomingMessage): Caller {
+  withAddress(caller: Caller, request: RequestSource): Caller {
     return caller.kind === 'anonymous'
       ? { ...caller, attributes: { address: addressOf(request, this.#options) } }
       : caller
@@ -81,7 +87,7 @@ export class RequestGuard {
 }
 
 /** Only the last forwarded address was written by the proxy. */
-export function addressOf({ headers, socket }: IncomingMessage, options: HttpOptions): string | undefined {
+export function addressOf({ headers, socket }: RequestSource, options: HttpOptions): string | undefined {
   const forwarded = options.behindProxy === true ? headers['x-forwarded-for'] : undefined
   return typeof forwarded === 'string' ? forwarded.split(',').at(-1)?.trim() : socket.remoteAddress
 }

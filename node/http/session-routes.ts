@@ -1,6 +1,6 @@
 // Browser sessions: the one-time login URL, and setting, reading and clearing the session cookie.
 import { Fault } from '../../runtime/fault.ts'
-import { readName } from './actor-gateway.ts'
+import { readName } from './client-message.ts'
 import { publicRoute } from './http-context.ts'
 import { asObject } from './json.ts'
 import type { FastifyInstance, FastifyReply } from 'fastify'

@@ -4,7 +4,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { renderOutput } from '../commands/description.ts'
 import { streamWindow } from '../client/protocol.ts'
-import { readName } from './actor-gateway.ts'
+import { askAccepted, readName } from './client-message.ts'
 import { requestInvalid } from './fault-status.ts'
 import { asObject, checkDepth, parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
@@ -132,7 +132,7 @@ export class SocketSession {
     // A shutdown waits for single requests. Streams and subscriptions end with the socket.
     const isAwaited = frame['type'] === 'call' || frame['type'] === 'ask' || frame['type'] === 'tell'
     this.#operations.set(id, operation)
-    if (isAwaited) listener.active++
+    if (isAwaited) listener.counts.own.begin()
     const memory = new Reservation()
     try {
       if (isAwaited) listener.stopping.throwIfAborted()
@@ -150,7 +150,7 @@ export class SocketSession {
     } finally {
       memory.release()
       this.#operations.delete(id)
-      if (isAwaited) listener.active--
+      if (isAwaited) listener.counts.own.end()
     }
   }
 
@@ -224,7 +224,7 @@ export class SocketSession {
     const { caller, message: accepted } = await accepting
     const message = { ...accepted, codec: operation.codec }
     if (type === 'tell') return gateway.tell(message)
-    if (type === 'ask') return await gateway.ask(message, signal)
+    if (type === 'ask') return await askAccepted(message, signal)
     return await this.#sendStream(operation, caller, gateway.stream(message, signal))
   }
 

@@ -52,10 +52,13 @@ export function serviceApp(deps: ServiceAppDeps): App {
   })
 }
 
-function httpMetrics({ responses, active }: Listener, sockets: SocketServer | undefined): AppMetric[] {
+function httpMetrics(
+  { counts, workerConnections }: Listener,
+  sockets: SocketServer | undefined,
+): AppMetric[] {
   const byStatus = [2, 3, 4, 5].map((digit) => ({
     labels: { status: `${digit}xx` },
-    value: responses[digit] ?? 0,
+    value: counts.completed(digit),
   }))
   return [
     {
@@ -68,7 +71,13 @@ function httpMetrics({ responses, active }: Listener, sockets: SocketServer | un
       name: 'troupe_http_active_requests',
       help: 'Requests in progress.',
       type: 'gauge',
-      values: [{ value: active }],
+      values: [{ value: counts.active }],
+    },
+    {
+      name: 'troupe_http_worker_connections',
+      help: 'HTTP connections that worker threads serve.',
+      type: 'gauge',
+      values: [{ value: workerConnections }],
     },
     {
       name: 'troupe_websockets',

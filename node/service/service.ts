@@ -82,7 +82,7 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
       authenticator,
       origins,
       frontEnd,
-      observe: (routes) => traces?.traceRequests(routes),
+      observe: traces && ((routes) => traces.traceRequests(routes)),
       nodeUrls: frontEnd && (() => nodeOrigins.all),
     }),
     (open) => open.close(),

@@ -6,7 +6,7 @@ import { dirname } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { invariant } from '../../runtime/invariant.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
-import { runningActorOf } from '../platform/running-actor.ts'
+import { interruptWorker } from '../platform/interrupts.ts'
 import { SystemClock } from '../platform/system-clock.ts'
 import { spinMsDefault } from '../../transports/thread/thread-wire.ts'
 import { HeapMonitor, headroomMiB, usedMiB } from './heap-monitor.ts'
@@ -17,6 +17,7 @@ import {
   memoryFullFault,
   terminatedFault,
 } from './recovery/thread-faults.ts'
+import type { MessagePort } from 'node:worker_threads'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type {
@@ -29,7 +30,13 @@ import type {
 import type { Wire } from '../../runtime/contracts/wire.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
 import type { MonitoredHeap } from './heap-monitor.ts'
-import type { ThreadCollection, ThreadConnection, ThreadCulprit, ThreadStart } from './thread-start.ts'
+import type {
+  ThreadCollection,
+  ThreadConnection,
+  ThreadCulprit,
+  ThreadListening,
+  ThreadStart,
+} from './thread-start.ts'
 
 /** Space for young objects in a thread's heap, in MiB. */
 export const youngMiBMax = 64
@@ -147,8 +154,17 @@ class SystemThread implements Thread, MonitoredHeap {
     }
   }
 
-  runningActor(): Promise<string | undefined> {
-    return runningActorOf(this.#worker.threadId)
+  async runningActor(): Promise<string | undefined> {
+    const path = await interruptWorker(this.#worker.threadId, 'runningActor')
+    return typeof path === 'string' ? path : undefined
+  }
+
+  serveConnections(port: MessagePort): void {
+    this.#worker.postMessage({ connections: port } satisfies ThreadListening, [port])
+  }
+
+  async reclaimConnections(): Promise<void> {
+    await interruptWorker(this.#worker.threadId, 'returnConnections')
   }
 
   async terminate(): Promise<void> {

@@ -44,6 +44,8 @@ export class ThreadCoordinator {
   isSenderAuthorized: SenderCheck = () => true
   /** Handles RPCs from other nodes. */
   peerHandler: LinkRpcHandler | undefined = undefined
+  /** Decides on an actor call that a worker has read from an HTTP connection. */
+  admitCall: ((call: unknown, thread: number) => Promise<unknown>) | undefined = undefined
   /** Called once the link to a new worker is open. */
   workerStarted: ((thread: number) => void) | undefined = undefined
   readonly directory: NodeDirectory
@@ -74,7 +76,8 @@ export class ThreadCoordinator {
     this.#handler = new ThreadRpcHandler(() => ({
       rootHost: this.rootHost,
       mover,
-      otherCall: ({ thread }, method, input) => inquiries.handle(thread, method, input),
+      otherCall: ({ thread }, method, input) =>
+        method === 'admit' ? this.admitCall?.(input, thread) : inquiries.handle(thread, method, input),
       otherNote: (link, method, input) => this.#handleNotification(link.thread, method, input),
     }))
     this.rootHost = this.#createRootHost(deps)
@@ -330,6 +333,17 @@ export class ThreadCoordinator {
    */
   placeFor(path: string, request: Pick<RootRequest, 'definition' | 'wish'>): number {
     return this.#spawner.placeFor(path, request)
+  }
+
+  /**
+   * Whether a worker may send to an actor in place of this thread: the actor is in a worker, and the message cannot
+   * overtake a tell from here. Activates an entity, so that the worker need not ask for that.
+   */
+  prepareDirectSend(path: string): boolean {
+    const { directory } = this
+    if (!this.rootHost.endpoint.router.confirmTells(path)) return false
+    directory.activateIfPossible(path)
+    return (directory.homes.under(path)?.thread ?? 0) > 0
   }
 
   slotOf(thread: number): number {

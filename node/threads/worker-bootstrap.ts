@@ -8,31 +8,45 @@ import { Bug, invariant } from '../../runtime/invariant.ts'
 import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
 import { openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import { resolveOwnName } from '../modules/module-hooks.ts'
-import { exposeRunningActor } from '../platform/running-actor.ts'
+import { onInterrupt } from '../platform/interrupts.ts'
 import { containRejection, containStrayErrors, currentOwner } from '../platform/stray-errors.ts'
 import { SystemClock } from '../platform/system-clock.ts'
 import { SystemRandom } from '../platform/system-random.ts'
 import { usedMiB } from './heap-monitor.ts'
+import type { MessagePort } from 'node:worker_threads'
+import type { Endpoint } from './endpoint.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { ThreadInside, ThreadRequest } from '../../runtime/contracts/threads.ts'
 import type { Wire } from '../../runtime/contracts/wire.ts'
-import type { ThreadCollection, ThreadConnection, ThreadCulprit, ThreadStart } from './thread-start.ts'
+import type {
+  ThreadCollection,
+  ThreadConnection,
+  ThreadCulprit,
+  ThreadListening,
+  ThreadStart,
+} from './thread-start.ts'
 
 /** A module that a thread can run. */
 export interface ThreadBody {
   runThread(
     inside: ThreadInside,
     contracts: { readonly clock: Clock; readonly random: Random },
-  ): Promise<void>
+  ): Promise<Endpoint | void>
 }
+
+/** Serves the HTTP connections that arrive on a port. */
+export type ServeConnections = (port: MessagePort, endpoint: Endpoint) => Promise<void>
 
 /**
  * Runs this worker as a thread of the node. Regardless of process flags, an unhandled rejection goes to the actor
  * that made it, or else ends the thread.
  */
-export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>): Promise<void> {
+export async function bootstrapWorker(
+  loadDefaultBody: () => Promise<ThreadBody>,
+  serveConnections: ServeConnections,
+): Promise<void> {
   containStrayErrors()
   process.on('unhandledRejection', (reason) => {
     if (!containRejection(reason) && !inside.containUnowned(reason)) throw reason
@@ -45,13 +59,15 @@ export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>
   const inside = new WorkerContext(start, clock)
   const { runThread } =
     start.body === undefined ? await loadDefaultBody() : ((await import(start.body)) as ThreadBody)
-  await runThread(inside, { clock, random: new SystemRandom() })
+  const endpoint = await runThread(inside, { clock, random: new SystemRandom() })
+  if (endpoint !== undefined) void inside.connections.promise.then((port) => serveConnections(port, endpoint))
 }
 
 class WorkerContext implements ThreadInside {
   readonly request: ThreadRequest
   readonly wire: Wire
   readonly aheadMs: number
+  readonly connections = Promise.withResolvers<MessagePort>()
   readonly #start: ThreadStart
   readonly #clock: Clock
   readonly #wires: [id: number, wire: Wire][] = []
@@ -67,8 +83,9 @@ class WorkerContext implements ThreadInside {
     const port = parentPort
     invariant(port !== null, 'The entry of a thread was run outside of a worker')
     // Listening keeps the worker alive: it lives until the node ends it.
-    port.on('message', (posted: ThreadConnection | ThreadCollection) => {
+    port.on('message', (posted: ThreadConnection | ThreadListening | ThreadCollection) => {
       if ('end' in posted) this.#connected(posted)
+      else if ('connections' in posted) this.connections.resolve(posted.connections)
       else port.postMessage({ leftMiB: collectGarbage() } satisfies ThreadCollection)
     })
   }
@@ -76,7 +93,7 @@ class WorkerContext implements ThreadInside {
   hosting(host: Host): void {
     this.#host = host
     const running = (): string | undefined => host.current?.to.path ?? currentOwner()?.path
-    exposeRunningActor(running)
+    onInterrupt('runningActor', running)
     // An uncaught exception and `process.exit` both get here in the context of the code that caused them.
     process.once('exit', () => {
       const culprit = running()

@@ -21,7 +21,7 @@ import type { MemoryWireOptions } from '../../transports/memory/memory-direction
 export type RunThread = (
   inside: ThreadInside,
   contracts: { readonly clock: Clock; readonly random: Random },
-) => Promise<void>
+) => Promise<unknown>
 
 export interface MemoryThreadsOptions {
   readonly clock: Clock

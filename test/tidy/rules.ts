@@ -20,10 +20,10 @@ const nodeLayers = [
   'handler-api operator.ts sampler.ts',
   'commands',
   'apps',
-  'node.ts start-node.ts enter-cluster.ts worker-thread.ts thread-entry.ts',
+  'node.ts start-node.ts enter-cluster.ts worker-thread.ts',
   'console',
   'http client telemetry inspector service front-end mcp',
-  'dev',
+  'dev thread-entry.ts',
   'cli',
 ]
 

@@ -159,6 +159,13 @@ export class RemoteRouter {
     else route.link?.fence(route)
   }
 
+  /** Whether this runtime's tells and stops to a path are known to have arrived. If not, it starts to find out. */
+  confirmTells(path: string): boolean {
+    const route = this.routes.get(path)
+    if (route?.hasTells === true) this.drain(route)
+    return route === undefined || (!route.hasTells && !this.routes.waiting.has(route))
+  }
+
   /** Drains a route that has a link, and calls `run` while nothing is in flight. */
   whenDrained(route: Route, key: object, run: () => void): void {
     route.onDrained ??= new Map()
@@ -237,7 +244,7 @@ export class RemoteRouter {
     if (!hasFailed) route.failedAttempts = route.homesTried = 0
     route.state = 'resolving'
     route.link = route.sender = route.onDrained = undefined
-    route.hasOtherSenders = false
+    route.hasOtherSenders = route.hasTells = false
     this.routes.requeueReturned(route)
     for (const run of onDrained?.values() ?? []) run()
     if (hasFailed) this.#retry(route)
@@ -321,6 +328,7 @@ export class RemoteRouter {
 
   #send(route: Route, link: Link, routed: RoutedMessage): void {
     if (this.#isOrphan(routed)) return
+    route.hasTells ||= routed.envelope?.origin === undefined
     this.countSent(route, localSenderOf(routed))
     this.dispatch.send(link, routed)
   }

@@ -28,6 +28,8 @@ export class Route {
   /** The last local actor that sent since the route opened, and whether there was another. */
   sender: string | undefined = undefined
   hasOtherSenders = false
+  /** Whether anything other than an ask was sent since the route opened. */
+  hasTells = false
   /** Called when the route has drained, before it resolves again. At most one per key. */
   onDrained: Map<object, () => void> | undefined = undefined
   /** The messages that were queued when the pending lookup started. */

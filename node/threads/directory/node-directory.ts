@@ -91,6 +91,11 @@ export class NodeDirectory implements DirectoryClient {
       })
   }
 
+  /** Starts an entity of this node if that needs no waiting. A refusal is left to the message. */
+  activateIfPossible(path: string): void {
+    if (this.homes.get(path) === undefined && this.#canActivate(path)) this.activator?.startIfPossible(path)
+  }
+
   /** True for a locally owned entity path that is not below another root. */
   #canActivate(path: string): boolean {
     const isHere = this.clusterDirectory?.keeps(path) !== false

@@ -1,17 +1,18 @@
-// Asks a worker that no longer yields which actor it is running. An in-process inspector session can interrupt it.
+// Calls a function in a worker that no longer yields. An in-process inspector session can interrupt it.
 import { setImmediate, setTimeout } from 'node:timers/promises'
 
 /** A worker inside a native call cannot answer. */
 const answerMsMax = 1_000
-const key = 'troupe.runningActor'
 
-/** Call it in the worker. */
-export function exposeRunningActor(running: () => string | undefined): void {
-  Reflect.set(globalThis, Symbol.for(key), running)
+export type Interrupt = 'runningActor' | 'returnConnections'
+
+/** Call it in the worker. The function runs in the middle of whatever code the worker is executing. */
+export function onInterrupt(name: Interrupt, run: () => string | undefined | void): void {
+  Reflect.set(globalThis, Symbol.for(`troupe.${name}`), run)
 }
 
-/** Undefined if the worker runs no known actor, does not answer in time, or the process has no inspector. */
-export async function runningActorOf(threadId: number): Promise<string | undefined> {
+/** Resolves with the function's result, or with undefined if the worker does not answer in time or the process has no inspector. */
+export async function interruptWorker(threadId: number, name: Interrupt): Promise<unknown> {
   const answer = Promise.withResolvers<unknown>()
   await using cleanup = new AsyncDisposableStack()
   try {
@@ -23,7 +24,7 @@ export async function runningActorOf(threadId: number): Promise<string | undefin
     session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
       // `workerId` is numbered by the session; only the title has the thread id.
       if (!workerInfo.title.startsWith(`[worker ${threadId}]`)) return
-      const params = { expression: `globalThis[Symbol.for('${key}')]?.()` }
+      const params = { expression: `globalThis[Symbol.for('troupe.${name}')]?.()` }
       const message = JSON.stringify({ id: 1, method: 'Runtime.evaluate', params })
       session.post('NodeWorker.sendMessageToWorker', { sessionId, message }, failed)
     })
@@ -36,6 +37,5 @@ export async function runningActorOf(threadId: number): Promise<string | undefin
   } catch {
     return undefined
   }
-  const path = await Promise.race([answer.promise, setTimeout(answerMsMax, undefined, { ref: false })])
-  return typeof path === 'string' ? path : undefined
+  return await Promise.race([answer.promise, setTimeout(answerMsMax, undefined, { ref: false })])
 }

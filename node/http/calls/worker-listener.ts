@@ -1,0 +1,162 @@
+// Serves busy connections in a worker. The main thread admits each call, and the worker asks the actor and responds.
+import { once } from 'node:events'
+import { receiveMessageOnPort } from 'node:worker_threads'
+import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
+import { onInterrupt } from '../../platform/interrupts.ts'
+import { currentOwner } from '../../platform/stray-errors.ts'
+import { acceptedFrom, answerAsk, readMessage, withKey, withTrace } from '../client-message.ts'
+import { statusOf, toFault } from '../fault-status.ts'
+import { parseObject } from '../json.ts'
+import { ThreadCounts } from '../request-counts.ts'
+import { CallConnection } from './call-connection.ts'
+import { faultResponse, okResponse } from './call-format.ts'
+import { beatMs, misplacedCallsMax, pauseMsMax, receiveSocket, sendSocket } from './handover.ts'
+import type { MessagePort } from 'node:worker_threads'
+import type { Endpoint } from '../../threads/endpoint.ts'
+import type { ConnectionOwner } from './call-connection.ts'
+import type { Call, CallResponse } from './call-format.ts'
+import type { Admission, AdmissionRequest, FromWorker, Handover, ListenerSetup } from './handover.ts'
+
+export async function listenInWorker(port: MessagePort, endpoint: Endpoint): Promise<void> {
+  const [setup] = (await once(port, 'message')) as [ListenerSetup]
+  const listener = new WorkerListener(port, endpoint, setup)
+  port.on('message', (handover: Handover) => listener.adopt(handover))
+  port.on('close', () => listener.close())
+  // Other code could be in the middle of reading one of the sockets.
+  onInterrupt('returnConnections', () => {
+    if (endpoint.runtime.host.current !== undefined || currentOwner() !== undefined) listener.returnAll()
+  })
+  process.once('exit', () => listener.returnAll())
+  port.postMessage({ type: 'ready' } satisfies FromWorker, [])
+}
+
+class WorkerListener implements ConnectionOwner {
+  readonly counts: ThreadCounts
+  readonly bodyBytesMax: number
+  readonly #port: MessagePort
+  readonly #endpoint: Endpoint
+  readonly #beats: Int32Array
+  /** Each with its last call. */
+  readonly #connections = new Map<CallConnection, Call | undefined>()
+  /** When the calls of returned connections time out. */
+  readonly #returned = new Map<CallConnection, number>()
+  /** The calls that were read in this turn of the event loop. They share frames to the main thread. */
+  readonly #gathered: (readonly [CallConnection, Call])[] = []
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(port: MessagePort, endpoint: Endpoint, setup: ListenerSetup) {
+    this.counts = new ThreadCounts(setup.counts)
+    this.bodyBytesMax = setup.bodyBytesMax
+    this.#port = port
+    this.#endpoint = endpoint
+    this.#beats = setup.beats
+  }
+
+  adopt(handover: Handover): void {
+    this.#connections.set(new CallConnection(handover.id, receiveSocket(handover), this), undefined)
+    this.#timer ??= setInterval(() => this.#beat(), beatMs)
+  }
+
+  serve(connection: CallConnection, call: Call): void {
+    this.#connections.set(connection, call)
+    if (this.#gathered.push([connection, call]) > 1) return
+    setImmediate(() => {
+      for (const one of this.#gathered.splice(0)) void this.#serve(...one)
+    })
+  }
+
+  other(connection: CallConnection): void {
+    this.#return(connection)
+  }
+
+  idle(connection: CallConnection): void {
+    if (connection.misplaced >= misplacedCallsMax) this.#return(connection)
+  }
+
+  closed(connection: CallConnection): void {
+    this.#connections.delete(connection)
+    this.#post({ type: 'closed', id: connection.id })
+  }
+
+  /** For a thread that is blocked or about to end. A response that is partly written has to stay. */
+  returnAll(): void {
+    for (let next; (next = receiveMessageOnPort(this.#port)) !== undefined;) {
+      const handover = next.message as Handover
+      sendSocket(this.#port, handover.id, receiveSocket(handover))
+    }
+    for (const [connection, call] of this.#connections) {
+      if (connection.state === 'calling' && call !== undefined) {
+        const dueMs = connection.sinceMs + timeoutOf(call)
+        this.#returned.set(connection, dueMs)
+        this.#return(connection, dueMs - performance.now())
+      } else if (connection.state !== 'writing') this.#return(connection)
+    }
+  }
+
+  close(): void {
+    for (const { socket } of this.#connections.keys()) socket.destroy()
+  }
+
+  async #serve(connection: CallConnection, call: Call): Promise<void> {
+    let response: CallResponse | undefined
+    try {
+      const request: AdmissionRequest = [connection.id, call.action, call.headers, call.body]
+      const admission = (await this.#endpoint.call(0, 'admit', request)) as Admission
+      connection.misplaced = typeof admission === 'string' ? 0 : connection.misplaced + 1
+      if (typeof admission !== 'string') response = admission
+      else if (!this.#hasExpired(connection))
+        response = okResponse(await this.#ask(connection, call, admission))
+    } catch (error) {
+      const fault = toFault(error)
+      if (statusOf(fault) === 500) this.#post({ type: 'fault', fault: fault.toJSON() })
+      response = faultResponse(fault)
+    }
+    const isReturned = this.#returned.delete(connection)
+    if (response === undefined) return
+    if (isReturned) this.#post({ type: 'response', id: connection.id, response })
+    else connection.respond(response)
+  }
+
+  #ask({ closed }: CallConnection, { body, headers }: Call, callerId: string): Promise<object> {
+    const request = readMessage(withKey(parseObject(body), headers))
+    return answerAsk(withTrace(acceptedFrom(callerId, request, this.#endpoint.runtime.host), headers), closed)
+  }
+
+  /** The main thread has told the client so. */
+  #hasExpired(connection: CallConnection): boolean {
+    const dueMs = this.#returned.get(connection)
+    return dueMs !== undefined && dueMs <= performance.now()
+  }
+
+  #beat(): void {
+    Atomics.add(this.#beats, 0, 1)
+    const silentSinceMs = performance.now() - pauseMsMax
+    for (const connection of this.#connections.keys()) {
+      const { state, sinceMs } = connection
+      if ((state === 'idle' || state === 'reading') && sinceMs < silentSinceMs) this.#return(connection)
+    }
+    if (this.#connections.size > 0) return
+    clearInterval(this.#timer)
+    this.#timer = undefined
+  }
+
+  #return(connection: CallConnection, pendingMs?: number): void {
+    this.#connections.delete(connection)
+    if (sendSocket(this.#port, connection.id, connection.detach(), pendingMs)) return
+    // Only a socket that has just been destroyed cannot travel back.
+    connection.socket.destroy()
+    this.closed(connection)
+  }
+
+  #post(message: FromWorker): void {
+    this.#port.postMessage(message, [])
+  }
+}
+
+function timeoutOf({ body }: Call): number {
+  try {
+    return readMessage(parseObject(body)).timeout ?? timeoutMsDefault
+  } catch {
+    return timeoutMsDefault
+  }
+}

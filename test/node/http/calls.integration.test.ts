@@ -1,0 +1,226 @@
+// Asks and tells on connections that move between the main thread, the workers and Fastify.
+import { existsSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import fc from 'fast-check'
+import { afterAll, afterEach, expect, test } from 'vitest'
+import { eventually } from '../../support/readiness.ts'
+import { adminToken, serveProcesses } from '../../support/serve.ts'
+import type { Socket } from 'node:net'
+
+const apps = [join(import.meta.dirname, 'calls-app.ts')]
+const service = await serveProcesses({
+  apps,
+  args: ['--threads=2', '--requests-per-second-max=50', '--thread-stall=60s'],
+})
+afterAll(() => service.stop())
+const [node] = service.nodes
+const sockets = new Set<Socket>()
+afterEach(() => sockets.forEach((socket) => socket.destroy()))
+
+function request(action: string, body: unknown, headers: Record<string, string> = {}) {
+  const text = typeof body === 'string' ? body : JSON.stringify(body)
+  const all = { host: 'localhost', authorization: `Bearer ${adminToken}`, ...headers }
+  const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`)
+  return `POST /api/v1/actors/${action} HTTP/1.1\r\n${lines.join('')}content-length: ${Buffer.byteLength(text)}\r\n\r\n${text}`
+}
+
+const ask = (key: string, message: string, more = {}, headers = {}) =>
+  request('ask', { path: 'tally', key, message, ...more }, headers)
+const livez = 'GET /livez HTTP/1.1\r\nhost: localhost\r\n\r\n'
+
+/** One connection, on which the test chooses the bytes. */
+function open() {
+  const socket = connect({ host: '127.0.0.1', port: Number(new URL(node.url).port), noDelay: true })
+  sockets.add(socket)
+  const chunks = socket[Symbol.asyncIterator]()
+  let received = Buffer.alloc(0)
+  async function next() {
+    for (;;) {
+      const start = received.indexOf('\r\n\r\n') + 4
+      const [line, ...lines] = received.toString('latin1', 0, start).trim().split('\r\n')
+      const { date: _, ...headers } = Object.fromEntries(lines.map((one) => one.toLowerCase().split(': ')))
+      const end = start + Number(headers['content-length'])
+      if (start > 3 && received.length >= end) {
+        const body = JSON.parse(received.toString('utf8', start, end))
+        received = received.subarray(end)
+        return { status: Number(line.split(' ')[1]), headers, body }
+      }
+      const { value, done } = await chunks.next()
+      if (done) throw new Error('The connection closed')
+      received = Buffer.concat([received, value])
+    }
+  }
+  async function send(text: string, cutAt = 0) {
+    const bytes = Buffer.from(text)
+    if (cutAt % bytes.length > 0) {
+      socket.write(bytes.subarray(0, cutAt % bytes.length))
+      await setImmediate()
+    }
+    socket.write(bytes.subarray(cutAt % bytes.length))
+    return await next()
+  }
+  return { socket, send, next }
+}
+
+async function metric(name: string) {
+  const line = (await (await node.fetch('/metrics')).text()).split('\n').find((one) => one.startsWith(name))
+  return Number(line?.split(' ').at(-1))
+}
+
+/** Keeps new connections busy until workers serve them all. */
+async function openInWorkers(count: number) {
+  await eventually(async () => (await metric('troupe_http_worker_connections')) === 0)
+  const connections = Array.from({ length: count }, open)
+  let isLent = false
+  const busy = connections.map(async ({ send }, index) => {
+    for (let done = false; !done; done = isLent) await send(ask(`warm${index}`, 'count'))
+  })
+  await eventually(async () => (await metric('troupe_http_worker_connections')) === count)
+  isLent = true
+  await Promise.all(busy)
+  return connections
+}
+
+test('answers generated calls as Fastify does, in the main thread and in a worker', async () => {
+  const body = fc.record(
+    {
+      path: fc.constantFrom('tally/same', 'tally/josé', 'tally', 'nobody', 5),
+      message: fc.constantFrom('echo', 'echo', 'echo', 'unknown', '$stop'),
+      payload: fc.jsonValue({ maxDepth: 2, stringUnit: 'grapheme' }),
+      timeout: fc.constantFrom(20_000, 30_000, 0),
+    },
+    { requiredKeys: ['path', 'message'] },
+  )
+  const headers = fc.constantFrom<Record<string, string>>(
+    {},
+    {},
+    { authorization: 'Bearer user-1' },
+    { authorization: 'Bearer nobody' },
+    { host: 'elsewhere.example' },
+    { 'idempotency-key': '""' },
+    { 'Content-Type': 'application/json; charset=UTF-8', traceparent: 'nonsense' },
+  )
+  const bodies = fc.oneof({ arbitrary: body, weight: 9 }, fc.constantFrom('', '[]', '{', '\uFEFF{}'))
+  const calls = fc.sample(fc.tuple(fc.constantFrom('ask', 'ask', 'tell'), bodies, headers, fc.nat()), {
+    seed: 1,
+    numRuns: 150,
+  })
+  const fastify = open()
+  await fastify.send(livez)
+  await fastify.send(ask('same', 'count'))
+  const [lent] = await openInWorkers(1)
+  const statuses = new Set<number>()
+  for (const [index, [action, fields, more, cutAt]] of calls.entries()) {
+    // Each caller stays below the rate limit.
+    const own = more['authorization'] === 'Bearer user-1' ? { authorization: `Bearer user-${index}` } : more
+    const text = request(action, fields, own)
+    const expected = await fastify.send(text)
+    if (expected.status === 429) continue
+    statuses.add(expected.status)
+    const fresh = open()
+    for (const actual of [await lent.send(text, cutAt), await fresh.send(text, cutAt)])
+      if (actual.status !== 429) expect(actual, text).toEqual(expected)
+    fresh.socket.destroy()
+    await lent.send(ask('warm', 'count'))
+  }
+  expect([...statuses].toSorted((a, b) => a - b)).toEqual([200, 400, 401, 403, 404])
+})
+
+test('an ask sees every tell that was acknowledged before it, and each request counts once', async () => {
+  const connections = await openInWorkers(8)
+  const completed = () => metric('troupe_http_requests_total{status="2xx"')
+  const before = await completed()
+  await Promise.all(
+    connections.map(async ({ send }, index) => {
+      const other = open()
+      for (let round = 1; round <= 100; round++) {
+        const key = `order${index}-${round % 5}`
+        const tell = request('tell', { path: 'tally', key, message: 'add' })
+        await (round % 2 === 0 ? send(tell) : other.send(tell))
+        expect((await send(ask(key, 'add'))).body.reply).toBe(2 * Math.ceil(round / 5))
+        await send(ask(`warm${index}`, 'count'))
+      }
+    }),
+  )
+  expect((await completed()) - before).toBe(8 * 100 * 3 + 1)
+})
+
+test('a worker returns a connection with its unread bytes', async () => {
+  const [pipelined, other, large] = await openInWorkers(3)
+  pipelined.socket.write(ask('piped', 'add') + livez + ask('piped', 'add'))
+  const bodies = [await pipelined.next(), await pipelined.next(), await pipelined.next()].map(
+    ({ body }) => body,
+  )
+  expect(bodies).toMatchObject([{ reply: 1 }, { status: 'ok' }, { reply: 2 }])
+  expect((await other.send(livez, 2)).status).toBe(200)
+  const payload = 'é'.repeat(500_000)
+  expect((await large.send(ask('large', 'echo', { payload }))).body.reply).toBe(payload)
+  expect(await metric('troupe_http_worker_connections')).toBe(0)
+})
+
+test('a rate limit and a revocation span the threads', async () => {
+  const connections = await openInWorkers(4)
+  const asUser = (token: string) => ask('limited', 'count', {}, { authorization: `Bearer ${token}` })
+  expect((await connections[0].send(asUser('user-gone'))).status).toBe(200)
+  await node.call('tallies revoke', { token: 'user-gone' })
+  for (const { send } of connections) expect((await send(asUser('user-gone'))).status).toBe(401)
+  const startMs = performance.now()
+  let admitted = 0
+  await Promise.all(
+    connections.map(async ({ send }) => {
+      for (let count = 0; count < 100; count++)
+        if ((await send(asUser('user-fast'))).status === 200) admitted++
+    }),
+  )
+  expect(admitted).toBeLessThanOrEqual(50 * (Math.ceil((performance.now() - startMs) / 1_000) + 1))
+  expect(admitted).toBeGreaterThanOrEqual(50)
+})
+
+test('closing a connection cancels its ask', async () => {
+  const [{ socket }] = await openInWorkers(1)
+  const file = join(service.folder, 'cancel')
+  socket.write(ask('cancel', 'wait', { payload: file, timeout: 600_000 }))
+  await eventually(() => existsSync(`${file}.begun`))
+  socket.destroy()
+  await eventually(() => existsSync(`${file}.ended`))
+  await eventually(async () => (await metric('troupe_http_active_requests')) === 1)
+  expect(existsSync(file)).toBe(false)
+})
+
+test('a handler that blocks its worker delays no probe, timeout or other actor', async () => {
+  const [blocker, ...others] = await openInWorkers(9)
+  const file = join(service.folder, 'block')
+  const blocked = blocker.send(ask('warm0', 'block', { payload: file, timeout: 120_000 }))
+  await eventually(() => existsSync(`${file}.begun`))
+  const outcomes = await Promise.all([
+    ...others.slice(0, 4).map(({ send }) => send(livez)),
+    ...others.slice(4).map(({ send }) => send(ask('warm0', 'count', { timeout: 200 }))),
+  ])
+  expect(outcomes.map(({ status }) => status)).toEqual([200, 200, 200, 200, 504, 504, 504, 504])
+  writeFileSync(file, '')
+  expect((await blocked).body.reply).toBe('unblocked')
+  for (const { send } of [blocker, ...others])
+    expect((await send(ask('warm0', 'echo', { payload: 7 }))).body.reply).toBe(7)
+})
+
+test('a handler that ends its worker closes no connection', async () => {
+  const connections = await openInWorkers(6)
+  const lost = await connections[0].send(ask('exit', 'exit'))
+  expect([lost.status, lost.body.error.code]).toEqual([503, 'thread-lost'])
+  for (const { send } of connections) expect((await send(livez)).status).toBe(200)
+})
+
+test('a stopping node finishes the calls in its workers', async () => {
+  const [waiting, idle] = await openInWorkers(2)
+  const file = join(service.folder, 'stop')
+  const response = waiting.send(ask('stop', 'wait', { payload: file, timeout: 60_000 }))
+  await eventually(() => existsSync(`${file}.begun`))
+  const stopped = node.stop()
+  await eventually(async () => (await fetch(`${node.url}/readyz`)).status === 503)
+  expect((await idle.send(ask('late', 'add'))).body.error.code).toBe('service-unavailable')
+  writeFileSync(file, '')
+  expect((await response).body.reply).toBe('waited')
+  await stopped
+})
