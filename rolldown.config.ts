@@ -2,6 +2,7 @@
 import { cpSync, globSync } from 'node:fs'
 import { isAbsolute, join, posix, relative } from 'node:path'
 import { defineConfig } from 'rolldown'
+import { startChunks } from './scripts/start-chunks.ts'
 import type { Plugin } from 'rolldown'
 
 const root = import.meta.dirname
@@ -40,6 +41,17 @@ const places: Plugin = {
   },
 }
 
+/** Importing one of these built-in modules evaluates its lazy properties. For `http`, that loads all of `fetch`. */
+const lazyBuiltIns: Plugin = {
+  name: 'lazy-built-ins',
+  renderChunk: (code) =>
+    code.replaceAll(
+      /^import (\{[^}]+\}) from ("node:(?:http|fs|util|tls|process)");$/gm,
+      (_, names: string, id: string) =>
+        `const ${names.replaceAll(' as ', ': ')} = globalThis.process.getBuiltinModule(${id});`,
+    ),
+}
+
 /** Copies the folders named `assets`, and the licences of the bundled libraries. */
 const assets: Plugin = {
   name: 'assets',
@@ -61,18 +73,23 @@ const assets: Plugin = {
 export default defineConfig({
   input: Object.fromEntries(entries.map((file) => [file.replace(/\.ts$/, ''), `./${file}`])),
   platform: 'node',
+  preserveEntrySignatures: 'allow-extension',
   resolve: { conditionNames: ['troupe-source', 'import', 'node', 'default'] },
   // Dependencies stay ordinary packages, so that users get their security fixes. The exceptions are effect, of whose
   // 87 MB the schemas use under 1 MB, and zxcvbn's password list.
   external: (id) => /^[@\w]/.test(id) && !isAbsolute(id) && !/^(troupe|effect|@zxcvbn-ts)(\/|$)/.test(id),
-  plugins: [places, assets],
+  plugins: [places, lazyBuiltIns, assets],
   output: {
     dir: 'dist',
     // The type declarations have the docstrings.
     comments: { jsdoc: false },
+    codeSplitting: {
+      includeDependenciesRecursively: false,
+      groups: [{ name: startChunks(root), debugName: 'start' }],
+    },
     entryFileNames: '[name].js',
     // Stack traces recognize the runtime's own frames by this folder.
     chunkFileNames: ({ moduleIds }) =>
-      `${moduleIds.every((id) => id.includes('/scenarios/')) ? 'scenarios/' : ''}shared/[name]-[hash].js`,
+      `${moduleIds.length > 0 && moduleIds.every((id) => id.includes('/scenarios/')) ? 'scenarios/' : ''}shared/[name]-[hash].js`,
   },
 })

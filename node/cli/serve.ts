@@ -1,5 +1,6 @@
 // `troupe serve`: runs a service until a termination signal, then drains it.
 import { once } from 'node:events'
+import { flushCompileCache } from 'node:module'
 import { Fault } from '../../runtime/fault.ts'
 import { logOf } from '../apps/apps.ts'
 import { program } from '../service/program.ts'
@@ -56,6 +57,8 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   })
   stdout.write(`${announcement(service, options, isJson)}\n`)
   process.send?.('up')
+  // A service that is killed would otherwise never write it.
+  flushCompileCache()
   for (;;) {
     const failure = await serviceFailure(service, stopRequested)
     if (failure === undefined) break

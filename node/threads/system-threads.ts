@@ -1,6 +1,6 @@
 // Implements `Threads` with Node.js workers.
 import { starvedMs, withOwnHeapLimit, workerHeapMiB } from '../platform/worker-limits.ts'
-import { enableCompileCache, getCompileCacheDir } from 'node:module'
+import { enableCompileCache, flushCompileCache, getCompileCacheDir } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { dirname } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -219,6 +219,8 @@ function startWorker(start: ThreadStart): Worker {
  */
 function cachedEnvironment(): NodeJS.ProcessEnv {
   enableCompileCache()
+  // Node.js writes the cache only on exit, which is too late for this worker.
+  flushCompileCache()
   const directory = getCompileCacheDir()
   // Each version of Node.js has a directory of its own in the one that the variable names. It may be turned off.
   return directory === undefined ? process.env : { ...process.env, NODE_COMPILE_CACHE: dirname(directory) }
