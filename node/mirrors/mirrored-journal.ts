@@ -1,4 +1,5 @@
 // A journal wrapper that acknowledges a record only after the node's mirrors have stored it.
+import { Fault } from '../../runtime/fault.ts'
 import { PendingAppends } from '../journal/pending-appends.ts'
 import type {
   Append,
@@ -10,7 +11,6 @@ import type {
   JournalRecord,
   WakeTime,
 } from '../../runtime/contracts/journal.ts'
-import type { Fault } from '../../runtime/fault.ts'
 
 type Done = (fault: Fault | undefined) => void
 type Take = (records: readonly JournalRecord[]) => void
@@ -23,8 +23,8 @@ export interface Mirroring {
   announce(append: Append): void
   /** Settles once the mirrors have a locally durable record. */
   keep(append: Append, settle: Done): void
-  /** An announced record may have failed locally. */
-  recall(id: string): void
+  /** An announced record has failed locally. */
+  recall(append: Append): void
   /** The actor has stopped writing. */
   released(id: string, epoch: number): void
   /** Claims the actor at an epoch above those of other nodes. */
@@ -71,12 +71,13 @@ export class MirroredJournal implements Journal {
     const settle = this.#pending.add(append.id, done)
     let isAnnounced = false
     const answered = (fault: Fault | undefined): void => {
-      if (fault === undefined) {
-        mirroring.keep(kept, settle)
-        return
-      }
-      if (isAnnounced) mirroring.recall(kept.id)
-      settle(fault)
+      if (fault === undefined) mirroring.keep(kept, settle)
+      else if (isAnnounced) {
+        // A replica may have the record, so its sequence number must not be used again in this epoch.
+        this.own.release(kept.id, kept.epoch)
+        mirroring.recall(kept)
+        settle(mayBeReplicated(kept.id, fault))
+      } else settle(fault)
     }
     this.own.append(append, answered, () => {
       isAnnounced = true
@@ -124,4 +125,14 @@ export class MirroredJournal implements Journal {
   close(): Promise<void> {
     return this.own.close()
   }
+}
+
+function mayBeReplicated(id: string, cause: Fault): Fault {
+  if (cause.outcome === 'unknown') return cause
+  return new Fault(cause.code, `Cannot append to "${id}": the disk failed, but a replica may have the record`, {
+    hint: 'Check the disk, and recover the actor to find out what was stored.',
+    details: cause.details,
+    cause,
+    outcome: 'unknown',
+  })
 }

@@ -1,6 +1,6 @@
 // Coordinates a node's journal replication, both as an owner and as a replica.
 import { claimNext } from './next-claim.ts'
-import { decodeReplicationMessage, encodeReplicationMessage, isResponse } from './replication-protocol.ts'
+import { decodeReplicationMessage, encodeReplicationMessage, firstRecordVersion, isResponse } from './replication-protocol.ts'
 import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
 import { JournalRegistration } from './in-sync/journal-registration.ts'
 import { listActors } from './list-records.ts'
@@ -51,6 +51,8 @@ export class Mirrors implements Mirroring {
   readonly #writes: PendingWrites
   /** The claim epochs of the actors that are running here. */
   readonly #running = new Map<string, number>()
+  /** By actor, the epoch of a record that only replicas may have. Later claims must be above it. */
+  readonly #recalled = new Map<string, number>()
   #dueReview: 'shards' | 'all' | undefined = undefined
   #isClosed = false
 
@@ -63,6 +65,7 @@ export class Mirrors implements Mirroring {
       ownerOf: (id) => ownership.ofActor(id)?.lastEpoch,
       isInSync: (id) => this.sets.has(ownership.keyOf(id) ?? '', peer),
       beforeReset: (id) => this.sets.exclude(peer, id),
+      acceptsFirst: () => !this.upgrade.isActive && (deps.facts().member(peer)?.speaks ?? 0) >= firstRecordVersion,
     }))
     const shared = {
       ...this.#context,
@@ -123,15 +126,17 @@ export class Mirrors implements Mirroring {
   }
 
   announce(append: Append): void {
-    for (const peer of this.#peersOf(append.id)) this.pool.shared.get(peer)?.announce(append)
+    for (const peer of this.#peersOf(append.id)) this.pool.to(peer).announce(append)
   }
 
-  recall(id: string): void {
+  recall({ id, epoch }: Append): void {
+    this.#recalled.set(id, epoch)
     for (const replicator of this.pool.shared.values()) replicator.recall(id)
   }
 
   keep(append: Append, settle: Settle): void {
-    const { id, seq, kind } = append
+    const { id, seq, kind, epoch } = append
+    if (epoch > (this.#recalled.get(id) ?? Infinity)) this.#recalled.delete(id)
     if (kind === 'snapshot') {
       for (const peer of this.#peersOf(id)) this.pool.shared.get(peer)?.copySnapshot(append)
       settle(undefined)
@@ -242,6 +247,7 @@ export class Mirrors implements Mirroring {
         const isFetched = this.fetcher.sourceOf(key) === peer && ownership.ofKey(key) !== undefined
         return isFetched || ownership.ofKey(key, peer) !== undefined ? key : undefined
       },
+      unitOf: (peer, id) => ownership.ofActor(id, peer),
       isRunning: (id) => {
         const unit = this.#running.has(id) ? ownership.ofActor(id) : undefined
         return unit !== undefined && facts().replicas(unit.key).inSync.length === 0
@@ -301,6 +307,7 @@ export class Mirrors implements Mirroring {
       await new Promise<void>((resolve) => catchUp(resolve))
       if (this.ownership.ofActor(id) === undefined) throw notOwnerFault(id)
     }
-    return await claimNext(journal, { id, first: unit.firstEpoch, take, passed })
+    const first = Math.max(unit.firstEpoch, (this.#recalled.get(id) ?? 0) + 1)
+    return await claimNext(journal, { id, first, take, passed })
   }
 }

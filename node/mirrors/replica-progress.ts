@@ -23,6 +23,8 @@ export interface ReplicaProgressDeps {
   ownerOf(id: string): number | undefined
   /** Resolves once the peer does not count as in sync, because a reset is not atomic. */
   beforeReset?(id: string): Promise<void>
+  /** Whether the peer stores an actor's first record without an `open` request. */
+  acceptsFirst?(): boolean
   isInSync?(id: string): boolean
   /** Whether a replica that is at least as new as the local records is left as it is. */
   keepsNewer?(id: string): boolean
@@ -51,6 +53,7 @@ export interface ReplicateOptions {
 
 interface Waiting {
   readonly seq: number
+  readonly append: Append | undefined
   readonly settle: Settle
   readonly isBound: boolean
 }
@@ -73,6 +76,8 @@ export class ReplicaProgress {
   #wanted = 0
   /** Whether catch-up is complete, so that the next record can be sent from memory. */
   #isLive = false
+  /** Whether the first record is in flight to a replica that was not opened. */
+  #isFirstPending = false
   #isCatchingUp = false
   #isOver = false
   readonly #waiting: Waiting[] = []
@@ -91,6 +96,20 @@ export class ReplicaProgress {
     return this.#waiting.length === 0 && !this.#isCatchingUp
   }
 
+  /**
+   * Sends an actor's first record without opening the replica, which accepts it only if it is empty. The next record
+   * waits for that response, because the replica would append it to a different first record too.
+   */
+  sendFirst(append: Append): void {
+    const { acceptsFirst, client, ownerOf } = this.#deps
+    const owner = ownerOf(this.id)
+    if (owner === undefined || client.isFull || acceptsFirst?.() !== true) return
+    this.#owner = this.#inCluster = owner
+    this.#opening++
+    this.#isFirstPending = true
+    this.#send(append)
+  }
+
   announce(append: Append): void {
     const isNext = append.kind !== 'snapshot' && this.#isNext(append.seq)
     if (isNext && this.#inCluster === this.#deps.ownerOf(this.id)) this.#send(append)
@@ -102,8 +121,9 @@ export class ReplicaProgress {
       settle(undefined)
       return
     }
-    this.#waiting.push({ seq, settle, isBound })
+    this.#waiting.push({ seq, append, settle, isBound })
     this.#wanted = Math.max(this.#wanted, seq)
+    if (this.#isFirstPending) return
     if (append !== undefined && this.#isNext(seq)) this.#send(append)
     else if (this.#owner === 0 || this.#sent < this.#wanted) this.#scheduleCatchUp()
   }
@@ -115,7 +135,7 @@ export class ReplicaProgress {
   /** Discards the known progress. */
   reset(): void {
     this.#owner = this.#sent = this.ackedSeq = 0
-    this.#isLive = false
+    this.#isLive = this.#isFirstPending = false
   }
 
   /** Whether acknowledgements from that opening are still valid. */
@@ -127,6 +147,7 @@ export class ReplicaProgress {
   refused(): void {
     this.#deps.setFailing(this.id, this.#waiting.length > 0)
     this.#owner = 0
+    this.#isFirstPending = false
     this.#scheduleCatchUp(copyRetryMs)
   }
 
@@ -134,6 +155,7 @@ export class ReplicaProgress {
   acknowledge(seq: number): void {
     if (seq > this.ackedSeq || seq >= this.#wanted) this.#deps.setFailing(this.id, false)
     this.ackedSeq = seq
+    if (this.#isFirstPending) this.#continueAfterFirst()
     while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
   }
 
@@ -164,6 +186,13 @@ export class ReplicaProgress {
     this.#deps.setFailing(this.id, false)
     this.#isOver = true
     return this.#waiting.splice(0)
+  }
+
+  #continueAfterFirst(): void {
+    this.#isFirstPending = false
+    this.#isLive = true
+    for (const { seq, append } of this.#waiting) if (append !== undefined && this.#isNext(seq)) this.#send(append)
+    if (this.#sent < this.#wanted) this.#scheduleCatchUp()
   }
 
   /** Whether a record can be sent from memory. */

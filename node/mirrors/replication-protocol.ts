@@ -22,6 +22,9 @@ const journalId = ascii(journalIdBytesMax, isJournalId, 'a path')
 /** Actors or roots per message. */
 export const namesPerMessageMax = 1_024
 
+/** Members that support this cluster version store an actor's first record without an `open` request. */
+export const firstRecordVersion = 3
+
 /** An actor to replicate, and its owner epoch for the current home. */
 export interface OpenReplica {
   readonly id: string

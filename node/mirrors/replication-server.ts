@@ -8,6 +8,8 @@ import type {
   OpenReplica,
 } from './replication-protocol.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
+import type { StoredRecord } from '../journal/log/stored-record.ts'
+import type { Unit } from './ownership.ts'
 
 /** Open replicas per peer. Beyond it the oldest is closed, and its next record reopens it. */
 export const copiesOpenedMax = 100_000
@@ -16,6 +18,8 @@ export interface ReplicationServerDeps {
   readonly journal: Journal
   /** The actor's unit, if the member may send its records. */
   keyOf(member: number, id: string): string | undefined
+  /** The actor's unit, if the member owns it. */
+  unitOf(member: number, id: string): Unit | undefined
   /** Whether a merge must leave the actor alone, because it is running here. */
   isRunning(id: string): boolean
   setAside(id: string): Promise<void>
@@ -29,6 +33,8 @@ export class ReplicationServer {
   readonly #open = new Map<number, Map<string, { readonly key: string; readonly epoch: number }>>()
   /** The ids of open replicas, by `member key`. */
   readonly #byUnit = new Map<string, Set<string>>()
+  /** By actor, a first record that waits for its replica to open. */
+  readonly #firsts = new Map<string, StoredRecord>()
   /** Records stored. */
   records = 0
 
@@ -41,6 +47,8 @@ export class ReplicationServer {
     const { number } = request
     switch (request.type) {
       case 'open':
+        // The response must not miss a record that was sent before the request.
+        for (const { id } of request.actors) this.#firsts.delete(id)
         return {
           type: 'opened',
           number,
@@ -133,21 +141,45 @@ export class ReplicationServer {
       this.#deps.refused('copy-malformed')
       return undefined
     }
-    const open = this.#open.get(from)
     const records = readRecords(whole, 0)
     const refused: number[] = []
     let left = records.length
     return await new Promise<number[]>((resolve) => {
       for (const [place, record] of records.entries()) {
-        const { position: _, isCopy: __, ...append } = record
-        // Epoch 0 is never valid, so the append fails unless the replica is open.
-        this.#deps.journal.append({ ...append, owner: open?.get(record.id)?.epoch ?? 0 }, (fault) => {
-          if (fault === undefined) this.records++
+        const done = (isStored: boolean): void => {
+          if (isStored) this.records++
           else refused.push(place)
           if (--left === 0) resolve(refused)
-        })
+        }
+        const epoch = this.#open.get(from)?.get(record.id)?.epoch
+        if (epoch !== undefined) this.#store(record, epoch, done)
+        else if (record.seq === 1) void this.#storeFirst(from, record, done)
+        else done(false)
       }
     })
+  }
+
+  /**
+   * Owning a shard or root opens the replicas of its new actors, at the epoch in the cluster state. The journal rejects
+   * the record if the replica is not empty.
+   */
+  async #storeFirst(from: number, record: StoredRecord, done: (isStored: boolean) => void): Promise<void> {
+    const { id, epoch } = record
+    const unit = this.#deps.unitOf(from, id)
+    if (unit === undefined || epoch < unit.firstEpoch || epoch > unit.lastEpoch) return done(false)
+    this.#firsts.set(id, record)
+    const { isOpen, seq } = await this.#begin(from, { id, epoch: unit.lastEpoch })
+    if (this.#firsts.get(id) !== record) return done(false)
+    this.#firsts.delete(id)
+    if (isOpen && seq === 0) this.#store(record, unit.lastEpoch, done)
+    else done(false)
+  }
+
+  #store(record: StoredRecord, owner: number, done: (isStored: boolean) => void): void {
+    const { id, epoch, seq, kind, atMs, body, tags, keepFrom, wakeMs } = record
+    this.#deps.journal.append({ id, epoch, seq, kind, atMs, body, tags, keepFrom, wakeMs, owner }, (fault) =>
+      done(fault === undefined),
+    )
   }
 }
 

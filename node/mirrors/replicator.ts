@@ -49,7 +49,9 @@ export class Replicator {
    * by the later call to `copy`.
    */
   announce(append: Append): void {
-    this.#copies.get(append.id)?.announce(append)
+    const copy = this.#copies.get(append.id)
+    if (copy !== undefined) copy.announce(append)
+    else if (append.seq === 1 && !this.#isClosed) this.#track(append.id, append)
   }
 
   /** An announced record may have failed locally: reopen the replica and discard any divergent records. */
@@ -63,11 +65,7 @@ export class Replicator {
       how.settle(nodeGone(id))
       return
     }
-    let copy = this.#copies.get(id)
-    if (copy === undefined) {
-      copy = new ReplicaProgress(id, this.#deps)
-      this.#copies.set(id, copy)
-    }
+    const copy = this.#copies.get(id) ?? this.#track(id, how.append)
     copy.replicate(seq, how)
   }
 
@@ -116,6 +114,13 @@ export class Replicator {
     this.#isClosed = true
     this.client.close()
     for (const copy of this.#copies.values()) for (const { settle } of copy.end()) settle(nodeGone(copy.id))
+  }
+
+  #track(id: string, append: Append | undefined): ReplicaProgress {
+    const copy = new ReplicaProgress(id, this.#deps)
+    this.#copies.set(id, copy)
+    if (append?.seq === 1 && append.kind !== 'snapshot') copy.sendFirst(append)
+    return copy
   }
 
   #answered(sent: readonly Sent[], refused: readonly number[] | undefined): void {

@@ -45,7 +45,7 @@ export interface InjectedFault {
   readonly whom: number
   /** A second node or a magnitude, depending on the kind. */
   readonly other: number
-  /** Whether a partition holds bytes until it heals or resets the streams. */
+  /** Whether a partition holds bytes until it heals or resets the streams. With `reset`, a failing disk fails only now and then. */
   readonly flavour: 'drop' | 'reset'
 }
 

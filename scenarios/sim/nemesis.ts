@@ -248,12 +248,12 @@ export class Nemesis {
     if (this.frozen.delete(name)) this.#deps.cluster.thaw(name)
   }
 
-  #disk({ kind, other }: InjectedFault, name: string): Heal | undefined {
+  #disk({ kind, other, flavour }: InjectedFault, name: string): Heal | undefined {
     const { cluster } = this.#deps
     const disk = cluster.diskOf(name)
     const running = cluster.running.find((one) => one.name === name)
     if (disk === undefined || running === undefined || !isOfDisk(kind)) return undefined
-    disk.hook = diskHook(kind, running.clock, 5 + 10 * other)
+    disk.hook = diskHook(kind, running.clock, 5 + 10 * other, flavour === 'reset')
     return () => {
       disk.hook = undefined
     }

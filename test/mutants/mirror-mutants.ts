@@ -1,19 +1,19 @@
 // Mutants of journal replication.
 import type { Mutant } from './mutant.ts'
 
-const tests = ['test/node/mirrors/mirrors.test.ts']
+const tests = ['test/node/mirrors/mirrors.test.ts', 'test/node/mirrors/first-records.test.ts']
 
 export const mirrorMutants: readonly Mutant[] = [
   {
     name: 'a mirror answers before its own disk has synced',
     file: 'node/mirrors/replication-server.ts',
-    find: 'if (--left === 0) resolve(refused)\n        })',
-    plant: '})\n        if (--left === 0) resolve(refused)',
+    find: 'this.#store(record, epoch, done)',
+    plant: '(this.#store(record, epoch, () => undefined), done(true))',
   },
   {
     name: 'records lost by the owner remain on its mirror',
     file: 'node/mirrors/mirrored-journal.ts',
-    find: 'if (isAnnounced) mirroring.recall(kept.id)',
+    find: 'mirroring.recall(kept)',
     plant: '',
   },
   {
@@ -61,7 +61,25 @@ export const mirrorMutants: readonly Mutant[] = [
   {
     name: 'an incarnation in a new home uses the previous epoch',
     file: 'node/mirrors/mirrors.ts',
-    find: 'first: unit.firstEpoch',
-    plant: 'first: 1',
+    find: 'Math.max(unit.firstEpoch,',
+    plant: 'Math.max(1,',
+  },
+  {
+    name: 'the epoch of a record that only a replica has is used again',
+    file: 'node/mirrors/mirrors.ts',
+    find: 'this.#recalled.set(id, epoch)',
+    plant: '',
+  },
+  {
+    name: 'a second record is sent before the first is accepted',
+    file: 'node/mirrors/replica-progress.ts',
+    find: 'this.#isFirstPending = true',
+    plant: 'this.#isLive = true',
+  },
+  {
+    name: 'a first record is stored after a later open request',
+    file: 'node/mirrors/replication-server.ts',
+    find: 'for (const { id } of request.actors) this.#firsts.delete(id)',
+    plant: '',
   },
 ].map((mutant) => ({ ...mutant, tests }))

@@ -7,11 +7,15 @@ import type { Arena } from './story.ts'
 const timeoutMs = 2_000
 const finalTimeoutMs = 30_000
 const retryMs = 200
+/** One in this many actions creates an entity, so that first writes meet faults too. */
+const actionsPerNewKey = 8
 
 export class EntityClients {
   readonly #type: string
   /** By path, the values that must never disappear. */
-  readonly #confirmed: ReadonlyMap<string, Set<number>>
+  readonly #confirmed: Map<string, Set<number>>
+  /** The paths that are used throughout the run. */
+  readonly #paths: readonly string[]
   #last = 0
 
   constructor(type: string, count: number) {
@@ -19,6 +23,7 @@ export class EntityClients {
     this.#confirmed = new Map(
       Array.from({ length: count }, (_, key) => [`${type}/k${key}`, new Set<number>()]),
     )
+    this.#paths = [...this.#confirmed.keys()]
   }
 
   /** Registers the type if the node's release has it. */
@@ -29,9 +34,9 @@ export class EntityClients {
 
   act(arena: Arena, by: ClusterNode): void {
     if (!this.#isLoaded(by)) return
-    const path = [...this.#confirmed.keys()][arena.random.integer(this.#confirmed.size)] ?? ''
-    const call =
-      arena.random.integer(3) === 0 ? this.#read(arena, by, path, timeoutMs) : this.#append(by, path)
+    const isNew = arena.random.integer(actionsPerNewKey) === 0
+    const path = isNew ? `${this.#type}/k${this.#confirmed.size}` : (this.#paths[arena.random.integer(this.#paths.length)] ?? '')
+    const call = isNew ? this.#create(by, path) : this.#use(arena, by, path)
     call.catch((error: unknown) => {
       if (!Fault.is(error)) arena.flaw(`a call to "${path}" threw ${String(error)}`)
     })
@@ -41,7 +46,7 @@ export class EntityClients {
   async probe(arena: Arena, healthy: readonly ClusterNode[], untilMs: number): Promise<string[]> {
     const nodes = healthy.filter((node) => this.#isLoaded(node))
     const silent = await Promise.all(
-      [...this.#confirmed.keys()].map(async (path, index) => {
+      this.#paths.map(async (path, index) => {
         const by = nodes[index % nodes.length]
         if (by === undefined) return []
         const isWritten = await this.#appendUntil(arena, by, path, untilMs)
@@ -57,6 +62,16 @@ export class EntityClients {
     const by = arena.cluster.running.find((node) => this.#isLoaded(node))
     if (by === undefined) return
     await Promise.all([...this.#confirmed.keys()].map((path) => this.#read(arena, by, path, finalTimeoutMs)))
+  }
+
+  #use(arena: Arena, by: ClusterNode, path: string): Promise<void> {
+    return arena.random.integer(3) === 0 ? this.#read(arena, by, path, timeoutMs) : this.#append(by, path)
+  }
+
+  /** Two writes at once, and a third whatever became of them. */
+  async #create(by: ClusterNode, path: string): Promise<void> {
+    this.#confirmed.set(path, new Set())
+    await Promise.all([this.#append(by, path), this.#append(by, path)]).finally(() => this.#append(by, path))
   }
 
   #isLoaded({ node }: ClusterNode): boolean {

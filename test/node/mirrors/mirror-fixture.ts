@@ -4,6 +4,8 @@ import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { MirroredJournal } from '../../../node/mirrors/mirrored-journal.ts'
 import { Mirrors } from '../../../node/mirrors/mirrors.ts'
 import { StateFixture } from '../../runtime/cluster/state/state-fixture.ts'
+import { decodeReplicationMessage } from '../../../node/mirrors/replication-protocol.ts'
+import { supportedClusterVersion } from '../../../runtime/cluster/state/cluster-version.ts'
 import { recordVersions } from '../../../node/mirrors/failover/record-versions.ts'
 import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Claim } from '../../../runtime/contracts/journal.ts'
@@ -23,6 +25,8 @@ export class MirrorFixture {
   readonly town = new StateFixture()
   /** `member actor` of the copies that were set aside. */
   readonly setAside: string[] = []
+  /** The types of the messages sent. */
+  readonly sent: string[] = []
   isDroppingMessages = false
   /** RPC methods that fail. */
   readonly failing = new Set<string>()
@@ -31,8 +35,8 @@ export class MirrorFixture {
   /** By member number. */
   readonly #nodes = new Map<number, FixtureNode>()
 
-  constructor() {
-    for (const name of ['a', 'b', 'c']) this.town.join(name, { speaks: 2 })
+  constructor(speaks = supportedClusterVersion) {
+    for (const name of ['a', 'b', 'c']) this.town.join(name, { speaks })
     for (const { number } of this.town.state.members()) {
       this.town.do({ type: 'journal', member: number, position: 1, condition: 'intact', importedTypes: [] })
       this.town.do({ type: 'up', number })
@@ -72,7 +76,7 @@ export class MirrorFixture {
   }
 
   /** Appends the next record. @returns a check for its acknowledgement */
-  append(member: number, id: string, { epoch, seq }: Claim): () => boolean {
+  append(member: number, id: string, { epoch, seq }: Claim, byte = 1): () => boolean {
     let isAcked = false
     const next = {
       id,
@@ -81,7 +85,7 @@ export class MirrorFixture {
       kind: 'commit',
       atMs: 1,
       tags: [],
-      body: Uint8Array.of(1),
+      body: Uint8Array.of(byte),
     } as const
     this.node(member).journal.append(next, (fault) => {
       isAcked = fault === undefined
@@ -122,6 +126,7 @@ export class MirrorFixture {
       setAside: async (id) => void this.setAside.push(`${number} ${id}`),
       warn: () => undefined,
       send: (to, bytes) => {
+        this.sent.push(decodeReplicationMessage(bytes)!.type)
         if (this.isDroppingMessages) return true
         clock.alarm(clock.now() + 1, () => this.#nodes.get(to)?.mirrors.take(number, bytes))
         return true
