@@ -3,35 +3,43 @@ import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 
 export class Connection {
-  readonly #socket: Socket
+  readonly #port: number
   readonly #headers: string
+  /** By port. A client that sends to the owner has a socket to each node. */
+  readonly #sockets = new Map<number, Socket>()
   #pending: PromiseWithResolvers<unknown> | undefined
   #received = ''
 
   /** @param headers lines that end in CRLF */
   constructor(port: number, headers = '') {
+    this.#port = port
     this.#headers = `host: 127.0.0.1:${port}\r\ncontent-type: application/json\r\n${headers}`
-    this.#socket = connect({ port, host: '127.0.0.1', noDelay: true, timeout: 60_000 })
-      .setEncoding('latin1')
-      .on('data', (text: string) => this.#take(text))
-      .on('timeout', () => this.#socket.destroy(new Error('no reply within a minute')))
-      .on('error', (error) => this.#pending?.reject(error))
-      .on('close', () => this.#pending?.reject(new Error('the connection closed')))
+    this.#open(port)
   }
 
   /** One request at a time. Rejects unless the status is 2xx. */
-  post(path: string, body: unknown): Promise<unknown> {
-    if (this.#socket.destroyed) return Promise.reject(new Error('the connection closed'))
+  post(path: string, body: unknown, port: number = this.#port): Promise<unknown> {
+    const socket = this.#sockets.get(port) ?? this.#open(port)
+    if (socket.destroyed) return Promise.reject(new Error('the connection closed'))
     const json = JSON.stringify(body)
     this.#pending = Promise.withResolvers()
-    this.#socket.write(
-      `POST ${path} HTTP/1.1\r\n${this.#headers}content-length: ${json.length}\r\n\r\n${json}`,
-    )
+    socket.write(`POST ${path} HTTP/1.1\r\n${this.#headers}content-length: ${json.length}\r\n\r\n${json}`)
     return this.#pending.promise
   }
 
   close(): void {
-    this.#socket.destroy()
+    for (const socket of this.#sockets.values()) socket.destroy()
+  }
+
+  #open(port: number): Socket {
+    const socket = connect({ port, host: '127.0.0.1', noDelay: true, timeout: 60_000 })
+      .setEncoding('latin1')
+      .on('data', (text: string) => this.#take(text))
+      .on('timeout', () => socket.destroy(new Error('no reply within a minute')))
+      .on('error', (error) => this.#pending?.reject(error))
+      .on('close', () => this.#pending?.reject(new Error('the connection closed')))
+    this.#sockets.set(port, socket)
+    return socket
   }
 
   #take(text: string): void {

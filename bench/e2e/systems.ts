@@ -9,6 +9,7 @@ import { promisify } from 'node:util'
 import { freePort } from '../../test/support/programs.ts'
 import { acceptsConnections, eventually } from '../../test/support/readiness.ts'
 import { Connection } from './connection.ts'
+import { Owners } from './owners.ts'
 import { installPeer } from './peer-packages.ts'
 import type { Servers } from './servers.ts'
 
@@ -71,18 +72,18 @@ async function startTroupe(servers: Servers, count: number, store: NodeJS.Proces
   }
   // The shards spread in the background.
   if (count > 1) await sleep(4_000)
+  const owners = count > 1 ? new Owners(ports) : undefined
   return {
     open: (index) => new Connection(ports[index % count] ?? 0, `authorization: Bearer ${token}\r\n`),
-    account: async (connection, key, message) =>
-      (
-        (await connection.post('/api/v1/actors/ask', {
-          path: `${key === 'hot' ? 'gated' : 'account'}/${key}`,
-          message,
-          payload: 1,
-        })) as {
-          reply: unknown
-        }
-      ).reply,
+    async account(connection, key, message) {
+      const path = `${key === 'hot' ? 'gated' : 'account'}/${key}`
+      const response = await connection.post(
+        '/api/v1/actors/ask',
+        { path, message, payload: 1 },
+        owners?.portOf(path),
+      )
+      return (response as { reply: unknown }).reply
+    },
     order: (connection, id, input) => connection.post('/api/v1/orders', { id, input }),
   }
 }

@@ -4,11 +4,12 @@ import { Fault } from '../../runtime/fault.ts'
 import { fromExactJson, toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
 import { Connection } from './connection.ts'
 import { Live, Presence } from './live.ts'
+import { MessageRouter } from './message-router.ts'
 import { streamWindow } from './protocol.ts'
 import type { AnyProtocol, Ref } from '../../runtime/actor.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/query.ts'
-import type { ClientStatus, ConnectOptions } from './connection.ts'
+import type { ClientStatus, ConnectOptions, Receiver } from './connection.ts'
 import type { MessageRequest, Operation, ServerFrame } from './protocol.ts'
 
 const codec = 'exact'
@@ -99,10 +100,13 @@ export interface Subscription {
 /** Requests reject with the server's fault, or with `connection-lost` `service-unreachable` `client-closed`. */
 export class Client {
   readonly #connection: Connection
+  readonly #router: MessageRouter | undefined
   readonly #decode = (json: unknown): unknown => fromExactJson(json, (path) => this.actor(path))
 
   constructor(urls: readonly string[] | undefined, options: ConnectOptions) {
     this.#connection = new Connection(urls, options)
+    const isRouted = urls !== undefined && urls.length > 1 && options.sendsToOwner !== false
+    this.#router = isRouted ? new MessageRouter(this.#connection) : undefined
   }
 
   get status(): ClientStatus {
@@ -288,6 +292,18 @@ export class Client {
     return end.value as unknown
   }
 
+  #start(
+    operation: Operation | (() => Operation),
+    receiver: Receiver,
+  ): { connection: Connection; id: number } {
+    if (this.#router !== undefined && typeof operation !== 'function') {
+      const { type } = operation
+      if (type === 'ask' || type === 'tell' || type === 'ask-stream')
+        return this.#router.start(operation, receiver)
+    }
+    return { connection: this.#connection, id: this.#connection.start(operation, receiver) }
+  }
+
   /** Yields the operation's records and returns its result. */
   async *#stream(
     operation: Operation | (() => Operation),
@@ -302,7 +318,7 @@ export class Client {
       queue.push(item)
       arrival.resolve()
     }
-    const id = this.#connection.start(operation, {
+    const started = this.#start(operation, {
       receive(frame) {
         received?.(frame)
         if (frame.type === 'progress') progress?.(frame.done, frame.all)
@@ -311,7 +327,7 @@ export class Client {
       fail: push,
     })
     const cancel = (): void => {
-      this.#connection.cancel(id)
+      started.connection.cancel(started.id)
       arrival.resolve()
     }
     signal?.addEventListener('abort', cancel)
@@ -324,7 +340,7 @@ export class Client {
         if (item.type === 'result') return this.#valueOf(item)
         yield this.#valueOf(item)
         if (consumed % (streamWindow / 2) === 0)
-          this.#connection.send({ type: 'ack', id, count: streamWindow / 2 })
+          started.connection.send({ type: 'ack', id: started.id, count: streamWindow / 2 })
       }
       throw cancelled()
     } finally {

@@ -4,8 +4,9 @@ import type { AppTypes, TypedClient } from './app-types.ts'
 import type { ConnectOptions } from './connection.ts'
 
 /**
- * Connects to a service in the background. When a connection fails, the next URL is tried. Without URLs, a
- * page connects to its own origin, and to the cluster's other nodes if that fails.
+ * Connects to a service in the background. When a connection fails, the next URL is tried. An entity's
+ * messages go to its owner if that is among the URLs. Without URLs, a page connects to its own origin, and to the
+ * cluster's other nodes if that fails.
  * @throws {Fault} `url-invalid`
  */
 export function connect(urls?: string | readonly string[], options?: ConnectOptions): Client

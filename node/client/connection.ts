@@ -12,6 +12,8 @@ export interface ConnectOptions {
   readonly token?: string | TokenCallback | undefined
   /** How long a request waits for a connection, in milliseconds; default 10,000. */
   readonly connectTimeoutMs?: number
+  /** With several URLs, whether an entity's messages go to the one whose node owns it; default true. */
+  readonly sendsToOwner?: boolean
 }
 
 export interface Receiver {
@@ -59,6 +61,7 @@ export class Connection {
   readonly #discovers: boolean
   readonly #options: ConnectOptions
   readonly #pending = new Map<number, Pending>()
+  readonly #siblings: Connection[] = []
   #socket: WebSocket | undefined
   /** Fires when the node has been silent for too long, or when it is time to reconnect. */
   #timer: Timer | undefined
@@ -75,19 +78,39 @@ export class Connection {
   #failures = 0
   #lastId = 0
 
-  constructor(urls: readonly string[] | undefined, options: ConnectOptions) {
+  constructor(
+    urls: readonly string[] | undefined,
+    options: ConnectOptions,
+    credentials: Credentials = new Credentials(options.token),
+  ) {
     const { location } = globalThis as { location?: { origin: string } }
     const given = urls ?? [location?.origin ?? '']
     this.#urls = (given.length === 0 ? [''] : given).map(serviceUrl)
     this.#discovers = urls === undefined
     this.#options = options
-    this.#credentials = new Credentials(options.token)
+    this.#credentials = credentials
     this.#connect()
   }
 
   /** The node that is connected, or that is tried next. */
   get url(): string {
     return String(this.#urls[this.#index % this.#urls.length]).replace(/\/$/, '')
+  }
+
+  get otherUrls(): string[] {
+    return this.#urls.toSpliced(this.#index % this.#urls.length, 1).map(({ href }) => href)
+  }
+
+  /** Undefined if anonymous or not yet known. */
+  get caller(): string | undefined {
+    return this.#caller
+  }
+
+  /** Opens a connection to one node, which shares this one's login and closes with it. */
+  openSibling(url: string): Connection {
+    const sibling = new Connection([url], this.#options, this.#credentials)
+    this.#siblings.push(sibling)
+    return sibling
   }
 
   /**
@@ -121,6 +144,7 @@ export class Connection {
     this.#lastIdBeforeLogin = this.#lastId
     // The socket may have the token of a cookie.
     this.#authenticate()
+    for (const sibling of this.#siblings) sibling.setLogin(token)
     for (const listener of this.loginListeners) listener()
   }
 
@@ -140,6 +164,7 @@ export class Connection {
       if (!isRenewed || isResumable) receiver?.fail(clientClosed())
     }
     this.#setStatus('closed')
+    for (const sibling of this.#siblings) sibling.close()
   }
 
   #take(id: number): Receiver | undefined {

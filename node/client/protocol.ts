@@ -26,6 +26,13 @@ export interface MessageRequest {
   readonly codec?: Codec | undefined
 }
 
+export interface MessageOperation {
+  readonly type: 'ask' | 'tell' | 'ask-stream'
+  readonly input: MessageRequest
+  /** Of the reply alone. Unlike the input's, a node that does not know it ignores it. */
+  readonly codec?: Codec
+}
+
 export type Operation =
   | {
       readonly type: 'call' | 'stream'
@@ -35,12 +42,7 @@ export type Operation =
       readonly render?: boolean | undefined
       readonly idempotencyKey?: string | undefined
     }
-  | {
-      readonly type: 'ask' | 'tell' | 'ask-stream'
-      readonly input: MessageRequest
-      /** Of the reply alone. Unlike the input's, a node that does not know it ignores it. */
-      readonly codec?: Codec
-    }
+  | MessageOperation
   | {
       readonly type: 'query' | 'watch-query'
       readonly input: { readonly type: string; readonly query: unknown; readonly codec: Codec }

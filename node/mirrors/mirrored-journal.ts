@@ -129,10 +129,14 @@ export class MirroredJournal implements Journal {
 
 function mayBeReplicated(id: string, cause: Fault): Fault {
   if (cause.outcome === 'unknown') return cause
-  return new Fault(cause.code, `Cannot append to "${id}": the disk failed, but a replica may have the record`, {
-    hint: 'Check the disk, and recover the actor to find out what was stored.',
-    details: cause.details,
-    cause,
-    outcome: 'unknown',
-  })
+  return new Fault(
+    cause.code,
+    `Cannot append to "${id}": the disk failed, but a replica may have the record`,
+    {
+      hint: 'Check the disk, and recover the actor to find out what was stored.',
+      details: cause.details,
+      cause,
+      outcome: 'unknown',
+    },
+  )
 }

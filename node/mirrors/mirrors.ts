@@ -1,6 +1,11 @@
 // Coordinates a node's journal replication, both as an owner and as a replica.
 import { claimNext } from './next-claim.ts'
-import { decodeReplicationMessage, encodeReplicationMessage, firstRecordVersion, isResponse } from './replication-protocol.ts'
+import {
+  decodeReplicationMessage,
+  encodeReplicationMessage,
+  firstRecordVersion,
+  isResponse,
+} from './replication-protocol.ts'
 import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
 import { JournalRegistration } from './in-sync/journal-registration.ts'
 import { listActors } from './list-records.ts'
@@ -65,7 +70,8 @@ export class Mirrors implements Mirroring {
       ownerOf: (id) => ownership.ofActor(id)?.lastEpoch,
       isInSync: (id) => this.sets.has(ownership.keyOf(id) ?? '', peer),
       beforeReset: (id) => this.sets.exclude(peer, id),
-      acceptsFirst: () => !this.upgrade.isActive && (deps.facts().member(peer)?.speaks ?? 0) >= firstRecordVersion,
+      acceptsFirst: () =>
+        !this.upgrade.isActive && (deps.facts().member(peer)?.speaks ?? 0) >= firstRecordVersion,
     }))
     const shared = {
       ...this.#context,

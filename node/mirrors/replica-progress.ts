@@ -191,7 +191,8 @@ export class ReplicaProgress {
   #continueAfterFirst(): void {
     this.#isFirstPending = false
     this.#isLive = true
-    for (const { seq, append } of this.#waiting) if (append !== undefined && this.#isNext(seq)) this.#send(append)
+    for (const { seq, append } of this.#waiting)
+      if (append !== undefined && this.#isNext(seq)) this.#send(append)
     if (this.#sent < this.#wanted) this.#scheduleCatchUp()
   }
 

@@ -5,7 +5,10 @@ import type { ReplicationContext } from './replication-context.ts'
 import type { ReplicationResponse } from './replication-protocol.ts'
 import { replicaSetsVersion } from '../../runtime/cluster/state/replica-set.ts'
 
-type ReplicatorOptions = Pick<ReplicaProgressDeps, 'ownerOf' | 'beforeReset' | 'isInSync' | 'keepsNewer' | 'acceptsFirst'>
+type ReplicatorOptions = Pick<
+  ReplicaProgressDeps,
+  'ownerOf' | 'beforeReset' | 'isInSync' | 'keepsNewer' | 'acceptsFirst'
+>
 
 export class ReplicatorPool {
   readonly #context: ReplicationContext

@@ -6,6 +6,7 @@ import { healthOf } from '../http/health-routes.ts'
 import { completeLine, runLine } from './remote-console.ts'
 import { serviceCheck } from './doctor/cluster-checks.ts'
 import { acknowledgeLoss } from './doctor/lost-writes.ts'
+import { ownedShards } from './owned-shards.ts'
 import type { App, AppMetric } from '../apps/app.ts'
 import type { Listener } from '../http/listener.ts'
 import type { SocketServer } from '../http/socket-server.ts'
@@ -47,7 +48,7 @@ export function serviceApp(deps: ServiceAppDeps): App {
   return defineApp({
     name: 'service',
     summary: 'Serve the HTTP and WebSocket API.',
-    commands: [status, serviceCheck, acknowledgeLoss, login, runLine, completeLine],
+    commands: [status, ownedShards, serviceCheck, acknowledgeLoss, login, runLine, completeLine],
     metrics: () => httpMetrics(deps.listener, deps.sockets()),
   })
 }

@@ -8,7 +8,12 @@ export type DiskFaultKind = 'disk-slow' | 'disk-full' | 'disk-failing'
 const syncsPerFailure = 5
 
 /** @param lateMs how long each operation of a slow disk takes */
-export function diskHook(kind: DiskFaultKind, clock: Clock, lateMs: number, isIntermittent: boolean = false): DiskHook {
+export function diskHook(
+  kind: DiskFaultKind,
+  clock: Clock,
+  lateMs: number,
+  isIntermittent: boolean = false,
+): DiskHook {
   let syncs = 0
   const fails = (): boolean => !isIntermittent || ++syncs % syncsPerFailure === 0
   switch (kind) {

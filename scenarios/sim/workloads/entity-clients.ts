@@ -35,7 +35,9 @@ export class EntityClients {
   act(arena: Arena, by: ClusterNode): void {
     if (!this.#isLoaded(by)) return
     const isNew = arena.random.integer(actionsPerNewKey) === 0
-    const path = isNew ? `${this.#type}/k${this.#confirmed.size}` : (this.#paths[arena.random.integer(this.#paths.length)] ?? '')
+    const path = isNew
+      ? `${this.#type}/k${this.#confirmed.size}`
+      : (this.#paths[arena.random.integer(this.#paths.length)] ?? '')
     const call = isNew ? this.#create(by, path) : this.#use(arena, by, path)
     call.catch((error: unknown) => {
       if (!Fault.is(error)) arena.flaw(`a call to "${path}" threw ${String(error)}`)

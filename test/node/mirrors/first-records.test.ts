@@ -82,25 +82,28 @@ test('a mirror refuses the first record of a node that has lost the root', async
   expect(await nodes.node(b).disk.head(ada)).toBeUndefined()
 })
 
-test.each([0, 1])('a record that failed after %i others does not replace the next on the mirror', async (count) => {
-  const nodes = await begin()
-  if (count > 0) await nodes.persist(a, ada)
-  const claim = await nodes.claim(a, ada)
-  const failed = failSync(nodes, claim)
-  await nodes.calm()
-  expect(await failed).toMatchObject({ code: 'journal-failed', outcome: 'unknown' })
-  expect((await nodes.node(b).disk.head(ada))?.seq).toBe(count + 1)
-  const isRepeated = nodes.append(a, ada, claim, 7)
-  await nodes.calm()
-  expect(isRepeated()).toBe(false)
-  nodes.node(a).journal.release(ada, claim.epoch)
-  const { epoch } = await nodes.claim(a, ada)
-  const acks = [0, 1].map((next) => nodes.append(a, ada, { epoch, seq: count + next }, 8 + next))
-  await nodes.clock.advance(500)
-  expect(acks.map((isAcked) => isAcked())).toEqual([true, true])
-  expect(nodes.setAside).toEqual([`${b} ${ada}`])
-  expect((await afterFailover(nodes)).slice(count)).toEqual([8, 9])
-})
+test.each([0, 1])(
+  'a record that failed after %i others does not replace the next on the mirror',
+  async (count) => {
+    const nodes = await begin()
+    if (count > 0) await nodes.persist(a, ada)
+    const claim = await nodes.claim(a, ada)
+    const failed = failSync(nodes, claim)
+    await nodes.calm()
+    expect(await failed).toMatchObject({ code: 'journal-failed', outcome: 'unknown' })
+    expect((await nodes.node(b).disk.head(ada))?.seq).toBe(count + 1)
+    const isRepeated = nodes.append(a, ada, claim, 7)
+    await nodes.calm()
+    expect(isRepeated()).toBe(false)
+    nodes.node(a).journal.release(ada, claim.epoch)
+    const { epoch } = await nodes.claim(a, ada)
+    const acks = [0, 1].map((next) => nodes.append(a, ada, { epoch, seq: count + next }, 8 + next))
+    await nodes.clock.advance(500)
+    expect(acks.map((isAcked) => isAcked())).toEqual([true, true])
+    expect(nodes.setAside).toEqual([`${b} ${ada}`])
+    expect((await afterFailover(nodes)).slice(count)).toEqual([8, 9])
+  },
+)
 
 test('a failed first record that the mirror has yet to store does not overtake its successor', async () => {
   const nodes = await begin()
