@@ -73,7 +73,11 @@ export class EntityClients {
   /** Two writes at once, and a third whatever became of them. */
   async #create(by: ClusterNode, path: string): Promise<void> {
     this.#confirmed.set(path, new Set())
-    await Promise.all([this.#append(by, path), this.#append(by, path)]).finally(() => this.#append(by, path))
+    try {
+      await Promise.all([this.#append(by, path), this.#append(by, path)])
+    } finally {
+      await this.#append(by, path)
+    }
   }
 
   #isLoaded({ node }: ClusterNode): boolean {

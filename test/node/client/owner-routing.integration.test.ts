@@ -15,7 +15,6 @@ let frames: { url: string; type: string; name?: string; input?: { key?: string }
 beforeAll(async () => {
   cluster = await serveProcesses({ count: 3, apps: [resolve('test/node/client/lists-app.ts')] })
   urls = cluster.nodes.map(({ url }) => url)
-  // oxlint-disable-next-line unbound-method
   const { send } = WebSocket.prototype
   vi.spyOn(WebSocket.prototype, 'send').mockImplementation(function (this: WebSocket, text) {
     frames.push({ url: `http://${new URL(this.url).host}`, ...JSON.parse(text as string) })
