@@ -72,7 +72,7 @@ export class MirroredJournal implements Journal {
     let isAnnounced = false
     const answered = (fault: Fault | undefined): void => {
       if (fault === undefined) mirroring.keep(kept, settle)
-      else if (isAnnounced) {
+      else if (isAnnounced && kept.kind !== 'snapshot') {
         // A replica may have the record, so its sequence number must not be used again in this epoch.
         this.own.release(kept.id, kept.epoch)
         mirroring.recall(kept)
