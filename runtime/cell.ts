@@ -202,6 +202,8 @@ export interface Host {
   /** Called when a root terminates, after its watchers. Unlike `whenEnded`, it takes no memory per actor. */
   readonly rootExitListeners: ((root: Cell) => void)[]
   isEntity: (root: Cell) => boolean
+  /** Says that an entity expects no further messages, so that it need not stay for its idle timeout. */
+  passivateSoon: (root: Cell) => void
   ownerOf(cell: Cell): Owner
   /** Undefined if this is the only runtime. */
   remoting: Remoting | undefined

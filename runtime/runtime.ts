@@ -106,6 +106,7 @@ export class Runtime {
       activator: undefined,
       rootExitListeners: [],
       isEntity: () => false,
+      passivateSoon: () => undefined,
       ownerOf,
       remoting: undefined,
       remoteSpawner: undefined,

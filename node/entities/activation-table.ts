@@ -15,6 +15,8 @@ import type { PassivationBlocker } from './passivation-policy.ts'
 export const sweepBatchMax = 1_024
 /** Least recently used entities examined per eviction. */
 export const evictScanMax = 128
+/** How long an ended workflow run stays active, for the callers that read its result. */
+export const endedIdleMs = 2_000
 
 const byHost = new WeakMap<Host, ActivationTable>()
 
@@ -42,6 +44,7 @@ export class ActivationTable {
     this.#host = host
     byHost.set(host, this)
     host.isEntity = (root) => this.#byCell.has(root)
+    host.passivateSoon = (root) => this.#passivateSoon(root)
     host.rootExitListeners.push((root) => {
       this.tallies.rootStopped(root)
       const activation = this.#byCell.get(root)
@@ -153,6 +156,17 @@ export class ActivationTable {
     const passivated = this.#passivator.passivate(activation)
     if (typeof passivated !== 'boolean') evicted.later.push(passivated)
     else if (passivated) evicted.now++
+  }
+
+  /** Tries once. An entity that is in use by then is left to the sweep. */
+  #passivateSoon(cell: Cell): void {
+    const activation = this.#byCell.get(cell)
+    if (activation === undefined) return
+    const passivate = (): void => {
+      if (!this.#isGone(activation) && this.#blocker(activation, true) === undefined)
+        void this.#passivator.passivate(activation)
+    }
+    this.#host.timers.add(new Deadline(outsideOfActors(passivate)), this.#host.clock.now() + endedIdleMs)
   }
 
   /** Sweeps each type that is due, with bounded work per turn. */

@@ -6,9 +6,9 @@ import type { ClassicLevel } from 'classic-level'
 import type { Table, TableChange, TableEntry, TableRange } from './table.ts'
 
 /** Bytes that LevelDB gathers in memory before it writes a file of its own. */
-const writeBufferBytes = 16_777_216
-/** Bytes of read blocks that LevelDB keeps in memory. */
-const cacheBytes = 33_554_432
+const writeBufferBytes = 8_388_608
+/** Bytes of decompressed blocks that LevelDB keeps. The operating system caches the files as well. */
+const cacheBytes = 8_388_608
 /** Entries of a range that are read at once, and bytes after which no further one is. */
 const chunkEntriesMax = 1_000
 const chunkBytes = 262_144

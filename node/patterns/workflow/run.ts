@@ -256,11 +256,13 @@ export class WorkflowRun {
 
   async advance(change?: () => unknown): Promise<void> {
     const hadFailed = hasFailed(this.#self.state)
+    const hadEnded = hasEnded(this.#self.state)
     await this.#driver.advance(change)
-    if (!hadFailed && hasFailed(this.#self.state))
-      countFailure(localRef(this.#self.ref).host, this.#self.path)
-    if (hasEnded(this.#self.state))
-      for (const id of this.#waiters.splice(0)) this.#self.reply(id, this.status())
+    const { host, cell } = localRef(this.#self.ref)
+    if (!hadFailed && hasFailed(this.#self.state)) countFailure(host, this.#self.path)
+    if (!hasEnded(this.#self.state)) return
+    for (const id of this.#waiters.splice(0)) this.#self.reply(id, this.status())
+    if (!hadEnded && cell !== undefined) host.passivateSoon(cell)
   }
 
   async #change(change: () => unknown): Promise<WorkflowStatus> {

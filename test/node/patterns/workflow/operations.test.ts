@@ -141,3 +141,15 @@ test.each(['signal', 'cancel'])(
     )
   },
 )
+
+test('an ended run leaves memory early and still answers; a waiting one stays', async () => {
+  const { node, send } = await openRun(async (flow) => await flow.waitFor('packed'))
+  const isActive = (): boolean => node.runtime.cellAt('flow/one') !== undefined
+  await send('start', {})
+  await node.advance(10_000)
+  expect(isActive()).toBe(true)
+  await send('signal', { name: 'packed', payload: 7 })
+  await node.advance(3_000)
+  expect(isActive()).toBe(false)
+  expect(await send('status')).toMatchObject({ status: 'completed', result: 7 })
+})
