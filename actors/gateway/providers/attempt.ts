@@ -136,7 +136,7 @@ export class Attempt {
     const { signal, beta } = this.#call
     for (let tries = 1; ; tries++) {
       const startedMs = performance.now()
-      const body = JSON.stringify(withOutputLimit(this.#request, this.target, this.#limit))
+      const body = withOutputLimit(this.#request, this.target, this.#limit)
       const response = await provider
         .post(this.#request.api, body, signal, beta, () => (this.#isAccepted = true))
         .catch((error: unknown) => {

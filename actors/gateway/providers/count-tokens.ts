@@ -25,7 +25,7 @@ export async function countTokens(
         return { text: JSON.stringify({ ...head, input_tokens }), isEstimate: true }
       }
       const path = request.api === 'messages' ? 'messagesCount' : 'responsesCount'
-      const response = await target.provider.post(path, JSON.stringify(request.body), signal, beta)
+      const response = await target.provider.post(path, request.body, signal, beta)
       const text = await readBody(response)
       if (response.statusCode !== 200)
         throw providerFault(response.statusCode ?? 502, target.provider.hideKey(text))

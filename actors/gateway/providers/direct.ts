@@ -12,7 +12,7 @@ export async function chatDirectly(
 ): Promise<string> {
   const provider = new Provider('model', { url, apiKey: apiKey ?? '' }, async () => '', '')
   try {
-    const response = await provider.post('chat', JSON.stringify(request), signal)
+    const response = await provider.post('chat', request, signal)
     const body = await readBody(response)
     if (response.statusCode !== 200) throw badResponse(`HTTP ${response.statusCode}`)
     const reply = Object(JSON.parse(body)) as StreamEvent

@@ -69,7 +69,7 @@ export class Provider {
   /** Resolves when the response headers arrive. Calls `onSent` once the whole request has left. */
   async post(
     api: keyof typeof apiPaths,
-    body: string,
+    body: object,
     signal: AbortSignal,
     beta?: string,
     onSent?: () => void,
@@ -97,8 +97,9 @@ export class Provider {
       const stop = (problem: string) => (response ?? request).destroy(badResponse(problem))
       signal.addEventListener('abort', () => stop('the request was cancelled'))
       request.on('timeout', () => stop(`no data for ${this.#options.timeout} ms`))
-      // A string would be copied to join the headers, and then measured and encoded.
-      request.on('error', reject).end(Buffer.from(body), () => {
+      // The text is made here, so that nothing keeps it while the provider works. As a string, it would be copied to
+      // join the headers, and then measured and encoded.
+      request.on('error', reject).end(Buffer.from(JSON.stringify(body)), () => {
         if (response === undefined && !request.destroyed) onSent?.()
       })
     })
