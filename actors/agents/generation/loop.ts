@@ -12,6 +12,8 @@ import type { Team } from './team.ts'
 
 /** Characters of the schema in a prompt. They fit the context of a small model. */
 const schemaLength = 8_000
+/** Characters of the most relevant tables, which are repeated beside the request when a draft is started again. */
+const reminderLength = 800
 /** A weak planner adds code or redaction that nobody asked for, so it is asked only if the request may want them. */
 const mayWantMoreThanSql =
   /python|\bjs\b|script|function|\bcode\b|mask|redact|an?onym|pseudonym|obfusc|scrub|\bhid(e|den|ing)\b|\bpii\b|personal|priva|sensitive|confidential|gdpr|питон|скрипт|функци|\sкод|маск|обезлич|аноним|скр[ыо]|спря[тч]|персональн|личн|конфиденц/i
@@ -35,22 +37,35 @@ export async function generateInLoop(team: Team, input: GenerationRequest): Prom
   const plan = await planOf(team, request, schema)
   if (plan === undefined)
     return { status: 'failed', error: 'The model did not return a plan as JSON. Use a stronger model.' }
-  let failure: string[] = []
+  let task = [`Request: ${request}`]
+  let isStuck = false
+  let lastError: string | undefined
+  let { name } = plan
   for (let round = 1; ; round++) {
-    const task = [...facts, `Request: ${request}`, ...failure].join('\n\n')
-    const { name, ...draft } = await writeDraft(team, plan, schema, task)
+    const { name: suggested, ...draft } = await writeDraft(team, plan, schema, [...facts, ...task].join('\n\n'), isStuck)
+    name = plan.name ?? suggested ?? name
     const check = await checkAndReport(team, input, draft, [])
     if (check.error === undefined) {
       const warnings = [...check.warnings, ...(await review(team, schema, request, draft, check))]
-      const result = resultOf(input, { ...plan, name: plan.name ?? name }, draft)
+      const result = resultOf(input, { ...plan, name }, draft)
       return { status: 'ready', check: { ...check, warnings }, ...result }
     }
-    failure = [`This draft failed:\n${sourceOf(draft)}\nError: ${check.error}`]
+    const failure = `This draft failed:\n${sourceOf(draft)}\nError: ${check.error}`
     if (round === input.rounds) {
-      const prompt = `Request: ${request}\n\n${failure.join('')}\n\nTell the user in two sentences what to change in the request.`
+      const prompt = `Request: ${request}\n\n${failure}\n\nTell the user in two sentences what to change in the request.`
       await team.askAlone('reflector', { preamble: schema, prompt })
       return { status: 'failed', error: `No draft was accepted by round ${round}. ${check.error}` }
     }
+    // A weak model copies the draft that it should repair, and at temperature 0 it would do so in every round.
+    isStuck = !isStuck && check.error === lastError
+    lastError = check.error
+    task = isStuck
+      ? [
+          `An earlier draft failed. Error: ${check.error}`,
+          `The tables that match the request best:\n${schemaText(tables, search, reminderLength)}`,
+          `Request: ${request}`,
+        ]
+      : [`Request: ${request}`, failure]
     // The draft may use a table that was only named.
     schema = schemaText(tables, `${search} ${draft.sql}`, schemaLength)
   }
@@ -83,13 +98,16 @@ async function writeDraft(
   { language, redact }: Plan,
   preamble: string,
   task: string,
+  isFresh: boolean,
 ): Promise<WrittenDraft & Pick<Plan, 'name'>> {
   const later = [
     language && `A ${language} function will process its rows.`,
     redact && 'Personal data is masked afterwards.',
   ]
-  const prompt = [task, queryFormat.instruction, ...later].filter(Boolean).join('\n\n')
-  const answer = await team.askAlone('sql-expert', { preamble, prompt, schema: queryFormat.schema })
+  // Without structured output, the model can use its tools, and need not escape the quotes of its SQL.
+  const instruction = isFresh ? 'Write a new DuckDB query. Reply with one sql code block.' : queryFormat.instruction
+  const prompt = [task, instruction, ...later].filter(Boolean).join('\n\n')
+  const answer = await team.askAlone('sql-expert', { preamble, prompt, ...(!isFresh && { schema: queryFormat.schema }) })
   const query = queryFormat.read(answer.text)
   const isTruncated = answer.isTruncated && query === undefined && !hasCompleteCode(answer.text)
   const draft = { sql: query?.sql ?? codeOf(answer.text), name: query?.name, redact, isTruncated }

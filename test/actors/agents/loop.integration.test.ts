@@ -61,6 +61,17 @@ test('repairs a query from its real error, and shows an objection only to the us
   expect(check.warnings).toEqual(['The reviewer objects: Use the table sales.'])
 })
 
+test('starts again without the draft when a repair gives the same error', async () => {
+  const { pipeline } = await generate({
+    'sql-expert': ({ messages }) =>
+      seen.length === 1 || messages[1].content.includes('FROM sales')
+        ? query('SELECT 1 FROM sales')
+        : `\`\`\`sql\n${revenueSql}\n\`\`\``,
+  })
+  expect(seen.map(senderOf)).toEqual(['sql-expert', 'sql-expert', 'sql-expert', 'qa-validator'])
+  expect([pipeline.name, pipeline.tasks.query.sql]).toEqual(['revenue', revenueSql])
+})
+
 test('selects tables of a wide schema, and passes on none that the analyst invented', async () => {
   using database = new DatabaseSync(join(service.data, 'apps/pipelines/files/default/wide.sqlite'))
   const columns = Array.from({ length: 30 }, (_, index) => `attribute_${index} TEXT`).join()
