@@ -42,7 +42,13 @@ export async function generateInLoop(team: Team, input: GenerationRequest): Prom
   let lastError: string | undefined
   let { name } = plan
   for (let round = 1; ; round++) {
-    const { name: suggested, ...draft } = await writeDraft(team, plan, schema, [...facts, ...task].join('\n\n'), isStuck)
+    const { name: suggested, ...draft } = await writeDraft(
+      team,
+      plan,
+      schema,
+      [...facts, ...task].join('\n\n'),
+      isStuck,
+    )
     name = plan.name ?? suggested ?? name
     const check = await checkAndReport(team, input, draft, [])
     if (check.error === undefined) {
@@ -105,9 +111,15 @@ async function writeDraft(
     redact && 'Personal data is masked afterwards.',
   ]
   // Without structured output, the model can use its tools, and need not escape the quotes of its SQL.
-  const instruction = isFresh ? 'Write a new DuckDB query. Reply with one sql code block.' : queryFormat.instruction
+  const instruction = isFresh
+    ? 'Write a new DuckDB query. Reply with one sql code block.'
+    : queryFormat.instruction
   const prompt = [task, instruction, ...later].filter(Boolean).join('\n\n')
-  const answer = await team.askAlone('sql-expert', { preamble, prompt, ...(!isFresh && { schema: queryFormat.schema }) })
+  const answer = await team.askAlone('sql-expert', {
+    preamble,
+    prompt,
+    ...(!isFresh && { schema: queryFormat.schema }),
+  })
   const query = queryFormat.read(answer.text)
   const isTruncated = answer.isTruncated && query === undefined && !hasCompleteCode(answer.text)
   const draft = { sql: query?.sql ?? codeOf(answer.text), name: query?.name, redact, isTruncated }

@@ -22,15 +22,18 @@ test('holds its decisions until they are durable, and forgets those whose write 
         ),
       ),
     )
-  journal.hold()
-  journal.failNext(new Fault('journal-full', 'Planted', { hint: 'None.' }))
-  const failed = reserveAll()
-  await node.settle()
-  expect(replies).toEqual([])
-  journal.letGo()
-  await failed
-  expect(replies.splice(0)).toEqual(['journal-full', 'journal-full', 'journal-full'])
-  await node.advance(5_000)
+  // More failures than a restart budget allows.
+  for (let round = 0; round < 6; round++) {
+    journal.hold()
+    journal.failNext(new Fault('journal-full', 'Planted', { hint: 'None.' }))
+    const failed = reserveAll()
+    await node.settle()
+    expect(replies).toEqual([])
+    journal.letGo()
+    await failed
+    expect(replies.splice(0)).toEqual(['journal-full', 'journal-full', 'journal-full'])
+    await node.advance(1_100)
+  }
   expect((await store.ask('list')).at(-1)).toMatchObject({ reservedUsd: 0 })
   await reserveAll()
   expect(replies).toEqual(['budgeted', 'budgeted', { unspent: 1e9 }])

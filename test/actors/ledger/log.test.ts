@@ -8,6 +8,19 @@ import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock, startTestNode } from '../../../scenarios/testing/index.ts'
 
+test('appends again after many failed writes in a row', async () => {
+  const journal = new MemoryJournal(new ManualClock())
+  await using node = await startTestNode({ journal })
+  const ref = await node.spawn(log, 'log')
+  const replies = []
+  for (let round = 0; round <= 10; round++) {
+    if (round < 10) journal.failNext(new Fault('journal-full', 'Planted', { hint: 'None.' }))
+    replies.push(ref.ask('append', '\n0\n{"kind":"a"}').catch(({ code }) => code))
+    await node.advance(1_100)
+  }
+  expect(await Promise.all(replies)).toEqual([...Array.from({ length: 10 }, () => 'journal-full'), [0]])
+})
+
 test.each([1, 2, 3, 4, 5])('every index and size that was seen survives failed writes (%i)', async (seed) => {
   const random = seededRandom(seed)
   const journal = new MemoryJournal(new ManualClock())
