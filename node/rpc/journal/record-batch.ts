@@ -21,7 +21,9 @@ type Loaded = Append | JournalRecord
 
 const numbersEach = 8
 const kinds: readonly RecordKind[] = ['commit', 'whole', 'snapshot', 'end']
-const firstBytes = 4_096
+/** V8 keeps an array of this size in its heap, which is far cheaper. Most recoveries and lone appends fit. */
+const firstBytes = 64
+const grownBytesMin = 4_096
 
 /** Gathers records. What is added is copied. */
 export class BatchBuilder {
@@ -61,7 +63,8 @@ export class BatchBuilder {
   take(): RecordBatch {
     const [first = ''] = this.#ids
     return {
-      slab: this.#slab.subarray(0, this.#slabBytes),
+      // A view would move a small array out of the heap.
+      slab: this.#slab[this.#slabBytes <= firstBytes ? 'slice' : 'subarray'](0, this.#slabBytes),
       numbers: new Float64Array(this.#numbers),
       ids: this.#hasOneId ? first : this.#ids.join(' '),
       tags: this.#tags ?? null,
@@ -71,7 +74,7 @@ export class BatchBuilder {
   #load(body: Uint8Array): void {
     const end = this.#slabBytes + body.byteLength
     if (end > this.#slab.byteLength) {
-      const larger = new Uint8Array(Math.max(end, this.#slab.byteLength * 2))
+      const larger = new Uint8Array(Math.max(end, this.#slab.byteLength * 2, grownBytesMin))
       larger.set(this.#slab.subarray(0, this.#slabBytes))
       this.#slab = larger
     }
@@ -82,16 +85,14 @@ export class BatchBuilder {
 
 /** Unpacks appends. Bodies are views into the slab. */
 export function appendsOf(batch: RecordBatch): Append[] {
-  return unload(batch, (common, number) => ({
-    ...common,
-    keepFrom: given(number(6)),
-    wakeMs: given(number(7)),
-  }))
+  return unload(batch, ({ id, epoch, seq, kind, atMs, tags, body }, number) => {
+    return { id, epoch, seq, kind, atMs, tags, body, keepFrom: given(number(6)), wakeMs: given(number(7)) }
+  })
 }
 
 /** Unpacks records. Bodies are views into the slab, which the caller owns. */
 export function recordsOf(batch: RecordBatch): JournalRecord[] {
-  return unload(batch, (common, number) => ({ ...common, position: number(0) }))
+  return unload(batch, (common, number) => Object.assign(common, { position: number(0) }))
 }
 
 function unload<T>(
