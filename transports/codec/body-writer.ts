@@ -52,8 +52,8 @@ export class BodyWriter {
   #sourceTextTo = 0
 
   /**
-   * Encodes the first `count` payloads returned by `Encoder.admit`. All frames must reach the same reader, in
-   * order. The caller owns the attachments.
+   * Encodes the first `count` payloads, each packed or returned by `Encoder.admit`. All frames must reach the same
+   * reader, in order. The caller owns the attachments.
    * @throws {Fault} `payload-unencodable` if a payload was mutated after validation. Nothing was encoded: remove
    * the payload at `details.index` and retry.
    */
@@ -66,7 +66,7 @@ export class BodyWriter {
     try {
       for (; index < count; index++) {
         const payload = list[index]
-        if (PackedPayload.is(payload)) this.#copy(payload)
+        if (payload instanceof PackedPayload) this.#copy(payload)
         else this.#value(payload)
       }
     } catch (cause) {

@@ -1,7 +1,6 @@
 // Validates payloads on send, and encodes them as a self-contained MessagePack body for storage.
 import { Packr } from 'msgpackr'
 import { Fault } from '../../runtime/fault.ts'
-import { PackedPayload } from './packed-payload.ts'
 import { PayloadNormalizer } from './normalize.ts'
 import { pack } from './extension.ts'
 import { plainBytes } from './plain.ts'
@@ -109,7 +108,6 @@ function attemptText(attempt: string | Attempt): string {
 
 /** If a getter throws on the fast path, the slow path reports its location. */
 function fastBytes(payload: unknown): number {
-  if (PackedPayload.is(payload)) return payload.bytes
   try {
     return plainBytes(payload)
   } catch {

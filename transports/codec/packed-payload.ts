@@ -22,18 +22,11 @@ export class PackedPayload {
   readonly textAt: number
   /** Upper bound on its size in any body, like `Encoder.admittedBytes`. */
   readonly bytes: number
-  // oxlint-disable-next-line no-unused-private-class-members
-  readonly #isPacked = true
 
   constructor(source: PackedSource, at: number, textAt: number, bytes: number) {
     this.source = source
     this.at = at
     this.textAt = textAt
     this.bytes = bytes
-  }
-
-  /** Unlike `instanceof`, this triggers no trap of a user's proxy. */
-  static is(value: unknown): value is PackedPayload {
-    return typeof value === 'object' && value !== null && #isPacked in value
   }
 }

@@ -35,7 +35,7 @@ export interface UnsentRecord extends Omit<RecordHeader, 'to' | 'name' | 'from'>
   readonly to: string
   readonly name: string
   readonly from: string
-  /** As returned by `Encoder.admit`. */
+  /** Packed, or as returned by `Encoder.admit`. */
   readonly payload: unknown
 }
 

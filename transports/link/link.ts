@@ -12,6 +12,7 @@ import { largeMessageBytesMin } from './large-messages.ts'
 import type { Frame, Lane, Wire } from '../../runtime/contracts/wire.ts'
 import type { IdTranslator } from './id-translation.ts'
 import type { InboundRecord, RelayHint } from './lane-reader.ts'
+import type { PackedPayload } from '../codec/packed-payload.ts'
 import type { UnsentRecord } from './lane-writer.ts'
 import type { HeaderExtension } from './record.ts'
 
@@ -53,7 +54,7 @@ export interface RequestFields {
   readonly chain?: readonly number[]
 }
 
-/** A payload that an encoder has admitted, and its approximate size. */
+/** A payload that is packed or that an encoder has admitted, and its approximate size. */
 export interface Body {
   readonly payload: unknown
   readonly bytes: number
@@ -217,6 +218,13 @@ export class Link {
     this.#signal(record.reply, { id }, payload)
   }
 
+  /** Like `reply`, for a payload from another link. */
+  relayReply(id: number, payload: PackedPayload): void {
+    if (!this.#acceptsSignal()) return
+    this.#signals.add(record.reply, { id }, payload)
+    this.#signals.addBytes(payload.bytes)
+  }
+
   refuse(id: number, fault: unknown): void {
     this.#signal(record.refusal, { id }, fault)
   }
@@ -267,15 +275,19 @@ export class Link {
   }
 
   #signal(kind: number, route: { to?: Addressable; id?: number; flags?: number }, payload: unknown): void {
-    if (this.#isClosed) return
-    if (this.#signals.waiting >= linkSignalsWaitingMax) {
-      this.wire.cut()
-      return
-    }
+    if (!this.#acceptsSignal()) return
     const admitted = this.#encoder.admit(payload, `answer thread ${this.thread}`)
     this.#signals.add(kind, route, admitted)
     this.#signals.addBytes(this.#encoder.admittedBytes)
     this.#signals.flushEarly()
+  }
+
+  /** Cuts a link whose peer has stopped reading. */
+  #acceptsSignal(): boolean {
+    if (this.#isClosed) return false
+    if (this.#signals.waiting < linkSignalsWaitingMax) return true
+    this.wire.cut()
+    return false
   }
 }
 

@@ -5,7 +5,6 @@ import { deliverLocally } from './local-delivery.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
 import { markedUntrusted } from '../../runtime/messaging/call-message.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { PackedPayload } from '../codec/packed-payload.ts'
 import { PayloadRelay } from './payload-relay.ts'
 import { Route } from './route.ts'
 import { deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
@@ -96,8 +95,7 @@ export class InboundHandler {
     const reason = isPeer && (ids?.member === 0 ? 'node-lost' : this.#denial(link, to, received))
     const chain = received.beside?.chain
     const localChain = chain !== undefined && isPeer ? ids?.chainIn(chain, link.thread) : chain
-    if (!reason && PackedPayload.is(received.payload) && this.#relay.trySend(link, to, received, localChain))
-      return
+    if (!reason && this.#relay.trySend(link, to, received, localChain)) return
     const payload = this.#relay.unpacked(received.payload)
     const cell = link.rejected.size > 0 && link.rejected.has(to.path) ? undefined : this.#cellOf(to)
     if (!reason && cell !== undefined && kind === record.tell) {

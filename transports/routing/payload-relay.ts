@@ -43,7 +43,8 @@ export class PayloadRelay {
     const { router, replies, replyRouter } = this.#deps
     const { kind, name, from, payload } = received
     const { route } = to
-    if (!PackedPayload.is(payload) || !(route instanceof Route) || route.link === undefined) return false
+    if (!(payload instanceof PackedPayload) || !(route instanceof Route) || route.link === undefined)
+      return false
     if (!router.canRelay(upstream, route)) return false
     const { thread } = upstream
     let request = noRequest
@@ -63,14 +64,17 @@ export class PayloadRelay {
   }
 
   settle(request: PendingRequest | undefined, reply: unknown): void {
-    request?.settle(this.#isRelayed(request) ? reply : this.unpacked(reply))
+    if (reply instanceof PackedPayload && this.#isRelayed(request)) {
+      const { thread, id } = request.origin.ask
+      this.#deps.router.links.when(thread, (link) => link?.relayReply(id, reply))
+    } else request?.settle(this.unpacked(reply))
   }
 
   unpacked(payload: unknown): unknown {
-    return PackedPayload.is(payload) ? this.#unpacker.unpack(payload) : payload
+    return payload instanceof PackedPayload ? this.#unpacker.unpack(payload) : payload
   }
 
-  #isRelayed(request: PendingRequest | undefined): boolean {
+  #isRelayed(request: PendingRequest | undefined): request is ProxiedAsk {
     return request instanceof ProxiedAsk && request.origin.ask.thread !== this.#deps.thread
   }
 }

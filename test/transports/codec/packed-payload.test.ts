@@ -69,7 +69,7 @@ test.each([
       ...own,
       ...receive(sources[1]!, second),
     ]
-    packed += relayed.filter((one) => PackedPayload.is(one)).length
+    packed += relayed.filter((one) => one instanceof PackedPayload).length
     const [arrived, sent] = [send(onward, ...relayed), [...first, ...own, ...second]]
     if (!isDeepStrictEqual(arrived, sent)) expect(arrived).toEqual(sent)
   }
@@ -81,7 +81,7 @@ test('writes keys inline when the onward lane has no room for the shape', () => 
   send(onward, ...Array.from({ length: shapesMax + 1 }, (_, index) => ({ [`k${index}`]: 0 })))
   const payload = { a: 'one', b: { c: 'two', d: ['three'] }, e: 'four' }
   const [, packed] = receive(source, [payload, payload])
-  expect(PackedPayload.is(packed)).toBe(true)
+  expect(packed).toBeInstanceOf(PackedPayload)
   expect(onward.pack([packed]).bytes[5]).toBe(tokens.loose)
   expect(send(onward, packed, 'after')).toEqual([payload, 'after'])
 })
@@ -110,7 +110,7 @@ test('decodes a payload with an attachment, and one that may exceed a limit', ()
     const body = rawBody([...Array.from({ length: depth }, () => [tokens.list, 1]).flat(), 0])
     return new LaneCodec().reader.decode(body, [], 1, always)[0]
   }
-  expect(PackedPayload.is(nested(payloadDepthMax))).toBe(true)
+  expect(nested(payloadDepthMax)).toBeInstanceOf(PackedPayload)
   expect(() => admit(nested(payloadDepthMax + 1))).toThrow(
     expect.objectContaining({ code: 'payload-unencodable' }),
   )

@@ -3,6 +3,7 @@ import { BodyReader } from '../../../transports/codec/body-reader.ts'
 import { BodyWriter } from '../../../transports/codec/body-writer.ts'
 import { Decoder } from '../../../transports/codec/decoder.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
+import { PackedPayload } from '../../../transports/codec/packed-payload.ts'
 import type { Encoded } from '../../../transports/codec/encoder.ts'
 
 export const attempt = 'tell "bank/ada" "deposit"'
@@ -55,7 +56,9 @@ export function admit(payload: unknown, transfer?: readonly ArrayBuffer[]): unkn
 }
 
 export function send(trip: RoundTrip, ...payloads: unknown[]): unknown[] {
-  const { bytes, attachments } = trip.pack(payloads.map((payload) => admit(payload)))
+  const { bytes, attachments } = trip.pack(
+    payloads.map((one) => (one instanceof PackedPayload ? one : admit(one))),
+  )
   return trip.unpack(bytes, attachments, payloads.length)
 }
 
