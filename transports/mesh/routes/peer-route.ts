@@ -253,7 +253,8 @@ export class PeerRoute {
     // A direct dial that is still pending would bring the session back as soon as the link recovers, without a wait.
     for (const race of this.#mainDials) race.cancel()
     for (const race of this.#dials) race.try(via)
-    if (stream.isDialled && connection.bulkLine.isAttached) connection.bulkLine.renew()
+    // Both ends do this: after crossed dials, each may find the stream that the other dialled.
+    if (connection.bulkLine.isAttached) connection.bulkLine.renew()
     if (isSamePath(before, via)) return
     if (via.length > before.length && this.#pin === undefined)
       this.#detours = [...this.#detours.filter((atMs) => nowMs - atMs < failureKeptMs).slice(-8), nowMs]
