@@ -1,4 +1,5 @@
 // A node's cluster service: wires together discovery, membership, consensus and remote messaging.
+import { nextTickMs } from '../../runtime/scheduling/next-tick.ts'
 import { leasesOf, settingsOf } from './consensus/coordination.ts'
 import type { Leases, Settings } from './consensus/coordination.ts'
 import { CouncilClient } from './consensus/council-client.ts'
@@ -478,7 +479,7 @@ export class Cluster {
     this.#voters.reconcile()
     this.peerNetwork.sendLeaderHints()
     this.#links.expireCalls(this.mayAct)
-    this.#tick = clock.alarm(clock.now() + votersEveryMs, () => this.#poll())
+    this.#tick = clock.alarm(nextTickMs(clock.now(), votersEveryMs), () => this.#poll())
   }
 
   /** Logs a warning about this node. @internal */

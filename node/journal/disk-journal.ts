@@ -146,7 +146,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
       return
     }
     const record = this.#tail.take(append)
-    if (owner.records.length === 0) this.#owners.markDirty(owner)
+    this.#owners.markDirty(owner, record)
     owner.send(record)
     this.#writeHealth.appended()
     const position = this.#log.append(append, (fault) => this.#settle(owner, record, fault, done), written)

@@ -127,7 +127,7 @@ export class JournalReader {
     const most = limited(countMax)
     return gate.run(async () => {
       const upTo = log.tip - 1
-      const changed = [...owners.dirty].filter((owner) => changesWakeTime(owner, upTo))
+      const changed = owners.waking(upTo)
       await this.#readHeads(changed.map(({ id }) => id))
       const said = new Map(changed.map((owner) => [owner.id, owner.head(upTo).wakeMs]))
       const stored = await index.wakes(untilMs, most + said.size, after)
@@ -272,8 +272,4 @@ function hasOne({ tags }: JournalRecord, wanted: readonly string[]): boolean {
 /** Whether the actor has any durable record. */
 function isKnown({ stored, records }: Owner, upTo: number): boolean {
   return (stored !== undefined && stored !== null) || (records[0]?.position ?? Infinity) <= upTo
-}
-
-function changesWakeTime(owner: Owner, upTo: number): boolean {
-  return owner.durableRecords(upTo).some(({ wakeMs, kind }) => wakeMs !== undefined || kind === 'end')
 }

@@ -182,8 +182,9 @@ class JournalOpener {
   async #replay(records: readonly StoredRecord[], checkpointing: Checkpointer): Promise<void> {
     for (const stored of records) {
       const owner = this.#owners.getOrCreate(stored.id)
-      if (owner.records.length === 0) this.#owners.markDirty(owner)
-      owner.records.push(this.#tail.takeStored(stored))
+      const record = this.#tail.takeStored(stored)
+      this.#owners.markDirty(owner, record)
+      owner.records.push(record)
       this.#replayedTo = stored.position
     }
     if (this.#tail.bytes >= (this.#options.checkpointBytes ?? tailBytesMax / 2))

@@ -104,6 +104,8 @@ export class Owners {
   readonly #byId = new Map<string, Owner>()
   /** Owners with unindexed records. */
   readonly #dirty = new Set<Owner>()
+  /** Those of them that may have a record which changes their wake time. */
+  readonly #waking = new Set<Owner>()
   /** The highest epoch claimed. */
   #highest: number
   /** New owners get epochs above this one. */
@@ -130,9 +132,15 @@ export class Owners {
     return owner
   }
 
-  /** Call when an owner gets its first unindexed record. */
-  markDirty(owner: Owner): void {
-    this.#dirty.add(owner)
+  /** Call before an owner gets an unindexed record. */
+  markDirty(owner: Owner, record: TailRecord): void {
+    if (owner.records.length === 0) this.#dirty.add(owner)
+    if (changesWakeTime(record)) this.#waking.add(owner)
+  }
+
+  /** The owners whose unindexed records up to a position change their wake time. */
+  waking(upTo: number): Owner[] {
+    return [...this.#waking].filter((owner) => owner.durableRecords(upTo).some(changesWakeTime))
   }
 
   get dirty(): ReadonlySet<Owner> {
@@ -162,10 +170,15 @@ export class Owners {
   evictIfIdle(owner: Owner): void {
     if (owner.records.length > 0) return
     this.#dirty.delete(owner)
+    this.#waking.delete(owner)
     if (owner.claimed !== undefined || owner.pending > 0 || owner.claimants > 0) return
     // A claim without records is not stored on disk.
     if (owner.epoch > (owner.stored?.epoch ?? 0))
       this.#forgottenEpoch = Math.max(this.#forgottenEpoch, owner.epoch)
     this.#byId.delete(owner.id)
   }
+}
+
+function changesWakeTime({ wakeMs, kind }: TailRecord): boolean {
+  return wakeMs !== undefined || kind === 'end'
 }

@@ -1,4 +1,5 @@
 // Detects peers whose replication stalls, and proposes replacements for this node's mirrors.
+import { nextTickMs } from '../../runtime/scheduling/next-tick.ts'
 import { nextMirrors } from '../../runtime/cluster/placement/next-mirrors.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ReplicationContext } from './replication-context.ts'
@@ -72,7 +73,7 @@ export class MirrorMonitor {
       latenessChanged()
     }
     this.check()
-    const dueMs = clock.now() + mirrorsEveryMs
+    const dueMs = nextTickMs(clock.now(), mirrorsEveryMs)
     this.#alarm = clock.alarm(dueMs, () => {
       if (clock.now() - dueMs > mirrorLateMs / 2) this.#resumedMs = clock.now()
       this.#tick()

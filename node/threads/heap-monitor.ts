@@ -1,4 +1,5 @@
 // Terminates a thread that exceeds its heap limit before V8 aborts the whole process.
+import { nextTickMs } from '../../runtime/scheduling/next-tick.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 
 /** Margin between our limit and V8's, at which one large failed allocation aborts the process. */
@@ -81,7 +82,7 @@ export class HeapMonitor {
 
   #wait(): void {
     const ms = this.#isCalm ? idlePollMs : pollMs
-    this.#alarm = this.#clock.alarm(this.#clock.now() + ms, () => {
+    this.#alarm = this.#clock.alarm(nextTickMs(this.#clock.now(), ms), () => {
       this.#checkAll()
       this.#wait()
     })

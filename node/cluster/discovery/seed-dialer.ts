@@ -1,4 +1,5 @@
 // Dials seeds and known peers with backoff until this node is connected to its cluster.
+import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { redialMs } from '../../../transports/session/backoff.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
@@ -48,7 +49,7 @@ export class SeedDialer {
       this.#dials.delete(key)
       this.failures.delete(key)
     }
-    this.#alarm = clock.alarm(clock.now() + seedDialEveryMs, () => this.start())
+    this.#alarm = clock.alarm(nextTickMs(clock.now(), seedDialEveryMs), () => this.start())
   }
 
   close(): void {

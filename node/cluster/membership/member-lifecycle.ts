@@ -1,5 +1,6 @@
 // This process's membership lifecycle: member number, lease, and rejoining after removal. A node serves, recovers or
 // leaves: one that cannot do its work gives up its actors, and stays `joining` until it can.
+import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
 import { decisionOf } from './removal-record.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { supportedClusterVersion } from '../../../runtime/cluster/state/cluster-version.ts'
@@ -204,7 +205,7 @@ export class MemberLifecycle {
   #scheduleCheck(): void {
     const { clock, selfCheck } = this.#deps
     if (this.#isLeaving) return
-    this.#check = clock.alarm(clock.now() + selfCheckEveryMs, () => {
+    this.#check = clock.alarm(nextTickMs(clock.now(), selfCheckEveryMs), () => {
       this.#scheduleCheck()
       if (!this.#isAdmitted || this.#isLeaving) return
       const diagnosis = selfCheck.whileHosting(this.#member, this.mayAct)

@@ -1,8 +1,9 @@
 // Connects the failure monitor to the council and the network: heartbeats, lease changes and member removal.
+import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
 import { FailureCodec } from './failure-codec.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { FailureMonitor } from '../../../runtime/cluster/failure/failure-monitor.ts'
-import { leaseTimingDefault } from '../../../runtime/cluster/failure/timing.ts'
+import { leaseTimingDefault, tickEveryMs } from '../../../runtime/cluster/failure/timing.ts'
 import { leaseMsOf } from '../../../runtime/cluster/state/member.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -10,7 +11,7 @@ import type { Council } from '../../../runtime/cluster/council/council.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { FailureDecision } from '../../../runtime/cluster/failure/decision.ts'
 
-/** Poll interval for quorum contact; half the council's heartbeat interval. */
+/** The leader's poll interval for quorum contact; half the council's heartbeat interval. */
 export const monitorPollMs = 50
 
 export interface MonitorDriverDeps {
@@ -65,6 +66,7 @@ export class MonitorDriver {
 
   close(): void {
     this.#alarm?.cancel()
+    this.#alarm = undefined
     this.failureMonitor.close()
   }
 
@@ -115,6 +117,7 @@ export class MonitorDriver {
     const council = this.#deps.council()
     if (this.#term !== term || council.role !== 'leader' || council.term !== term) return
     this.failureMonitor.leads({ term, grantsBeforeMs })
+    if (this.#alarm !== undefined) this.#poll()
   }
 
   #poll(): void {
@@ -128,7 +131,9 @@ export class MonitorDriver {
       this.failureMonitor.confirmed(Math.min(council().contactMs, clock.now()))
       this.#deps.leaseChanged()
     }
-    this.#alarm = clock.alarm(clock.now() + monitorPollMs, () => this.#poll())
+    const isPolling = renewedMs !== undefined || council().role === 'leader'
+    this.#alarm?.cancel()
+    this.#alarm = clock.alarm(nextTickMs(clock.now(), isPolling ? monitorPollMs : tickEveryMs), () => this.#poll())
   }
 
   async #remove(decision: FailureDecision): Promise<void> {

@@ -1,4 +1,5 @@
 // Reconnects to unresponsive peers without waiting for the current stream to time out.
+import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Reconnector } from '../../../transports/session/reconnector.ts'
 
@@ -27,7 +28,7 @@ export class StaleReconnect {
     const { clock, silent } = this.#deps
     // Does nothing if a redial is already in progress.
     for (const line of silent()) line.renew()
-    this.#alarm = clock.alarm(clock.now() + silentEveryMs, () => this.start())
+    this.#alarm = clock.alarm(nextTickMs(clock.now(), silentEveryMs), () => this.start())
   }
 
   close(): void {

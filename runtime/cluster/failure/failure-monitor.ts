@@ -1,4 +1,5 @@
 // A node's failure monitor: exchanges heartbeats, holds the lease and, on the leader, decides removals.
+import { nextTickMs } from '../../scheduling/next-tick.ts'
 import { fullMeshMembersMax } from './heartbeat-peers.ts'
 import { RemovalCoordinator } from './removal-coordinator.ts'
 import { FailureDetector } from './detector.ts'
@@ -183,7 +184,7 @@ export class FailureMonitor {
 
   #next(): Alarm {
     const { clock } = this.#options
-    const dueMs = clock.now() + tickEveryMs
+    const dueMs = nextTickMs(clock.now(), tickEveryMs)
     return clock.alarm(dueMs, () => {
       this.#detector.lag.fired(clock.now(), dueMs)
       this.#tick = this.#next()

@@ -1,4 +1,5 @@
 // The Raft leader's state and behaviour for one term.
+import { nextTickMs } from '../../scheduling/next-tick.ts'
 import { encodeVoters, entryBytes, newEntry } from './entry.ts'
 import { leaseEnd, quorumTime } from './leader-lease.ts'
 import { Progress } from './progress.ts'
@@ -79,7 +80,7 @@ export class Leader {
 
   #beat(now: number): void {
     const { heartbeatMs } = this.#state.timing
-    this.#heartbeatAt = now + heartbeatMs
+    this.#heartbeatAt = nextTickMs(now, heartbeatMs)
     for (const progress of this.#members.values()) {
       const isVoter = this.#isVoter(progress.member)
       if (!isVoter && now - progress.heardAt > heartbeatMs * learnerTimeoutBeats)
