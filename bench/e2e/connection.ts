@@ -7,6 +7,7 @@ export class Connection {
   readonly #headers: string
   /** By port. A client that sends to the owner has a socket to each node. */
   readonly #sockets = new Map<number, Socket>()
+  #current: Socket | undefined
   #pending: PromiseWithResolvers<unknown> | undefined
   #received = ''
 
@@ -20,7 +21,7 @@ export class Connection {
   /** One request at a time. Rejects unless the status is 2xx. */
   post(path: string, body: unknown, port: number = this.#port): Promise<unknown> {
     const socket = this.#sockets.get(port) ?? this.#open(port)
-    if (socket.destroyed) return Promise.reject(new Error('the connection closed'))
+    this.#current = socket
     const json = JSON.stringify(body)
     this.#pending = Promise.withResolvers()
     socket.write(`POST ${path} HTTP/1.1\r\n${this.#headers}content-length: ${json.length}\r\n\r\n${json}`)
@@ -32,12 +33,17 @@ export class Connection {
   }
 
   #open(port: number): Socket {
-    const socket = connect({ port, host: '127.0.0.1', noDelay: true, timeout: 60_000 })
+    // A server may close a socket that is idle while another is in use.
+    const fail = (error: Error): void => {
+      if (this.#sockets.get(port) === socket) this.#sockets.delete(port)
+      if (this.#current === socket) this.#pending?.reject(error)
+    }
+    const socket: Socket = connect({ port, host: '127.0.0.1', noDelay: true, timeout: 60_000 })
       .setEncoding('latin1')
       .on('data', (text: string) => this.#take(text))
       .on('timeout', () => socket.destroy(new Error('no reply within a minute')))
-      .on('error', (error) => this.#pending?.reject(error))
-      .on('close', () => this.#pending?.reject(new Error('the connection closed')))
+      .on('error', fail)
+      .on('close', () => fail(new Error('the connection closed')))
     this.#sockets.set(port, socket)
     return socket
   }

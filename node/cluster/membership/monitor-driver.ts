@@ -133,7 +133,9 @@ export class MonitorDriver {
     }
     const isPolling = renewedMs !== undefined || council().role === 'leader'
     this.#alarm?.cancel()
-    this.#alarm = clock.alarm(nextTickMs(clock.now(), isPolling ? monitorPollMs : tickEveryMs), () => this.#poll())
+    this.#alarm = clock.alarm(nextTickMs(clock.now(), isPolling ? monitorPollMs : tickEveryMs), () =>
+      this.#poll(),
+    )
   }
 
   async #remove(decision: FailureDecision): Promise<void> {
