@@ -20,9 +20,13 @@ export const sourceOptions: Options = {
   cursor: onRead('text', 'an increasing column; each run reads the rows that are new by it'),
   cursorLookBack: onRead(
     'count',
-    'how far below the last value late rows may appear: seconds (default 3600), or units of a number (default 10000)',
+    'how far below the highest value rows are read again: seconds (default 3600), or units of a number (default 10000)',
   ),
-  cursorKey: onRead('list', 'the columns by which a row counts as already read; default: all'),
+  cursorKey: onRead('list', 'the columns that, with the cursor, identify a row that was read; default: all'),
+  cursorCheck: onRead(
+    'boolean',
+    'compare the keys of the whole source to find late rows; default true, except with cursorParam',
+  ),
   onEdit: {
     ...onRead(
       'text',

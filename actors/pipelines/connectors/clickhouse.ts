@@ -15,6 +15,7 @@ import {
 import { loadLibrary } from '../data/libraries.ts'
 import { typeColumns } from '../data/typing.ts'
 import { matchColumns, planLoad } from './load-plan.ts'
+import { project } from './projection.ts'
 import { resolveTable } from './table-name.ts'
 import { firstMisfit, integerCapacity, valueInvalid } from './value-fit.ts'
 import type { ClickHouseClient } from '@clickhouse/client'
@@ -110,16 +111,18 @@ export class Session implements AsyncDisposable {
 }
 
 export const clickhouse: Driver<ClickHouseOptions> = {
-  async read(options, { workspace, cursor, limit, typing }) {
+  async read(options, context) {
+    const { workspace, cursor, limit } = context
     await using session = await Session.open(options, workspace.signal)
     const source =
       options.query === undefined
         ? await latestRows(session, options.table)
         : `(${options.query.replace(/;\s*$/, '')}\n)`
-    const columns = (await session.describe(source)).map(({ name, type }) => ({
+    const all = (await session.describe(source)).map(({ name, type }) => ({
       name,
       type: engineType(type),
     }))
+    const { columns, typing, isProjected } = project(all, context)
     const list = columns.map(({ name, type }) =>
       type === instantType ? `toString(${identifier(name)}, 'UTC')` : identifier(name),
     )
@@ -134,7 +137,7 @@ export const clickhouse: Driver<ClickHouseOptions> = {
     const spool = workspace.spool()
     const select = `SELECT ${list.join(', ')} FROM ${source} ${filter} ${limit === undefined ? '' : `LIMIT ${limit}`}`
     for await (const row of session.select(select)) spool.add(row)
-    return { table: await typeColumns(workspace, spool.relation(columns.length), columns, typing) }
+    return { table: await typeColumns(workspace, spool.relation(columns.length), columns, typing), isProjected }
   },
 
   async write(given, input, context) {

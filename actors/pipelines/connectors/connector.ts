@@ -37,6 +37,8 @@ export interface ReadContext extends ConnectorContext {
   readonly position?: unknown
   /** The connector may skip rows below this cursor, but not those without a value. The caller applies the exact filter. */
   readonly cursor?: Cursor | undefined
+  /** Only these columns are needed. A connector that leaves out the others says so with `isProjected`. */
+  readonly columns?: readonly string[] | undefined
   /** Set for a preview, which needs only this many rows and must not consume or create anything. */
   readonly limit?: number | undefined
   readonly typing: TypingOptions
@@ -53,8 +55,8 @@ export interface ReadResult {
   readonly table: Table
   /** Plain data. */
   readonly position?: unknown
-  /** For a cursor: rows above this value may still be committed later, or any row if it is null. */
-  readonly settled?: string | null
+  /** The table has every row, but only the columns that were asked for. */
+  readonly isProjected?: boolean
 }
 
 export interface TableSchema {

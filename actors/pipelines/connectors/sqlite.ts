@@ -8,6 +8,7 @@ import { familyOf, fitsNumber, instantType, isInteger, nameList, quoteName, scan
 import { encodeValue } from '../data/records.ts'
 import { typeColumns } from '../data/typing.ts'
 import { cascadeRefused, conflictClause, loadsTable, planLoad } from './load-plan.ts'
+import { project } from './projection.ts'
 import { valueInvalid } from './value-fit.ts'
 import type { SQLInputValue } from 'node:sqlite'
 import type { ColumnPlan } from '../data/column-profile.ts'
@@ -20,9 +21,10 @@ type ColumnInfo = { name: string; type: string; notnull: number; pk: number }
 type ForeignKeyInfo = { id: number; table: string; from: string; to: string | null }
 
 export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
-  async read({ path, table }, { workspace, cursor, limit, typing }) {
+  async read({ path, table }, context) {
+    const { workspace, cursor, limit } = context
     using database = await openSnapshot(path, workspace.signal)
-    const columns = columnsOf(database, table)
+    const { columns, typing, isProjected } = project(columnsOf(database, table), context)
     if (columns.length === 0) {
       throw new Fault('table-unknown', `There is no table ${quoteName(table)} in ${path}`, {
         hint: `Use one of ${nameList(tableNames(database))}.`,
@@ -53,7 +55,7 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     const declared = typed.columns.map((column, index) =>
       columns[index]?.pk === 0 ? column : { ...column, isKey: true },
     )
-    return { table: { ...typed, columns: declared } }
+    return { table: { ...typed, columns: declared }, isProjected }
   },
 
   async write(options, table, { workspace, loadId }) {

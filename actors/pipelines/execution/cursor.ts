@@ -1,189 +1,241 @@
-// Selects the rows that a source with a cursor has not delivered yet. A later row can have the last value again,
-// a slightly lower one or none, so the rows in that window are remembered by their hashes.
-import { randomUUID } from 'node:crypto'
+// Selects the rows that a source with a cursor has not delivered yet.
+//
+// No order of values proves that a row was delivered: transactions commit late, rows are backdated, and one value may
+// be far too high. A count does not either, because a delete or an update hides a late row. So every delivered row is
+// remembered, and each run compares the keys and cursor values of the whole source with them. The cursor only decides
+// from where whole rows are fetched. Without that check, just a window below the highest value is remembered.
+import { isDeepStrictEqual } from 'node:util'
 import { Fault } from 'troupe'
-import {
-  familyOf,
-  quoteName,
-  quoteText,
-  requireColumn,
-  scan,
-  toText,
-  withoutTrailingZeros,
-} from '../data/columns.ts'
-import type { ConnectorContext, Cursor } from '../connectors/connector.ts'
+import { familyOf, nameList, quoteName, quoteText, requireColumn, scan, toText } from '../data/columns.ts'
+import { hashOf, loadEntries, saveEntries } from './delivered-rows.ts'
+import type { ConnectorContext, Cursor, ReadContext, ReadResult } from '../connectors/connector.ts'
 import type { Column, Table } from '../data/columns.ts'
+import type { Entries } from './delivered-rows.ts'
 
-/** Row hashes that a checkpoint holds itself. More are kept in the artifact store. */
-const inlineHashesMax = 100
-
-/** Seconds below the highest value of a time cursor in which late rows are still delivered. */
+/** Seconds below the highest value of a time cursor from which whole rows are read again. */
 const lookBackSecondsDefault = 3600
-/** Units below the highest value of a number cursor in which late rows are still delivered. */
+/** Units below the highest value of a number cursor from which whole rows are read again. */
 const lookBackUnitsDefault = 10_000
+/** Rows with the highest values that an unchecked number cursor reads again, so that a few outliers do not stop it. */
+const lookBackRowsMin = 100
 
 export interface CursorOptions {
   readonly cursor: string
   readonly cursorInclusive?: boolean
   readonly cursorLookBack?: number
   readonly cursorKey?: readonly string[]
+  readonly cursorCheck?: boolean
+  readonly cursorParam?: string
 }
 
 export interface CursorState {
   /** The start of the window. */
   readonly cursor?: Cursor | undefined
-  /** The delivered rows of the window. Without it, all rows up to and including the cursor count as delivered. */
+  /** Without it, all rows up to and including the cursor count as delivered. */
   readonly seen?: SeenRows | undefined
 }
 
-interface SeenRows {
+interface SeenRows extends Entries {
+  /** The columns of an entry's `content`. */
   readonly columns: readonly string[]
-  /** The source's key and the cursor, which tell a late row from a changed one. The second format has none. */
+  /** The columns of its `id`, which tell a late row from a changed one. The second format has none. */
   readonly identity?: readonly string[]
-  /** The rows below the window that the source returned. */
-  readonly below?: number
   /** The highest value that was delivered. */
   readonly highest?: Cursor | undefined
-  /**
-   * The entries, or the key of a stored table of them. An entry has 20 characters for the hash of the row and,
-   * with `identity`, 20 for the hash of that, followed by the cursor's value.
-   */
-  readonly hashes: readonly string[] | string
+  /** Every delivered row has an entry. Otherwise the rows below the window count as delivered. */
+  readonly isComplete?: boolean
+  /** Some rows have the same `id`, so only their other columns show that one has replaced another. */
+  readonly hasTies?: boolean
 }
 
 interface CursorContext extends ConnectorContext {
-  /** The folder for stored hashes. A preview has none, and stores nothing. */
+  /** The folder for stored entries. A preview has none. */
   readonly folder: string | undefined
-  /** See `ReadResult`. */
-  readonly settled?: string | null | undefined
   /** The query was edited, so the columns of delivered rows may differ now. */
-  readonly isEdited?: boolean
+  readonly isEdited: boolean
+}
+
+/** What was fetched: rows from some value on, and the identities of all rows unless it is all of them. */
+export type Fetched = ReadResult & { readonly index?: Table }
+
+/** An API that filters by the cursor can be checked only by listing everything, which `cursorParam` is set to avoid. */
+const isChecked = ({ cursorCheck, cursorParam }: CursorOptions): boolean =>
+  cursorCheck ?? cursorParam === undefined
+
+function hashedColumns(
+  all: readonly Column[],
+  { cursor, cursorKey }: CursorOptions,
+): { columns: string[]; identity: string[] } {
+  const key = cursorKey ?? all.filter(({ isKey }) => isKey === true).map(({ name }) => name)
+  const identity = [...new Set([...key, cursor])]
+  return { identity, columns: cursorKey === undefined ? all.map(({ name }) => name) : identity }
+}
+
+const hashesLike = (seen: SeenRows, hashed: ReturnType<typeof hashedColumns>): boolean =>
+  seen.version !== undefined && isDeepStrictEqual([seen.columns, seen.identity], [hashed.columns, hashed.identity])
+
+/** Fetches at least the rows that may be new. `previous` are the columns of the last run. */
+export async function fetchCandidates(
+  read: (part: Pick<ReadContext, 'cursor' | 'columns'>) => Promise<ReadResult>,
+  options: CursorOptions,
+  { cursor, seen }: CursorState,
+  previous: readonly Column[],
+  context: CursorContext,
+): Promise<Fetched> {
+  if (!isChecked(options) || context.folder === undefined) return read({ cursor })
+  const hashed = hashedColumns(previous, options)
+  if (
+    cursor === undefined ||
+    familyOf(cursor.column.type) === 'text' ||
+    context.isEdited ||
+    seen?.isComplete !== true ||
+    seen.hasTies === true ||
+    !hashesLike(seen, hashed)
+  )
+    return read({})
+  const first = await read({ columns: hashed.identity })
+  if (first.isProjected !== true) return first
+  const index = first.table
+  const column = index.columns.find(({ name }) => name === options.cursor)
+  if (column?.type !== cursor.column.type || index.columns.length < hashed.identity.length) return read({})
+
+  const name = quoteName(column.name)
+  // Each id has at most one entry, so a second row with it is new too.
+  const lowestNew = `SELECT min(value) FROM (
+      SELECT id, min(value) AS value, count(*) AS size FROM (
+        SELECT ${hashOf(index, hashed.identity, 2)} AS id, ${name} AS value FROM ${scan(index)}) GROUP BY id)
+    LEFT JOIN (SELECT id, true AS is_known FROM ${await loadEntries(seen, context)}) USING (id)
+    WHERE size > 1 OR is_known IS NULL`
+  const start = `least(${boundOf(cursor)}, (${lowestNew}), (SELECT ${windowStart(column, options)} FROM ${scan(index)}))`
+  // Starting one value earlier keeps a source that rounds the bound from skipping the first row.
+  const from = await valueOf(index, column, `max(${name}) FILTER (${name} < ${start})`, context)
+  return from === undefined ? read({}) : { ...(await read({ cursor: from })), index }
 }
 
 export async function applyCursor(
-  all: Table,
+  { table: all, index }: Fetched,
   options: CursorOptions,
   last: CursorState,
   context: CursorContext,
 ): Promise<{ table: Table; state: CursorState }> {
+  const { workspace } = context
   const column = requireColumn(all.columns, options.cursor)
   for (const name of options.cursorKey ?? []) requireColumn(all.columns, name)
-  // Earlier versions let a row that is dated in the future advance the cursor.
-  if (
-    last.cursor !== undefined &&
-    isDated(last.cursor.column) &&
-    Date.parse(last.cursor.value) > Date.now() + 86_400_000
-  )
-    context.workspace.warn(
-      `The cursor is at ${last.cursor.value}, in the future, so earlier rows are not delivered; "pipeline reset" reads all rows again`,
-    )
-  if (all.rows === 0) return { table: all, state: last }
-  if (last.cursor !== undefined && familyOf(last.cursor.column.type) !== familyOf(column.type)) {
-    const change = `the cursor ${quoteName(column.name)} changed from ${last.cursor.column.type} to ${column.type}`
+  const { seen } = last
+  const known = await loadEntries(seen ?? { hashes: [] }, context)
+  if (all.rows === 0) {
+    if (seen?.isComplete !== true || index !== undefined || !isChecked(options)) return { table: all, state: last }
+    const departed = `SELECT content, NULL::UBIGINT AS id, value FROM ${known}`
+    const entries = await saveEntries(departed, seen, context.folder, context)
+    return { table: all, state: { ...last, seen: { ...seen, ...entries } } }
+  }
+  checkCursor(column, last, context)
+
+  // The hashed columns can change only when all rows are at hand.
+  const wanted = hashedColumns(all.columns, options)
+  const hashed = index === undefined ? wanted : { columns: [...(seen?.columns ?? [])], identity: [...(seen?.identity ?? [])] }
+  const hashRows = ({ columns, identity = [] }: Pick<SeenRows, 'columns' | 'identity'>, version: Entries['version']) =>
+    workspace.table(`SELECT file_row_number AS position, ${hashOf(all, columns, version)} AS content,
+      ${hashOf(all, identity, version)} AS id, ${quoteName(column.name)} AS value FROM ${scan(all)}`)
+  const present = await hashRows(hashed, 2)
+  const isAlike = seen !== undefined && hashesLike(seen, hashed)
+  const compared = seen === undefined || isAlike ? present : await hashRows(seen, seen.version)
+  const { table, changed } = await newRows(all, compared, known, options, last, context)
+
+  const isComplete = isChecked(options)
+  const whole = index ?? all
+  const start = await valueOf(whole, column, windowStart(column, options), context)
+  // Without the check, the rows before the window are forgotten, so it never moves back.
+  const cursor = isComplete ? start : await later(start, last.cursor, context)
+  const highest = await later(await valueOf(all, column, `max(${quoteName(column.name)})`, context), seen?.highest, context)
+  const isUnchanged =
+    table.rows + changed === 0 &&
+    isAlike &&
+    !context.isEdited &&
+    seen.isComplete === isComplete &&
+    (!isComplete || Number(await workspace.value(`SELECT count(id) FROM ${known}`)) === whole.rows)
+  if (isUnchanged) return { table, state: { cursor, seen } }
+
+  const isKept = cursor === undefined ? 'true' : `coalesce(TRY_CAST(value AS ${column.type}) >= ${boundOf(cursor)}, true)`
+  const text = isComplete ? 'NULL::VARCHAR' : toText({ name: 'value', type: column.type })
+  const unfetched = index === undefined ? 'false' : `id IN (SELECT ${hashOf(index, hashed.identity, 2)} FROM ${scan(index)})`
+  // A row that has left the source keeps its content, because a later export may have it again.
+  const select = `WITH present AS (FROM ${scan(present)}),
+      fewer AS (SELECT id FROM (SELECT id, count(*) AS known_size FROM ${known} SEMI JOIN present USING (id) GROUP BY id)
+        JOIN (SELECT id, count(*) AS size FROM present GROUP BY id) USING (id) WHERE size < known_size),
+      absent AS (FROM ${known} AS entry WHERE NOT EXISTS (FROM present WHERE present.id = entry.id))
+    FROM (SELECT content, id, ${text} AS value FROM present
+      UNION ALL SELECT content, if(${unfetched}, id, NULL), value FROM absent ANTI JOIN present USING (content)
+      UNION ALL SELECT content, NULL, value FROM ${known} SEMI JOIN fewer USING (id) ANTI JOIN present USING (content))
+    WHERE ${isComplete ? 'true' : `${isKept} AND (value IS NOT NULL OR id IS NOT NULL)`}`
+  const hasTies = (await workspace.value(`SELECT count(DISTINCT id) < count(*) FROM ${scan(present)}`)) === 'true'
+  const entries = await saveEntries(select, seen, context.folder, context)
+  return { table, state: { cursor, seen: { ...hashed, ...entries, highest, isComplete, hasTies } } }
+}
+
+function checkCursor(column: Column, { cursor, seen }: CursorState, { workspace }: CursorContext): void {
+  if (cursor === undefined) return
+  if (familyOf(cursor.column.type) !== familyOf(column.type)) {
+    const change = `the cursor ${quoteName(column.name)} changed from ${cursor.column.type} to ${column.type}`
     throw new Fault('schema-drifted', `The columns have changed since the last run: ${change}`, {
       hint: 'Correct the source, or declare the type of the cursor under types.',
     })
   }
-  const countBelow = async (start: Cursor | undefined): Promise<number> =>
-    Number(
-      await context.workspace.value(`SELECT count(*) FROM ${scan(all)} WHERE NOT ${inWindow(column, start)}`),
+  // Earlier versions let a row that is dated in the future advance the cursor.
+  if (seen?.isComplete !== true && isDated(column) && Date.parse(cursor.value) > Date.now() + 86_400_000)
+    workspace.warn(
+      `The cursor is at ${cursor.value}, in the future, so earlier rows are not delivered; "pipeline reset" reads all rows again`,
     )
-  const added = (await countBelow(last.cursor)) - (last.seen?.below ?? Infinity)
-  if (added > 0 && context.isEdited !== true) {
-    context.workspace.warn(
-      `${added} more rows than before have ${quoteName(column.name)} below ${last.cursor?.value}, and are not delivered; a larger cursorLookBack covers such rows in future`,
-    )
-  }
-  const known = await knownEntries(last.seen, context)
-  const table = await newRows(all, column, options, { ...last, known }, context)
-  if (table.rows === 0 && last.seen?.identity !== undefined && context.isEdited !== true)
-    return { table, state: last }
-  const cursor = await advance(all, column, windowStart(column, options, context), last.cursor, context)
-  const highest = await advance(all, column, `max(${quoteName(column.name)})`, last.seen?.highest, context)
-  const identity = all.columns
-    .filter(({ name, isKey }) => isKey === true || name === column.name)
-    .map(({ name }) => name)
-  const isUnique = identity.length === 1 && column.isKey === true
-  const columns = options.cursorKey ?? (isUnique ? identity : all.columns.map(({ name }) => name))
-  // Rows that have left the source are remembered too, because a later export may have them again.
-  const select = `WITH present AS (
-      SELECT concat(${rowHash(all, columns)}, ${rowHash(all, identity)}, ${toText(column)}) AS hash
-      FROM ${scan(all)} WHERE ${inWindow(column, cursor)})
-    FROM present UNION ALL FROM ${known} WHERE length(hash) > 40
-      AND ${cursor === undefined ? 'true' : `TRY_CAST(hash[41:] AS ${cursor.column.type}) >= ${boundOf(cursor)}`}
-      AND hash[21:40] NOT IN (SELECT hash[21:40] FROM present)`
-  const hashes = await keepHashes(select, last, context)
-  return {
-    table,
-    state: { cursor, seen: { columns, identity, highest, hashes, below: await countBelow(cursor) } },
-  }
 }
 
-const isDated = ({ type }: Column): boolean => /^(DATE|TIMESTAMP)/.test(type)
+const isDated = ({ type }: Column): boolean => familyOf(type) === 'time'
 const boundOf = ({ value, column }: Cursor): string => `${quoteText(value)}::${column.type}`
+const isBelow = (cursor: Cursor | undefined): string =>
+  cursor === undefined ? 'false' : `coalesce(value < ${boundOf(cursor)}, false)`
 
-function inWindow(column: Column, cursor: Cursor | undefined): string {
-  return cursor === undefined ? 'true' : `coalesce(${quoteName(column.name)} >= ${boundOf(cursor)}, true)`
-}
-
-/** Does not change when a file's column gets more decimal places or times of day. A missing column is null. */
-function rowHash(table: Table, names: readonly string[]): string {
-  const values = names.map((name) => {
-    const column = table.columns.find((each) => each.name === name)
-    if (column === undefined) return 'NULL'
-    const text = toText(column)
-    if (familyOf(column.type) === 'number') return withoutTrailingZeros(text)
-    return familyOf(column.type) === 'time' ? `replace(${text}, ' 00:00:00', '')` : text
-  })
-  return `left(md5(to_json([${values.join(', ')}]::VARCHAR[])::VARCHAR), 20)`
-}
-
-async function knownEntries(
-  seen: SeenRows | undefined,
-  { workspace, store }: CursorContext,
-): Promise<string> {
-  const { hashes = [] } = seen ?? {}
-  return typeof hashes === 'string'
-    ? `read_parquet(${quoteText(await store.get(hashes, workspace))}, hive_partitioning = false)`
-    : `(SELECT unnest([${hashes.map(quoteText).join(', ')}]::VARCHAR[]) AS hash)`
-}
-
+/** `hashes` has the position, content, id and value of each row. */
 async function newRows(
   all: Table,
-  column: Column,
-  { cursorInclusive = false, cursorLookBack, cursorKey }: CursorOptions,
-  { cursor, seen, known }: CursorState & { known: string },
-  { workspace, isEdited = false }: CursorContext,
-): Promise<Table> {
-  const name = quoteName(column.name)
+  hashes: Table,
+  known: string,
+  { cursor: name, cursorInclusive = false, cursorLookBack }: CursorOptions,
+  { cursor, seen }: CursorState,
+  { workspace, isEdited }: CursorContext,
+): Promise<{ table: Table; changed: number }> {
+  if (cursor === undefined && seen === undefined) return { table: all, changed: 0 }
   const { identity = [], highest } = seen ?? {}
-  const where = (condition: string): Promise<Table> =>
-    workspace.table(`FROM ${scan(all)} WHERE ${condition} ORDER BY file_row_number`)
-  if (cursorInclusive && (highest === undefined || cursorLookBack !== undefined))
-    return where(inWindow(column, cursor))
-  if (seen === undefined || !identity.every((each) => all.columns.some((other) => other.name === each))) {
-    const bound = highest ?? cursor
-    return bound === undefined ? all : where(`${name} > ${boundOf(bound)}`)
-  }
-  // Below the highest value, a row that has only changed is not new: the rows of its identity must have become more.
-  let isOld = 'false'
-  if (highest !== undefined && isEdited) isOld = 'true'
-  else if (highest !== undefined && (cursorLookBack ?? cursorKey) === undefined)
-    isOld = `${name} < ${boundOf(highest)}`
-  // Equal rows are counted, so that a second one is delivered.
-  const delivered = `SELECT position FROM (
-      SELECT *, row_number() OVER (PARTITION BY hash ORDER BY position) AS occurrence, count(*) OVER (PARTITION BY id) AS size
-      FROM (SELECT file_row_number AS position, ${rowHash(all, seen.columns)} AS hash, ${rowHash(all, identity)} AS id,
-        ${isOld} AS is_old FROM ${scan(all)} WHERE ${inWindow(column, cursor)}))
-    LEFT JOIN (SELECT hash[:20] AS hash, count(*) AS times FROM ${known} GROUP BY 1) USING (hash)
-    LEFT JOIN (SELECT hash[21:40] AS id, count(*) AS known_size FROM ${known} GROUP BY 1) USING (id)
-    WHERE occurrence <= times OR (is_old AND size <= known_size)`
-  const isRepeated = cursorInclusive ? inWindow(column, highest) : 'false'
-  return where(`${inWindow(column, cursor)} AND (${isRepeated} OR file_row_number NOT IN (${delivered}))`)
+  // From here on, a row that has changed is new again, because an update may leave the cursor as it is.
+  const recent = cursorLookBack === undefined ? (highest ?? cursor) : cursor
+  const key = all.columns.filter(({ isKey }) => isKey === true)
+  const isUnique = key.length === 1 && key[0]?.name === name && cursorLookBack === undefined
+  const canCompare = seen !== undefined && identity.every((each) => all.columns.some((other) => other.name === each))
+  const bound = highest ?? cursor
+  let verdict = `if(${bound === undefined ? 'true' : `value > ${boundOf(bound)}`}, 'new', 'same')`
+  if (canCompare)
+    verdict = `CASE WHEN occurrence <= times OR ${seen.isComplete === true && !isEdited ? 'false' : isBelow(cursor)} THEN 'same'
+      WHEN size <= known_size AND ${isEdited || isUnique ? 'true' : isBelow(recent)} THEN 'changed' ELSE 'new' END`
+  // Equal rows are counted, so that a second one is delivered. Without aliases, DuckDB takes two files for one table.
+  const verdicts = await workspace.table(`FROM (
+    SELECT position, if(${cursorInclusive ? `NOT ${isBelow(recent)}` : 'false'}, 'new', ${verdict}) AS verdict
+    FROM (SELECT *, row_number() OVER (PARTITION BY content ORDER BY position) AS occurrence,
+      count(*) OVER (PARTITION BY id) AS size FROM ${scan(hashes)})
+    LEFT JOIN (SELECT content, count(*) AS times FROM ${known} AS entry SEMI JOIN ${scan(hashes)} AS fetched USING (content) GROUP BY 1) USING (content)
+    LEFT JOIN (SELECT id, count(*) AS known_size FROM ${known} AS entry SEMI JOIN ${scan(hashes)} AS fetched USING (id) GROUP BY 1) USING (id))
+    WHERE verdict <> 'same'`)
+  const table = await workspace.table(`FROM ${scan(all)}
+    WHERE file_row_number IN (SELECT position FROM ${scan(verdicts)} WHERE verdict = 'new') ORDER BY file_row_number`)
+  const changed = verdicts.rows - table.rows
+  const hasAllColumns = seen?.columns.every((each) => all.columns.some((other) => other.name === each))
+  if (changed > 0 && !isEdited && hasAllColumns === true)
+    workspace.warn(
+      `${changed} ${changed === 1 ? 'row differs' : 'rows differ'} from what was delivered with the same ${nameList(identity)}, and ${changed === 1 ? 'is' : 'are'} not delivered again. If they are new rows, set cursorKey to the columns that identify a row; to follow updates, use a cursor that they advance`,
+    )
+  return { table, changed }
 }
 
-/** An aggregate that is null if the window must stay where it is. */
-function windowStart(column: Column, { cursorLookBack }: CursorOptions, { settled }: CursorContext): string {
+/** An aggregate, which is null if there is no window yet. */
+function windowStart(column: Column, options: CursorOptions): string {
+  const { cursorLookBack } = options
   const name = quoteName(column.name)
   const family = familyOf(column.type)
   if (family !== 'time' && family !== 'number') {
@@ -203,39 +255,26 @@ function windowStart(column: Column, { cursorLookBack }: CursorOptions, { settle
       ? `to_seconds(${cursorLookBack ?? lookBackSecondsDefault})`
       : `least(${cursorLookBack ?? lookBackUnitsDefault}, greatest(max(${name}), 0))`
   const start = cursorLookBack === 0 ? highest : `(${highest} - ${distance})::${column.type}`
-  if (settled === undefined) return start
-  const bound = `TRY_CAST(${settled === null ? 'NULL' : quoteText(settled)} AS ${column.type})`
-  return `CASE WHEN ${start} < ${bound} THEN ${start} WHEN ${start} IS NOT NULL THEN ${bound} END`
+  return isChecked(options) || family === 'time' ? start : `least(${start}, max(${name}, ${lookBackRowsMin})[-1])`
 }
 
-/** A bound never moves back, because the rows before it are not remembered. */
-async function advance(
-  all: Table,
-  column: Column,
+async function valueOf(
+  table: Table,
+  { name, type }: Column,
   aggregate: string,
+  { workspace }: CursorContext,
+): Promise<Cursor | undefined> {
+  const value = await workspace.value(
+    `SELECT ${toText({ name, type })} FROM (SELECT ${aggregate} AS ${quoteName(name)} FROM ${scan(table)})`,
+  )
+  return value === null ? undefined : { column: { name, type }, value }
+}
+
+async function later(
+  now: Cursor | undefined,
   last: Cursor | undefined,
   { workspace }: CursorContext,
 ): Promise<Cursor | undefined> {
-  const name = quoteName(column.name)
-  const value =
-    await workspace.value(`SELECT ${toText(column)} FROM (SELECT ${aggregate} AS ${name} FROM ${scan(all)})
-    ${last === undefined ? '' : `WHERE ${name} > ${boundOf(last)}`}`)
-  return value === null ? last : { column: { name: column.name, type: column.type }, value }
-}
-
-async function keepHashes(
-  select: string,
-  last: CursorState,
-  { workspace, store, folder }: CursorContext,
-): Promise<SeenRows['hashes']> {
-  const few = await workspace.query(`FROM (${select}) LIMIT ${inlineHashesMax + 1}`)
-  if (few.length <= inlineHashesMax || folder === undefined) return few.map(([hash]) => hash ?? '')
-  // Keys count up, and only those before the committed one are certain to be unused.
-  const committed = typeof last.seen?.hashes === 'string' ? last.seen.hashes : ''
-  const keys = await store.list(folder)
-  for (const key of keys) if (key < committed) await store.remove(key)
-  const sequence = Number(keys.at(-1)?.slice(folder.length + 1, folder.length + 13) ?? 0) + 1
-  const key = `${folder}/${String(sequence).padStart(12, '0')}-${randomUUID()}.parquet`
-  await store.put(key, (await workspace.table(select)).file)
-  return key
+  if (now === undefined || last === undefined) return now ?? last
+  return (await workspace.value(`SELECT ${boundOf(now)} > ${boundOf(last)}`)) === 'true' ? now : last
 }

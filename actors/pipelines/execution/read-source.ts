@@ -3,15 +3,15 @@ import { Fault } from 'troupe'
 import { familyOf, quoteName, scan, withDeclarations } from '../data/columns.ts'
 import { hasUnknownColumns } from '../data/records.ts'
 import { scopeOf, sourceOf, splitProgress } from './checkpoint.ts'
-import { applyCursor } from './cursor.ts'
+import { applyCursor, fetchCandidates } from './cursor.ts'
 import { isIncremental, withDriver } from './endpoint.ts'
 import { afterEdit, editedScope } from './source-edit.ts'
-import type { ConnectorContext, ReadResult } from '../connectors/connector.ts'
+import type { ConnectorContext, ReadContext, ReadResult } from '../connectors/connector.ts'
 import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { TaskSpec } from '../definition/pipeline.ts'
 import type { Checkpoint, Origin } from './checkpoint.ts'
-import type { CursorOptions } from './cursor.ts'
+import type { CursorOptions, Fetched } from './cursor.ts'
 import type { Resolved } from './endpoint.ts'
 
 export interface SourceRequest extends ConnectorContext {
@@ -44,41 +44,38 @@ export async function readSource(
     workspace.warn(
       'Earlier runs read another source or used other parameters, so this one is read from its start',
     )
-  const typing = { types: options['types'] as Record<string, string> | undefined, previous }
-  const context = { ...request, typing, position: progress?.position, cursor: progress?.cursor }
-  async function read(limit: number | undefined): Promise<ReadResult> {
-    const result = await withDriver(resolved, workspace.signal, (driver) =>
-      driver.read?.(options, { ...context, limit }),
-    )
+  const types = options['types'] as Record<string, string> | undefined
+  async function read(part: Pick<ReadContext, 'cursor' | 'columns'>, limit: number | undefined): Promise<ReadResult> {
+    const context = { ...request, ...part, typing: { types, previous }, position: progress?.position, limit }
+    const result = await withDriver(resolved, workspace.signal, (driver) => driver.read?.(options, context))
     if (result !== undefined) return result
     throw new Fault('option-invalid', `The ${connector.name} connector cannot read`, {
       hint: 'Use another connector.',
     })
   }
-  const {
-    table: all,
-    position,
-    settled,
-  } = await read(request.limit).catch((error: unknown) => {
-    // The rest of a file may settle what a sample leaves ambiguous.
-    const isSample = request.limit !== undefined && connector.isLocal === true
-    if (isSample && Fault.is(error) && error.code === 'value-ambiguous') return read(undefined)
-    throw error
-  })
+  const readPart = (part: Pick<ReadContext, 'cursor' | 'columns'>): Promise<ReadResult> =>
+    read(part, request.limit).catch((error: unknown) => {
+      // The rest of a file may settle what a sample leaves ambiguous.
+      const isSample = request.limit !== undefined && connector.isLocal === true
+      if (isSample && Fault.is(error) && error.code === 'value-ambiguous') return read(part, undefined)
+      throw error
+    })
+  const cursorOptions = options['cursor'] === undefined ? undefined : (options as unknown as CursorOptions)
+  const last = { cursor: progress?.cursor, seen: progress?.seen }
+  const folder = request.limit === undefined ? `cursors/${request.taskId}/${scope}` : undefined
+  const cursorContext = { ...request, folder, isEdited: edited !== undefined }
+  const fetched: Fetched = await (cursorOptions === undefined
+    ? readPart({})
+    : fetchCandidates(readPart, cursorOptions, last, previous ?? [], cursorContext))
+  const { table: all, position } = fetched
   const next = { ...progress, source, scope, others, position, origin }
   if (hasUnknownColumns(all)) return { table: all, checkpoint: { ...next, columns: previous } }
 
-  const current = await applyDrift(workspace, all, previous ?? all.columns, request.drift ?? 'warn')
-  const { columns } = withDeclarations(current, all.columns)
-  if (options['cursor'] === undefined)
-    return { table: { ...current, columns }, checkpoint: { ...next, columns } }
-  const folder = request.limit === undefined ? `cursors/${request.taskId}/${scope}` : undefined
-  const { table, state } = await applyCursor(
-    { ...current, columns },
-    options as unknown as CursorOptions,
-    { cursor: progress?.cursor, seen: progress?.seen },
-    { ...request, folder, settled, isEdited: edited !== undefined },
-  )
+  const accepted = await applyDrift(workspace, all, previous ?? all.columns, request.drift ?? 'warn')
+  const current = withDeclarations(accepted, all.columns)
+  const { columns } = current
+  if (cursorOptions === undefined) return { table: current, checkpoint: { ...next, columns } }
+  const { table, state } = await applyCursor({ ...fetched, table: current }, cursorOptions, last, cursorContext)
   return { table: { ...table, columns }, checkpoint: { ...next, ...state, columns } }
 }
 

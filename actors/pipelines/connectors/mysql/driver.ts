@@ -2,6 +2,7 @@
 import { familyOf, instantType, uniqueNames } from '../../data/columns.ts'
 import { loadsTable } from '../load-plan.ts'
 import { typeRows } from '../postgres/values.ts'
+import { project } from '../projection.ts'
 import { identifier, instantComment, literal, Session } from './session.ts'
 import { writeTable } from './sink.ts'
 import type { Driver, TableSchema } from '../connector.ts'
@@ -68,31 +69,18 @@ async function describe(session: Session, source: string, columns: readonly MySq
   })
 }
 
-/** A value up to which the snapshot has every row. A session that reads uncommitted rows would otherwise see more. */
-async function settledValue(snapshot: Session, dirty: Session, values: string): Promise<string | null> {
-  await dirty.query('SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED, READ ONLY')
-  for (const offset of [0, 1000, 100_000]) {
-    const value = await snapshot.value(
-      `SELECT value FROM ${values} ORDER BY value DESC LIMIT 1 OFFSET ${offset}`,
-    )
-    if (value === undefined || !/^[\d .:e-]+$/.test(value)) break
-    const bound = /^\d{4}-/.test(value) ? `'${value}'` : value
-    const checksum = `SELECT concat(count(*), ' ', sum(crc32(value))) FROM ${values} WHERE value <= ${bound}`
-    if ((await snapshot.value(checksum)) === (await dirty.value(checksum))) return value
-  }
-  return null
-}
-
 export const mysql: Driver<
-  MySqlOptions & SinkOptions & { readonly query?: string; readonly cursor?: string }
+  MySqlOptions & SinkOptions & { readonly query?: string }
 > = {
-  async read(options, { workspace, cursor, limit, typing }) {
+  async read(options, context) {
+    const { workspace, cursor, limit } = context
     using session = await Session.open(options, workspace.signal)
     await session.query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ')
     await session.query('START TRANSACTION READ ONLY')
     const table = options.query === undefined ? await session.resolve(options.table) : undefined
     const source = table?.quoted ?? `(${options.query?.replace(/;\s*$/, '')}\n) AS source`
-    const plans = await describe(session, source, table === undefined ? [] : await session.columns(table))
+    const all = await describe(session, source, table === undefined ? [] : await session.columns(table))
+    const { columns: plans, typing, isProjected } = project(all, context)
     // Text may sort differently in MySQL, so only numbers and times are filtered there.
     const plan = plans.find(({ name, type }) => name === cursor?.column.name && type === cursor.column.type)
     const bound = cursor?.value.replace('T', ' ').replace('Z', '') ?? ''
@@ -110,14 +98,7 @@ export const mysql: Driver<
           row.map((cell, index) => cell && (isBytes[index] ? `\\x${cell.toString('hex')}` : cell.toString())),
         ),
     )
-    const rows = await typeRows(workspace, spool.relation(plans.length), plans, typing)
-    const column = plans.find(
-      ({ name, type }) => name === options.cursor && /number|time/.test(familyOf(type)),
-    )
-    if (column === undefined || limit !== undefined) return { table: rows }
-    using dirty = await Session.open(options, workspace.signal)
-    const values = `(SELECT ${column.select} AS value FROM ${source} ${filter}) AS cursor_values`
-    return { table: rows, settled: await settledValue(session, dirty, values) }
+    return { table: await typeRows(workspace, spool.relation(plans.length), plans, typing), isProjected }
   },
 
   write: writeTable,

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises'
 import { familyOf, nameList, quoteName, quoteText, scan } from '../../data/columns.ts'
 import { loadLibrary } from '../../data/libraries.ts'
 import { conflictClause, loadsTable, matchColumns, planLoad } from '../load-plan.ts'
-import { settledValue } from './open-transactions.ts'
+import { project } from '../projection.ts'
 import { connect, copyOut, tableName, withSchema } from './session.ts'
 import { checkNoCascade, columnTypes, prepareTarget, withEnums } from './target.ts'
 import { keepScales, planOf, plansOf, toPostgresText, typeRows } from './values.ts'
@@ -14,31 +14,24 @@ import type { Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { Driver, TableSchema } from '../connector.ts'
 import type { SinkOptions } from '../load-plan.ts'
-import type { Watermark } from './open-transactions.ts'
 import type { PostgresOptions } from './session.ts'
 import type { SourcePlan } from './values.ts'
 
 export const postgres: Driver<
   PostgresOptions & SinkOptions & { readonly query?: string; readonly cursor?: string }
 > = {
-  async read(given, { workspace, cursor, position, limit, typing, isPostgresCopy }) {
+  async read(given, context) {
+    const { workspace, cursor, limit, isPostgresCopy } = context
     await using client = await connect(given, workspace.signal)
     const options = given.query === undefined ? await withSchema(client, given) : given
     const source = `${options.query?.replace(/;\s*$/, '') ?? `TABLE ${tableName(options)}`}\n`
     const name = quoteName(options.cursor ?? '')
-    const hasCursor =
-      options.cursor !== undefined &&
-      limit === undefined &&
-      (await plansOf(client, source)).some(
-        (plan) => plan.name === options.cursor && /number|time/.test(familyOf(plan.type ?? 'DECIMAL')),
-      )
-    const highest = `SELECT max(${name})::text AS value FROM (${source}) AS source`
-    const progress = hasCursor ? await settledValue(client, highest, position as Watermark | undefined) : {}
     await client.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY')
     const [schema] = options.query === undefined ? await tablesOf(client, options.schema, options.table) : []
-    const plans = await plansOf(client, source, schema?.primaryKey)
+    const all = await plansOf(client, source, schema?.primaryKey)
+    const { columns: plans, typing, isProjected } = project(all, context)
     const isFiltered = 'SELECT WHERE row_security_active($1::text)'
-    if (options.query === undefined && (await client.query(isFiltered, [tableName(options)])).rowCount === 1)
+    if (options.query === undefined && !isProjected && (await client.query(isFiltered, [tableName(options)])).rowCount === 1)
       workspace.warn(
         `Row security may hide rows of ${tableName(options)} from this user; a user with BYPASSRLS reads all`,
       )
@@ -48,11 +41,11 @@ export const postgres: Driver<
       cursor !== undefined && sourceType === cursor.column.type && familyOf(sourceType) !== 'text'
         ? `WHERE ${name} >= ${quoteText(cursor.value)} OR ${name} IS NULL`
         : ''
-    const select = `SELECT * FROM (${source}) AS source ${filter} LIMIT ${limit ?? 'ALL'}`
+    const select = `SELECT ${nameList(plans)} FROM (${source}) AS source (${nameList(all)}) ${filter} LIMIT ${limit ?? 'ALL'}`
     const relation = await copyOut(workspace, client, select, plans.length)
     const mayBeText = (plan: SourcePlan): boolean => isPostgresCopy === true && plan.name !== options.cursor
     const exact = await keepScales(workspace, relation, plans, mayBeText)
-    return { table: await typeRows(workspace, relation, exact, typing), ...progress }
+    return { table: await typeRows(workspace, relation, exact, typing), isProjected }
   },
 
   async write(given, table, { workspace, loadId }) {
