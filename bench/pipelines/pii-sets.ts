@@ -1,4 +1,4 @@
-// Reads the public labelled sets on which the detection of personal data is measured, and never tuned.
+// Reads the public labelled sets on which the detection of personal data is measured.
 import { globSync, readFileSync } from 'node:fs'
 import { publicData } from '../../test/support/public-data.ts'
 
@@ -23,15 +23,18 @@ const presidioTypes: Readonly<Record<string, string>> = {
   IP_ADDRESS: 'ip',
 }
 
-export function presidioSet(): Sample[] | undefined {
+/** The use of a model is tuned on the sentences of the even templates. Those of the odd ones are held out. */
+export function presidioSet(): (Sample & { readonly isHeldOut: boolean })[] | undefined {
   const file = publicData('presidio/synth_dataset_v2.json')
   if (file === undefined) return undefined
   type Entry = {
     full_text: string
+    template_id: number
     spans: { entity_type: string; start_position: number; end_position: number }[]
   }
-  return (JSON.parse(readFileSync(file, 'utf8')) as Entry[]).map(({ full_text: text, spans }) => ({
+  return (JSON.parse(readFileSync(file, 'utf8')) as Entry[]).map(({ full_text: text, spans, template_id: template }) => ({
     text,
+    isHeldOut: template % 2 === 1,
     labels: spans.map((span) => ({
       type: presidioTypes[span.entity_type] ?? 'other',
       start: span.start_position,

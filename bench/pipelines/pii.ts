@@ -16,7 +16,8 @@ export async function piiAccuracy(report: Report): Promise<void> {
   const model = process.env['TROUPE_PII_MODEL']
   if (model === undefined) return
   const modelNames = await (await loadNameModel(model)).find(english.map(({ text }) => text))
-  score(report, 'presidio set, model', english, { modelNames })
+  for (const [isHeldOut, part] of Map.groupBy(english, (sample) => sample.isHeldOut))
+    score(report, `presidio set, ${isHeldOut ? 'held out' : 'tuning'}, model`, part, { modelNames })
 }
 
 const overlap = (a: Label, b: Label): boolean => a.start < b.end && b.start < a.end

@@ -1,6 +1,7 @@
 // Combines the tables of several files by column name. Each file is typed on its own, and DuckDB's union would
 // round numbers or rewrite values where the types differ, so the common type is chosen and checked here.
 import { familyOf, isInteger, quoteName, scaleOf, scan, toText } from '../data/columns.ts'
+import { DecimalSpelling } from '../data/decimal-spelling.ts'
 import { Workspace } from '../data/workspace.ts'
 import type { Column, Table } from '../data/columns.ts'
 
@@ -20,10 +21,21 @@ const keyOf = ({ name }: Column): string => name.toLowerCase()
 export async function combineFiles(workspace: Workspace, files: readonly FileTable[]): Promise<Table> {
   const all = files.flatMap(({ table }) => table.columns.map((column) => ({ ...column, table })))
   const targets = new Map<string, string>()
+  const styles = new Map<string, DecimalSpelling['style']>()
   for (const [key, columns] of Map.groupBy(all, keyOf)) {
     // Nested types are merged field by field.
-    if (typesOf(columns).length === 1 || columns.every(({ type }) => familyOf(type) === 'json')) continue
-    targets.set(key, await commonType(workspace, columns))
+    if (columns.every(({ type }) => familyOf(type) === 'json')) continue
+    if (typesOf(columns).length > 1) targets.set(key, await commonType(workspace, columns))
+    if (scaleOf(targets.get(key) ?? columns[0]?.type ?? '') === 0) continue
+    if (!targets.has(key) && columns.every(({ trimsZeros }) => trimsZeros !== true)) continue
+    const { ambiguous, style } = await spellingOf(workspace, columns)
+    if (ambiguous === undefined) styles.set(key, style)
+    else {
+      targets.set(key, 'VARCHAR')
+      workspace.warn(
+        `${quoteName(columns[0]?.name ?? '')} is read as text, because "${ambiguous}" may be a version or a code; declare its type if it has amounts`,
+      )
+    }
   }
   const selects = []
   for (const file of files) {
@@ -36,7 +48,17 @@ export async function combineFiles(workspace: Workspace, files: readonly FileTab
     })
     selects.push(`SELECT ${list.join(', ')} FROM ${scan(table)}`)
   }
-  return workspace.table(selects.join(' UNION ALL BY NAME '))
+  const table = await workspace.table(selects.join(' UNION ALL BY NAME '))
+  return { ...table, columns: table.columns.map((column) => ({ ...column, ...styles.get(keyOf(column)) })) }
+}
+
+async function spellingOf(workspace: Workspace, columns: readonly FileColumn[]): Promise<DecimalSpelling> {
+  const spelling = new DecimalSpelling()
+  for (const column of columns) {
+    const select = `SELECT DISTINCT ${toText(column)} FROM ${scan(column.table)} WHERE ${quoteName(column.name)} IS NOT NULL`
+    for await (const chunk of workspace.stream(select)) for (const [text] of chunk) spelling.add(text ?? '', '.')
+  }
+  return spelling
 }
 
 function typesOf(columns: readonly Column[]): string[] {

@@ -1,6 +1,7 @@
 // Chooses the notation and type of a text column from its values.
 import { Fault } from 'troupe'
 import { familyOf, fitsNumber, quoteName, scaleOf } from './columns.ts'
+import { DecimalSpelling } from './decimal-spelling.ts'
 import { notations } from './notations.ts'
 import { nullWords } from '../../shared/text/notations.ts'
 import type { TypeFamily } from './columns.ts'
@@ -37,6 +38,7 @@ export class ColumnProfile {
   #fitsDouble = true
   #fitsBigint = true
   readonly #digits = { '.': { whole: 0, scale: 0 }, ',': { whole: 0, scale: 0 } }
+  readonly #spellings = { '.': new DecimalSpelling(), ',': new DecimalSpelling() }
 
   constructor(plan: ColumnPlan, declared: string | undefined, conventions: Conventions) {
     this.plan = plan
@@ -110,7 +112,7 @@ export class ColumnProfile {
   choose(
     evidence: Conventions,
     usualDecimal: string | false,
-  ): { notation: Notation; type: string } | undefined {
+  ): { notation: Notation; type: string; spelling?: DecimalSpelling } | undefined {
     this.#assumptions = []
     // IPv4 addresses can look like numbers with thousands separators.
     if (
@@ -140,7 +142,16 @@ export class ColumnProfile {
     if (notation.hasShortYear === true)
       this.#assumptions.push('has two-digit years, which are read as 1969 to 2068')
     const type = this.declared ?? (notation.family === 'number' ? this.#numberType(notation) : notation.type)
-    return type === undefined ? undefined : { notation, type }
+    if (type === undefined) return undefined
+    // A declared type or scale says how the numbers are meant.
+    if (scaleOf(type) === 0 || this.declared !== undefined || scaleOf(this.plan.fallback ?? '') > 0 || this.plan.isDecimal === true)
+      return { notation, type }
+    const spelling = this.#spellings[notation.decimal ?? '.']
+    if (spelling.ambiguous === undefined || this.plan.families !== undefined) return { notation, type, spelling }
+    this.#assumptions = [
+      `is read as text, because "${spelling.ambiguous}" may be a version or a code; declare its type, such as ${type}, if it has amounts`,
+    ]
+    return undefined
   }
 
   #allows(notation: Notation, conventions: Conventions): boolean {
@@ -163,6 +174,7 @@ export class ColumnProfile {
   #measure(value: string): void {
     for (const separator of ['.', ','] as const) {
       const [whole = '', fraction = ''] = value.split(separator).map((part) => part.replaceAll(/\D/g, ''))
+      this.#spellings[separator].add(value, separator)
       const digits = this.#digits[separator]
       digits.whole = Math.max(digits.whole, whole.length)
       digits.scale = Math.max(digits.scale, fraction.length)

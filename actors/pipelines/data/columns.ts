@@ -10,6 +10,8 @@ export interface Column {
   readonly postgresEnum?: PostgresEnum
   /** The source's numbers have different scales, so the text form has no trailing zeros. */
   readonly trimsZeros?: boolean
+  /** With `trimsZeros`: a whole number is written as `1.0`. */
+  readonly keepsPoint?: boolean
   /** Part of the source's primary key. */
   readonly isKey?: boolean
   /** The change column of a capture, as opposed to that of a stored history. */
@@ -50,7 +52,7 @@ export function quoteText(text: string): string {
   return `'${text.replaceAll("'", "''")}'`
 }
 
-export function nameList(columns: readonly (Column | string)[]): string {
+export function nameList(columns: readonly (Pick<Column, 'name'> | string)[]): string {
   return columns.map((column) => quoteName(typeof column === 'string' ? column : column.name)).join(', ')
 }
 
@@ -95,8 +97,9 @@ export function familyOf(type: string): TypeFamily {
 }
 
 /** The SQL expression for the text form of a column. */
-export function toText({ name, type, trimsZeros }: Column): string {
+export function toText({ name, type, trimsZeros, keepsPoint }: Column): string {
   const value = quoteName(name)
+  if (keepsPoint === true) return `regexp_replace(${value}::VARCHAR, '(\\.\\d+?)0+$', '\\1')`
   if (trimsZeros === true) return withoutTrailingZeros(`${value}::VARCHAR`)
   if (type === instantType) return `replace(replace(${value}::VARCHAR, ' ', 'T'), '+00', 'Z')`
   if (type === 'BLOB') return `'\\x' || lower(hex(${value}))`

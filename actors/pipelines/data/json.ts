@@ -1,5 +1,5 @@
 // Converts rows to and from JSON without rounding numbers.
-import { familyOf, fitsNumber } from './columns.ts'
+import { familyOf, fitsNumber, scaleOf } from './columns.ts'
 import type { Column, Row, TextRow } from './columns.ts'
 
 interface RawJson {
@@ -30,9 +30,13 @@ export function parseJson(text: string, keep: (digits: string) => unknown = exac
 }
 
 /** Like `parseJson`, but also accepts `NaN`, `Infinity` and `-Infinity`, which Python writes by default. */
-export function parseDataJson(text: string): unknown {
+export function parseDataJson(
+  text: string,
+  keep?: (digits: string) => unknown,
+  nonFinite: (word: string) => unknown = Number,
+): unknown {
   try {
-    return parseJson(text)
+    return parseJson(text, keep)
   } catch (error) {
     if (!/NaN|Infinity/.test(text)) throw error
   }
@@ -44,7 +48,7 @@ export function parseDataJson(text: string): unknown {
   })
   function restore(value: unknown): unknown {
     if (typeof value === 'string')
-      return value.startsWith(marker) ? Number(value.slice(marker.length)) : value
+      return value.startsWith(marker) ? nonFinite(value.slice(marker.length)) : value
     if (Array.isArray(value)) return value.map(restore)
     if (!isRecord(value)) return value
     return Object.fromEntries(
@@ -52,10 +56,19 @@ export function parseDataJson(text: string): unknown {
     )
   }
   try {
-    return restore(parseJson(quoted))
+    return restore(parseJson(quoted, keep))
   } catch (error) {
     throw error instanceof SyntaxError ? new SyntaxError(error.message.replaceAll(marker, '')) : error
   }
+}
+
+/** Like `JSON.stringify`, but writes `NaN` and the infinities as strings that start with `marker`, instead of null. */
+export function stringifyMarked(value: unknown, marker: string): string {
+  const text = JSON.stringify(value)
+  if (!text.includes('null')) return text
+  return JSON.stringify(value, (_, item: unknown) =>
+    typeof item === 'number' && !Number.isFinite(item) ? `${marker}${item}` : item,
+  )
 }
 
 export function isRecord(value: unknown): value is Row {
@@ -73,18 +86,32 @@ export function valueAt(value: unknown, path: string): unknown {
   return undefined
 }
 
-/** Makes objects from text rows. By default, a number that JavaScript would round stays a string. */
+export interface NumberDecoding {
+  /** For a number that JavaScript would round. Default: a string. */
+  readonly keep?: (digits: string) => unknown
+  /** `keep` also gets the decimals that have trailing zeros. */
+  readonly keepsZeros?: boolean
+  /** For `inf`, `nan` and the like. Default: a string. */
+  readonly nonFinite?: (word: string) => unknown
+}
+
+/** For rows that are written as JSON. */
+export const exactDigits: NumberDecoding = { keep: exactNumber, keepsZeros: true }
+
+/** Makes objects from text rows. */
 export function rowDecoder(
   columns: readonly Column[],
-  keep: (digits: string) => unknown = String,
+  { keep = String, keepsZeros = false, nonFinite = String }: NumberDecoding = {},
 ): (row: TextRow) => Row {
   const families = columns.map(({ type }) => familyOf(type))
+  const isPadded = columns.map(({ type }) => keepsZeros && scaleOf(type) > 0)
   function decode(text: string | null, index: number): unknown {
     if (text === null) return null
     if (families[index] === 'boolean') return text === 'true'
-    if (families[index] === 'json') return parseJson(text, keep)
-    if (families[index] !== 'number' || !Number.isFinite(Number(text))) return text
-    return fitsNumber(text) ? Number(text) : keep(text)
+    if (families[index] === 'json') return parseDataJson(text, keep, nonFinite)
+    if (families[index] !== 'number') return text
+    if (!Number.isFinite(Number(text))) return nonFinite(text)
+    return fitsNumber(text) && !(isPadded[index] === true && text.endsWith('0')) ? Number(text) : keep(text)
   }
   return (row) =>
     Object.fromEntries(columns.map(({ name }, index) => [name, decode(row[index] ?? null, index)]))

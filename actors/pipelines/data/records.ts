@@ -1,6 +1,6 @@
 // Builds a table from JavaScript objects whose keys and types may vary.
-import { checkColumnCount, familyOf, tableColumnsMax, uniqueNames } from './columns.ts'
-import { isExactNumber, isRecord, parseDataJson } from './json.ts'
+import { checkColumnCount, familyOf, quoteName, tableColumnsMax, uniqueNames } from './columns.ts'
+import { isExactNumber, isRecord, parseDataJson, stringifyMarked } from './json.ts'
 import { typeColumns } from './typing.ts'
 import type { ColumnPlan } from './column-profile.ts'
 import type { Column, Row, Table, TextRow, TypeFamily } from './columns.ts'
@@ -15,6 +15,7 @@ export class RecordWriter {
   readonly #workspace: Workspace
   readonly #spool: Spool
   readonly #columns = new Map<string, { index: number; families: Set<TypeFamily> }>()
+  #hasQuotedNumber = false
 
   constructor(workspace: Workspace) {
     this.#workspace = workspace
@@ -25,13 +26,24 @@ export class RecordWriter {
     return this.#spool.rows
   }
 
-  /** Anything but an object goes into the column `value`. */
+  /** Anything but an object goes into the column `value`. Rejects a record with text that is not valid Unicode. */
   add(record: unknown): void {
+    const entries = Object.entries(isRecord(record) ? record : { value: record })
+    const invalid = entries.find(([name, value]) => !name.isWellFormed() || hasLoneSurrogate(value))
+    if (invalid !== undefined) {
+      const reason = `${quoteName(invalid[0])} has half of a surrogate pair, which UTF-8 cannot store`
+      this.#workspace.reject(reason, JSON.stringify(record, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value)))
+      return
+    }
     const row: TextRow = []
-    for (const [name, value] of Object.entries(isRecord(record) ? record : { value: record })) {
+    for (const [name, value] of entries) {
       const column = this.#column(name)
       if (value === null || value === undefined) continue
       const [family, text] = encodeValue(value)
+      if (family === 'json' && !this.#hasQuotedNumber && hasNonFinite(value, text)) {
+        this.#hasQuotedNumber = true
+        this.#workspace.warn(`${quoteName(name)} has NaN or Infinity inside a nested value, where JSON keeps it only as text`)
+      }
       column.families.add(family)
       row[column.index] = text
     }
@@ -77,6 +89,34 @@ export class RecordWriter {
   }
 }
 
+function hasLoneSurrogate(value: unknown): boolean {
+  if (typeof value === 'string') return !value.isWellFormed()
+  if (Array.isArray(value)) return value.some(hasLoneSurrogate)
+  if (!isRecord(value) || value instanceof Uint8Array) return false
+  return Object.keys(value).some((key) => !key.isWellFormed() || hasLoneSurrogate(value[key]))
+}
+
+function hasNonFinite(value: unknown, text: string): boolean {
+  return /NaN"|Infinity"/.test(text) && text !== JSON.stringify(value)
+}
+
+/** JSON text that is stored as it is, even if it is a string or a number. */
+export class JsonText {
+  readonly #text: string
+
+  constructor(text: string) {
+    this.#text = text
+  }
+
+  toString(): string {
+    return this.#text
+  }
+
+  toJSON(): unknown {
+    return parseDataJson(this.#text)
+  }
+}
+
 /** The family and text form of a value that is not null. */
 export function encodeValue(value: unknown): [TypeFamily, string] {
   if (typeof value === 'string') return ['text', value.toWellFormed()]
@@ -85,7 +125,7 @@ export function encodeValue(value: unknown): [TypeFamily, string] {
   if (isExactNumber(value)) return ['number', value.rawJSON]
   if (value instanceof Date) return ['text', value.toISOString()]
   if (value instanceof Uint8Array) return ['bytes', `\\x${Buffer.from(value).toString('hex')}`]
-  return ['json', JSON.stringify(value)]
+  return ['json', value instanceof JsonText ? value.toString() : stringifyMarked(value, '')]
 }
 
 export function planOf(name: string, seen: readonly TypeFamily[], fallback: string | undefined): ColumnPlan {

@@ -15,6 +15,7 @@ import {
 import { nullWords } from '../../shared/text/notations.ts'
 import type { ColumnPlan, Conventions } from './column-profile.ts'
 import type { Column, Table } from './columns.ts'
+import type { DecimalSpelling } from './decimal-spelling.ts'
 import type { Notation } from './notations.ts'
 import type { Workspace } from './workspace.ts'
 
@@ -40,6 +41,9 @@ interface Conversion {
   readonly canFail: boolean
   /** A plain cast understands the notation. */
   readonly isStandard?: boolean
+  readonly style?: DecimalSpelling['style'] | undefined
+  /** Matches numbers that fit the type, but are not written like the examined ones. */
+  readonly misspelt?: string | undefined
 }
 
 const sampleRows = 2048
@@ -104,26 +108,37 @@ async function convertOrFail(
   all: readonly Conversion[],
 ): Promise<Table> {
   const casts = ['*']
-  const list = all.map(({ profile, source, type, value, canFail, isStandard }) => {
+  const list = all.map(({ profile, source, type, value, canFail, isStandard, style, misspelt }) => {
     const name = quoteName(profile.plan.name)
     if (!canFail) return `${value} AS ${name}`
     const blank = profile.isEmpty ? `${source} IS NULL` : isBlank(source)
-    const checked = `coalesce(${value}, if(${blank}, NULL, error('${misfitMarker}')))`
+    const spelt = misspelt === undefined ? value : `if(regexp_matches(${source}, ${quoteText(misspelt)}), NULL, ${value})`
+    const checked = `coalesce(${spelt}, if(${blank}, NULL, error('${misfitMarker}')))`
     if (isStandard !== true) return `${checked} AS ${name}`
     // Most values are written as DuckDB would write them, and need no regular expression.
     casts.push(`TRY_CAST(${source} AS ${type}) AS ${source}_cast`)
-    const tests = shortcuts(source, `${source}_cast::VARCHAR`, type)
+    const tests = shortcuts(source, `${source}_cast::VARCHAR`, type, misspelt === undefined ? undefined : style)
     return `CASE ${tests.map((test) => `WHEN ${test} THEN ${source}_cast`).join(' ')} ELSE ${checked} END AS ${name}`
   })
-  return workspace.table(`SELECT ${list.join(', ')} FROM (SELECT ${casts.join(', ')} FROM ${relation})`)
+  const table = await workspace.table(`SELECT ${list.join(', ')} FROM (SELECT ${casts.join(', ')} FROM ${relation})`)
+  return withStyles(table, all)
 }
 
-/** Conditions, each of which proves that a cast has kept the value. `printed` is the result of the cast as text. */
-function shortcuts(source: string, printed: string, type: string): string[] {
+function withStyles(table: Table, all: readonly Conversion[]): Table {
+  return { ...table, columns: table.columns.map((column, index) => ({ ...column, ...all[index]?.style })) }
+}
+
+/**
+ * Conditions, each of which proves that a cast has kept the value. `printed` is the result of the cast as text.
+ * @param style how a decimal must be written
+ */
+function shortcuts(source: string, printed: string, type: string, style: Conversion['style']): string[] {
   const isSame = `${printed} = ${source}`
   // Many programs leave out trailing zeros.
-  if (scaleOf(type) > 0)
-    return [isSame, `starts_with(${printed}, ${source}) AND NOT ends_with(${source}, '.')`]
+  const isShortened = `starts_with(${printed}, ${source}) AND NOT ends_with(${source}, '.')`
+  if (style?.trimsZeros === true)
+    return [`${isShortened} AND (NOT ends_with(${source}, '0') OR ends_with(${source}, '.0') OR NOT contains(${source}, '.'))`]
+  if (style === undefined && scaleOf(type) > 0) return [isSame, isShortened]
   if (type === 'TIMESTAMP') return [isSame, `${printed} = replace(${source}, 'T', ' ')`]
   if (type === instantType) return [`${printed} = replace(replace(${source}, 'T', ' '), 'Z', '+00')`]
   return [isSame]
@@ -147,7 +162,7 @@ async function convertOrReject(
   await workspace.rejectAll(
     `SELECT ${reason} AS reason, json_object(${fields.join(', ')})::VARCHAR FROM ${relation} WHERE reason <> ''`,
   )
-  return table
+  return withStyles(table, all)
 }
 
 function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOptions): Conversion[] {
@@ -159,7 +174,13 @@ function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOption
     if (choice !== undefined || declared !== undefined) {
       const type = choice?.type ?? declared ?? 'VARCHAR'
       const value = parse(source, type, choice?.notation, declared !== undefined)
-      return { profile, source, type, value, canFail: true, isStandard: choice?.notation.isLocal !== true }
+      const { notation, spelling } = choice ?? {}
+      // A source that has numbers, as opposed to text, has no trailing zeros.
+      const written =
+        plan.families === undefined
+          ? { style: spelling?.style, misspelt: spelling?.misspelt(notation?.decimal ?? '.') }
+          : { style: spelling && { trimsZeros: true } }
+      return { profile, source, type, value, canFail: true, isStandard: notation?.isLocal !== true, ...written }
     }
     if (profile.isOpen && !profile.hasText) {
       const type =

@@ -2,7 +2,7 @@
 import { stat, writeFile } from 'node:fs/promises'
 import { Fault } from 'troupe'
 import { nameList } from '../data/columns.ts'
-import { exactNumber, isRecord, parseDataJson, rowDecoder, valueAt } from '../data/json.ts'
+import { exactDigits, isRecord, parseDataJson, rowDecoder, valueAt } from '../data/json.ts'
 import { messageOf } from '../data/libraries.ts'
 import { RecordWriter } from '../data/records.ts'
 import { typeColumns } from '../data/typing.ts'
@@ -50,7 +50,7 @@ export const jsonl: Format = {
 
 /** The rows as JSON texts with exact numbers, in chunks. */
 export async function* jsonLines(workspace: Workspace, table: Table): AsyncGenerator<string[]> {
-  const decode = rowDecoder(table.columns, exactNumber)
+  const decode = rowDecoder(table.columns, exactDigits)
   for await (const chunk of workspace.textRows(table)) yield chunk.map((row) => JSON.stringify(decode(row)))
 }
 

@@ -15,6 +15,7 @@ import { hashPii, redactPii } from '../../shared/pii/redact.ts'
 import { previewText, printable } from '../service/render.ts'
 import type { CliContext } from 'troupe'
 import type { Endpoint } from '../definition/pipeline.ts'
+import type { ModelSpan } from '../../shared/pii/names.ts'
 import type { RedactOptions } from '../../shared/pii/redact.ts'
 
 /** Throws `rows-rejected` after printing the rows that could be read. */
@@ -30,7 +31,7 @@ export async function printPreview(
   const table = await sampleSource(workspace, await withTable(source), Math.max(shown + 1, 10_000))
   if (format === 'table') stdout.write(`${previewText(await previewOf(workspace, table, shown))}\n`)
   else {
-    const rows = table.rows > shown ? await workspace.table(`FROM ${scan(table)} LIMIT ${shown}`) : table
+    const rows = table.rows > shown ? { ...(await workspace.table(`FROM ${scan(table)} LIMIT ${shown}`)), columns: table.columns } : table
     const file = await (await formats[format]()).write(workspace, rows, {})
     await pipeline(createReadStream(file), stdout, { end: false, signal }).catch(ignoreClosedPipe)
   }
@@ -73,10 +74,10 @@ export async function redactStream(
     // The model sees each line by itself, so that its result does not depend on where a chunk ends.
     const lines = text.split(/(?<=\n)/)
     const found = await model.find(lines, signal)
-    const spans: [number, number][] = []
+    const spans: ModelSpan[] = []
     let offset = 0
     for (const line of lines) {
-      for (const [start, end] of found.get(line) ?? []) spans.push([offset + start, offset + end])
+      for (const [start, end, ...mark] of found.get(line) ?? []) spans.push([offset + start, offset + end, ...mark])
       offset += line.length
     }
     return redactPii(text, { ...options, modelNames: new Map([[text, spans]]) })

@@ -1,5 +1,7 @@
 // Formats runs, issues and rows for a terminal.
+import { scaleOf } from '../data/columns.ts'
 import { formatIssue } from '../definition/pipeline.ts'
+import type { Column } from '../data/columns.ts'
 import type { Issue } from '../definition/pipeline.ts'
 import type { DryRun } from '../execution/dry-run.ts'
 import type { Preview } from '../execution/inspect.ts'
@@ -100,7 +102,7 @@ export function validationText({ isValid, issues }: { isValid: boolean; issues: 
 }
 
 export function previewText({ columns, rows, hasMore }: Preview): string {
-  const body = rows.map((row) => columns.map(({ name }) => cellText(row[name])))
+  const body = rows.map((row) => columns.map((column) => cellText(row[column.name], column)))
   const lines = aligned([
     columns.map(({ name }) => printable(name)),
     columns.map(({ type }) => type),
@@ -110,7 +112,11 @@ export function previewText({ columns, rows, hasMore }: Preview): string {
   return [...(columns.length > 0 ? lines : []), footer].join('\n')
 }
 
-function cellText(value: unknown): string {
+function cellText(value: unknown, { type, trimsZeros }: Column): string {
+  if (typeof value === 'number' && scaleOf(type) > 0 && trimsZeros !== true) {
+    const [whole, fraction = ''] = String(value).split('.')
+    if (!String(value).includes('e')) return `${whole}.${fraction.padEnd(scaleOf(type), '0')}`
+  }
   const text = printable(typeof value === 'string' ? value : JSON.stringify(value))
   return text.length > 200 ? `${text.slice(0, 199)}…` : text
 }

@@ -22,9 +22,9 @@ def encode(value):
         return '{' + ','.join(json.dumps(str(key)) + ':' + encode(item) for key, item in value.items()) + '}'
     if isinstance(value, (list, tuple)) or hasattr(value, '__next__'):
         return '[' + ','.join(map(encode, value)) + ']'
-    if isinstance(value, decimal.Decimal) and value.is_finite():
-        return format(value, 'f')
-    return json.dumps(value, default=str, allow_nan=False)
+    if isinstance(value, decimal.Decimal):
+        return format(value, 'f') if value.is_finite() else json.dumps(float(value))
+    return json.dumps(value, default=str)
 
 def transform_row(row):
     try:

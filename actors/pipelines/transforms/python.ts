@@ -5,7 +5,7 @@ import { createRequire } from 'node:module'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from 'troupe'
-import { parseJson } from '../data/json.ts'
+import { parseDataJson, stringifyMarked } from '../data/json.ts'
 import { loadLibrary } from '../data/libraries.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Params } from '../definition/pipeline.ts'
@@ -53,16 +53,19 @@ export async function startPython(
     exit.abort(scriptFailed(`the process ended with ${cause ?? code}. ${errorText}`)),
   )
   const ended = AbortSignal.any([signal, exit.signal])
+  const marker = crypto.randomUUID()
 
   async function call(name: string, argument: unknown): Promise<unknown> {
-    child.send({ name, text: JSON.stringify(argument) })
+    // Python reads NaN and Infinity without quotes.
+    const text = stringifyMarked(argument, marker).replaceAll(new RegExp(`"${marker}([^"]+)"`, 'g'), '$1')
+    child.send({ name, text })
     const [reply] = (await once(child, 'message', { signal: ended }).catch((error: unknown) => {
       ended.throwIfAborted()
       throw error
     })) as [{ text?: string; error?: string; printed: string[] }]
     for (const line of reply.printed) log(line)
     if (reply.error !== undefined) throw scriptFailed(reply.error)
-    return parseJson(reply.text ?? 'null')
+    return parseDataJson(reply.text ?? 'null')
   }
 
   try {

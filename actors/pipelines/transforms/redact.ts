@@ -1,7 +1,7 @@
 // Redacts whole columns, and personal data inside the others.
 import { Fault } from 'troupe'
 import { familyOf, isInteger, quoteName, requireColumn, scan } from '../data/columns.ts'
-import { isRecord, parseJson } from '../data/json.ts'
+import { parseDataJson, stringifyMarked } from '../data/json.ts'
 import { loadNameModel, nameCoverage } from '../../shared/pii/name-model.ts'
 import { hashPii, redactPii, redactPiiValue } from '../../shared/pii/redact.ts'
 import type { Column, Table, TextRow } from '../data/columns.ts'
@@ -29,13 +29,13 @@ export async function runRedact(
   const findsNames = spec.types?.includes('name') ?? true
   let hasFreeText = false
 
-  /** The strings in the scanned columns of some rows. */
+  /** The strings and keys in the scanned columns of some rows. */
   function scannedTexts(chunk: readonly TextRow[]): string[] {
     const texts: string[] = []
     for (const [index, { name, type }] of changed.entries()) {
       for (const text of actions.has(name) ? [] : chunk.flatMap((row) => row[index] ?? [])) {
         if (familyOf(type) !== 'json') texts.push(text)
-        else JSON.parse(text, (_, value: unknown) => typeof value === 'string' && texts.push(value))
+        else for (const [quoted] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"/g)) texts.push(JSON.parse(quoted) as string)
       }
     }
     return texts
@@ -59,13 +59,7 @@ export async function runRedact(
       },
     }
     if (familyOf(type) !== 'json') return (text) => redactPii(text, options)
-    const keys = new Map<string, string>()
-    function redactKey(text: string): string {
-      const redacted = keys.get(text) ?? redactPii(text, { ...options, label: undefined })
-      keys.set(text, redacted)
-      return redacted
-    }
-    return (text) => JSON.stringify(withKeys(redactPiiValue(parseJson(text), options), redactKey))
+    return (text) => stringifyMarked(redactPiiValue(parseDataJson(text), options), '')
   }
 
   let from = `${scan(table)} AS original`
@@ -92,20 +86,6 @@ export async function runRedact(
     return `redacted.c${changed.indexOf(column)}::${type} AS ${quoteName(column.name)}`
   })
   return workspace.table(`SELECT ${list.join(', ')} FROM ${from}`)
-}
-
-/** Renames the keys at any depth. Keys that become equal are numbered, so that no value is lost. */
-function withKeys(value: unknown, rename: (key: string) => string): unknown {
-  if (Array.isArray(value)) return value.map((item) => withKeys(item, rename))
-  if (!isRecord(value)) return value
-  const entries = new Map<string, unknown>()
-  for (const [key, item] of Object.entries(value)) {
-    let name = rename(key)
-    while (name !== key && (entries.has(name) || Object.hasOwn(value, name)))
-      name = `${name}_${entries.size + 1}`
-    entries.set(name, withKeys(item, rename))
-  }
-  return Object.fromEntries(entries)
 }
 
 /** Scanning makes a column text, so numbers are scanned only if the name suggests personal data. */

@@ -1,9 +1,9 @@
 // Passes rows through a user's `transform` function, in JavaScript or Python.
 import { setImmediate } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { changeColumn, familyOf, hasChanges } from '../data/columns.ts'
-import { exactNumber, isRecord, mayHaveLongNumber, parseJson, rowDecoder } from '../data/json.ts'
-import { RecordWriter } from '../data/records.ts'
+import { changeColumn, familyOf, hasChanges, scaleOf } from '../data/columns.ts'
+import { exactNumber, isRecord, parseDataJson, rowDecoder, stringifyMarked } from '../data/json.ts'
+import { JsonText, RecordWriter } from '../data/records.ts'
 import type { Row, Table, TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Params } from '../definition/pipeline.ts'
@@ -17,33 +17,55 @@ export interface Interpreter extends Disposable {
 
 const rowsPerCall = 256
 
+/**
+ * The sandbox exchanges plain JSON, in which NaN would become null and a Map `{}`. So rows come as text in which such
+ * numbers are marked strings, and leave as text in which they are written as in Python.
+ */
 const javaScriptDriver = `
 if (typeof transform !== 'function') throw new Error('Define function transform(row)')
-function transformRows(rows, params) {
-  return rows.map((row) => {
+function transformRows(text, marker, params) {
+  const revive = (_, value) =>
+    typeof value === 'string' && value.startsWith(marker) ? Number(value.slice(marker.length)) : value
+  function mark(key, value) {
+    if (typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))) return marker + value
+    if (value === null && this[key] instanceof Date) throw new Error('"' + key + '" is an invalid Date')
+    const kind = typeof value === 'object' && [Map, Set, RegExp, Error, Promise].find((each) => value instanceof each)
+    if (kind) throw new Error('"' + key + '" is a ' + kind.name + '; return plain objects, arrays and values')
+    return value
+  }
+  function encode(result) {
+    try {
+      const plain = JSON.stringify(result)
+      if (!plain.includes('null') && !plain.includes('{}')) return plain
+    } catch {}
+    const [first, ...others] = JSON.stringify(result, mark).split('"' + marker)
+    return first + others.map((part) => part.replace('"', '')).join('')
+  }
+  const results = JSON.parse(text, text.includes(marker) ? revive : undefined).map((row) => {
     try {
       const value = transform(row, params)
       if (value === undefined) throw new Error('transform returned nothing; return the row, or null to drop it')
       if (value instanceof Promise) throw new Error('transform must not be async')
-      return { value }
+      return encode({ value })
     } catch (error) {
-      return { error: String(error) }
+      return JSON.stringify({ error: String(error) })
     }
   })
+  return '[' + results.join() + ']'
 }`
 
 export async function startJavaScript(source: string, params: Params): Promise<Interpreter> {
   const { loadScript } = await import('troupe/sandbox')
   const limits = { timeMs: 500, memoryBytes: 256 * 1024 * 1024, outputBytes: 64 * 1024 * 1024 }
   const script = await loadScript(`${source}\n;${javaScriptDriver}`, { filename: 'transform.js', limits })
+  const marker = crypto.randomUUID()
   return {
     hasExactNumbers: false,
     async transform(rows) {
       // The sandbox is synchronous, so other actors run between calls.
       await setImmediate()
-      return script.call('transformRows', [rows, params]).value as Awaited<
-        ReturnType<Interpreter['transform']>
-      >
+      const { value } = script.call('transformRows', [stringifyMarked(rows, marker), marker, params])
+      return parseDataJson(String(value)) as Awaited<ReturnType<Interpreter['transform']>>
     },
     [Symbol.dispose]: () => undefined,
   }
@@ -56,28 +78,28 @@ export async function runScript(
   table: Table,
   previous?: Table['columns'],
 ): Promise<Table> {
-  const decode = rowDecoder(table.columns, interpreter.hasExactNumbers ? exactNumber : String)
-  const nested = [...table.columns.entries()].filter(
-    ([, { type }]) => !interpreter.hasExactNumbers && familyOf(type) === 'json',
-  )
+  const decode = rowDecoder(table.columns, {
+    keep: interpreter.hasExactNumbers ? exactNumber : String,
+    nonFinite: (word) => Number(word.replace(/inf$/, 'Infinity')),
+  })
+  const nested = [...table.columns.entries()].filter(([, { type }]) => familyOf(type) === 'json')
   const writer = new RecordWriter(workspace)
   const isCaptured = hasChanges(table)
-  /** A nested value that the script left unchanged gets back the long numbers that were passed as strings. */
-  function restoreNumbers(output: Row, row: Row, texts: TextRow): void {
+  /** A JSON value that the script left unchanged gets back its text, with its long numbers and its type. */
+  function restoreJson(output: Row, row: Row, texts: TextRow): void {
     for (const [index, { name }] of nested) {
-      const text = texts[index] ?? ''
-      if (mayHaveLongNumber(text) && isDeepStrictEqual(output[name], row[name]))
-        output[name] = parseJson(text)
+      const text = texts[index] ?? null
+      if (text !== null && row[name] !== null && isDeepStrictEqual(output[name], row[name])) output[name] = new JsonText(text)
     }
   }
   function accept(row: Row, texts: TextRow, value: unknown, error: string | undefined): void {
     const outputs = [value ?? []].flat()
     if (error !== undefined || !outputs.every(isRecord)) {
-      workspace.reject(error ?? 'transform must return a row, a list of rows or null', JSON.stringify(row))
+      workspace.reject(error ?? 'transform must return a row, a list of rows or null', stringifyMarked(row, ''))
       return
     }
     for (const output of outputs) {
-      restoreNumbers(output, row, texts)
+      restoreJson(output, row, texts)
       writer.add(isCaptured ? { [changeColumn]: row[changeColumn], ...output } : output)
     }
   }
@@ -92,5 +114,10 @@ export async function runScript(
         accept(row, texts, results[index]?.value, results[index]?.error)
     }
   }
-  return writer.finish({ previous }, table.columns)
+  const result = await writer.finish({ previous }, table.columns)
+  const columns = result.columns.map((column) => {
+    const { trimsZeros, keepsPoint } = table.columns.find(({ name }) => name === column.name) ?? {}
+    return scaleOf(column.type) > 0 && trimsZeros === true ? { ...column, trimsZeros, ...(keepsPoint === true && { keepsPoint }) } : column
+  })
+  return { ...result, columns }
 }

@@ -4,7 +4,7 @@ import { isIPv4, isIPv6 } from 'node:net'
 import { isCard, isIban, isInn, isSnils } from './checksums.ts'
 import { findNames, isNameField } from './names.ts'
 import type * as PhoneLibrary from 'libphonenumber-js'
-import type { Span } from './names.ts'
+import type { ModelSpan, Span } from './names.ts'
 
 /** Where matches overlap, the earlier type wins. */
 export const piiTypes = [
@@ -34,7 +34,7 @@ export interface DetectOptions {
   /** The name of the column or field, which is context for values such as bare numbers. */
   readonly label?: string | undefined
   /** The names that a `NameModel` has found, by text. */
-  readonly modelNames?: ReadonlyMap<string, readonly Span[]> | undefined
+  readonly modelNames?: ReadonlyMap<string, readonly ModelSpan[]> | undefined
 }
 
 const email = /(?<![\p{L}\d_%+])[\p{L}\d_][\p{L}\p{M}\d._%+'-]{0,63}@(?:[\p{L}\d-]{1,63}\.){1,8}\p{L}{2,24}/gu
@@ -81,7 +81,7 @@ function isPhone(written: string, before: string): boolean {
   )
 }
 
-const finders: Readonly<Record<PiiType, (text: string) => Span[]>> = {
+const finders: Readonly<Record<PiiType, (text: string, isOther: (span: Span) => boolean) => Span[]>> = {
   email: (text) => (text.includes('@') ? find(text, email, (value) => !/@\dx\.\w+$/.test(value)) : []),
   iban: (text) => find(text, iban, (value) => isIban(compact(value))),
   card: (text) => find(text, card, (value) => isCard(compact(value))),
@@ -130,11 +130,15 @@ export function detectPii(
   const isName = label !== undefined && isNameField(label) && text.length <= 100 && /\p{L}/u.test(text)
   const matches: PiiMatch[] = []
   const taken = new Uint8Array(text.length)
+  const modelled = modelNames?.get(text) ?? []
+  const others = new Uint8Array(modelled.length === 0 ? 0 : searched.length)
+  for (const [start, end, isMarked] of modelled) if (isMarked) others.fill(1, prefix.length + start, prefix.length + end)
+  const isOther = ([start, end]: Span): boolean => others.length > 0 && !others.subarray(start, end).includes(0)
   for (const type of piiTypes) {
     if (!types.includes(type)) continue
     const isWhole = type === 'name' && isName && matches.length === 0
-    let spans: Span[] = isWhole ? [[prefix.length, searched.length]] : finders[type](searched)
-    const more = type === 'name' ? (modelNames?.get(text) ?? []) : []
+    let spans: Span[] = isWhole ? [[prefix.length, searched.length]] : finders[type](searched, isOther)
+    const more = type === 'name' ? modelled.filter((span) => span[2] !== true) : []
     if (more.length > 0) spans = union(spans, more, prefix.length, taken)
     for (const span of spans) {
       const start = span[0] - prefix.length
@@ -148,7 +152,7 @@ export function detectPii(
 }
 
 /** The runs of characters that are in either list and not yet taken. `labelled` and the result count the label too. */
-function union(labelled: readonly Span[], plain: readonly Span[], offset: number, taken: Uint8Array): Span[] {
+function union(labelled: readonly Span[], plain: readonly ModelSpan[], offset: number, taken: Uint8Array): Span[] {
   const isName = new Uint8Array(taken.length)
   for (const [start, end] of labelled) if (start >= offset) isName.fill(1, start - offset, end - offset)
   for (const [start, end] of plain) isName.fill(1, start, end)

@@ -3,16 +3,19 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { Fault } from 'troupe'
-import type { Span } from './names.ts'
+import { isStreet } from './names.ts'
+import type { ModelSpan, Span } from './names.ts'
 
 /** Tokens that the model sees at once, and those that consecutive windows share, so that no name is cut in two. */
 const windowTokens = 256
 const sharedWords = 12
+/** The probability that one word of a name must have, and each word of an organization or a place. */
+const confidence = 0.8
 const word = /[\p{L}\p{M}\p{N}]{1,40}|[^\s\p{C}]/gu
 
 export interface NameModel {
   /** Pass the result to `detectPii` or `redactPii` as `modelNames`. */
-  find(texts: Iterable<string>, signal?: AbortSignal): Promise<Map<string, Span[]>>
+  find(texts: Iterable<string>, signal?: AbortSignal): Promise<Map<string, ModelSpan[]>>
 }
 
 /** What the user must know about the names that were found with this model, or without one. */
@@ -20,6 +23,12 @@ export function nameCoverage(model: string | undefined): string {
   return model === undefined
     ? 'Names are only partly covered: more than half of those in free text are missed without a model (TROUPE_PII_MODEL)'
     : `Names are only partly covered in languages that the model ${model} was not trained on`
+}
+
+interface Verdict {
+  /** The probability of a name, or 0 if another label is more likely. */
+  readonly person: number
+  readonly isOther: boolean
 }
 
 const loaded = new Map<string, Promise<NameModel>>()
@@ -53,11 +62,12 @@ async function load(name: string): Promise<NameModel> {
   })
   const labels = Object.values((model.config as { id2label?: Record<number, string> }).id2label ?? {})
   const isPerson = labels.map((label) => /^([BIES]-)?PER(SON)?$/.test(label))
+  const isOther = labels.map((label) => /^([BIES]-)?(ORG|LOC|GPE)/.test(label))
   if (!isPerson.includes(true)) throw new Error('it has no label for people')
   const [first = 0, last = 0] = tokenizer.encode('')
 
-  /** Whether each word is part of a name, which its first token decides. */
-  async function classify(words: readonly (readonly number[])[]): Promise<boolean[]> {
+  /** A word's first token decides its labels. */
+  async function classify(words: readonly (readonly number[])[]): Promise<Verdict[]> {
     const ids = [first, ...words.flat(), last]
     const tensor = (values: number[]) =>
       new Tensor('int64', BigInt64Array.from(values, BigInt), [1, ids.length])
@@ -67,41 +77,58 @@ async function load(name: string): Promise<NameModel> {
     return words.map(({ length }) => {
       const scores = logits.data.subarray(token * labels.length, (token + 1) * labels.length)
       token += length
-      return length > 0 && isPerson[scores.indexOf(Math.max(...scores))] === true
+      const best = Math.max(...scores)
+      const weights = Array.from(scores, (score) => Math.exp(score - best))
+      const total = (selected?: readonly boolean[]): number =>
+        weights.reduce((sum, weight, index) => (selected?.[index] === false ? sum : sum + weight), 0)
+      const isName = length > 0 && isPerson[scores.indexOf(best)] === true
+      return { person: isName ? total(isPerson) / total() : 0, isOther: total(isOther) >= confidence * total() }
     })
   }
 
   // The library's pipeline reports no offsets and cuts a long text off, so words are tokenized one by one.
-  async function namesIn(text: string, signal: AbortSignal | undefined): Promise<Span[]> {
+  async function namesIn(text: string, signal: AbortSignal | undefined): Promise<ModelSpan[]> {
     const words = [...text.matchAll(word)]
     const tokens = words.map(([each]) => tokenizer.encode(` ${each}`, { add_special_tokens: false }))
-    const isName = words.map(() => false)
+    const verdicts: Verdict[] = []
     for (let start = 0, end = 0; end < words.length; start = Math.max(start + 1, end - sharedWords)) {
       let count = 0
       for (end = start; end < words.length && count < windowTokens; end++) count += tokens[end]?.length ?? 0
-      for (const [index, found] of (await classify(tokens.slice(start, end))).entries())
-        isName[start + index] ||= found
+      for (const [index, verdict] of (await classify(tokens.slice(start, end))).entries())
+        if (verdict.person >= (verdicts[start + index]?.person ?? 0)) verdicts[start + index] = verdict
       // Inference blocks the thread.
       await setImmediate(undefined, { signal })
     }
-    const spans: [number, number][] = []
-    for (const [index, { 0: each, index: at }] of words.entries()) {
-      const previous = spans.at(-1)
-      if (!isName[index] || !/\p{L}/u.test(each)) continue
-      const gap = previous === undefined ? '\n' : text.slice(previous[1], at)
-      const isInitial = /(?<!\p{L})\p{Lu}$/u.test(text.slice(previous?.[0], previous?.[1]))
-      if (previous !== undefined && (/^[ '’-]$/.test(gap) || (isInitial && /^\. ?$/.test(gap))))
-        previous[1] = at + each.length
-      else spans.push([at, at + each.length])
-    }
-    return spans
+    const names = joinWords(text, words, (index) => verdicts[index]?.person ?? 0)
+    const others = joinWords(text, words, (index) => Number(verdicts[index]?.isOther))
+    return [
+      ...names.filter((span) => !isStreet(text, span)),
+      ...others.map(([start, end]) => [start, end, true] as const),
+    ]
   }
 
   return {
     async find(texts, signal) {
-      const found = new Map<string, Span[]>()
+      const found = new Map<string, ModelSpan[]>()
       for (const text of new Set(texts)) if (/\p{L}/u.test(text)) found.set(text, await namesIn(text, signal))
       return found
     },
   }
+}
+
+/** The runs of neighbouring words that have a score, if one of them is confident. */
+function joinWords(text: string, words: readonly RegExpExecArray[], scoreOf: (index: number) => number): Span[] {
+  const runs: { start: number; end: number; score: number }[] = []
+  for (const [index, { 0: each, index: start }] of words.entries()) {
+    const score = scoreOf(index)
+    if (score === 0 || !/\p{L}/u.test(each)) continue
+    const end = start + each.length
+    const previous = runs.at(-1)
+    const gap = previous === undefined ? '\n' : text.slice(previous.end, start)
+    const isInitial = previous !== undefined && /(?<!\p{L})\p{Lu}$/u.test(text.slice(previous.start, previous.end))
+    if (previous !== undefined && (/^[ '’-]$/.test(gap) || (isInitial && /^\. ?$/.test(gap))))
+      Object.assign(previous, { end, score: Math.max(previous.score, score) })
+    else runs.push({ start, end, score })
+  }
+  return runs.filter(({ score }) => score >= confidence).map(({ start, end }) => [start, end])
 }

@@ -4,6 +4,9 @@ import { latinSurnames } from './surnames.ts'
 
 export type Span = readonly [start: number, end: number]
 
+/** A person's name or, if it is marked, that of an organization or a place. */
+export type ModelSpan = readonly [start: number, end: number, isOther?: true]
+
 interface Word {
   readonly text: string
   readonly start: number
@@ -38,7 +41,22 @@ export function isNameField(label: string): boolean {
   return nameField.test(label)
 }
 
-export function findNames(text: string): Span[] {
+const streetWord = String.raw`(?:ul\.|rua|rue|avenida|av\.|avda\.|calle|viale|piazza|piazzetta|plaza|praça|boulevard) `
+const streetBefore = new RegExp(String.raw`(?<!\p{L})${streetWord}$`, 'iu')
+const streetStart = new RegExp(`^${streetWord}`, 'iu')
+
+/** Streets are often named after people. Some street words are names too, so a house number must be next to it. */
+export function isStreet(text: string, [start, end]: Span): boolean {
+  const before = text.slice(Math.max(0, start - 20), start)
+  const after = text.slice(end, end + 12)
+  return (
+    (streetBefore.test(before) || streetStart.test(text.slice(start, end)) || /^ (u\.|utca)/.test(after)) &&
+    (/\d,? (\S+ )?$/.test(before) || /^,? (\S+ )?\d/.test(after))
+  )
+}
+
+/** @param isOther a model knows these words as an organization or a place, which outweighs the lists of Latin names */
+export function findNames(text: string, isOther?: (span: Span) => boolean): Span[] {
   const spans: Span[] = []
   for (const run of capitalizedRuns(text)) {
     for (const [index, current] of run.entries()) {
@@ -51,7 +69,10 @@ export function findNames(text: string): Span[] {
       const isLikely = weakCue.test(before) || (index === 0 && addressAfter.test(text.slice(end, end + 70)))
       const count = cue.test(before) ? Math.min(3, words.length) : nameLength(words, isLikely)
       const last = following[count - 1]
-      if (last !== undefined) spans.push([current.start, last.end])
+      if (last === undefined) continue
+      const span = [current.start, last.end] as const
+      const isListed = !isLikely && !cue.test(before) && /^[a-z]/.test(current.text)
+      if (!isStreet(text, span) && !(isListed && isOther?.(span) === true)) spans.push(span)
     }
   }
   return spans

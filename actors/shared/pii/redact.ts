@@ -1,5 +1,6 @@
 // Masks, hashes or removes the personal data in text and in JSON values.
 import { createHmac } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { Fault } from 'troupe'
 import { detectPii } from './detect.ts'
 import type { DetectOptions, PiiMatch } from './detect.ts'
@@ -30,19 +31,33 @@ export function redactPii(text: string, options: RedactOptions = {}): string {
   return result + text.slice(position)
 }
 
-/** Redacts every string and number in a JSON value, with its key as the label. */
+/**
+ * Redacts every string, number and key in a JSON value. A value's key is its label. Keys that become equal are
+ * numbered, so that no value is lost. An object with `toJSON` is replaced by its result if that has personal data.
+ */
 export function redactPiiValue(value: unknown, options: RedactOptions = {}): unknown {
   if (typeof value === 'string') return redactPii(value, options)
-  if (typeof value === 'number' || json.isRawJSON(value)) {
-    const digits = JSON.stringify(value)
+  if (typeof value === 'number' || typeof value === 'bigint' || json.isRawJSON(value)) {
+    const digits = json.isRawJSON(value) ? value.rawJSON : String(value)
     const redacted = redactPii(digits, options)
     return redacted === digits ? value : redacted
   }
   if (Array.isArray(value)) return value.map((item) => redactPiiValue(item, options))
   if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([label, item]) => [label, redactPiiValue(item, { ...options, label })]),
-  )
+  if ('toJSON' in value && typeof value.toJSON === 'function') {
+    const plain = (value as { toJSON(): unknown }).toJSON()
+    const redacted = redactPiiValue(plain, options)
+    return isDeepStrictEqual(redacted, plain) ? value : redacted
+  }
+  const entries = new Map<string, unknown>()
+  for (const [label, item] of Object.entries(value)) {
+    // No pattern matches a plain identifier, and most keys are one.
+    const isPlain = /^[a-z][A-Za-z_]*$/.test(label) && (options.modelNames?.get(label) ?? []).length === 0
+    let key = isPlain ? label : redactPii(label, { ...options, label: undefined })
+    while (key !== label && (entries.has(key) || Object.hasOwn(value, key))) key = `${key}_${entries.size + 1}`
+    entries.set(key, redactPiiValue(item, { ...options, label }))
+  }
+  return Object.fromEntries(entries)
 }
 
 /** A keyed hash, because phone and card numbers are few enough to be found from a plain one. */

@@ -61,6 +61,24 @@ test('treats the whole value of a name field as a name', () => {
   })
 })
 
+test('leaves no address in any key or value, and loses no value', () => {
+  const text = fc.constantFrom('jo@example.com', 'to al@example.com', '[EMAIL]', '[EMAIL]_2', '__proto__', 'id', '')
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof({ maxDepth: 3 }, text, fc.array(tie('value')), fc.dictionary(text, tie('value'))),
+  }))
+  const leaves = (item: any): number =>
+    typeof item === 'string' ? 1 : Object.values(item).reduce((sum: number, each) => sum + leaves(each), 0)
+  fc.assert(
+    fc.property(value, fc.constantFrom('mask' as const, 'drop' as const), (given, action) => {
+      const redacted = redactPiiValue(given, { action })
+      expect(JSON.stringify(redacted)).not.toContain('@')
+      expect(leaves(redacted)).toBe(leaves(given))
+    }),
+    { seed: 1 },
+  )
+  expect(redactPiiValue({ at: new Date(0), card: 4111111111111111n })).toEqual({ at: new Date(0), card: '[CARD]' })
+})
+
 test('hashes equal values equally, and only with a key', () => {
   const hash = (text: string, key?: string) => redactPii(text, { action: 'hash', key })
   expect(hash('4111 1111 1111 1111', 'k')).toBe(hash('4111111111111111', 'k'))
@@ -92,4 +110,10 @@ test("joins a model's names with those of the lists, and leaves other types to t
     ],
   ])
   expect(redactPii(text, { modelNames, label: 'note' })).toBe('[NAME] wrote to [NAME][EMAIL]')
+})
+
+test('lets a model overrule a listed name, but not a title or a Russian name', () => {
+  const redact = (text: string) => redactPii(text, { modelNames: new Map([[text, [[0, text.length, true]]]]) })
+  expect(['Smith Logistics', 'Mr Smith', 'Иван Петров'].map(redact)).toEqual(['Smith Logistics', 'Mr [NAME]', '[NAME]'])
+  expect(redactPii('Rua Maria Silva 12, ask Maria Silva')).toBe('Rua Maria Silva 12, ask [NAME]')
 })

@@ -167,12 +167,12 @@ def transform(row):
     if row['n'] == 2:
         raise ValueError('two')
     print('seen')
-    return {'n': row['n'] + 2}`
-    const result = await transform({ python, rejectedMax: 2 }, [{ n: 1 }, { n: 2 }, { n: 9007199254740993n }])
+    return {'n': row['n'] + 2, 'x': -row['x']}`
+    const result = await transform({ python, rejectedMax: 2 }, [{ n: 1 }, { n: 2 }, { n: 9007199254740993n, x: Infinity }])
     expect(result.fault).toBeUndefined()
     expect(result).toMatchObject({
-      rows: [{ n: '9007199254740995' }],
-      rejected: [{ row: '{"n":1}' }, { reason: 'ValueError: two' }],
+      rows: [{ n: '9007199254740995', x: '-inf' }],
+      rejected: [{ row: '{"n":1,"x":null}' }, { reason: 'ValueError: two' }],
     })
     expect(result.logs).toContain('seen')
   },

@@ -120,3 +120,49 @@ test('keeps long nested numbers through a script, redacts keys, and reports esca
     '{"n":12345678901234567890,"[EMAIL]":1,"[EMAIL]_3":2}',
   )
 })
+
+test('computes in a script what JavaScript computes, also with NaN and the infinities', async () => {
+  const numbers = [1.5, Infinity, -Infinity, NaN, 1e300, 0]
+  const step = (row: any) => ({ x: row.x, plus: row.x + 1, inverse: 1 / Math.abs(row.x), isLarge: row.x > 5 })
+  const { rows } = await transform(
+    { javascript: `const transform = ${step.toString()}` },
+    numbers.map((x) => ({ x })),
+  )
+  const decoded = rows.map((row) =>
+    JSON.parse(JSON.stringify(row), (_, value) =>
+      typeof value === 'string' ? Number(value.replace('inf', 'Infinity')) : value,
+    ),
+  )
+  expect(decoded).toEqual(numbers.map((x) => step({ x })))
+})
+
+test('rejects what a table cannot hold, instead of changing it', async () => {
+  const javascript = `function transform({ n }) {
+    return { n, v: ['😀'.slice(0, 1), { a: ['😀'.slice(1)] }, new Map([[1, 2]]), new Date('x'), [1 / 0, 2n ** 70n]][n] }
+  }`
+  const result = await transform(
+    { javascript, rejectedMax: 4 },
+    [0, 1, 2, 3, 4].map((n) => ({ n })),
+  )
+  expect(result.rejected.map(({ reason }) => reason)).toEqual(
+    ['surrogate', 'surrogate', 'Map', 'invalid Date'].map((text) => expect.stringContaining(text)),
+  )
+  expect(result.rows).toEqual([{ n: 4, v: ['Infinity', String(2n ** 70n)] }])
+  expect(result.logs).toContainEqual(expect.stringContaining('only as text'))
+})
+
+test('a script that returns its row changes nothing', async () => {
+  const { run, path } = project()
+  const sql = `SELECT * FROM (VALUES
+    ('inf'::DOUBLE, 1.10::DECIMAL(9,2), '"12"'::JSON, '😀', 9007199254740993, '\\x00'::BLOB, '2024-01-01'),
+    ('nan', 2.5, '12', 'NaN', -1, '', 'N/A'),
+    (5e-324, NULL, '{"a":1.0}', '', NULL, NULL, NULL)) t (f, d, j, s, n, b, day)`
+  const tasks = {
+    a: { sql },
+    b: { inputs: ['a'], javascript: 'const transform = (row) => row' },
+    c: { inputs: ['a'], write: { path: 'before.csv' } },
+    d: { inputs: ['b'], write: { path: 'after.csv' } },
+  }
+  expect((await run({ tasks })).fault).toBeUndefined()
+  expect(readFileSync(path('after.csv'), 'utf8')).toBe(readFileSync(path('before.csv'), 'utf8'))
+})

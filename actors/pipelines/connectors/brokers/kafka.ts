@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import { requireColumn } from '../../data/columns.ts'
-import { exactNumber, rowDecoder } from '../../data/json.ts'
+import { exactDigits, rowDecoder } from '../../data/json.ts'
 import { messageOf } from '../../data/libraries.ts'
 import { RecordWriter } from '../../data/records.ts'
 import { abortable, brokerRowsDefault, reportGap } from './broker.ts'
@@ -94,7 +94,7 @@ export const kafka: Driver<KafkaOptions> = {
     const keyIndexes = options.key?.map((name) => table.columns.indexOf(requireColumn(table.columns, name)))
     const { topic, compression: codec = 'none' } = options
     const compression = codec === 'none' ? 0 : codecs[codec].id
-    const decode = rowDecoder(table.columns, exactNumber)
+    const decode = rowDecoder(table.columns, exactDigits)
     const producer = (await createClient(options)).producer({
       idempotent: true,
       maxInFlightRequests: 1,
