@@ -6,6 +6,7 @@ import { messageOf } from '../data/libraries.ts'
 import { declarableType } from '../data/typing.ts'
 import { substitute, substituteSql } from '../definition/variables.ts'
 import { formatOfPath } from '../formats/formats.ts'
+import { failureHint } from './failure-hint.ts'
 import type { Connector, Driver, OptionSpec } from '../connectors/connector.ts'
 import type { Endpoint, Params, Pipeline } from '../definition/pipeline.ts'
 import type { Environment } from './environment.ts'
@@ -119,7 +120,7 @@ function* problems(specs: ReadonlyMap<string, OptionSpec>, options: Options): Ge
       yield `needs "${name}" to be a URL`
   }
   if (specs.has('table') && has('table') === has('query')) yield 'needs either "table" or, to read, "query"'
-  for (const name of ['cursorLookBack', 'cursorKey', 'onEdit'])
+  for (const name of ['cursorLookBack', 'cursorKey', 'cursorCheck', 'onEdit'])
     if (has(name) && !has('cursor')) yield `needs "cursor" for "${name}"`
   if (options['mode'] === 'upsert' && !has('key')) yield 'needs "key" to upsert'
   for (const type of Object.values(options['types'] ?? {}).map(String)) {
@@ -151,10 +152,7 @@ export async function withDriver<T>(
       hidePassword(messageOf(error)),
     )
     throw new Fault('connector-failed', `${connector.title}: ${message.slice(0, 1000)}`, {
-      hint:
-        connector.isLocal === true
-          ? 'Check the format and the permissions of the file, and the free disk space.'
-          : 'Check the options and credentials, and that the system is reachable.',
+      hint: failureHint(connector, error),
     })
   }
 }

@@ -62,8 +62,8 @@ export async function postgresTarget(url: string, context: TargetContext): Promi
     return { hasKey: true }
   }
 
-  const copyInto = (table: SourceTable) =>
-    client.query(streams.from(`COPY ${nameOf(table.name)} (${nameList(table.columns)}) FROM STDIN`))
+  const copyInto = ({ name, columns }: SourceTable) =>
+    client.query(streams.from(`COPY ${nameOf(name)} ${columns.length === 0 ? '' : `(${nameList(columns)})`} FROM STDIN`))
 
   let isOpen = false
   const transaction: TargetTransaction = {
@@ -108,6 +108,7 @@ export async function postgresTarget(url: string, context: TargetContext): Promi
   return {
     location: JSON.stringify([host, pathname, schema]),
     ignoresCase: false,
+    needsColumns: false,
     async missing(names) {
       const found = []
       for (const name of names) if (!(await has(name))) found.push(name)

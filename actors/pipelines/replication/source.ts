@@ -15,6 +15,9 @@ export interface SourceOptions {
   readonly schema: string
   readonly exclude: readonly string[]
   readonly signal: AbortSignal
+  /** The target cannot have a table without columns. */
+  readonly needsColumns: boolean
+  readonly warn: (message: string) => void
 }
 
 /** A session in a read-only transaction, which sees exactly the transactions that committed before `lsn`. */
@@ -28,6 +31,7 @@ export class Source implements AsyncDisposable {
   readonly #options: SourceOptions
   /** The name of the slot and of the publication, from `claim` on. */
   #name = ''
+  readonly #postponed = new Set<string>()
 
   constructor(client: Session, options: SourceOptions) {
     this.client = client
@@ -115,9 +119,23 @@ export class Source implements AsyncDisposable {
   }
 
   async tables(client: Client = this.client): Promise<SourceTable[]> {
-    const { schema, exclude } = this.#options
-    const all = await sourceTables(client, schema, this.#name)
-    return all.filter(({ name, columns }) => columns.length > 0 && !exclude.includes(name))
+    const { schema, exclude, needsColumns } = this.#options
+    const all = (await sourceTables(client, schema, this.#name)).filter(({ name }) => !exclude.includes(name))
+    if (!needsColumns) return all
+    for (const table of all) if (table.columns.length === 0) await this.#postpone(client, table)
+    return all.filter(({ columns }) => columns.length > 0)
+  }
+
+  /** A migration may create a table and then add its columns, so only rows are a reason to stop. */
+  async #postpone(client: Client, { name, from }: SourceTable): Promise<void> {
+    if ((await client.query(`SELECT FROM ${from} LIMIT 1`)).rowCount !== 0) {
+      throw new Fault('option-invalid', `The table "${name}" has rows but no columns, which the target cannot store`, {
+        hint: 'Add a column, or leave the table out with --exclude.',
+      })
+    }
+    if (!this.#postponed.has(name))
+      this.#options.warn(`The table "${name}" has neither columns nor rows, and is copied once it has a column`)
+    this.#postponed.add(name)
   }
 
   async unknownExclusion(): Promise<string | undefined> {

@@ -49,6 +49,8 @@ export interface Target extends AsyncDisposable {
   readonly location: string
   /** Names that differ only in case would collide. */
   readonly ignoresCase: boolean
+  /** It cannot have a table without columns. */
+  readonly needsColumns: boolean
   state(): Promise<ReplicaState | undefined>
   /** Those of these tables that the target lacks. */
   missing(names: readonly string[]): Promise<string[]>

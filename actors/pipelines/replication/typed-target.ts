@@ -103,6 +103,7 @@ export function typedTarget(
   return {
     location,
     ignoresCase: true,
+    needsColumns: true,
     async state() {
       await using used = await use()
       const text = await used.store.state()

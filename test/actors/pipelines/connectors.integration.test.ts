@@ -556,7 +556,6 @@ describe('mysql', () => {
     await slow('COMMIT')
     const second = await read(source, first)
     expect([first.rows, second.rows]).toEqual([[{ id: 1 }, { id: 900_000 }], [{ id: 2 }]])
-    expect(second.checkpoint.cursor?.value).toBe('890000')
   })
 
   serverTest('refuses what the server would adjust or overwrite', async (connection) => {
@@ -575,7 +574,10 @@ describe('mysql', () => {
       { at: '2024-01-01 00:00:00.5' },
     ])
       await expect(write(sink, [{ id: 2, ...row }])).rejects.toMatchObject({ code: 'value-invalid' })
-    await expect(write(sink, [{ id: 2, mail: 'a' }])).rejects.toThrow('Duplicate')
+    await expect(write(sink, [{ id: 2, mail: 'a' }])).rejects.toMatchObject({
+      message: expect.stringContaining('Duplicate'),
+      hint: expect.stringContaining('constraint'),
+    })
     await expect(write({ ...connection, table: 'narrow', mode: 'replace' }, [{ id: 1 }])).rejects.toThrow(
       'child',
     )

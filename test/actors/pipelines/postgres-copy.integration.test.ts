@@ -43,6 +43,36 @@ describe.skipIf(postgresBin() === undefined)('a copy within PostgreSQL', () => {
     expect(await dump('events_copy')).toEqual(await dump('events'))
   })
 
+  test('keeps a copy equal through backdated rows, updates and a change of the cursor type', async () => {
+    const { run } = project()
+    await server.query(`CREATE TABLE visits (id int PRIMARY KEY, at timestamp, note text);
+      INSERT INTO visits SELECT n, '2020-01-01'::timestamp + n * interval '1 day', 'x' FROM generate_series(1, 300) n`)
+    const pipeline = copy({ table: 'visits', cursor: 'at' }, { table: 'visits_copy', mode: 'upsert', key: ['id'] })
+    const rowsRead = []
+    for (const change of [
+      'SELECT',
+      `INSERT INTO visits VALUES (301, '2020-02-01', 'late'); UPDATE visits SET at = now(), note = 'y' WHERE id = 31`,
+      `INSERT INTO visits VALUES (302, 'infinity', 'z'), (303, NULL, 'z')`,
+      `INSERT INTO visits VALUES (304, '1999-01-01', 'z')`,
+    ]) {
+      await server.query(change)
+      rowsRead.push((await run(pipeline)).rowsRead)
+      expect(await dump('visits_copy')).toEqual(await dump('visits'))
+    }
+    await server.query('ALTER TABLE visits ALTER at TYPE timestamptz')
+    rowsRead.push((await run(pipeline)).rowsRead)
+    expect(rowsRead).toEqual([300, 2, 2, 1, 0])
+  })
+
+  test('names a violated constraint as the cause', async () => {
+    await server.query('CREATE TABLE positive (n int CHECK (n > 0))')
+    const { fault } = await project().run(copy({ query: 'SELECT -1 AS n' }, { table: 'positive' }))
+    expect(fault).toMatchObject({
+      message: expect.stringContaining('positive_n_check'),
+      hint: expect.stringContaining('violate a constraint'),
+    })
+  })
+
   test('does not append rows again after an edit of the query', async () => {
     const { run } = project()
     await server.query(`CREATE TABLE orders AS SELECT generate_series(1, 3) AS id, 'x' AS note`)

@@ -230,6 +230,24 @@ describe.skipIf(postgresBin() === undefined)('replicate', () => {
     expect((await dumpDuckdb(options.target))['t']!.rows).toEqual([['1', 'NaN', '0.0000000001']])
   })
 
+  test('copies a table without columns, or says why the target cannot', async () => {
+    const [source, copy] = [await database('bare'), await database('bare_copy')]
+    const file = { source: source.url, target: project().path('a.duckdb'), once: true }
+    const postgres = { ...file, target: copy.url }
+    await source.client.query('CREATE TABLE t ()')
+    const lines: string[] = []
+    await replicate({ ...file, onProgress: (line) => lines.push(line) })
+    expect(lines).toContainEqual(expect.stringContaining('"t" has neither columns nor rows'))
+    await source.client.query('INSERT INTO t SELECT FROM generate_series(1, 3)')
+    await expect(replicate(file)).rejects.toThrow('rows but no columns')
+    for (const change of ['SELECT', 'ALTER TABLE t ADD n int DEFAULT 7', 'ALTER TABLE t DROP n']) {
+      await source.client.query(change)
+      await replicate(postgres)
+      expect(await dumpPostgres(copy.client)).toEqual(await dumpPostgres(source.client))
+    }
+    for (const each of [file, postgres]) await removeReplica(each)
+  })
+
   test('refuses a table that it did not create, and leaves no slot', async () => {
     const [source, copy] = [await database('shop'), await database('taken')]
     await source.client.query('CREATE TABLE t (id int PRIMARY KEY)')
