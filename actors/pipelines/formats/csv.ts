@@ -9,7 +9,7 @@ import { rowBytesMax } from '../data/spool.ts'
 import { typeColumns } from '../data/typing.ts'
 import { decodeFile, detectEncoding } from '../../shared/text/encoding.ts'
 import { bodyRows, dropEmptyColumns, findLayout, totalRowsFromEndMax } from './layout.ts'
-import { chooseEncoding } from './encoding.ts'
+import { chooseEncoding, restoreWindows1252 } from './encoding.ts'
 import { isFilled, totalLabel } from '../../shared/text/layout.ts'
 import { sniffCsv, tolerantOptions } from '../../shared/text/csv.ts'
 import type { Options } from 'csv-parse'
@@ -33,8 +33,12 @@ const usualDecimals: Readonly<Record<string, string>> = { ',': '.', ';': ',' }
 const formulaStart = /^(\s*[=+\-@]|[\t\r])/
 
 export const csv: Format = {
-  async read(workspace, file, options) {
-    const encoding = options.encoding ?? (await detectEncoding(file, 2 * headBytes))
+  async read(workspace, original, options) {
+    const encoding = options.encoding ?? (await detectEncoding(original, 2 * headBytes))
+    const file =
+      options.encoding === undefined && encoding === 'utf-8'
+        ? await restoreWindows1252(workspace, original, await readHead(original, encoding, headBytes))
+        : original
     const dialect = await detectDialect(workspace, file, { ...options, encoding })
     async function convert(text: string): Promise<Table> {
       const { relation, kept } = await dropEmptyColumns(workspace, text, dialect.layout)
@@ -101,12 +105,17 @@ export const csv: Format = {
   },
 }
 
-async function detectDialect(workspace: Workspace, file: string, options: FormatOptions): Promise<Dialect> {
+async function readHead(file: string, encoding: string | undefined, length: number): Promise<string> {
   let head = ''
-  for await (const text of decodeFile(file, options.encoding)) {
+  for await (const text of decodeFile(file, encoding)) {
     head += text
-    if (head.length >= headBytes / 4) break
+    if (head.length >= length) break
   }
+  return head
+}
+
+async function detectDialect(workspace: Workspace, file: string, options: FormatOptions): Promise<Dialect> {
+  const head = await readHead(file, options.encoding, headBytes / 4)
   const { delimiter, isPadded, sample } = sniffCsv(head, options)
   const layout = findLayout(workspace, sample, options, delimiter !== ',' || head.startsWith('"'))
   return { delimiter, isPadded, layout: { ...layout, isDoubleSpaced: head.includes('\r\r\n') } }

@@ -336,3 +336,48 @@ test('reads durations, padded codes and early dates as the first visible sheet s
   const { rows } = await read(zipSync(parts), {}, 'a.xlsx')
   expect(Object.values(rows[0])).toEqual(cells.map((cell) => cell[2]))
 })
+
+test.each([
+  ['prices', ['1.10', '2.50', '3.99'], 'DECIMAL(18,2)'],
+  ['versions', ['1.1', '1.9', '1.10'], 'VARCHAR'],
+  ['the shortest form', ['1.1', '1.12', '2'], 'DECIMAL(18,2)'],
+  ["Python's floats", ['1.1', '1.12', '2.0'], 'DECIMAL(18,2)'],
+  ['a late trailing zero', [...Array.from({ length: 2100 }, (_, n) => `1.${(n % 2) * 11 + 1}`), '1.10'], 'VARCHAR'],
+  ['a late short fraction', [...Array.from({ length: 2100 }, () => '1.10'), '1.1'], 'VARCHAR'],
+])('writes %s as the file had them, from one file or several', async (_, values, type) => {
+  const text = (list: string[]) => `v\n${list.join('\n')}\n`
+  const { run, path, read: readFrom } = project({
+    'a.csv': text(values),
+    'part1.csv': text(values.slice(0, -1)),
+    'part2.csv': text(values.slice(-1)),
+  })
+  const tasks = {
+    a: { read: { path: 'a.csv' } },
+    b: { read: { path: 'part*.csv' } },
+    c: { inputs: ['a'], write: { path: 'one.csv' } },
+    d: { inputs: ['b'], write: { path: 'several.csv' } },
+    e: { inputs: ['a'], write: { path: 'one.jsonl' } },
+  }
+  await run({ tasks })
+  for (const name of ['one.csv', 'several.csv']) expect(readFileSync(path(name), 'utf8')).toBe(text(values))
+  if (values[2] !== '2.0')
+    expect(readFileSync(path('one.jsonl'), 'utf8').match(/[\d.]+/g)).toEqual(values)
+  expect((await readFrom({ path: 'a.csv' })).types).toEqual([type])
+})
+
+test('rejects a JSON line with half of a surrogate pair', async () => {
+  const { rows, rejected } = await read('{"a":"\\ud83d"}\n{"a":"\\ud83d\\ude00"}\n', {}, 'a.jsonl')
+  expect(rows).toEqual([{ a: '😀' }])
+  expect(rejected).toEqual([{ reason: expect.stringContaining('surrogate'), row: '{"a":"\\ud83d"}' }])
+})
+
+test('restores Windows-1252 that was converted as Latin-1, and no other text', async () => {
+  const bytes = Buffer.from('a,b\nd\x92Estournel \x96 ch\xE2teau,\x80 5', 'latin1')
+  const converted = bytes.toString('latin1')
+  expect(await read(converted)).toMatchObject({
+    rows: (await read(bytes)).rows,
+    logs: [expect.stringContaining('set encoding to utf-8')],
+  })
+  expect((await read(converted, { encoding: 'utf-8' })).rows[0].b).toBe('\u0080 5')
+  expect((await read(`${converted}\nя,x`)).rows[0].b).toBe('\u0080 5')
+})
