@@ -18,6 +18,7 @@ import type { Checkpoint } from './checkpoint.ts'
 
 /** Rows that a dry run or validation reads from each source. */
 const sampleRowsDefault = 10_000
+const copySampleRows = 1000
 
 export interface DryRunOptions extends InspectOptions {
   /** Replaces the results of these tasks. Without `columns`, the types are inferred. */
@@ -58,7 +59,10 @@ export function evaluate(
   mode: 'dry-run' | 'validate',
   options: DryRunOptions,
 ): Promise<DryRunTask[]> {
-  const { environment = localEnvironment(), sourceRows: limit = sampleRowsDefault } = options
+  const { environment = localEnvironment(), sourceRows = sampleRowsDefault } = options
+  // Without a task that depends on the types of columns, validation needs only their names.
+  const isCopy = Object.values(pipeline.tasks).every((task) => (task.read ?? task.write) !== undefined)
+  const limit = mode === 'validate' && isCopy ? Math.min(sourceRows, copySampleRows) : sourceRows
   return inspecting(options, async (signal) => {
     const params = resolveParams(pipeline, options.params)
     const variables = variablesOf(pipeline, params, 0, Date.now())

@@ -1,5 +1,5 @@
 // Reads and writes delimited text. DuckDB reads large, regular files; a tolerant parser reads all others.
-import { open, stat, writeFile } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { CsvError, parse } from 'csv-parse'
 import { parse as parseText } from 'csv-parse/sync'
@@ -9,7 +9,7 @@ import { rowBytesMax } from '../data/spool.ts'
 import { typeColumns } from '../data/typing.ts'
 import { decodeFile, detectEncoding } from '../../shared/text/encoding.ts'
 import { bodyRows, dropEmptyColumns, findLayout, totalRowsFromEndMax } from './layout.ts'
-import { chooseEncoding, restoreWindows1252 } from './encoding.ts'
+import { chooseEncoding, restoreWindows1252, toUtf8 } from './encoding.ts'
 import { isFilled, totalLabel } from '../../shared/text/layout.ts'
 import { sniffCsv, tolerantOptions } from '../../shared/text/csv.ts'
 import type { Options } from 'csv-parse'
@@ -50,34 +50,28 @@ export const csv: Format = {
 
     const isLarge =
       !dialect.isPadded && (options.footerRows ?? 0) === 0 && (await stat(file)).size > headBytes
-    let text = { file, encoding: options.encoding }
-    if (isLarge && encoding !== 'utf-8' && options.limit === undefined) {
-      const decoded = decodeFile(file, await chooseEncoding(workspace, file, options.encoding))
-      text = { file: workspace.file('csv'), encoding: 'utf-8' }
-      await writeFile(text.file, decoded, { signal: workspace.signal })
-    }
     // DuckDB would expand wildcards in the path.
-    if (
-      isLarge &&
-      (text.encoding ?? encoding) === 'utf-8' &&
-      !/[*?[]/.test(text.file) &&
-      !(await mayEndInTotal(text.file))
-    ) {
-      try {
-        return await convert(nativeRelation(text.file, dialect, options.limit))
-      } catch (error) {
+    async function readNatively(path: string, name: 'utf-8' | 'latin-1'): Promise<Table | undefined> {
+      if (!isLarge || /[*?[]/.test(path) || (await mayEndInTotal(path))) return undefined
+      return convert(nativeRelation(path, name, dialect, options.limit)).catch((error: unknown) => {
         if (!Fault.is(error) || error.code !== 'sql-failed') throw error
-        workspace.log('The file has irregular lines, so it is read with the slower, tolerant parser')
-      }
+        return undefined
+      })
     }
-    return convert(
-      await parsedRelation(
-        workspace,
-        text.file,
-        dialect,
-        text.file === file ? options : { ...options, encoding: 'utf-8' },
-      ),
-    )
+    async function readTolerantly(path: string, name: string): Promise<Table> {
+      if (isLarge && options.limit === undefined) workspace.log('The file has irregular lines, so it is read with the slower, tolerant parser')
+      return convert(await parsedRelation(workspace, path, dialect, { ...options, encoding: name }))
+    }
+
+    const plain = encoding === 'utf-8' ? await readNatively(file, 'utf-8') : undefined
+    if (plain !== undefined) return plain
+    const actual = await chooseEncoding(workspace, file, options)
+    if (!isLarge || actual === 'utf-8' || options.limit !== undefined) return readTolerantly(file, actual)
+    // DuckDB refuses the bytes in which Latin-1 differs from Windows-1252.
+    const latin = actual === 'windows-1252' ? await readNatively(file, 'latin-1') : undefined
+    if (latin !== undefined) return latin
+    const copy = await toUtf8(workspace, file, actual)
+    return (await readNatively(copy, 'utf-8')) ?? readTolerantly(copy, 'utf-8')
   },
 
   async write(workspace, table, { delimiter = ',', header = true, escapeFormulas = true }) {
@@ -136,7 +130,7 @@ function parserOptions(delimiter: string): Options {
   return { ...tolerantOptions(delimiter), max_record_size: rowBytesMax }
 }
 
-function nativeRelation(file: string, { delimiter, layout }: Dialect, limit: number | undefined): string {
+function nativeRelation(file: string, encoding: string, { delimiter, layout }: Dialect, limit: number | undefined): string {
   const names = layout.names.map((_, index) => `c${index}`)
   // A repeated header, or an empty row of a single column, is left to the tolerant parser. The comparisons decide almost every row, and are much cheaper than the trim.
   const labels =
@@ -146,7 +140,7 @@ function nativeRelation(file: string, { delimiter, layout }: Dialect, limit: num
     WHEN c0 >= '!' THEN true WHEN ${isFilledRow} THEN true ELSE ${names.length === 1 ? `error('empty row')` : 'false'} END`
   return `(FROM read_csv(${quoteText(file)}, auto_detect = false, header = false, skip = ${layout.start},
     delim = ${quoteText(delimiter)}, quote = '"', escape = '"', allow_quoted_nulls = false, hive_partitioning = false,
-    buffer_size = ${nativeBufferBytes},
+    buffer_size = ${nativeBufferBytes}, encoding = '${encoding}',
     columns = {${names.map((name) => `${name}: 'VARCHAR'`).join(', ')}})
     WHERE ${hasValue} ${limit === undefined ? '' : `LIMIT ${limit}`})`
 }
@@ -155,11 +149,11 @@ async function parsedRelation(
   workspace: Workspace,
   file: string,
   dialect: Dialect,
-  options: FormatOptions,
+  options: FormatOptions & { readonly encoding: string },
 ): Promise<string> {
   const { names, fieldsMin } = dialect.layout
   const spool = workspace.spool()
-  const rows = parseRows(file, dialect, await chooseEncoding(workspace, file, options.encoding))
+  const rows = parseRows(file, dialect, options.encoding)
   for await (const { cells, number, raw } of bodyRows(workspace, rows, dialect.layout, options)) {
     if (hasUnclosedQuote(cells, raw, dialect))
       workspace.reject(

@@ -1,19 +1,30 @@
-// Chooses the encoding of a source file.
+// Chooses the encoding of a source file, and converts it to UTF-8.
 import { writeFile } from 'node:fs/promises'
 import { decodeFile, detectEncoding } from '../../shared/text/encoding.ts'
 import type { Workspace } from '../data/workspace.ts'
+import type { FormatOptions } from './format.ts'
+
+/** Bytes for each row of a sample by which its encoding is judged. */
+const sampleBytesPerRow = 4096
 
 /** The given encoding, or the detected one. A code page is only a guess, so it is logged. */
 export async function chooseEncoding(
   workspace: Workspace,
   file: string,
-  given: string | undefined,
+  { encoding: given, limit = Infinity }: Pick<FormatOptions, 'encoding' | 'limit'>,
 ): Promise<string> {
   if (given !== undefined) return given
-  const encoding = await detectEncoding(file)
+  const encoding = await detectEncoding(file, limit < 2 ** 32 ? limit * sampleBytesPerRow : Infinity)
   if (encoding.startsWith('windows'))
     workspace.warn(`The file is not UTF-8 and is read as ${encoding}; set encoding if its letters look wrong`)
   return encoding
+}
+
+/** Returns a copy of the file. */
+export async function toUtf8(workspace: Workspace, file: string, encoding: string): Promise<string> {
+  const copy = workspace.file('csv')
+  await writeFile(copy, decodeFile(file, encoding), { signal: workspace.signal })
+  return copy
 }
 
 const controls = /[\u0080-\u009F]/g

@@ -6,7 +6,7 @@ import { exactDigits, isRecord, parseDataJson, rowDecoder, valueAt } from '../da
 import { messageOf } from '../data/libraries.ts'
 import { RecordWriter } from '../data/records.ts'
 import { typeColumns } from '../data/typing.ts'
-import { decodeFile, readText } from '../../shared/text/encoding.ts'
+import { decodeFile, detectEncoding, readText } from '../../shared/text/encoding.ts'
 import { checkDocumentSize, documentBytesMax } from './format.ts'
 import { chooseEncoding } from './encoding.ts'
 import { regularLines } from './regular-json-lines.ts'
@@ -15,6 +15,7 @@ import type { Workspace } from '../data/workspace.ts'
 import type { Format, FormatOptions } from './format.ts'
 
 const sampleLines = 200
+const headBytes = 512 * 1024
 /** Smaller files are not worth a second way of reading. */
 const nativeBytesMin = 256 * 1024
 
@@ -104,22 +105,21 @@ async function readRecords(
   options: FormatOptions,
   expectsLines: boolean,
 ): Promise<Table> {
-  const encoding = await chooseEncoding(workspace, file, options.encoding)
-  const head = []
-  for await (const line of linesOf(file, encoding)) {
-    if (line.trim() !== '' && head.push(line.trim()) === sampleLines) break
-  }
+  // DuckDB checks the encoding of the rest of the file itself.
+  const mayBeNative =
+    options.limit === undefined &&
+    (await stat(file)).size > nativeBytesMin &&
+    (options.encoding ?? (await detectEncoding(file, headBytes))) === 'utf-8'
+  let encoding = mayBeNative ? undefined : await chooseEncoding(workspace, file, options)
+  const head = await headOf(file, encoding ?? 'utf-8').catch(async () =>
+    headOf(file, (encoding ??= await chooseEncoding(workspace, file, options))),
+  )
   const [first = '', second] = head
   if (first === '' && expectsLines) workspace.warn('The file is empty, so it has no rows')
   const hasLines = expectsLines
     ? !/^\[|^\{$/.test(first) || (first.endsWith(']') && second?.startsWith('[') === true)
     : /^\{.*\}$/s.test(first) && second?.startsWith('{') === true
-  if (
-    hasLines &&
-    encoding === 'utf-8' &&
-    options.limit === undefined &&
-    (await stat(file)).size > nativeBytesMin
-  ) {
+  if (hasLines && encoding === undefined) {
     const { relation, plans = [] } = (await regularLines(file, head, workspace.signal)) ?? {}
     // The slower reader adds a declared column that the file lacks, and rejects a line that is not JSON.
     const isDeclared = Object.keys(options.types ?? {}).every(
@@ -131,6 +131,7 @@ async function readRecords(
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
     }
   }
+  encoding ??= await chooseEncoding(workspace, file, options)
   const writer = new RecordWriter(workspace)
   if (hasLines) {
     let number = 0
@@ -147,6 +148,14 @@ async function readRecords(
     for (const record of recordsIn(document, options.records).slice(0, options.limit)) writer.add(record)
   }
   return writer.finish(options)
+}
+
+async function headOf(file: string, encoding: string): Promise<string[]> {
+  const head: string[] = []
+  for await (const line of linesOf(file, encoding)) {
+    if (line.trim() !== '' && head.push(line.trim()) === sampleLines) break
+  }
+  return head
 }
 
 function parseDocument(text: string): unknown {

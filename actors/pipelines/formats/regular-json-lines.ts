@@ -1,5 +1,5 @@
 // Lets DuckDB read a large JSON Lines file, once a regular expression has shown that it reads it as `RecordWriter` would.
-import { createReadStream } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { quoteText, uniqueNames } from '../data/columns.ts'
 import { isRecord } from '../data/json.ts'
 import { planOf } from '../data/records.ts'
@@ -27,19 +27,16 @@ export async function regularLines(
     const key = RegExp.escape(Buffer.from(JSON.stringify(name)).toString('latin1'))
     return `(?:${key}: ?(?:${kind === undefined ? '' : `${kinds[kind]?.pattern}|`}null)(?:, ?(?=")|(?=\\})))?`
   })
-  const line = new RegExp(`\\{${parts.join('')}\\}\\r?\\n`, 'y')
+  const line = new RegExp(`(?:\\{${parts.join('')}\\}\\r?\\n){1,64}`, 'y')
   const matches = (text: string): boolean => {
     for (line.lastIndex = 0; line.lastIndex < text.length;) if (!line.test(text)) return false
     return true
   }
   let rest = ''
-  for await (const chunk of createReadStream(file, {
-    highWaterMark: 512 * 1024,
-    signal,
-  }) as AsyncIterable<Buffer>) {
+  for await (const chunk of piecesOf(file, signal)) {
     const start = chunk.indexOf(10) + 1
     const end = chunk.lastIndexOf(10) + 1
-    // A line longer than a chunk is left to the slower reader.
+    // A very long line is left to the slower reader.
     if (end === 0 && rest.length > 512 * 1024) return undefined
     if (end === 0) rest += chunk.toString('latin1')
     else if (
@@ -67,6 +64,17 @@ export async function regularLines(
       const family = kinds[kind ?? '']?.family
       return planOf(names[index] ?? '', family === undefined ? [] : [family], undefined)
     }),
+  }
+}
+
+/** The pieces share one buffer. Strings of their size stay in the young generation of the heap. */
+async function* piecesOf(file: string, signal: AbortSignal): AsyncGenerator<Buffer> {
+  const pieceBytes = 120 * 1024
+  await using handle = await open(file)
+  const buffer = Buffer.allocUnsafe(8 * pieceBytes)
+  for (let block; (block = buffer.subarray(0, (await handle.read(buffer)).bytesRead)).length > 0; ) {
+    signal.throwIfAborted()
+    for (let start = 0; start < block.length; start += pieceBytes) yield block.subarray(start, start + pieceBytes)
   }
 }
 

@@ -1,4 +1,4 @@
-// A replica in PostgreSQL. Values pass in their text form, and each batch is one transaction.
+// A replica in PostgreSQL. Values pass in PostgreSQL's own forms, and each batch is one transaction.
 import { pipeline } from 'node:stream/promises'
 import { ensureEnum, enumType } from '../connectors/postgres/enums.ts'
 import { connect } from '../connectors/postgres/session.ts'
@@ -12,6 +12,10 @@ import type { ReplicaState, Target, TargetContext, TargetTransaction } from './t
 const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '\n': '\\n', '\r': '\\r' }
 const copyLine = (row: TextRow): string =>
   `${row.map((text) => text?.replaceAll(/[\\\t\n\r]/g, (each) => escapes[each] ?? each) ?? '\\N').join('\t')}\n`
+
+/** These are faster to copy in binary form, which is the same in every version and database. */
+const binaryTypes =
+  /^(boolean|bytea|smallint|integer|bigint|real|double precision|numeric|text|character|date|time|timestamp|uuid|jsonb?)(\(| |$)/
 
 const bare = (type = ''): string => type.replaceAll('"', '')
 
@@ -62,8 +66,8 @@ export async function postgresTarget(url: string, context: TargetContext): Promi
     return { hasKey: true }
   }
 
-  const copyInto = ({ name, columns }: SourceTable) =>
-    client.query(streams.from(`COPY ${nameOf(name)} ${columns.length === 0 ? '' : `(${nameList(columns)})`} FROM STDIN`))
+  const copyInto = ({ name, columns }: SourceTable, format = 'text') =>
+    client.query(streams.from(`COPY ${nameOf(name)} ${columns.length === 0 ? '' : `(${nameList(columns)})`} FROM STDIN (FORMAT ${format})`))
 
   let isOpen = false
   const transaction: TargetTransaction = {
@@ -71,11 +75,10 @@ export async function postgresTarget(url: string, context: TargetContext): Promi
       const types = []
       for (const column of table.columns) types.push(await typeOf(table, column))
       const { hasKey } = await emptyTable(table, types)
-      const input = copyInto(table)
-      await pipeline(
-        source.query(streams.to(`COPY (SELECT ${nameList(table.columns)} FROM ${table.from}) TO STDOUT`)),
-        input,
-      )
+      const format = types.every((type, index) => type === table.columns[index]?.type && binaryTypes.test(type)) ? 'binary' : 'text'
+      const input = copyInto(table, format)
+      const select = `SELECT ${nameList(table.columns)} FROM ${table.from}`
+      await pipeline(source.query(streams.to(`COPY (${select}) TO STDOUT (FORMAT ${format})`)), input)
       if (!hasKey && table.key.length > 0)
         await client.query(`ALTER TABLE ${nameOf(table.name)} ADD PRIMARY KEY (${nameList(table.key)})`)
       return { rows: input.rowCount, types }

@@ -381,3 +381,10 @@ test('restores Windows-1252 that was converted as Latin-1, and no other text', a
   expect((await read(converted, { encoding: 'utf-8' })).rows[0].b).toBe('\u0080 5')
   expect((await read(`${converted}\nя,x`)).rows[0].b).toBe('\u0080 5')
 })
+
+test.each(['a.csv', 'a.jsonl'])('reads Windows-1252 that begins late in a large %s', async (name) => {
+  const values = [...Array.from({ length: 1200 }, () => 'x'.repeat(500)), 'Müller £', '€ d’or']
+  const lines = name === 'a.csv' ? ['n,v', ...values.map((v) => `1,${v}`)] : values.map((v) => JSON.stringify({ v }))
+  const bytes = Buffer.from(lines.join('\n').replace('€', '\x80').replace('’', '\x92'), 'latin1')
+  expect((await read(bytes, {}, name)).rows.map(({ v }) => v)).toEqual(values)
+})
