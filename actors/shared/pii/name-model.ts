@@ -3,7 +3,6 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { Fault } from 'troupe'
-import { isStreet } from './names.ts'
 import type { ModelSpan, Span } from './names.ts'
 
 /** Tokens that the model sees at once, and those that consecutive windows share, so that no name is cut in two. */
@@ -114,6 +113,20 @@ async function load(name: string): Promise<NameModel> {
       return found
     },
   }
+}
+
+const streetWord = String.raw`(?:ul\.|rua|rue|avenida|av\.|avda\.|calle|viale|piazza|piazzetta|plaza|praça|boulevard) `
+const streetBefore = new RegExp(String.raw`(?<!\p{L})${streetWord}$`, 'iu')
+const streetStart = new RegExp(`^${streetWord}`, 'iu')
+
+/** Streets are often named after people. Some street words are names too, so a house number must be next to it. */
+function isStreet(text: string, [start, end]: Span): boolean {
+  const before = text.slice(Math.max(0, start - 20), start)
+  const after = text.slice(end, end + 12)
+  return (
+    (streetBefore.test(before) || streetStart.test(text.slice(start, end)) || /^ (u\.|utca)/.test(after)) &&
+    (/\d,? (\S+ )?$/.test(before) || /^,? (\S+ )?\d/.test(after))
+  )
 }
 
 /** The runs of neighbouring words that have a score, if one of them is confident. */

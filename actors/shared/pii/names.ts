@@ -41,20 +41,6 @@ export function isNameField(label: string): boolean {
   return nameField.test(label)
 }
 
-const streetWord = String.raw`(?:ul\.|rua|rue|avenida|av\.|avda\.|calle|viale|piazza|piazzetta|plaza|praça|boulevard) `
-const streetBefore = new RegExp(String.raw`(?<!\p{L})${streetWord}$`, 'iu')
-const streetStart = new RegExp(`^${streetWord}`, 'iu')
-
-/** Streets are often named after people. Some street words are names too, so a house number must be next to it. */
-export function isStreet(text: string, [start, end]: Span): boolean {
-  const before = text.slice(Math.max(0, start - 20), start)
-  const after = text.slice(end, end + 12)
-  return (
-    (streetBefore.test(before) || streetStart.test(text.slice(start, end)) || /^ (u\.|utca)/.test(after)) &&
-    (/\d,? (\S+ )?$/.test(before) || /^,? (\S+ )?\d/.test(after))
-  )
-}
-
 /** @param isOther a model knows these words as an organization or a place, which outweighs the lists of Latin names */
 export function findNames(text: string, isOther?: (span: Span) => boolean): Span[] {
   const spans: Span[] = []
@@ -72,7 +58,7 @@ export function findNames(text: string, isOther?: (span: Span) => boolean): Span
       if (last === undefined) continue
       const span = [current.start, last.end] as const
       const isListed = !isLikely && !cue.test(before) && /^[a-z]/.test(current.text)
-      if (!isStreet(text, span) && !(isListed && isOther?.(span) === true)) spans.push(span)
+      if (!isListed || isOther?.(span) !== true) spans.push(span)
     }
   }
   return spans

@@ -372,14 +372,14 @@ test('rejects a JSON line with half of a surrogate pair', async () => {
 })
 
 test('restores Windows-1252 that was converted as Latin-1, and no other text', async () => {
-  const bytes = Buffer.from('a,b\nd\x92Estournel \x96 ch\xE2teau,\x80 5', 'latin1')
+  const bytes = Buffer.from('a,b\nd\x92Estournel \x96 ch\xE2teau,\x80 x', 'latin1')
   const converted = bytes.toString('latin1')
   expect(await read(converted)).toMatchObject({
     rows: (await read(bytes)).rows,
     logs: [expect.stringContaining('set encoding to utf-8')],
   })
-  expect((await read(converted, { encoding: 'utf-8' })).rows[0].b).toBe('\u0080 5')
-  expect((await read(`${converted}\nя,x`)).rows[0].b).toBe('\u0080 5')
+  expect((await read(converted, { encoding: 'utf-8' })).rows[0].b).toBe('\u0080 x')
+  expect((await read(`${converted}\nя,x`)).rows[0].b).toBe('\u0080 x')
 })
 
 test.each(['a.csv', 'a.jsonl'])('reads Windows-1252 that begins late in a large %s', async (name) => {

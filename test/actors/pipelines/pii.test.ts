@@ -115,5 +115,4 @@ test("joins a model's names with those of the lists, and leaves other types to t
 test('lets a model overrule a listed name, but not a title or a Russian name', () => {
   const redact = (text: string) => redactPii(text, { modelNames: new Map([[text, [[0, text.length, true]]]]) })
   expect(['Smith Logistics', 'Mr Smith', 'Иван Петров'].map(redact)).toEqual(['Smith Logistics', 'Mr [NAME]', '[NAME]'])
-  expect(redactPii('Rua Maria Silva 12, ask Maria Silva')).toBe('Rua Maria Silva 12, ask [NAME]')
 })
