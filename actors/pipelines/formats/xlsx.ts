@@ -1,13 +1,14 @@
 // Reads and writes Excel workbooks.
 import { Fault } from 'troupe'
-import { familyOf } from '../data/columns.ts'
+import { familyOf, scan } from '../data/columns.ts'
 import { loadLibrary, messageOf } from '../data/libraries.ts'
 import { typeColumns } from '../data/typing.ts'
+import { Workspace } from '../data/workspace.ts'
 import { checkDocumentSize } from './format.ts'
 import { bodyRows, dropEmptyColumns, findLayout } from './layout.ts'
 import { prepareWorkbook } from './xlsx-archive.ts'
 import type { Cell } from 'write-excel-file/node'
-import type { Workspace } from '../data/workspace.ts'
+import type { Table } from '../data/columns.ts'
 import type { Format } from './format.ts'
 
 /** Cells in a workbook that a pipeline writes. */
@@ -21,27 +22,34 @@ export const xlsx: Format = {
     const rows = data.map((values) => ({ values, cells: values.map(textOf) }))
     const sample = rows.slice(0, 100 + (options.skipRows ?? 0)).map(({ cells }) => cells)
     const layout = findLayout(workspace, sample, options)
-    const spool = workspace.spool()
     const body = await Array.fromAsync(bodyRows(workspace, rows.slice(layout.start), layout, options))
     const isNumeric = layout.names.map((_, position) =>
       body.every(({ values }) => isNumber(values[position]) || (values[position] ?? null) === null),
     )
-    for (const { values, cells } of body) {
-      // Among text cells, a fourth decimal keeps the number 1.234 from being read as thousands.
-      const isMixed = (position: number): boolean =>
-        isNumeric[position] === false && isNumber(values[position])
-      spool.add(
-        cells.map((text, position) =>
-          text !== null && isMixed(position) ? text.replace(/\.\d{3}$/, '$&0') : text,
-        ),
-      )
+    // Among text cells, a fourth decimal keeps the number 1.234 from being read as thousands.
+    const isMixed = (position: number, { values, cells }: (typeof body)[number]): boolean =>
+      isNumeric[position] === false && isNumber(values[position]) && /\.\d{3}$/.test(cells[position] ?? '')
+    async function convert(target: Workspace, texts: readonly number[]): Promise<Table> {
+      const spool = target.spool()
+      for (const row of body)
+        spool.add(row.cells.map((text, position) => (isMixed(position, row) && !texts.includes(position) ? `${text}0` : text)))
+      const { relation, kept } = await dropEmptyColumns(target, spool.relation(layout.names.length), layout)
+      const plans = kept.map(({ name, position }) => ({
+        name,
+        type: texts.includes(position) ? 'VARCHAR' : undefined,
+        families: isNumeric[position] === true ? (['number'] as const) : undefined,
+      }))
+      return typeColumns(target, relation, plans, { ...options, usualDecimal: false })
     }
-    const { relation, kept } = await dropEmptyColumns(workspace, spool.relation(layout.names.length), layout)
-    const plans = kept.map(({ name, position }) => ({
-      name,
-      families: isNumeric[position] === true ? (['number'] as const) : undefined,
-    }))
-    return typeColumns(workspace, relation, plans, { ...options, usualDecimal: false })
+    const table = await convert(workspace, [])
+    const texts = table.columns
+      .filter(({ type }) => type === 'VARCHAR')
+      .map(({ name }) => layout.names.indexOf(name))
+      .filter((position) => body.some((row) => isMixed(position, row)))
+    if (texts.length === 0) return table
+    // A column that stays text must not keep that digit. The warnings and rejected rows are already recorded.
+    await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
+    return { ...(await workspace.table(`FROM ${scan(await convert(scratch, texts))}`)), columns: table.columns }
   },
 
   async write(workspace, table, { sheet = 'Sheet1' }) {

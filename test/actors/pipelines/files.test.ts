@@ -388,3 +388,9 @@ test.each(['a.csv', 'a.jsonl'])('reads Windows-1252 that begins late in a large 
   const bytes = Buffer.from(lines.join('\n').replace('€', '\x80').replace('’', '\x92'), 'latin1')
   expect((await read(bytes, {}, name)).rows.map(({ v }) => v)).toEqual(values)
 })
+
+test('keeps the digits of a number in a text column of a workbook', async () => {
+  const rows = [['id', 'v'], [1, 1.234], [2, 'other']]
+  const bytes = await writeWorkbook(rows.map((row) => row.map((value) => ({ value })))).toBuffer()
+  expect((await read(bytes, {}, 'a.xlsx')).rows.map(({ v }) => v)).toEqual(['1.234', 'other'])
+})
