@@ -1,4 +1,5 @@
 // Pipelines against bare DuckDB, COPY, a bare replication client, Temporal and Airflow, and the accuracy of PII detection.
+import { cursorRun } from './cursor.ts'
 import { toParquet } from './files.ts'
 import { taskOverhead } from './overhead.ts'
 import { piiAccuracy } from './pii.ts'
@@ -12,6 +13,7 @@ export const workloads: Workloads = {
   jsonl: toParquet('in.jsonl', [5]),
   windows: toParquet('windows.csv', [5]),
   snapshot: replicaSnapshot,
+  cursor: cursorRun,
   load: postgresLoad,
   cdc: changeCapture,
   overhead: taskOverhead,

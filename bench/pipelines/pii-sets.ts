@@ -32,15 +32,17 @@ export function presidioSet(): (Sample & { readonly isHeldOut: boolean })[] | un
     template_id: number
     spans: { entity_type: string; start_position: number; end_position: number }[]
   }
-  return (JSON.parse(readFileSync(file, 'utf8')) as Entry[]).map(({ full_text: text, spans, template_id: template }) => ({
-    text,
-    isHeldOut: template % 2 === 1,
-    labels: spans.map((span) => ({
-      type: presidioTypes[span.entity_type] ?? 'other',
-      start: span.start_position,
-      end: span.end_position,
-    })),
-  }))
+  return (JSON.parse(readFileSync(file, 'utf8')) as Entry[]).map(
+    ({ full_text: text, spans, template_id: template }) => ({
+      text,
+      isHeldOut: template % 2 === 1,
+      labels: spans.map((span) => ({
+        type: presidioTypes[span.entity_type] ?? 'other',
+        start: span.start_position,
+        end: span.end_position,
+      })),
+    }),
+  )
 }
 
 /** A person is labelled by the spans of its names, without titles. */

@@ -125,17 +125,21 @@ export function connectorContract(
   }
 
   if (kind === 'table') {
-    behaviour('delivers rows far below the highest cursor value', 'backdated', async ({ read, write, source }) => {
-      const incremental = { ...source, cursor: 'id' }
-      let checkpoint
-      for (const ids of [[500_000, 600_000, 9e12], [700_000], [550_000, 700_001], [1], []]) {
-        const added = ids.flatMap((id) => numbered(id, 1))
-        if (ids.length > 0) await write({ ...source, mode: 'append' }, added)
-        const result = await read(incremental, { checkpoint })
-        expect(byId(result.rows)).toEqual(added)
-        checkpoint = result.checkpoint
-      }
-    })
+    behaviour(
+      'delivers rows far below the highest cursor value',
+      'backdated',
+      async ({ read, write, source }) => {
+        const incremental = { ...source, cursor: 'id' }
+        let checkpoint
+        for (const ids of [[500_000, 600_000, 9e12], [700_000], [550_000, 700_001], [1], []]) {
+          const added = ids.flatMap((id) => numbered(id, 1))
+          if (ids.length > 0) await write({ ...source, mode: 'append' }, added)
+          const result = await read(incremental, { checkpoint })
+          expect(byId(result.rows)).toEqual(added)
+          checkpoint = result.checkpoint
+        }
+      },
+    )
 
     behaviour(
       'refuses to drop leading zeros, and keeps the old rows',

@@ -137,7 +137,10 @@ export const clickhouse: Driver<ClickHouseOptions> = {
     const spool = workspace.spool()
     const select = `SELECT ${list.join(', ')} FROM ${source} ${filter} ${limit === undefined ? '' : `LIMIT ${limit}`}`
     for await (const row of session.select(select)) spool.add(row)
-    return { table: await typeColumns(workspace, spool.relation(columns.length), columns, typing), isProjected }
+    return {
+      table: await typeColumns(workspace, spool.relation(columns.length), columns, typing),
+      isProjected,
+    }
   },
 
   async write(given, input, context) {

@@ -56,7 +56,8 @@ async function spellingOf(workspace: Workspace, columns: readonly FileColumn[]):
   const spelling = new DecimalSpelling()
   for (const column of columns) {
     const select = `SELECT DISTINCT ${toText(column)} FROM ${scan(column.table)} WHERE ${quoteName(column.name)} IS NOT NULL`
-    for await (const chunk of workspace.stream(select)) for (const [text] of chunk) spelling.add(text ?? '', '.')
+    for await (const chunk of workspace.stream(select))
+      for (const [text] of chunk) spelling.add(text ?? '', '.')
   }
   return spelling
 }

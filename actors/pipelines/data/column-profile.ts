@@ -144,10 +144,16 @@ export class ColumnProfile {
     const type = this.declared ?? (notation.family === 'number' ? this.#numberType(notation) : notation.type)
     if (type === undefined) return undefined
     // A declared type or scale says how the numbers are meant.
-    if (scaleOf(type) === 0 || this.declared !== undefined || scaleOf(this.plan.fallback ?? '') > 0 || this.plan.isDecimal === true)
+    if (
+      scaleOf(type) === 0 ||
+      this.declared !== undefined ||
+      scaleOf(this.plan.fallback ?? '') > 0 ||
+      this.plan.isDecimal === true
+    )
       return { notation, type }
     const spelling = this.#spellings[notation.decimal ?? '.']
-    if (spelling.ambiguous === undefined || this.plan.families !== undefined) return { notation, type, spelling }
+    if (spelling.ambiguous === undefined || this.plan.families !== undefined)
+      return { notation, type, spelling }
     this.#assumptions = [
       `is read as text, because "${spelling.ambiguous}" may be a version or a code; declare its type, such as ${type}, if it has amounts`,
     ]

@@ -32,7 +32,10 @@ export class RecordWriter {
     const invalid = entries.find(([name, value]) => !name.isWellFormed() || hasLoneSurrogate(value))
     if (invalid !== undefined) {
       const reason = `${quoteName(invalid[0])} has half of a surrogate pair, which UTF-8 cannot store`
-      this.#workspace.reject(reason, JSON.stringify(record, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value)))
+      this.#workspace.reject(
+        reason,
+        JSON.stringify(record, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value)),
+      )
       return
     }
     const row: TextRow = []
@@ -42,7 +45,9 @@ export class RecordWriter {
       const [family, text] = encodeValue(value)
       if (family === 'json' && !this.#hasQuotedNumber && hasNonFinite(value, text)) {
         this.#hasQuotedNumber = true
-        this.#workspace.warn(`${quoteName(name)} has NaN or Infinity inside a nested value, where JSON keeps it only as text`)
+        this.#workspace.warn(
+          `${quoteName(name)} has NaN or Infinity inside a nested value, where JSON keeps it only as text`,
+        )
       }
       column.families.add(family)
       row[column.index] = text

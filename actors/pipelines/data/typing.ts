@@ -112,15 +112,23 @@ async function convertOrFail(
     const name = quoteName(profile.plan.name)
     if (!canFail) return `${value} AS ${name}`
     const blank = profile.isEmpty ? `${source} IS NULL` : isBlank(source)
-    const spelt = misspelt === undefined ? value : `if(regexp_matches(${source}, ${quoteText(misspelt)}), NULL, ${value})`
+    const spelt =
+      misspelt === undefined ? value : `if(regexp_matches(${source}, ${quoteText(misspelt)}), NULL, ${value})`
     const checked = `coalesce(${spelt}, if(${blank}, NULL, error('${misfitMarker}')))`
     if (isStandard !== true) return `${checked} AS ${name}`
     // Most values are written as DuckDB would write them, and need no regular expression.
     casts.push(`TRY_CAST(${source} AS ${type}) AS ${source}_cast`)
-    const tests = shortcuts(source, `${source}_cast::VARCHAR`, type, misspelt === undefined ? undefined : style)
+    const tests = shortcuts(
+      source,
+      `${source}_cast::VARCHAR`,
+      type,
+      misspelt === undefined ? undefined : style,
+    )
     return `CASE ${tests.map((test) => `WHEN ${test} THEN ${source}_cast`).join(' ')} ELSE ${checked} END AS ${name}`
   })
-  const table = await workspace.table(`SELECT ${list.join(', ')} FROM (SELECT ${casts.join(', ')} FROM ${relation})`)
+  const table = await workspace.table(
+    `SELECT ${list.join(', ')} FROM (SELECT ${casts.join(', ')} FROM ${relation})`,
+  )
   return withStyles(table, all)
 }
 
@@ -137,7 +145,9 @@ function shortcuts(source: string, printed: string, type: string, style: Convers
   // Many programs leave out trailing zeros.
   const isShortened = `starts_with(${printed}, ${source}) AND NOT ends_with(${source}, '.')`
   if (style?.trimsZeros === true)
-    return [`${isShortened} AND (NOT ends_with(${source}, '0') OR ends_with(${source}, '.0') OR NOT contains(${source}, '.'))`]
+    return [
+      `${isShortened} AND (NOT ends_with(${source}, '0') OR ends_with(${source}, '.0') OR NOT contains(${source}, '.'))`,
+    ]
   if (style === undefined && scaleOf(type) > 0) return [isSame, isShortened]
   if (type === 'TIMESTAMP') return [isSame, `${printed} = replace(${source}, 'T', ' ')`]
   if (type === instantType) return [`${printed} = replace(replace(${source}, 'T', ' '), 'Z', '+00')`]
@@ -180,7 +190,15 @@ function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOption
         plan.families === undefined
           ? { style: spelling?.style, misspelt: spelling?.misspelt(notation?.decimal ?? '.') }
           : { style: spelling && { trimsZeros: true } }
-      return { profile, source, type, value, canFail: true, isStandard: notation?.isLocal !== true, ...written }
+      return {
+        profile,
+        source,
+        type,
+        value,
+        canFail: true,
+        isStandard: notation?.isLocal !== true,
+        ...written,
+      }
     }
     if (profile.isOpen && !profile.hasText) {
       const type =

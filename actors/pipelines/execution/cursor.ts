@@ -55,8 +55,8 @@ interface CursorContext extends ConnectorContext {
   readonly isEdited: boolean
 }
 
-/** What was fetched: rows from some value on, and the identities of all rows unless it is all of them. */
-export type Fetched = ReadResult & { readonly index?: Table }
+/** If only some rows were fetched, `index` has the key and cursor of all rows, and `ids` their hashes. */
+export type Fetched = ReadResult & { readonly index?: Table; readonly ids?: Table }
 
 /** An API that filters by the cursor can be checked only by listing everything, which `cursorParam` is set to avoid. */
 const isChecked = ({ cursorCheck, cursorParam }: CursorOptions): boolean =>
@@ -72,7 +72,8 @@ function hashedColumns(
 }
 
 const hashesLike = (seen: SeenRows, hashed: ReturnType<typeof hashedColumns>): boolean =>
-  seen.version !== undefined && isDeepStrictEqual([seen.columns, seen.identity], [hashed.columns, hashed.identity])
+  seen.version !== undefined &&
+  isDeepStrictEqual([seen.columns, seen.identity], [hashed.columns, hashed.identity])
 
 /** Fetches at least the rows that may be new. `previous` are the columns of the last run. */
 export async function fetchCandidates(
@@ -100,20 +101,21 @@ export async function fetchCandidates(
   if (column?.type !== cursor.column.type || index.columns.length < hashed.identity.length) return read({})
 
   const name = quoteName(column.name)
+  const ids = await context.workspace.table(
+    `SELECT ${hashOf(index, hashed.identity, 2)} AS id, ${name} AS value FROM ${scan(index)}`,
+  )
   // Each id has at most one entry, so a second row with it is new too.
-  const lowestNew = `SELECT min(value) FROM (
-      SELECT id, min(value) AS value, count(*) AS size FROM (
-        SELECT ${hashOf(index, hashed.identity, 2)} AS id, ${name} AS value FROM ${scan(index)}) GROUP BY id)
+  const lowestNew = `SELECT min(value) FROM (SELECT id, min(value) AS value, count(*) AS size FROM ${scan(ids)} GROUP BY id)
     LEFT JOIN (SELECT id, true AS is_known FROM ${await loadEntries(seen, context)}) USING (id)
     WHERE size > 1 OR is_known IS NULL`
   const start = `least(${boundOf(cursor)}, (${lowestNew}), (SELECT ${windowStart(column, options)} FROM ${scan(index)}))`
   // Starting one value earlier keeps a source that rounds the bound from skipping the first row.
   const from = await valueOf(index, column, `max(${name}) FILTER (${name} < ${start})`, context)
-  return from === undefined ? read({}) : { ...(await read({ cursor: from })), index }
+  return from === undefined ? read({}) : { ...(await read({ cursor: from })), index, ids }
 }
 
 export async function applyCursor(
-  { table: all, index }: Fetched,
+  { table: all, index, ids }: Fetched,
   options: CursorOptions,
   last: CursorState,
   context: CursorContext,
@@ -124,7 +126,8 @@ export async function applyCursor(
   const { seen } = last
   const known = await loadEntries(seen ?? { hashes: [] }, context)
   if (all.rows === 0) {
-    if (seen?.isComplete !== true || index !== undefined || !isChecked(options)) return { table: all, state: last }
+    if (seen?.isComplete !== true || index !== undefined || !isChecked(options))
+      return { table: all, state: last }
     const departed = `SELECT content, NULL::UBIGINT AS id, value FROM ${known}`
     const entries = await saveEntries(departed, seen, context.folder, context)
     return { table: all, state: { ...last, seen: { ...seen, ...entries } } }
@@ -133,8 +136,14 @@ export async function applyCursor(
 
   // The hashed columns can change only when all rows are at hand.
   const wanted = hashedColumns(all.columns, options)
-  const hashed = index === undefined ? wanted : { columns: [...(seen?.columns ?? [])], identity: [...(seen?.identity ?? [])] }
-  const hashRows = ({ columns, identity = [] }: Pick<SeenRows, 'columns' | 'identity'>, version: Entries['version']) =>
+  const hashed =
+    index === undefined
+      ? wanted
+      : { columns: [...(seen?.columns ?? [])], identity: [...(seen?.identity ?? [])] }
+  const hashRows = (
+    { columns, identity = [] }: Pick<SeenRows, 'columns' | 'identity'>,
+    version: Entries['version'],
+  ) =>
     workspace.table(`SELECT file_row_number AS position, ${hashOf(all, columns, version)} AS content,
       ${hashOf(all, identity, version)} AS id, ${quoteName(column.name)} AS value FROM ${scan(all)}`)
   const present = await hashRows(hashed, 2)
@@ -147,7 +156,11 @@ export async function applyCursor(
   const start = await valueOf(whole, column, windowStart(column, options), context)
   // Without the check, the rows before the window are forgotten, so it never moves back.
   const cursor = isComplete ? start : await later(start, last.cursor, context)
-  const highest = await later(await valueOf(all, column, `max(${quoteName(column.name)})`, context), seen?.highest, context)
+  const highest = await later(
+    await valueOf(all, column, `max(${quoteName(column.name)})`, context),
+    seen?.highest,
+    context,
+  )
   const isUnchanged =
     table.rows + changed === 0 &&
     isAlike &&
@@ -156,9 +169,10 @@ export async function applyCursor(
     (!isComplete || Number(await workspace.value(`SELECT count(id) FROM ${known}`)) === whole.rows)
   if (isUnchanged) return { table, state: { cursor, seen } }
 
-  const isKept = cursor === undefined ? 'true' : `coalesce(TRY_CAST(value AS ${column.type}) >= ${boundOf(cursor)}, true)`
+  const isKept =
+    cursor === undefined ? 'true' : `coalesce(TRY_CAST(value AS ${column.type}) >= ${boundOf(cursor)}, true)`
   const text = isComplete ? 'NULL::VARCHAR' : toText({ name: 'value', type: column.type })
-  const unfetched = index === undefined ? 'false' : `id IN (SELECT ${hashOf(index, hashed.identity, 2)} FROM ${scan(index)})`
+  const unfetched = ids === undefined ? 'false' : `id IN (SELECT id FROM ${scan(ids)})`
   // A row that has left the source keeps its content, because a later export may have it again.
   const select = `WITH present AS (FROM ${scan(present)}),
       fewer AS (SELECT id FROM (SELECT id, count(*) AS known_size FROM ${known} SEMI JOIN present USING (id) GROUP BY id)
@@ -168,7 +182,8 @@ export async function applyCursor(
       UNION ALL SELECT content, if(${unfetched}, id, NULL), value FROM absent ANTI JOIN present USING (content)
       UNION ALL SELECT content, NULL, value FROM ${known} SEMI JOIN fewer USING (id) ANTI JOIN present USING (content))
     WHERE ${isComplete ? 'true' : `${isKept} AND (value IS NOT NULL OR id IS NOT NULL)`}`
-  const hasTies = (await workspace.value(`SELECT count(DISTINCT id) < count(*) FROM ${scan(present)}`)) === 'true'
+  const hasTies =
+    (await workspace.value(`SELECT count(DISTINCT id) < count(*) FROM ${scan(present)}`)) === 'true'
   const entries = await saveEntries(select, seen, context.folder, context)
   return { table, state: { cursor, seen: { ...hashed, ...entries, highest, isComplete, hasTies } } }
 }
@@ -208,7 +223,8 @@ async function newRows(
   const recent = cursorLookBack === undefined ? (highest ?? cursor) : cursor
   const key = all.columns.filter(({ isKey }) => isKey === true)
   const isUnique = key.length === 1 && key[0]?.name === name && cursorLookBack === undefined
-  const canCompare = seen !== undefined && identity.every((each) => all.columns.some((other) => other.name === each))
+  const canCompare =
+    seen !== undefined && identity.every((each) => all.columns.some((other) => other.name === each))
   const bound = highest ?? cursor
   let verdict = `if(${bound === undefined ? 'true' : `value > ${boundOf(bound)}`}, 'new', 'same')`
   if (canCompare)
@@ -255,7 +271,9 @@ function windowStart(column: Column, options: CursorOptions): string {
       ? `to_seconds(${cursorLookBack ?? lookBackSecondsDefault})`
       : `least(${cursorLookBack ?? lookBackUnitsDefault}, greatest(max(${name}), 0))`
   const start = cursorLookBack === 0 ? highest : `(${highest} - ${distance})::${column.type}`
-  return isChecked(options) || family === 'time' ? start : `least(${start}, max(${name}, ${lookBackRowsMin})[-1])`
+  return isChecked(options) || family === 'time'
+    ? start
+    : `least(${start}, max(${name}, ${lookBackRowsMin})[-1])`
 }
 
 async function valueOf(

@@ -1,6 +1,14 @@
 // Remembers the rows that a source with a cursor has delivered, as two 64-bit hashes for each.
 import { randomUUID } from 'node:crypto'
-import { familyOf, instantType, isInteger, quoteName, quoteText, toText, withoutTrailingZeros } from '../data/columns.ts'
+import {
+  familyOf,
+  instantType,
+  isInteger,
+  quoteName,
+  quoteText,
+  toText,
+  withoutTrailingZeros,
+} from '../data/columns.ts'
 import type { ConnectorContext } from '../connectors/connector.ts'
 import type { Table } from '../data/columns.ts'
 
@@ -47,7 +55,8 @@ export async function loadEntries(
   if (version === undefined)
     return `(SELECT ${fromHex('hash')} AS content, ${fromHex('hash[21:]')} AS id, nullif(hash[41:], '') AS value FROM ${stored})`
   if (typeof hashes === 'string') return stored
-  const part = (group: number): string => `nullif(regexp_extract(hash, '(?s)^(\\d+) (\\d*) (.*)', ${group}), '')`
+  const part = (group: number): string =>
+    `nullif(regexp_extract(hash, '(?s)^(\\d+) (\\d*) (.*)', ${group}), '')`
   return `(SELECT ${part(1)}::UBIGINT AS content, ${part(2)}::UBIGINT AS id, ${part(3)} AS value FROM ${stored})`
 }
 

@@ -23,7 +23,8 @@ export function failureHint(connector: Connector, error: unknown): string {
     (typeof errcode === 'number' && errcode % 256 === sqliteConstraintCode) ||
     (sqlState !== undefined && (errno === 1364 || errno === 3819))
   const state = isConstraint ? '23000' : (sqlState ?? code)
-  const known = typeof state === 'string' && state.length === 5 ? hints.find(([start]) => start.test(state)) : undefined
+  const known =
+    typeof state === 'string' && state.length === 5 ? hints.find(([start]) => start.test(state)) : undefined
   if (known !== undefined) return known[1]
   return connector.isLocal === true
     ? 'Check the format and the permissions of the file, and the free disk space.'

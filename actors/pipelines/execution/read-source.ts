@@ -45,7 +45,10 @@ export async function readSource(
       'Earlier runs read another source or used other parameters, so this one is read from its start',
     )
   const types = options['types'] as Record<string, string> | undefined
-  async function read(part: Pick<ReadContext, 'cursor' | 'columns'>, limit: number | undefined): Promise<ReadResult> {
+  async function read(
+    part: Pick<ReadContext, 'cursor' | 'columns'>,
+    limit: number | undefined,
+  ): Promise<ReadResult> {
     const context = { ...request, ...part, typing: { types, previous }, position: progress?.position, limit }
     const result = await withDriver(resolved, workspace.signal, (driver) => driver.read?.(options, context))
     if (result !== undefined) return result
@@ -75,7 +78,12 @@ export async function readSource(
   const current = withDeclarations(accepted, all.columns)
   const { columns } = current
   if (cursorOptions === undefined) return { table: current, checkpoint: { ...next, columns } }
-  const { table, state } = await applyCursor({ ...fetched, table: current }, cursorOptions, last, cursorContext)
+  const { table, state } = await applyCursor(
+    { ...fetched, table: current },
+    cursorOptions,
+    last,
+    cursorContext,
+  )
   return { table: { ...table, columns }, checkpoint: { ...next, ...state, columns } }
 }
 

@@ -59,7 +59,8 @@ export const csv: Format = {
       })
     }
     async function readTolerantly(path: string, name: string): Promise<Table> {
-      if (isLarge && options.limit === undefined) workspace.log('The file has irregular lines, so it is read with the slower, tolerant parser')
+      if (isLarge && options.limit === undefined)
+        workspace.log('The file has irregular lines, so it is read with the slower, tolerant parser')
       return convert(await parsedRelation(workspace, path, dialect, { ...options, encoding: name }))
     }
 
@@ -130,7 +131,12 @@ function parserOptions(delimiter: string): Options {
   return { ...tolerantOptions(delimiter), max_record_size: rowBytesMax }
 }
 
-function nativeRelation(file: string, encoding: string, { delimiter, layout }: Dialect, limit: number | undefined): string {
+function nativeRelation(
+  file: string,
+  encoding: string,
+  { delimiter, layout }: Dialect,
+  limit: number | undefined,
+): string {
   const names = layout.names.map((_, index) => `c${index}`)
   // A repeated header, or an empty row of a single column, is left to the tolerant parser. The comparisons decide almost every row, and are much cheaper than the trim.
   const labels =

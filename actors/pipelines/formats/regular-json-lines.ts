@@ -72,9 +72,10 @@ async function* piecesOf(file: string, signal: AbortSignal): AsyncGenerator<Buff
   const pieceBytes = 120 * 1024
   await using handle = await open(file)
   const buffer = Buffer.allocUnsafe(8 * pieceBytes)
-  for (let block; (block = buffer.subarray(0, (await handle.read(buffer)).bytesRead)).length > 0; ) {
+  for (let block; (block = buffer.subarray(0, (await handle.read(buffer)).bytesRead)).length > 0;) {
     signal.throwIfAborted()
-    for (let start = 0; start < block.length; start += pieceBytes) yield block.subarray(start, start + pieceBytes)
+    for (let start = 0; start < block.length; start += pieceBytes)
+      yield block.subarray(start, start + pieceBytes)
   }
 }
 

@@ -32,7 +32,11 @@ export const xlsx: Format = {
     async function convert(target: Workspace, texts: readonly number[]): Promise<Table> {
       const spool = target.spool()
       for (const row of body)
-        spool.add(row.cells.map((text, position) => (isMixed(position, row) && !texts.includes(position) ? `${text}0` : text)))
+        spool.add(
+          row.cells.map((text, position) =>
+            isMixed(position, row) && !texts.includes(position) ? `${text}0` : text,
+          ),
+        )
       const { relation, kept } = await dropEmptyColumns(target, spool.relation(layout.names.length), layout)
       const plans = kept.map(({ name, position }) => ({
         name,
@@ -49,7 +53,10 @@ export const xlsx: Format = {
     if (texts.length === 0) return table
     // A column that stays text must not keep that digit. The warnings and rejected rows are already recorded.
     await using scratch = new Workspace({ signal: workspace.signal, parent: workspace.folder })
-    return { ...(await workspace.table(`FROM ${scan(await convert(scratch, texts))}`)), columns: table.columns }
+    return {
+      ...(await workspace.table(`FROM ${scan(await convert(scratch, texts))}`)),
+      columns: table.columns,
+    }
   },
 
   async write(workspace, table, { sheet = 'Sheet1' }) {

@@ -31,7 +31,10 @@ export async function printPreview(
   const table = await sampleSource(workspace, await withTable(source), Math.max(shown + 1, 10_000))
   if (format === 'table') stdout.write(`${previewText(await previewOf(workspace, table, shown))}\n`)
   else {
-    const rows = table.rows > shown ? { ...(await workspace.table(`FROM ${scan(table)} LIMIT ${shown}`)), columns: table.columns } : table
+    const rows =
+      table.rows > shown
+        ? { ...(await workspace.table(`FROM ${scan(table)} LIMIT ${shown}`)), columns: table.columns }
+        : table
     const file = await (await formats[format]()).write(workspace, rows, {})
     await pipeline(createReadStream(file), stdout, { end: false, signal }).catch(ignoreClosedPipe)
   }
@@ -77,7 +80,8 @@ export async function redactStream(
     const spans: ModelSpan[] = []
     let offset = 0
     for (const line of lines) {
-      for (const [start, end, ...mark] of found.get(line) ?? []) spans.push([offset + start, offset + end, ...mark])
+      for (const [start, end, ...mark] of found.get(line) ?? [])
+        spans.push([offset + start, offset + end, ...mark])
       offset += line.length
     }
     return redactPii(text, { ...options, modelNames: new Map([[text, spans]]) })

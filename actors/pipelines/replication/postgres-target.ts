@@ -67,7 +67,11 @@ export async function postgresTarget(url: string, context: TargetContext): Promi
   }
 
   const copyInto = ({ name, columns }: SourceTable, format = 'text') =>
-    client.query(streams.from(`COPY ${nameOf(name)} ${columns.length === 0 ? '' : `(${nameList(columns)})`} FROM STDIN (FORMAT ${format})`))
+    client.query(
+      streams.from(
+        `COPY ${nameOf(name)} ${columns.length === 0 ? '' : `(${nameList(columns)})`} FROM STDIN (FORMAT ${format})`,
+      ),
+    )
 
   let isOpen = false
   const transaction: TargetTransaction = {
@@ -75,7 +79,11 @@ export async function postgresTarget(url: string, context: TargetContext): Promi
       const types = []
       for (const column of table.columns) types.push(await typeOf(table, column))
       const { hasKey } = await emptyTable(table, types)
-      const format = types.every((type, index) => type === table.columns[index]?.type && binaryTypes.test(type)) ? 'binary' : 'text'
+      const format = types.every(
+        (type, index) => type === table.columns[index]?.type && binaryTypes.test(type),
+      )
+        ? 'binary'
+        : 'text'
       const input = copyInto(table, format)
       const select = `SELECT ${nameList(table.columns)} FROM ${table.from}`
       await pipeline(source.query(streams.to(`COPY (${select}) TO STDOUT (FORMAT ${format})`)), input)

@@ -92,7 +92,16 @@ async function connectEnds(options: ReplicateOptions, signal: AbortSignal): Prom
   const target = stack.use(
     await openTarget(options.target, { schema: options.into, sourceSchema: schema, signal, warn }),
   )
-  const source = stack.use(await Source.open({ url: options.source, schema, exclude, signal, warn, needsColumns: target.needsColumns }))
+  const source = stack.use(
+    await Source.open({
+      url: options.source,
+      schema,
+      exclude,
+      signal,
+      warn,
+      needsColumns: target.needsColumns,
+    }),
+  )
   const id = await source.identify()
   const slot = `troupe_replica_${hash('sha256', `${id} ${target.location}`).slice(0, 16)}`
   await source.claim(slot)

@@ -129,12 +129,18 @@ export class Source implements AsyncDisposable {
   /** A migration may create a table and then add its columns, so only rows are a reason to stop. */
   async #postpone(client: Client, { name, from }: SourceTable): Promise<void> {
     if ((await client.query(`SELECT FROM ${from} LIMIT 1`)).rowCount !== 0) {
-      throw new Fault('option-invalid', `The table "${name}" has rows but no columns, which the target cannot store`, {
-        hint: 'Add a column, or leave the table out with --exclude.',
-      })
+      throw new Fault(
+        'option-invalid',
+        `The table "${name}" has rows but no columns, which the target cannot store`,
+        {
+          hint: 'Add a column, or leave the table out with --exclude.',
+        },
+      )
     }
     if (!this.#postponed.has(name))
-      this.#options.warn(`The table "${name}" has neither columns nor rows, and is copied once it has a column`)
+      this.#options.warn(
+        `The table "${name}" has neither columns nor rows, and is copied once it has a column`,
+      )
     this.#postponed.add(name)
   }
 

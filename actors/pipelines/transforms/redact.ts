@@ -35,7 +35,9 @@ export async function runRedact(
     for (const [index, { name, type }] of changed.entries()) {
       for (const text of actions.has(name) ? [] : chunk.flatMap((row) => row[index] ?? [])) {
         if (familyOf(type) !== 'json') texts.push(text)
-        else for (const [quoted] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"/g)) texts.push(JSON.parse(quoted) as string)
+        else
+          for (const [quoted] of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"/g))
+            texts.push(JSON.parse(quoted) as string)
       }
     }
     return texts

@@ -89,13 +89,17 @@ export async function runScript(
   function restoreJson(output: Row, row: Row, texts: TextRow): void {
     for (const [index, { name }] of nested) {
       const text = texts[index] ?? null
-      if (text !== null && row[name] !== null && isDeepStrictEqual(output[name], row[name])) output[name] = new JsonText(text)
+      if (text !== null && row[name] !== null && isDeepStrictEqual(output[name], row[name]))
+        output[name] = new JsonText(text)
     }
   }
   function accept(row: Row, texts: TextRow, value: unknown, error: string | undefined): void {
     const outputs = [value ?? []].flat()
     if (error !== undefined || !outputs.every(isRecord)) {
-      workspace.reject(error ?? 'transform must return a row, a list of rows or null', stringifyMarked(row, ''))
+      workspace.reject(
+        error ?? 'transform must return a row, a list of rows or null',
+        stringifyMarked(row, ''),
+      )
       return
     }
     for (const output of outputs) {
@@ -117,7 +121,9 @@ export async function runScript(
   const result = await writer.finish({ previous }, table.columns)
   const columns = result.columns.map((column) => {
     const { trimsZeros, keepsPoint } = table.columns.find(({ name }) => name === column.name) ?? {}
-    return scaleOf(column.type) > 0 && trimsZeros === true ? { ...column, trimsZeros, ...(keepsPoint === true && { keepsPoint }) } : column
+    return scaleOf(column.type) > 0 && trimsZeros === true
+      ? { ...column, trimsZeros, ...(keepsPoint === true && { keepsPoint }) }
+      : column
   })
   return { ...result, columns }
 }

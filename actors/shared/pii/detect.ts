@@ -132,8 +132,10 @@ export function detectPii(
   const taken = new Uint8Array(text.length)
   const modelled = modelNames?.get(text) ?? []
   const others = new Uint8Array(modelled.length === 0 ? 0 : searched.length)
-  for (const [start, end, isMarked] of modelled) if (isMarked) others.fill(1, prefix.length + start, prefix.length + end)
-  const isOther = ([start, end]: Span): boolean => others.length > 0 && !others.subarray(start, end).includes(0)
+  for (const [start, end, isMarked] of modelled)
+    if (isMarked) others.fill(1, prefix.length + start, prefix.length + end)
+  const isOther = ([start, end]: Span): boolean =>
+    others.length > 0 && !others.subarray(start, end).includes(0)
   for (const type of piiTypes) {
     if (!types.includes(type)) continue
     const isWhole = type === 'name' && isName && matches.length === 0
@@ -152,7 +154,12 @@ export function detectPii(
 }
 
 /** The runs of characters that are in either list and not yet taken. `labelled` and the result count the label too. */
-function union(labelled: readonly Span[], plain: readonly ModelSpan[], offset: number, taken: Uint8Array): Span[] {
+function union(
+  labelled: readonly Span[],
+  plain: readonly ModelSpan[],
+  offset: number,
+  taken: Uint8Array,
+): Span[] {
   const isName = new Uint8Array(taken.length)
   for (const [start, end] of labelled) if (start >= offset) isName.fill(1, start - offset, end - offset)
   for (const [start, end] of plain) isName.fill(1, start, end)

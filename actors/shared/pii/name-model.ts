@@ -81,7 +81,10 @@ async function load(name: string): Promise<NameModel> {
       const total = (selected?: readonly boolean[]): number =>
         weights.reduce((sum, weight, index) => (selected?.[index] === false ? sum : sum + weight), 0)
       const isName = length > 0 && isPerson[scores.indexOf(best)] === true
-      return { person: isName ? total(isPerson) / total() : 0, isOther: total(isOther) >= confidence * total() }
+      return {
+        person: isName ? total(isPerson) / total() : 0,
+        isOther: total(isOther) >= confidence * total(),
+      }
     })
   }
 
@@ -130,7 +133,11 @@ function isStreet(text: string, [start, end]: Span): boolean {
 }
 
 /** The runs of neighbouring words that have a score, if one of them is confident. */
-function joinWords(text: string, words: readonly RegExpExecArray[], scoreOf: (index: number) => number): Span[] {
+function joinWords(
+  text: string,
+  words: readonly RegExpExecArray[],
+  scoreOf: (index: number) => number,
+): Span[] {
   const runs: { start: number; end: number; score: number }[] = []
   for (const [index, { 0: each, index: start }] of words.entries()) {
     const score = scoreOf(index)
@@ -138,7 +145,8 @@ function joinWords(text: string, words: readonly RegExpExecArray[], scoreOf: (in
     const end = start + each.length
     const previous = runs.at(-1)
     const gap = previous === undefined ? '\n' : text.slice(previous.end, start)
-    const isInitial = previous !== undefined && /(?<!\p{L})\p{Lu}$/u.test(text.slice(previous.start, previous.end))
+    const isInitial =
+      previous !== undefined && /(?<!\p{L})\p{Lu}$/u.test(text.slice(previous.start, previous.end))
     if (previous !== undefined && (/^[ '’-]$/.test(gap) || (isInitial && /^\. ?$/.test(gap))))
       Object.assign(previous, { end, score: Math.max(previous.score, score) })
     else runs.push({ start, end, score })

@@ -54,7 +54,8 @@ export function redactPiiValue(value: unknown, options: RedactOptions = {}): unk
     // No pattern matches a plain identifier, and most keys are one.
     const isPlain = /^[a-z][A-Za-z_]*$/.test(label) && (options.modelNames?.get(label) ?? []).length === 0
     let key = isPlain ? label : redactPii(label, { ...options, label: undefined })
-    while (key !== label && (entries.has(key) || Object.hasOwn(value, key))) key = `${key}_${entries.size + 1}`
+    while (key !== label && (entries.has(key) || Object.hasOwn(value, key)))
+      key = `${key}_${entries.size + 1}`
     entries.set(key, redactPiiValue(item, { ...options, label }))
   }
   return Object.fromEntries(entries)

@@ -116,7 +116,12 @@ test.each([
   ['a number', 'id INTEGER PRIMARY KEY, at INTEGER', (n: number) => String(n * 50_000), {}],
   ['a date', 'id INTEGER PRIMARY KEY, at DATE', (n: number) => `date(${n} * 20000, 'unixepoch')`, {}],
   ['a text', 'id INTEGER PRIMARY KEY, at TEXT', (n: number) => `'k${n}'`, {}],
-  ['a cursorKey', 'id INTEGER, at INTEGER', (n: number) => String(n), { cursorKey: ['id'], cursorLookBack: 1 }],
+  [
+    'a cursorKey',
+    'id INTEGER, at INTEGER',
+    (n: number) => String(n),
+    { cursorKey: ['id'], cursorLookBack: 1 },
+  ],
 ])(
   'delivers each version of a row once, however late, among updates and deletes, with %s',
   async (_, columns, valueOf, options) => {
@@ -129,7 +134,10 @@ test.each([
     let checkpoint
     let id = 0
     for (let now = 100; now < 170; now += 10) {
-      const values = Array.from({ length: now === 110 ? 120 : 3 }, () => `(${++id}, ${valueOf(now - random(5))})`)
+      const values = Array.from(
+        { length: now === 110 ? 120 : 3 },
+        () => `(${++id}, ${valueOf(now - random(5))})`,
+      )
       if (now === 120) values.push(`(${++id}, ${valueOf(9_000_000)})`)
       sql('a.db', `INSERT INTO t (id, at) VALUES ${values.join()}`)
       // A late row takes the value of a deleted one, so neither a count nor a sum shows it.

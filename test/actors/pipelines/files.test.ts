@@ -342,11 +342,19 @@ test.each([
   ['versions', ['1.1', '1.9', '1.10'], 'VARCHAR'],
   ['the shortest form', ['1.1', '1.12', '2'], 'DECIMAL(18,2)'],
   ["Python's floats", ['1.1', '1.12', '2.0'], 'DECIMAL(18,2)'],
-  ['a late trailing zero', [...Array.from({ length: 2100 }, (_, n) => `1.${(n % 2) * 11 + 1}`), '1.10'], 'VARCHAR'],
+  [
+    'a late trailing zero',
+    [...Array.from({ length: 2100 }, (_, n) => `1.${(n % 2) * 11 + 1}`), '1.10'],
+    'VARCHAR',
+  ],
   ['a late short fraction', [...Array.from({ length: 2100 }, () => '1.10'), '1.1'], 'VARCHAR'],
 ])('writes %s as the file had them, from one file or several', async (_, values, type) => {
   const text = (list: string[]) => `v\n${list.join('\n')}\n`
-  const { run, path, read: readFrom } = project({
+  const {
+    run,
+    path,
+    read: readFrom,
+  } = project({
     'a.csv': text(values),
     'part1.csv': text(values.slice(0, -1)),
     'part2.csv': text(values.slice(-1)),
@@ -360,8 +368,7 @@ test.each([
   }
   await run({ tasks })
   for (const name of ['one.csv', 'several.csv']) expect(readFileSync(path(name), 'utf8')).toBe(text(values))
-  if (values[2] !== '2.0')
-    expect(readFileSync(path('one.jsonl'), 'utf8').match(/[\d.]+/g)).toEqual(values)
+  if (values[2] !== '2.0') expect(readFileSync(path('one.jsonl'), 'utf8').match(/[\d.]+/g)).toEqual(values)
   expect((await readFrom({ path: 'a.csv' })).types).toEqual([type])
 })
 
@@ -384,13 +391,18 @@ test('restores Windows-1252 that was converted as Latin-1, and no other text', a
 
 test.each(['a.csv', 'a.jsonl'])('reads Windows-1252 that begins late in a large %s', async (name) => {
   const values = [...Array.from({ length: 1200 }, () => 'x'.repeat(500)), 'Müller £', '€ d’or']
-  const lines = name === 'a.csv' ? ['n,v', ...values.map((v) => `1,${v}`)] : values.map((v) => JSON.stringify({ v }))
+  const lines =
+    name === 'a.csv' ? ['n,v', ...values.map((v) => `1,${v}`)] : values.map((v) => JSON.stringify({ v }))
   const bytes = Buffer.from(lines.join('\n').replace('€', '\x80').replace('’', '\x92'), 'latin1')
   expect((await read(bytes, {}, name)).rows.map(({ v }) => v)).toEqual(values)
 })
 
 test('keeps the digits of a number in a text column of a workbook', async () => {
-  const rows = [['id', 'v'], [1, 1.234], [2, 'other']]
+  const rows = [
+    ['id', 'v'],
+    [1, 1.234],
+    [2, 'other'],
+  ]
   const bytes = await writeWorkbook(rows.map((row) => row.map((value) => ({ value })))).toBuffer()
   expect((await read(bytes, {}, 'a.xlsx')).rows.map(({ v }) => v)).toEqual(['1.234', 'other'])
 })

@@ -62,7 +62,15 @@ test('treats the whole value of a name field as a name', () => {
 })
 
 test('leaves no address in any key or value, and loses no value', () => {
-  const text = fc.constantFrom('jo@example.com', 'to al@example.com', '[EMAIL]', '[EMAIL]_2', '__proto__', 'id', '')
+  const text = fc.constantFrom(
+    'jo@example.com',
+    'to al@example.com',
+    '[EMAIL]',
+    '[EMAIL]_2',
+    '__proto__',
+    'id',
+    '',
+  )
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof({ maxDepth: 3 }, text, fc.array(tie('value')), fc.dictionary(text, tie('value'))),
   }))
@@ -76,7 +84,10 @@ test('leaves no address in any key or value, and loses no value', () => {
     }),
     { seed: 1 },
   )
-  expect(redactPiiValue({ at: new Date(0), card: 4111111111111111n })).toEqual({ at: new Date(0), card: '[CARD]' })
+  expect(redactPiiValue({ at: new Date(0), card: 4111111111111111n })).toEqual({
+    at: new Date(0),
+    card: '[CARD]',
+  })
 })
 
 test('hashes equal values equally, and only with a key', () => {
@@ -113,6 +124,11 @@ test("joins a model's names with those of the lists, and leaves other types to t
 })
 
 test('lets a model overrule a listed name, but not a title or a Russian name', () => {
-  const redact = (text: string) => redactPii(text, { modelNames: new Map([[text, [[0, text.length, true]]]]) })
-  expect(['Smith Logistics', 'Mr Smith', 'Иван Петров'].map(redact)).toEqual(['Smith Logistics', 'Mr [NAME]', '[NAME]'])
+  const redact = (text: string) =>
+    redactPii(text, { modelNames: new Map([[text, [[0, text.length, true]]]]) })
+  expect(['Smith Logistics', 'Mr Smith', 'Иван Петров'].map(redact)).toEqual([
+    'Smith Logistics',
+    'Mr [NAME]',
+    '[NAME]',
+  ])
 })

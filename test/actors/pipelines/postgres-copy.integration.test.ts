@@ -47,7 +47,10 @@ describe.skipIf(postgresBin() === undefined)('a copy within PostgreSQL', () => {
     const { run } = project()
     await server.query(`CREATE TABLE visits (id int PRIMARY KEY, at timestamp, note text);
       INSERT INTO visits SELECT n, '2020-01-01'::timestamp + n * interval '1 day', 'x' FROM generate_series(1, 300) n`)
-    const pipeline = copy({ table: 'visits', cursor: 'at' }, { table: 'visits_copy', mode: 'upsert', key: ['id'] })
+    const pipeline = copy(
+      { table: 'visits', cursor: 'at' },
+      { table: 'visits_copy', mode: 'upsert', key: ['id'] },
+    )
     const rowsRead = []
     for (const change of [
       'SELECT',

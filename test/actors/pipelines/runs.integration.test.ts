@@ -168,7 +168,11 @@ def transform(row):
         raise ValueError('two')
     print('seen')
     return {'n': row['n'] + 2, 'x': -row['x']}`
-    const result = await transform({ python, rejectedMax: 2 }, [{ n: 1 }, { n: 2 }, { n: 9007199254740993n, x: Infinity }])
+    const result = await transform({ python, rejectedMax: 2 }, [
+      { n: 1 },
+      { n: 2 },
+      { n: 9007199254740993n, x: Infinity },
+    ])
     expect(result.fault).toBeUndefined()
     expect(result).toMatchObject({
       rows: [{ n: '9007199254740995', x: '-inf' }],

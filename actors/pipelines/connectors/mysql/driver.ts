@@ -69,9 +69,7 @@ async function describe(session: Session, source: string, columns: readonly MySq
   })
 }
 
-export const mysql: Driver<
-  MySqlOptions & SinkOptions & { readonly query?: string }
-> = {
+export const mysql: Driver<MySqlOptions & SinkOptions & { readonly query?: string }> = {
   async read(options, context) {
     const { workspace, cursor, limit } = context
     using session = await Session.open(options, workspace.signal)

@@ -31,7 +31,11 @@ export const postgres: Driver<
     const all = await plansOf(client, source, schema?.primaryKey)
     const { columns: plans, typing, isProjected } = project(all, context)
     const isFiltered = 'SELECT WHERE row_security_active($1::text)'
-    if (options.query === undefined && !isProjected && (await client.query(isFiltered, [tableName(options)])).rowCount === 1)
+    if (
+      options.query === undefined &&
+      !isProjected &&
+      (await client.query(isFiltered, [tableName(options)])).rowCount === 1
+    )
       workspace.warn(
         `Row security may hide rows of ${tableName(options)} from this user; a user with BYPASSRLS reads all`,
       )
