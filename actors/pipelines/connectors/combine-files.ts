@@ -49,7 +49,10 @@ export async function combineFiles(workspace: Workspace, files: readonly FileTab
     selects.push(`SELECT ${list.join(', ')} FROM ${scan(table)}`)
   }
   const table = await workspace.table(selects.join(' UNION ALL BY NAME '))
-  return { ...table, columns: table.columns.map((column) => ({ ...column, ...styles.get(keyOf(column)) })) }
+  return {
+    ...table,
+    columns: Array.from(table.columns, (column) => ({ ...column, ...styles.get(keyOf(column)) })),
+  }
 }
 
 async function spellingOf(workspace: Workspace, columns: readonly FileColumn[]): Promise<DecimalSpelling> {

@@ -149,7 +149,7 @@ export async function applyCursor(
   const present = await hashRows(hashed, 2)
   const isAlike = seen !== undefined && hashesLike(seen, hashed)
   const compared = seen === undefined || isAlike ? present : await hashRows(seen, seen.version)
-  const { table, changed } = await newRows(all, compared, known, options, last, context)
+  const { table, changed } = await newRows({ all, hashes: compared, known }, options, last, context)
 
   const isComplete = isChecked(options)
   const whole = index ?? all
@@ -210,9 +210,7 @@ const isBelow = (cursor: Cursor | undefined): string =>
 
 /** `hashes` has the position, content, id and value of each row. */
 async function newRows(
-  all: Table,
-  hashes: Table,
-  known: string,
+  { all, hashes, known }: { all: Table; hashes: Table; known: string },
   { cursor: name, cursorInclusive = false, cursorLookBack }: CursorOptions,
   { cursor, seen }: CursorState,
   { workspace, isEdited }: CursorContext,

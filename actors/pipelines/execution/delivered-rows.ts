@@ -38,6 +38,8 @@ export function hashOf(table: Table, names: readonly string[], version: Entries[
   return fromHex(`md5(to_json([${values.join(', ')}]::VARCHAR[])::VARCHAR)`)
 }
 
+const part = (group: number): string =>
+  `nullif(regexp_extract(hash, '(?s)^(\\d+) (\\d*) (.*)', ${group}), '')`
 const fromHex = (digits: string): string => `('0x' || nullif(left(${digits}, 16), ''))::UBIGINT`
 
 /**
@@ -55,8 +57,6 @@ export async function loadEntries(
   if (version === undefined)
     return `(SELECT ${fromHex('hash')} AS content, ${fromHex('hash[21:]')} AS id, nullif(hash[41:], '') AS value FROM ${stored})`
   if (typeof hashes === 'string') return stored
-  const part = (group: number): string =>
-    `nullif(regexp_extract(hash, '(?s)^(\\d+) (\\d*) (.*)', ${group}), '')`
   return `(SELECT ${part(1)}::UBIGINT AS content, ${part(2)}::UBIGINT AS id, ${part(3)} AS value FROM ${stored})`
 }
 
