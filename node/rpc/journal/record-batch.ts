@@ -23,7 +23,8 @@ const numbersEach = 8
 const kinds: readonly RecordKind[] = ['commit', 'whole', 'snapshot', 'end']
 /** V8 keeps an array of this size in its heap, which is far cheaper. Most recoveries and lone appends fit. */
 const firstBytes = 64
-const grownBytesMin = 4_096
+/** Small, because a batch that outlives its sync often stays allocated until the next full collection. */
+const grownBytesMin = 512
 
 /** Gathers records. What is added is copied. */
 export class BatchBuilder {
