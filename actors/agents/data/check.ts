@@ -3,6 +3,8 @@ import { Fault } from 'troupe'
 import { dryRunPipeline, redactPii } from 'troupe/pipelines'
 import { adversarialCases } from './adversarial.ts'
 import { assemble, tablesOf } from './draft.ts'
+import { quoteName } from './schema.ts'
+import { rankTables } from './table-search.ts'
 import type { Column, DryRun, DryRunTask, InspectOptions, Row, SourceTable } from 'troupe/pipelines'
 import type { AdversarialCase, CaseColumn } from './adversarial.ts'
 import type { Draft } from './draft.ts'
@@ -48,7 +50,10 @@ export async function checkDraft(
 ): Promise<CheckReport> {
   const report: CheckReport = { warnings: [], casesPassed: 0 }
   const used = tablesOf(draft.sql, tables)
-  if (used.size === 0) return { ...report, error: 'The query reads none of the tables of the source' }
+  if (used.size === 0) {
+    const names = rankTables(tables, draft.sql).slice(0, 3).map(({ name }) => quoteName(name))
+    return { ...report, error: `The query reads none of the tables of the source, such as ${names.join(', ')}` }
+  }
   const pipeline = assemble(draft, tables)
   try {
     const real = await dryRunPipeline(pipeline, {

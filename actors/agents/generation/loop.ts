@@ -12,8 +12,6 @@ import type { Team } from './team.ts'
 
 /** Characters of the schema in a prompt. They fit the context of a small model. */
 const schemaLength = 8_000
-/** Characters of the most relevant tables, which are repeated beside the request when a draft is started again. */
-const reminderLength = 800
 /** A weak planner adds code or redaction that nobody asked for, so it is asked only if the request may want them. */
 const mayWantMoreThanSql =
   /python|\bjs\b|script|function|\bcode\b|mask|redact|an?onym|pseudonym|obfusc|scrub|\bhid(e|den|ing)\b|\bpii\b|personal|priva|sensitive|confidential|gdpr|питон|скрипт|функци|\sкод|маск|обезлич|аноним|скр[ыо]|спря[тч]|персональн|личн|конфиденц/i
@@ -66,11 +64,7 @@ export async function generateInLoop(team: Team, input: GenerationRequest): Prom
     isStuck = !isStuck && check.error === lastError
     lastError = check.error
     task = isStuck
-      ? [
-          `An earlier draft failed. Error: ${check.error}`,
-          `The tables that match the request best:\n${schemaText(tables, search, reminderLength)}`,
-          `Request: ${request}`,
-        ]
+      ? [`An earlier draft failed. Error: ${check.error}`, `Request: ${request}`]
       : [`Request: ${request}`, failure]
     // The draft may use a table that was only named.
     schema = schemaText(tables, `${search} ${draft.sql}`, schemaLength)

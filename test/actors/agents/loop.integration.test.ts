@@ -69,6 +69,7 @@ test('starts again without the draft when a repair gives the same error', async 
         : `\`\`\`sql\n${revenueSql}\n\`\`\``,
   })
   expect(seen.map(senderOf)).toEqual(['sql-expert', 'sql-expert', 'sql-expert', 'qa-validator'])
+  expect(seen[2].messages[1].content).toContain('such as "invoices"')
   expect([pipeline.name, pipeline.tasks.query.sql]).toEqual(['revenue', revenueSql])
 })
 
