@@ -51,8 +51,13 @@ export async function checkDraft(
   const report: CheckReport = { warnings: [], casesPassed: 0 }
   const used = tablesOf(draft.sql, tables)
   if (used.size === 0) {
-    const names = rankTables(tables, draft.sql).slice(0, 3).map(({ name }) => quoteName(name))
-    return { ...report, error: `The query reads none of the tables of the source, such as ${names.join(', ')}` }
+    const names = rankTables(tables, draft.sql)
+      .slice(0, 3)
+      .map(({ name }) => quoteName(name))
+    return {
+      ...report,
+      error: `The query reads none of the tables of the source, such as ${names.join(', ')}`,
+    }
   }
   const pipeline = assemble(draft, tables)
   try {
