@@ -199,8 +199,8 @@ const journals: readonly Mutant[] = [
   {
     name: 'the tail is not read again at opening',
     file: 'node/journal/open-journal.ts',
-    find: 'owner.records.push(this.#tail.takeStored(stored))',
-    plant: 'this.#tail.takeStored(stored)',
+    find: 'owner.records.push(record)',
+    plant: '',
     tests: tests.journal,
   },
   {
