@@ -78,10 +78,14 @@ class Run {
 
   async #row(name: string, connections: number, operation: Operation): Promise<void> {
     await closedLoop(this.#system, connections, operation, { ms: 1_000 })
-    const [fromCpuMs, fromMs] = [this.#servers.cpuMs, performance.now()]
+    const servers = this.#servers
+    const [fromCpuMs, fromMainMs, fromMs] = [servers.cpuMs, servers.mainThreadsMs, performance.now()]
     const count = await closedLoop(this.#system, connections, operation, { ms: rowMs })
     this.#add(`${name}, ${connections}`, (1_000 * count) / (performance.now() - fromMs), 'per s')
-    this.#add(`${name}, ${connections}, cpu`, (1_000 * (this.#servers.cpuMs - fromCpuMs)) / count, 'µs')
+    const cpuMs = servers.cpuMs - fromCpuMs
+    this.#add(`${name}, ${connections}, cpu`, (1_000 * cpuMs) / count, 'µs')
+    if (connections > 1)
+      this.#add(`${name}, main threads`, (100 * (servers.mainThreadsMs - fromMainMs)) / cpuMs, '% of cpu')
   }
 
   #add(metric: string, value: number, unit: string): void {

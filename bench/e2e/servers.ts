@@ -45,10 +45,12 @@ export class Servers implements AsyncDisposable {
 
   /** User and system time of all processes, including children that have ended. */
   get cpuMs(): number {
-    return this.#sum((pid) => {
-      const fields = read(`/proc/${pid}/stat`).split(') ').at(-1)?.split(' ') ?? []
-      return tickMs * fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0)
-    })
+    return this.#sum((pid) => timeMs(`/proc/${pid}/stat`, 4))
+  }
+
+  /** The part of it in the first thread of each server. */
+  get mainThreadsMs(): number {
+    return this.#roots.reduce((sum, pid) => sum + timeMs(`/proc/${pid}/task/${pid}/stat`, 2), 0)
   }
 
   /** Shared pages count once. */
@@ -65,6 +67,12 @@ export class Servers implements AsyncDisposable {
   #sum(valueOf: (pid: number) => number): number {
     return this.#roots.flatMap(treeOf).reduce((sum, pid) => sum + valueOf(pid), 0)
   }
+}
+
+/** Adds the first times in a `stat` file: user and system, then those of ended children. */
+function timeMs(path: string, count: number): number {
+  const fields = read(path).split(') ').at(-1)?.split(' ') ?? []
+  return tickMs * fields.slice(11, 11 + count).reduce((sum, ticks) => sum + Number(ticks), 0)
 }
 
 function treeOf(pid: number): number[] {

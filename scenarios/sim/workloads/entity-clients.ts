@@ -73,6 +73,8 @@ export class EntityClients {
   /** Two writes at once, and a third whatever became of them. */
   async #create(by: ClusterNode, path: string): Promise<void> {
     this.#confirmed.set(path, new Set())
+    // As when a worker has read the request from HTTP.
+    if (this.#confirmed.size % 2 === 0) by.node.coordinator?.prepareDirectSend(path)
     try {
       await Promise.all([this.#append(by, path), this.#append(by, path)])
     } finally {
