@@ -1,4 +1,5 @@
 // Reads and writes SQLite tables. The driver is synchronous, so it yields between chunks and never waits for a lock.
+import { isUtf8 } from 'node:buffer'
 import { existsSync, mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -38,11 +39,13 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     select.setReturnArrays(true)
     const stored = columns.map(() => new Set<TypeFamily>())
     const isBoolean = columns.map(({ type }) => /BOOL/i.test(type))
+    const suspects = new Set<number>()
     function toText(value: unknown, index: number): string | null {
       if (value === null) return null
       const isFlag = isBoolean[index] === true && (value === 0n || value === 1n)
       const [family, text] = encodeValue(isFlag ? value === 1n : value)
       stored[index]?.add(family)
+      if (text.includes('\uFFFD')) suspects.add(index)
       return text
     }
     const spool = workspace.spool()
@@ -50,6 +53,7 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
       spool.add(row.map(toText))
       if (spool.rows % 2048 === 0) await setImmediate(undefined, { signal: workspace.signal })
     }
+    for (const [index, { name }] of columns.entries()) if (suspects.has(index)) checkUtf8(database, table, name)
     const plans = columns.map((column, index) => planOf(column, [...(stored[index] ?? [])]))
     const typed = await typeColumns(workspace, spool.relation(plans.length), plans, typing)
     const declared = typed.columns.map((column, index) =>
@@ -211,6 +215,21 @@ function planOf({ name, type }: Column, stored: readonly TypeFamily[]): ColumnPl
   if (stored.length === 0) return { name, fallback }
   const families = stored.map((family) => (family === 'text' ? familyOf(fallback ?? 'VARCHAR') : family))
   return { name, fallback, families }
+}
+
+/** SQLite stores any bytes as text, and the driver would replace the invalid ones. */
+function checkUtf8(database: DatabaseSync, table: string, column: string): void {
+  const name = quoteName(column)
+  const select = `SELECT CAST(${name} AS BLOB) AS bytes FROM ${quoteName(table)}
+    WHERE typeof(${name}) = 'text' AND (SELECT * FROM pragma_encoding) = 'UTF-8'`
+  for (const row of database.prepare(select).iterate()) {
+    const bytes = row['bytes'] as Uint8Array
+    if (isUtf8(bytes)) continue
+    const example = Buffer.from(bytes).toString().slice(0, 100)
+    throw new Fault('value-invalid', `The column ${name} has text that is not UTF-8, such as "${example}"`, {
+      hint: 'Convert it in the database, or read a view that casts the column to BLOB.',
+    })
+  }
 }
 
 function cursorFilter(cursor: Cursor | undefined, columns: readonly Column[]): [string, ...SQLInputValue[]] {

@@ -25,6 +25,9 @@ export interface Conventions {
   readonly dateOrder?: string | undefined
 }
 
+/** IPv4 addresses, phone numbers and the numbers of footnotes can look like amounts, unless all values have their form. */
+const codes = [/^\d{1,3}(\.[12]\d\d){3}$/, /^\d{3}( \d{3}){2,}$/, /^\(\d{1,3}\)$/]
+
 export class ColumnProfile {
   readonly plan: ColumnPlan
   /** The type that the user asked for. */
@@ -59,6 +62,8 @@ export class ColumnProfile {
 
   /** Set once the column has any text, including a word for null. */
   hasText = false
+  /** Set once a number had so many digits that a double might round it. */
+  hasLongNumber = false
 
   add(text: string | null): void {
     if (text === null) return
@@ -114,11 +119,7 @@ export class ColumnProfile {
     usualDecimal: string | false,
   ): { notation: Notation; type: string; spelling?: DecimalSpelling } | undefined {
     this.#assumptions = []
-    // IPv4 addresses can look like numbers with thousands separators.
-    if (
-      this.declared === undefined &&
-      this.#firstValues.every((value) => /^\d{1,3}(\.[12]\d\d){3}$/.test(value))
-    )
+    if (this.declared === undefined && codes.some((code) => this.#firstValues.every((value) => code.test(value))))
       return undefined
     let best = this.#best()
     for (const kind of ['decimal', 'dateOrder'] as const) {
@@ -186,7 +187,9 @@ export class ColumnProfile {
       digits.scale = Math.max(digits.scale, fraction.length)
       if (whole.length > 18 && BigInt(whole) >= 2n ** 63n) this.#fitsBigint = false
     }
-    if (value.length > 15 && !fitsNumber(value)) this.#fitsDouble = false
+    if (value.length <= 15 && !/e[-+]?\d{3}/i.test(value)) return
+    this.hasLongNumber = true
+    if (!fitsNumber(/e/i.test(value) ? value.replace(',', '.') : value)) this.#fitsDouble = false
   }
 
   /** The type that keeps every digit, if there is one. */

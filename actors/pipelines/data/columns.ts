@@ -116,11 +116,19 @@ export function fromText(value: string, type: string): string {
   return familyOf(type) === 'json' ? `${value}::JSON::${type}` : `${value}::${type}`
 }
 
+const significantDigits = (text: string): string => text.replaceAll(/e.*|\D/gi, '').replaceAll(/^0+|0+$/g, '')
+
 /** Whether a JavaScript number keeps every digit of this decimal text. */
 export function fitsNumber(text: string): boolean {
   const value = Number(text)
   if (!Number.isFinite(value)) return false
-  if (text.length <= 15 || /e/i.test(text)) return true
+  if (/e/i.test(text)) {
+    // Programs print a double in its shortest form, or with a fixed number of digits.
+    const given = significantDigits(text)
+    const fixed = value.toExponential(Math.min(100, Math.max(0, given.length - 1)))
+    return given === significantDigits(String(value)) || given === significantDigits(fixed)
+  }
+  if (text.length <= 15) return true
   const digits = text.includes('.') ? text.replace(/\.?0*$/, '') : text
   return Math.abs(value) <= Number.MAX_SAFE_INTEGER && String(value) === digits
 }

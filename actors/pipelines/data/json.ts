@@ -16,7 +16,7 @@ export const exactNumber: (text: string) => RawJson = json.rawJSON
 export const isExactNumber: (value: unknown) => value is RawJson = json.isRawJSON
 
 export function mayHaveLongNumber(text: string): boolean {
-  return /[\d.]{16}|\de\+?\d{3}/i.test(text)
+  return /[\d.]{16}|\de[-+]?\d{3}/i.test(text)
 }
 
 /** Like `JSON.parse`, but passes the digits of a number that would be rounded to `keep`. */

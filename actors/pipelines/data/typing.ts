@@ -42,11 +42,12 @@ interface Conversion {
   /** A plain cast understands the notation. */
   readonly isStandard?: boolean
   readonly style?: DecimalSpelling['style'] | undefined
-  /** Matches numbers that fit the type, but are not written like the examined ones. */
+  /** Matches numbers that fit the type, but are longer than the examined ones or written differently. */
   readonly misspelt?: string | undefined
 }
 
 const sampleRows = 2048
+const longNumber = String.raw`[\d.,]{16}|[eE]-\d{3}`
 const misfitMarker = 'value does not fit the sampled type'
 
 /** `relation` has the text columns `c0`, `c1`, and so on, one for each plan. */
@@ -186,19 +187,11 @@ function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOption
       const value = parse(source, type, choice?.notation, declared !== undefined)
       const { notation, spelling } = choice ?? {}
       // A source that has numbers, as opposed to text, has no trailing zeros.
-      const written =
-        plan.families === undefined
-          ? { style: spelling?.style, misspelt: spelling?.misspelt(notation?.decimal ?? '.') }
-          : { style: spelling && { trimsZeros: true } }
-      return {
-        profile,
-        source,
-        type,
-        value,
-        canFail: true,
-        isStandard: notation?.isLocal !== true,
-        ...written,
-      }
+      const isText = plan.families === undefined
+      const style = isText ? spelling?.style : spelling && { trimsZeros: true }
+      let misspelt = isText ? spelling?.misspelt(notation?.decimal ?? '.') : undefined
+      if (type === 'DOUBLE' && declared === undefined && isText && !profile.hasLongNumber) misspelt = longNumber
+      return { profile, source, type, value, canFail: true, isStandard: notation?.isLocal !== true, style, misspelt }
     }
     if (profile.isOpen && !profile.hasText) {
       const type =

@@ -212,7 +212,7 @@ test('reads workbook columns that mix numbers and text', async () => {
     ['(1,000.5)', '5,5'],
   ]).toBuffer()
   expect((await read(bytes, {}, 'a.xlsx')).rows).toEqual([
-    { a: 1.234, b: '1.2340' },
+    { a: 1.234, b: '1.234' },
     { a: -1000.5, b: '5,5' },
   ])
 })
@@ -397,12 +397,28 @@ test.each(['a.csv', 'a.jsonl'])('reads Windows-1252 that begins late in a large 
   expect((await read(bytes, {}, name)).rows.map(({ v }) => v)).toEqual(values)
 })
 
-test('keeps the digits of a number in a text column of a workbook', async () => {
-  const rows = [
-    ['id', 'v'],
-    [1, 1.234],
-    [2, 'other'],
-  ]
-  const bytes = await writeWorkbook(rows.map((row) => row.map((value) => ({ value })))).toBuffer()
-  expect((await read(bytes, {}, 'a.xlsx')).rows.map(({ v }) => v)).toEqual(['1.234', 'other'])
+test.each([
+  [['1.5e3', '1e-400']],
+  [[...Array.from({ length: 2100 }, () => '1.5e3'), '1.23456789012345678901e+5']],
+  [['555 123 456', '601 234 567']],
+  [['(1)', '(2)']],
+])('keeps as text what a number would change (%#)', async (values) => {
+  const { rows } = await read(`k,v\n${values.map((value) => `x,${value}`).join('\n')}`)
+  expect(rows.map(({ v }) => v)).toEqual(values)
+})
+
+test('reads the doubles that NumPy prints as numbers', async () => {
+  expect((await read('k,v\nx,1.000000000000000056e-01\ny,0.000000000000000000e+00')).rows).toEqual([
+    { k: 'x', v: 0.1 },
+    { k: 'y', v: 0 },
+  ])
+})
+
+test('refuses SQLite text that is not UTF-8', async () => {
+  const { sql, read: readFrom } = project()
+  const source = { path: 'a.db', table: 't' }
+  sql('a.db', `CREATE TABLE t AS SELECT char(65533) AS s`)
+  expect((await readFrom(source)).rows).toEqual([{ s: '\uFFFD' }])
+  sql('a.db', `INSERT INTO t VALUES (CAST(x'4dfc6c' AS TEXT))`)
+  await expect(readFrom(source)).rejects.toMatchObject({ code: 'value-invalid' })
 })
