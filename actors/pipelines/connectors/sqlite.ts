@@ -53,7 +53,8 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
       spool.add(row.map(toText))
       if (spool.rows % 2048 === 0) await setImmediate(undefined, { signal: workspace.signal })
     }
-    for (const [index, { name }] of columns.entries()) if (suspects.has(index)) checkUtf8(database, table, name)
+    for (const [index, { name }] of columns.entries())
+      if (suspects.has(index)) checkUtf8(database, table, name)
     const plans = columns.map((column, index) => planOf(column, [...(stored[index] ?? [])]))
     const typed = await typeColumns(workspace, spool.relation(plans.length), plans, typing)
     const declared = typed.columns.map((column, index) =>

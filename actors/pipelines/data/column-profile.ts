@@ -119,7 +119,10 @@ export class ColumnProfile {
     usualDecimal: string | false,
   ): { notation: Notation; type: string; spelling?: DecimalSpelling } | undefined {
     this.#assumptions = []
-    if (this.declared === undefined && codes.some((code) => this.#firstValues.every((value) => code.test(value))))
+    if (
+      this.declared === undefined &&
+      codes.some((code) => this.#firstValues.every((value) => code.test(value)))
+    )
       return undefined
     let best = this.#best()
     for (const kind of ['decimal', 'dateOrder'] as const) {

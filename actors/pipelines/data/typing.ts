@@ -190,8 +190,18 @@ function conversionsOf(profiles: readonly ColumnProfile[], options: TypingOption
       const isText = plan.families === undefined
       const style = isText ? spelling?.style : spelling && { trimsZeros: true }
       let misspelt = isText ? spelling?.misspelt(notation?.decimal ?? '.') : undefined
-      if (type === 'DOUBLE' && declared === undefined && isText && !profile.hasLongNumber) misspelt = longNumber
-      return { profile, source, type, value, canFail: true, isStandard: notation?.isLocal !== true, style, misspelt }
+      if (type === 'DOUBLE' && declared === undefined && isText && !profile.hasLongNumber)
+        misspelt = longNumber
+      return {
+        profile,
+        source,
+        type,
+        value,
+        canFail: true,
+        isStandard: notation?.isLocal !== true,
+        style,
+        misspelt,
+      }
     }
     if (profile.isOpen && !profile.hasText) {
       const type =
