@@ -16,13 +16,14 @@ export async function keepingSlot(
   { signal, dueMs = Infinity }: { readonly signal: AbortSignal; readonly dueMs?: number | undefined },
   run: () => Promise<unknown>,
 ): Promise<unknown> {
-  const { timers } = localRef(self.ref).host
+  const { clock, timers } = localRef(self.ref).host
+  // `self` cannot be used once its incarnation has ended.
   const ref = self.lookup(queue)
   let hasEnded = false
   let alarm: Alarm | undefined
   const report = (): void => {
     alarm?.cancel()
-    const leftMs = hasEnded ? 0 : dueMs - self.now()
+    const leftMs = hasEnded ? 0 : dueMs - clock.wall()
     ref.tell(leftMs > 0 ? 'linger' : 'vacate', id)
     if (leftMs > 0) alarm = timers.alarm(timers.now() + Math.min(leftMs, renewEveryMs), report)
   }

@@ -67,6 +67,26 @@ test.each([1, 2])('limits hold while every node is killed in turn, with seed %i'
     })
 })
 
+test('a long step keeps its slot after a new node has taken its run', async () => {
+  const load = [new URL('queued.ts', import.meta.url).pathname]
+  await using cluster = new TestCluster({ seed: 1 })
+  await cluster.startAll(['a'], { load })
+  const nodes = new Set()
+  let [running, peak] = [0, 0]
+  world.work = async ({ node }) => {
+    nodes.add(node)
+    peak = Math.max(peak, ++running)
+    await pause(cluster.clock, 60_000)
+    running--
+  }
+  for (const key of ['w', 'x', 'y', 'z'])
+    await cluster.through(cluster.node('a').node.entity(send, key).ask('start', key))
+  await cluster.advance(1_000)
+  for (const name of ['b', 'c']) await cluster.through(cluster.begin(name, { load }))
+  await cluster.advance(70_000)
+  expect([peak, nodes.size > 1]).toEqual([limits.concurrency, true])
+})
+
 test('runs start by priority, and a paused or cancelled one holds up no other', async () => {
   await using node = await startTestNode()
   const started: string[] = []
