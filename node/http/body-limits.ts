@@ -22,6 +22,7 @@ export function addBodyLimits(http: FastifyInstance): void {
     const isJson = url.startsWith('/api/v1/') || /json/i.test(headers['content-type'] ?? '')
     const memory = new Reservation()
     reply.raw.once('close', () => memory.release())
+    if (declaredBytes > 0 && memory.reserveWorstCase(declaredBytes, isAnonymous)) return done()
     async function* read(): AsyncGenerator<Buffer> {
       const values = new ValueCounter()
       let bytes = 0

@@ -18,12 +18,18 @@ export class Reservation {
   #pool = anonymous
   #bytes = 0
 
+  /** Reserves what the densest JSON of that size would need, if memory is plentiful. That saves counting its values. */
+  reserveWorstCase(bytes: number, isAnonymous: boolean): boolean {
+    const { bytes: usedBytes, capacity } = isAnonymous ? anonymous : authenticated
+    const isPlentiful = bytes <= valuesPerRequest && usedBytes + neededBytesOf(bytes, bytes) <= capacity / 4
+    return isPlentiful && this.resize(bytes, bytes, isAnonymous)
+  }
+
   /** Returns false, and holds nothing, if other requests leave no room. A request that is alone always fits. */
   resize(bytes: number, values: number, isAnonymous: boolean): boolean {
     this.release()
     if (bytes <= smallRequestBytes) return true
-    // The text and its parsed form are both in memory.
-    const neededBytes = 2 * bytes + 64 * values
+    const neededBytes = neededBytesOf(bytes, values)
     const pool = isAnonymous ? anonymous : authenticated
     if (pool.bytes > 0 && pool.bytes + neededBytes > pool.capacity) return false
     pool.bytes += neededBytes
@@ -36,6 +42,11 @@ export class Reservation {
     this.#pool.bytes -= this.#bytes
     this.#bytes = 0
   }
+}
+
+/** The text and its parsed form are both in memory. */
+function neededBytesOf(bytes: number, values: number): number {
+  return 2 * bytes + 64 * values
 }
 
 /** Counts the values of a JSON text before it is parsed. */
