@@ -6,7 +6,7 @@ import { cancelNextStart, finish, halt, requestStop } from '../runtime/lifecycle
 import { failedExit, STOPPED } from '../runtime/lifecycle/exit.ts'
 import { Fault } from '../runtime/fault.ts'
 import { withoutMessageContext } from '../runtime/lifecycle/hook.ts'
-import { backoffDelay, nextAttempt } from './backoff.ts'
+import { backoff, backoffDelay, nextAttempt } from './backoff.ts'
 import { RestartGroup } from './restart-group.ts'
 import { RestartWindow } from './restart-window.ts'
 import { restarts } from './restart-type.ts'
@@ -15,7 +15,7 @@ import { affected } from './strategy.ts'
 import type { Cell } from '../runtime/cell.ts'
 import type { Exit } from '../runtime/lifecycle/exit.ts'
 import type { Halted } from '../runtime/diagnostics/event-log.ts'
-import type { SupervisionSpec } from '../runtime/supervision.ts'
+import type { Backoff, SupervisionSpec } from '../runtime/supervision.ts'
 import type { CapturedGroup, Halting } from './restart-group.ts'
 
 /** A child's restart history. */
@@ -51,6 +51,10 @@ export interface CapturedSupervisor {
 /** Terminates `child` with `exit` and fails its parent. */
 export type Escalate = (child: Cell, exit: Exit, fault: Fault) => void
 
+/** Behind an output gate these force a restart. They are not the actor's failures, so they do not use up its budget. */
+const refusedWrites: ReadonlySet<string> = new Set(['journal-full', 'journal-busy'])
+const refusedWriteBackoff = backoff({ minMs: 50, maxMs: 1_000 })
+
 export class Supervisor {
   readonly spec: SupervisionSpec
   readonly #parent: Cell
@@ -70,6 +74,8 @@ export class Supervisor {
   failed(cell: Cell, fault: Fault): void {
     const exit = failedExit(fault)
     if (!shouldRestart(cell, exit)) this.end(cell, exit)
+    else if (cell.definition.hasOutputGate && refusedWrites.has(fault.code))
+      this.#restart({ cell, exit, by: 'failure' }, cell.spec.backoff ?? refusedWriteBackoff)
     else if (this.#isExhausted(cell)) this.#giveUp(cell, fault)
     else this.#restart({ cell, exit, by: 'failure' })
   }
@@ -174,9 +180,9 @@ export class Supervisor {
     return window.spend(this.#parent.host.clock.now())
   }
 
-  #restart(cause: Halting): void {
+  #restart(cause: Halting, policy: Backoff | undefined = cause.cell.spec.backoff): void {
     const { cell } = cause
-    const delayMs = this.#delayFor(cell)
+    const delayMs = policy === undefined ? 0 : this.#delayFor(cell, policy)
     this.#restartAs(cause, this.spec.strategy === 'one-for-one' ? [cell] : this.#parent.children(), delayMs)
   }
 
@@ -267,9 +273,7 @@ export class Supervisor {
     host.events.emit('restarted', cell, extras.restarts)
   }
 
-  #delayFor(cell: Cell): number {
-    const policy = cell.spec.backoff
-    if (policy === undefined) return 0
+  #delayFor(cell: Cell, policy: Backoff): number {
     const { host } = cell
     const record = this.#record(cell)
     const upMs = host.clock.now() - record.begunMs

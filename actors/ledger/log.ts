@@ -40,8 +40,6 @@ export const log = defineActor('ledger-log', {
     },
   },
   outputGate: true,
-  // Each failed write is a restart, so a full disk would use up a restart budget.
-  child: { backoff: { minMs: 50, maxMs: 1_000 } },
   snapshots: { deletesEvents: true },
   internal: ['append', 'contents'],
   on: {

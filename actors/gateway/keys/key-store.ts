@@ -59,8 +59,6 @@ export const keyStore = defineActor('gateway-keys', {
     },
   },
   outputGate: true,
-  // Each failed write is a restart, so a full disk would use up a restart budget.
-  child: { backoff: { minMs: 50, maxMs: 1_000 } },
   snapshots: { deletesEvents: true },
   internal: ['create', 'update', 'account', 'find', 'archived'],
   on: {
