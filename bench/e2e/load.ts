@@ -5,17 +5,25 @@ import type { System } from './systems.ts'
 
 export type Operation = (connection: Connection) => Promise<void>
 
-/** Each connection sends its next request after a reply. @returns the number of requests */
+/** Each connection sends its next request after a reply. @returns the number of requests after any warm-up */
 export async function closedLoop(
   system: System,
   connections: number,
   operation: Operation,
-  limit: { ms: number; count?: number },
+  limit: { ms: number; count?: number; warmUp?: { ms: number; ended(): void } },
 ): Promise<number> {
-  const endMs = performance.now() + limit.ms
+  let { warmUp } = limit
+  let endMs = performance.now() + (warmUp ?? limit).ms
   let begun = 0
+  const goesOn = (): boolean => {
+    if (performance.now() < endMs) return begun < (limit.count ?? Infinity)
+    if (warmUp === undefined) return false
+    warmUp.ended()
+    ;[warmUp, begun, endMs] = [undefined, 0, performance.now() + limit.ms]
+    return true
+  }
   await withConnections(system, connections, async (connection) => {
-    while (performance.now() < endMs && begun < (limit.count ?? Infinity)) {
+    while (goesOn()) {
       begun++
       await operation(connection)
     }

@@ -77,10 +77,13 @@ class Run {
   }
 
   async #row(name: string, connections: number, operation: Operation): Promise<void> {
-    await closedLoop(this.#system, connections, operation, { ms: 1_000 })
     const servers = this.#servers
-    const [fromCpuMs, fromMainMs, fromMs] = [servers.cpuMs, servers.mainThreadsMs, performance.now()]
-    const count = await closedLoop(this.#system, connections, operation, { ms: rowMs })
+    let [fromCpuMs, fromMainMs, fromMs] = [0, 0, 0]
+    const ended = (): void => {
+      ;[fromCpuMs, fromMainMs, fromMs] = [servers.cpuMs, servers.mainThreadsMs, performance.now()]
+    }
+    const warmUp = { ms: 1_000, ended }
+    const count = await closedLoop(this.#system, connections, operation, { ms: rowMs, warmUp })
     this.#add(`${name}, ${connections}`, (1_000 * count) / (performance.now() - fromMs), 'per s')
     const cpuMs = servers.cpuMs - fromCpuMs
     this.#add(`${name}, ${connections}, cpu`, (1_000 * cpuMs) / count, 'µs')

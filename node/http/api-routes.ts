@@ -53,12 +53,12 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
 
   addMcpRoutes(http, context)
   http.post('/entities/query', publicRoute, (request) => queryFor(node, request.caller, bodyOf(request)))
-  for (const action of ['ask', 'tell'] as const) {
-    http.post(`/actors/${action}`, publicRoute, async (request) => {
-      const closed = connectionSignal(request.raw.socket)
-      return await gateway.send(action, await accept(context, action, request, closed), closed)
-    })
+  const send = async (action: 'ask' | 'tell', request: FastifyRequest): Promise<object> => {
+    const closed = connectionSignal(request.raw.socket)
+    return await gateway.send(action, await accept(context, action, request, closed), closed)
   }
+  http.post('/actors/ask', publicRoute, (request) => send('ask', request))
+  http.post('/actors/tell', publicRoute, (request) => send('tell', request))
   http.post('/actors/stream', publicRoute, (request, reply) =>
     streamResponse(context, reply, async (signal) =>
       gateway.stream(await accept(context, 'ask', request, signal), signal),
