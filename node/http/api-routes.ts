@@ -1,4 +1,5 @@
 // The routes below /api/v1 that run commands and send messages.
+import { isUtf8 } from 'node:buffer'
 import { once, setMaxListeners } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
@@ -11,6 +12,7 @@ import { checkDepth, parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
 import { openApiDocument } from './openapi.ts'
 import { idempotencyKeyOf, withKey, withTrace } from './client-message.ts'
+import { requestInvalid } from './fault-status.ts'
 import { queryFor } from './query-gateway.ts'
 import { pump } from './pump.ts'
 import type { Socket } from 'node:net'
@@ -28,8 +30,8 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
   const { runner } = node.apps
   // Any content type is read as JSON, so that `curl -d` works. The Origin check stops cross-site forms.
   http.removeAllContentTypeParsers()
-  http.addContentTypeParser(['application/json', '*'], { parseAs: 'string' }, (_, text, done) =>
-    done(null, text),
+  http.addContentTypeParser(['application/json', '*'], { parseAs: 'buffer' }, (_, bytes: Buffer, done) =>
+    isUtf8(bytes) ? done(null, bytes.toString()) : done(requestInvalid('its body is not UTF-8')),
   )
 
   http.get('/openapi.json', publicRoute, async () =>
