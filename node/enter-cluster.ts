@@ -1,4 +1,5 @@
 // Joins a node to its cluster, importing the cluster code while another thread derives the trust folder's key.
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { invariant } from '../runtime/invariant.ts'
 import { isStoreMember } from './trust/store-membership.ts'
@@ -7,7 +8,7 @@ import { SystemDisk } from './platform/system-disk.ts'
 import { SystemDurableDisk } from './platform/system-durable-disk.ts'
 import { SystemPathGuard } from './trust/path-guard.ts'
 import { SystemRandom } from './platform/system-random.ts'
-import { TrustFolder } from './trust/trust-folder.ts'
+import { TrustFolder, trustMissing } from './trust/trust-folder.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { Cluster } from './cluster/cluster.ts'
 import type { ClusterOptions } from './cluster/cluster-options.ts'
@@ -52,6 +53,11 @@ export async function attachCluster(
   const cluster = await open(nodeDeps)
   node.enter(cluster)
   serveCommandsOnDemand(node, cluster)
+}
+
+/** Call it first, so that a mistyped folder is not created. @throws {Fault} `trust-missing` */
+export function requireClusterFolder({ folder }: ClusterOptions): void {
+  if (typeof folder === 'string' && !existsSync(folder)) throw trustMissing(join(folder, 'trust'))
 }
 
 /** Whether the folder belongs to an untrusted node of a PostgreSQL cluster. */

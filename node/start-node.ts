@@ -20,6 +20,8 @@ import type { Threads } from '../runtime/contracts/threads.ts'
  */
 export async function startNode(options: NodeOptions = {}): Promise<Node> {
   checkOptions(options)
+  if (options.cluster !== undefined)
+    (await import('./enter-cluster.ts')).requireClusterFolder(options.cluster)
   const clock = new SystemClock()
   const threads =
     options.threads === undefined || options.threads === 0 ? {} : { threads: await systemThreads(clock) }

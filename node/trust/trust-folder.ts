@@ -85,7 +85,7 @@ export class TrustFolder {
     await guard.check(path, 'folder')
     await guard.check(`${path}/${headName}`, 'file')
     const bytes = await get(disk, `${path}/${headName}`)
-    if (bytes === undefined) throw missing(path)
+    if (bytes === undefined) throw trustMissing(path)
     const { recipe: params, check } = readHead(bytes)
     const sealing = FileCipher.derive(passphrase, params)
     options.deriving?.()
@@ -230,7 +230,7 @@ function taken(path: string): Fault {
   )
 }
 
-function missing(path: string): Fault {
+export function trustMissing(path: string): Fault {
   return new Fault(
     'trust-missing',
     `Cannot open the trust folder "${escapeText(path, 300)}": it does not exist`,
