@@ -99,6 +99,8 @@ export interface AskOptions extends DeadlineOptions, MessageOptions {
    * when the time is over.
    */
   readonly retry?: true | RetryOptions | undefined
+  /** Runs as the reply is given, before a later message can change the state in it. May throw a Fault. @internal */
+  readonly convertReply?: ((reply: unknown) => unknown) | undefined
 }
 
 export interface RetryOptions {

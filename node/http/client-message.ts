@@ -24,6 +24,8 @@ export const requestNameLengthMax = 4_096
 export interface AcceptedMessage extends MessageRequest {
   readonly ref: Ref
   readonly metadata: Readonly<Record<string, string>>
+  /** @throws {Fault} to refuse a reply */
+  readonly checkReply?: (reply: unknown) => void
 }
 
 export function acceptedFrom(callerId: string, request: MessageRequest, host: Host): AcceptedMessage {
@@ -33,17 +35,18 @@ export function acceptedFrom(callerId: string, request: MessageRequest, host: Ho
 }
 
 /** Resolves with the reply in the client's codec. */
-export async function askAccepted(
-  accepted: AcceptedMessage,
-  signal: AbortSignal | undefined,
-): Promise<unknown> {
+export function askAccepted(accepted: AcceptedMessage, signal: AbortSignal | undefined): Promise<unknown> {
   const { ref, message, payload, metadata, timeout: timeoutMs = timeoutMsDefault, idempotencyKey } = accepted
+  const convertReply = (reply: unknown): unknown => {
+    accepted.checkReply?.(reply)
+    return encodeReply(reply, accepted.codec)
+  }
   // A client that sends a key will retry, so its disconnection does not cancel the handler.
   const options =
     idempotencyKey === undefined
-      ? { timeoutMs, metadata, isExternal: true, signal }
-      : { timeoutMs, metadata, isExternal: true, idempotencyKey }
-  return encodeReply(await ref.ask(message, payload, options), accepted.codec)
+      ? { timeoutMs, metadata, isExternal: true, convertReply, signal }
+      : { timeoutMs, metadata, isExternal: true, convertReply, idempotencyKey }
+  return ref.ask(message, payload, options)
 }
 
 /** The body of the response to an ask over HTTP. @param closed aborts when the connection closes */

@@ -43,6 +43,8 @@ export class Ask implements Origin, TimerEntry {
   /** The correlation table of a pending remote ask. */
   table: { delete(id: number): void } | undefined = undefined
   id = 0
+  /** See `AskOptions.convertReply`. */
+  convertReply: ((reply: unknown) => unknown) | undefined = undefined
   #timeoutMs = 0
   #isOpen = true
   #resolve: ((reply: unknown) => void) | undefined = undefined
@@ -79,7 +81,11 @@ export class Ask implements Origin, TimerEntry {
   settle(reply: unknown): void {
     if (!this.#close()) return
     this.#counters.replied++
-    this.#resolve?.(reply)
+    try {
+      this.#resolve?.(this.convertReply === undefined ? reply : this.convertReply(reply))
+    } catch (fault) {
+      this.#reject?.(fault as Fault)
+    }
   }
 
   refuse(fault: Fault): void {

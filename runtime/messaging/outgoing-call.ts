@@ -28,6 +28,7 @@ export async function askCancellably(
   target: CallTarget,
   message: CallMessage,
   { signal, timeoutMs }: CallOptions,
+  convertReply: Ask['convertReply'],
 ): Promise<unknown> {
   if (signal?.aborted === true) throw cancelledFault(target.path, message.name)
   const cancel = (): void => {
@@ -35,6 +36,7 @@ export async function askCancellably(
     target.tellFrom(undefined, cancelName, message.id)
   }
   const ask = target.startAsk(callName, message, timeoutMs)
+  ask.convertReply = convertReply
   signal?.addEventListener('abort', cancel, { once: true })
   try {
     return await ask.promise

@@ -254,9 +254,12 @@ export class LocalRef implements Ref {
         this,
         { ...message, ...header, id: randomId(this.#host.random) },
         { timeoutMs, signal },
+        options?.convertReply,
       )
     const { name, payload } = withHeader(message, header)
-    return this.#startAsk(name, payload, timeoutMs, cause).promise
+    const ask = this.#startAsk(name, payload, timeoutMs, cause)
+    ask.convertReply = options?.convertReply
+    return ask.promise
   }
 
   /** @throws {Fault} `key-invalid` */

@@ -30,6 +30,15 @@ export function plainBytes(value: unknown): number {
   return bytesOf(value, 0)
 }
 
+/** A deep copy of a value that `plainBytes` has accepted. */
+export function copyPlain(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(copyPlain)
+  const copy: Record<string, unknown> = { ...value }
+  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = copyPlain(copy[key])
+  return copy
+}
+
 /** The previous payload's keys in visit order. The next payload usually has the same ones. */
 const previousKeys: string[] = []
 /** Keys visited so far in this payload. */

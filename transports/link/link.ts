@@ -1,6 +1,7 @@
 // A connection between two runtimes, which carries records over a wire on a message lane and a signal lane.
 import { BodyWriter } from '../codec/body-writer.ts'
 import { Encoder } from '../codec/encoder.ts'
+import { copyPlain } from '../codec/plain.ts'
 import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import { LinkReader } from './link-reader.ts'
@@ -276,8 +277,13 @@ export class Link {
 
   #signal(kind: number, route: { to?: Addressable; id?: number; flags?: number }, payload: unknown): void {
     if (!this.#acceptsSignal()) return
-    const admitted = this.#encoder.admit(payload, `answer thread ${this.thread}`)
-    this.#signals.add(kind, route, admitted)
+    const admitted = this.#encoder.admit(
+      payload,
+      kind === record.reply ? 'send a reply' : `answer thread ${this.thread}`,
+    )
+    // A reply may be a part of an actor's state, which its next message changes before the frame is encoded.
+    const isShared = kind === record.reply && admitted === payload
+    this.#signals.add(kind, route, isShared ? copyPlain(admitted) : admitted)
     this.#signals.addBytes(this.#encoder.admittedBytes)
     this.#signals.flushEarly()
   }

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { receiveMessageOnPort } from 'node:worker_threads'
 import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
+import { Encoder } from '../../../transports/codec/encoder.ts'
 import { onInterrupt } from '../../platform/interrupts.ts'
 import { currentOwner } from '../../platform/stray-errors.ts'
 import { acceptedFrom, answerAsk, readMessage, withKey, withTrace } from '../client-message.ts'
@@ -42,6 +43,8 @@ class WorkerListener implements ConnectionOwner {
   readonly #returned = new Map<CallConnection, number>()
   /** The calls that were read in this turn of the event loop. They share frames to the main thread. */
   readonly #gathered: (readonly [CallConnection, Call])[] = []
+  /** Refuses what could not cross threads, so that the outcome does not depend on the thread that has the connection. */
+  readonly #encoder = new Encoder()
   #timer: NodeJS.Timeout | undefined
 
   constructor(port: MessagePort, endpoint: Endpoint, setup: ListenerSetup) {
@@ -119,8 +122,12 @@ class WorkerListener implements ConnectionOwner {
 
   #ask({ closed }: CallConnection, { body, headers }: Call, callerId: string): Promise<object> {
     const request = readMessage(withKey(parseObject(body), headers))
-    return answerAsk(withTrace(acceptedFrom(callerId, request, this.#endpoint.runtime.host), headers), closed)
+    const accepted = withTrace(acceptedFrom(callerId, request, this.#endpoint.runtime.host), headers)
+    this.#encoder.admit(accepted.payload, { to: accepted, name: accepted.message })
+    return answerAsk(Object.assign(accepted, { checkReply: this.#checkReply }), closed)
   }
+
+  readonly #checkReply = (reply: unknown): void => void this.#encoder.admit(reply, 'send a reply')
 
   /** The main thread has told the client so. */
   #hasExpired(connection: CallConnection): boolean {

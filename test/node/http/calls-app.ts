@@ -7,6 +7,11 @@ export const tally = defineActor('tally', {
   state: () => ({ count: 0 }),
   on: {
     add: (self) => ++self.state.count,
+    addToState(self) {
+      self.state.count++
+      return { state: self.state }
+    },
+    error: () => new Error('as a value'),
     count: (self) => self.state.count,
     echo: (_, value: unknown) => value,
     /** Both say that they have begun, and go on until the file exists. */

@@ -28,6 +28,7 @@ function request(action: string, body: unknown, headers: Record<string, string> 
 
 const ask = (key: string, message: string, more = {}, headers = {}) =>
   request('ask', { path: 'tally', key, message, ...more }, headers)
+const loneSurrogate = String.raw`{"path":"tally/same","message":"count","payload":"\ud800"}`
 const livez = 'GET /livez HTTP/1.1\r\nhost: localhost\r\n\r\n'
 
 /** One connection, on which the test chooses the bytes. */
@@ -87,7 +88,7 @@ test('answers generated calls as Fastify does, in the main thread and in a worke
   const body = fc.record(
     {
       path: fc.constantFrom('tally/same', 'tally/josé', 'tally', 'nobody', 5),
-      message: fc.constantFrom('echo', 'echo', 'echo', 'unknown', '$stop'),
+      message: fc.constantFrom('echo', 'echo', 'echo', 'error', 'unknown', '$stop'),
       payload: fc.jsonValue({ maxDepth: 2, stringUnit: 'grapheme' }),
       timeout: fc.constantFrom(20_000, 30_000, 0),
     },
@@ -102,7 +103,10 @@ test('answers generated calls as Fastify does, in the main thread and in a worke
     { 'idempotency-key': '""' },
     { 'Content-Type': 'application/json; charset=UTF-8', traceparent: 'nonsense' },
   )
-  const bodies = fc.oneof({ arbitrary: body, weight: 9 }, fc.constantFrom('', '[]', '{', '\uFEFF{}'))
+  const bodies = fc.oneof(
+    { arbitrary: body, weight: 9 },
+    fc.constantFrom('', '[]', '{', '\uFEFF{}', loneSurrogate),
+  )
   const calls = fc.sample(fc.tuple(fc.constantFrom('ask', 'ask', 'tell'), bodies, headers, fc.nat()), {
     seed: 1,
     numRuns: 150,
@@ -145,6 +149,32 @@ test('an ask sees every tell that was acknowledged before it, and each request c
     }),
   )
   expect((await completed()) - before).toBe(8 * 100 * 3 + 1)
+})
+
+test('a reply keeps its value when the next message changes the state in it', async () => {
+  const connections = [...(await openInWorkers(8)), ...Array.from({ length: 8 }, open)]
+  await Promise.all(connections.slice(8).map(({ send }) => send(livez)))
+  const counts: number[] = []
+  await Promise.all(
+    connections.map(async ({ send }) => {
+      for (let round = 0; round < 20; round++)
+        counts.push((await send(ask('shared', 'addToState'))).body.reply.state.count)
+    }),
+  )
+  expect(counts.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 320 }, (_, index) => index + 1))
+})
+
+test('refuses a body that reading would change', async () => {
+  const echo = async (body: string | Buffer<ArrayBuffer>) => {
+    const { reply, error } = await (await node.fetch('/api/v1/actors/ask', { method: 'POST', body })).json()
+    return error?.message ?? reply
+  }
+  const withPayload = (text: string) => `{"path":"tally/exact","message":"echo","payload": ${text}}`
+  expect(await echo(Buffer.from(withPayload('"Müller"'), 'latin1'))).toMatch('not UTF-8')
+  for (const number of ['9007199254740993', '[-9007199254740993]', '1E999'])
+    expect(await echo(withPayload(number))).toMatch('would be rounded')
+  for (const kept of ['1152921504606846976', '1152921504606847000', '1.5e300', '",9007199254740993"'])
+    expect(await echo(withPayload(kept))).toBe(JSON.parse(kept))
 })
 
 test('a worker returns a connection with its unread bytes', async () => {
