@@ -1,5 +1,6 @@
 // End-to-end tests of the CLI's cluster commands.
 import { existsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -70,10 +71,11 @@ test('exits with 1 without keys or a passphrase', async () => {
     runProgram(['--cluster', nowhere, '-e', 'ls'], '', {
       TROUPE_PASSPHRASE_FILE: join(folder, 'passphrase'),
     }),
-    runProgram(['--cluster', nowhere, '-e', 'ls']),
+    runProgram(['--cluster', folder, '-e', 'ls']),
   ])
   expect(missing).toMatchObject({ code: 1, err: expect.stringMatching(/^trust-missing: /m) })
   expect(none).toMatchObject({ code: 1, err: expect.stringMatching(/^passphrase-invalid: /) })
+  expect(existsSync(nowhere)).toBe(false)
 })
 
 test(
