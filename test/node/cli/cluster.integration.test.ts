@@ -1,6 +1,5 @@
 // End-to-end tests of the CLI's cluster commands.
 import { existsSync } from 'node:fs'
-import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
