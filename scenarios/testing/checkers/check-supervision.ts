@@ -35,6 +35,7 @@ interface Cause {
   readonly atMs: number
   /** No restart may follow. */
   readonly isLast?: boolean
+  readonly isRefusedWrite?: boolean | undefined
 }
 
 interface Actor extends Spawned {
@@ -88,6 +89,7 @@ class SupervisionModel {
           cause: 'failed',
           atMs: event.atMs,
           isLast: this.#isLast(actor, event),
+          isRefusedWrite: event.isRefusedWrite,
         })
       case 'halted':
         return this.#goDown(actor, event)
@@ -119,7 +121,7 @@ class SupervisionModel {
     actor.down = down
     actor.mustFail = false
     const isOwn = down.by === 'failure' || down.by === 'itself'
-    if (isOwn && actor.child.backoff === undefined) this.#budgetOf(actor).endsAtMs.push(down.atMs)
+    if (isOwn && !backsOff(actor, down)) this.#budgetOf(actor).endsAtMs.push(down.atMs)
     return undefined
   }
 
@@ -140,7 +142,7 @@ class SupervisionModel {
     if (!restarts(child.restart, { cause: down.cause })) {
       return `"${path}" is ${child.restart}, and is started again after it was ${down.cause}`
     }
-    return child.backoff === undefined ? this.#spend(actor, down.atMs) : undefined
+    return backsOff(actor, down) ? undefined : this.#spend(actor, down.atMs)
   }
 
   #isLast(actor: Actor, { isLast, directive }: Failed): boolean {
@@ -197,6 +199,10 @@ class SupervisionModel {
   }
 }
 
+function backsOff({ child }: Actor, down: Cause | undefined): boolean {
+  return child.backoff !== undefined || down?.isRefusedWrite === true
+}
+
 function start(actor: Actor): string | undefined {
   if (actor.hasStarted) return `"${actor.path}" has started twice in one incarnation`
   actor.hasStarted = true
@@ -204,7 +210,7 @@ function start(actor: Actor): string | undefined {
 }
 
 function retry(actor: Actor, attempt: number): string | undefined {
-  if (actor.child.backoff === undefined) return `"${actor.path}" backs off, and has no backoff`
+  if (!backsOff(actor, actor.down)) return `"${actor.path}" backs off, and has no backoff`
   if (actor.down === undefined) return `"${actor.path}" backs off while it is running`
   if (attempt !== 1 && attempt !== actor.attempt + 1)
     return `"${actor.path}" backs off for attempt ${attempt} after ${actor.attempt}`

@@ -26,6 +26,8 @@ export interface Failed {
   readonly directive: Directive
   /** The actor was told to stop and must not restart. */
   readonly isLast: boolean
+  /** The journal refused a write behind an output gate, which restarts the actor with a backoff. */
+  readonly isRefusedWrite?: boolean
 }
 
 export type LifecycleEntry =

@@ -77,6 +77,9 @@ function failed({ detail }: LifecycleEvent, cell: Cell, base: Base): LifecycleEn
     ...base,
     directive: directiveFor(rules, error),
     isLast: cell.isStopOrdered || isStopping,
+    ...(cell.definition.hasOutputGate &&
+      Fault.is(detail) &&
+      /^journal-(full|busy)$/.test(detail.code) && { isRefusedWrite: true }),
   }
 }
 
