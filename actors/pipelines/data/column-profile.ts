@@ -38,6 +38,7 @@ export class ColumnProfile {
   /** The value that ruled out the last notation. */
   #misfit: string | undefined
   #assumptions: string[] = []
+  #nullWord: string | undefined
   #fitsDouble = true
   #fitsBigint = true
   readonly #digits = { '.': { whole: 0, scale: 0 }, ',': { whole: 0, scale: 0 } }
@@ -60,6 +61,11 @@ export class ColumnProfile {
     return this.#example === undefined
   }
 
+  /** Whether words for null need no further warning. */
+  get acceptsNullWords(): boolean {
+    return this.declared !== undefined || this.#nullWord !== undefined
+  }
+
   /** Set once the column has any text, including a word for null. */
   hasText = false
   /** Set once a number had so many digits that a double might round it. */
@@ -71,7 +77,10 @@ export class ColumnProfile {
     if (this.#firstValues.length < 20) this.#firstValues.push(text.trim())
     if (!this.isOpen) return
     const value = text.trim()
-    if (nullWords.includes(value)) return
+    if (nullWords.includes(value)) {
+      if (value !== '') this.#nullWord ??= value
+      return
+    }
     if (this.#example === undefined || /^\d+$/.test(this.#example)) this.#example = value
     let isNumber = false
     for (const [notation, count] of this.#matches) {
@@ -147,6 +156,10 @@ export class ColumnProfile {
       this.#assumptions.push('has two-digit years, which are read as 1969 to 2068')
     const type = this.declared ?? (notation.family === 'number' ? this.#numberType(notation) : notation.type)
     if (type === undefined) return undefined
+    if (this.declared === undefined && this.#nullWord !== undefined)
+      this.#assumptions.push(
+        `has words such as "${this.#nullWord}", which are read as null; declare its type as VARCHAR to keep them, or as ${type} to confirm`,
+      )
     // A declared type or scale says how the numbers are meant.
     if (
       scaleOf(type) === 0 ||

@@ -112,7 +112,9 @@ async function convertOrFail(
   const list = all.map(({ profile, source, type, value, canFail, isStandard, style, misspelt }) => {
     const name = quoteName(profile.plan.name)
     if (!canFail) return `${value} AS ${name}`
-    const blank = profile.isEmpty ? `${source} IS NULL` : isBlank(source)
+    const blank = profile.isEmpty
+      ? `${source} IS NULL`
+      : isBlank(source, profile.acceptsNullWords ? nullWords : [''])
     const spelt =
       misspelt === undefined ? value : `if(regexp_matches(${source}, ${quoteText(misspelt)}), NULL, ${value})`
     const checked = `coalesce(${spelt}, if(${blank}, NULL, error('${misfitMarker}')))`
@@ -243,7 +245,7 @@ function trimmed(source: string): string {
 }
 
 /** DuckDB would turn `IN` into a join, which it evaluates for every row. */
-function isBlank(source: string): string {
-  const words = quoteText(nullWords.join('|').replaceAll('\\', '\\\\'))
-  return `(${source} IS NULL OR regexp_full_match(${trimmed(source)}, ${words}))`
+function isBlank(source: string, words = nullWords): string {
+  const pattern = quoteText(words.join('|').replaceAll('\\', '\\\\'))
+  return `(${source} IS NULL OR regexp_full_match(${trimmed(source)}, ${pattern}))`
 }

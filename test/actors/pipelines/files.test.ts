@@ -76,6 +76,7 @@ test('keeps codes as text, and reports amounts that stay text', async () => {
 test.each([
   ['a.csv', 'id,x\n1,1.250', 'set decimal'],
   ['a.csv', 'id,x\n1,13/02/65', 'two-digit years'],
+  ['a.csv', 'id,x\n1,5\n2,N/A', '"N/A", which are read as null'],
   ['a.csv', 'id,x\n1,13/02/2024\n2,02/13/2024', 'such as "02/13/2024"'],
   ['a.csv', 'id,x\na,1\nSubtotal,1\nb,2', '"Subtotal" is read as data'],
   ['a.csv', Buffer.from('id,x\n1,Köln', 'latin1'), 'read as windows-1252'],
@@ -84,6 +85,14 @@ test.each([
   ['a.json', '{"id":1,"items":[{"a":1}]}', 'ignoring "id"'],
 ])('logs its assumption about %s with %j', async (path, content, message) => {
   expect((await read(content, {}, path)).logs).toEqual([expect.stringContaining(message)])
+})
+
+test('warns of a word for null that comes after the sampled rows, unless the type is declared', async () => {
+  const content = `id,x\n${'1,5\n'.repeat(3_000)}2,\n3,-\n`
+  const { rows, logs } = await read(content)
+  expect(rows.at(-1)).toEqual({ id: 3, x: null })
+  expect(logs).toEqual([expect.stringContaining('"x" has words such as "-"')])
+  expect((await read(content, { types: { x: 'BIGINT' } })).logs).toEqual([])
 })
 
 test.each([
