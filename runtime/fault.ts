@@ -1,6 +1,6 @@
 // Expected failures with a stable code, a message and a hint. They serialize across threads and nodes.
 import { faultDetails } from './fault-details.ts'
-import { describeThrown, installHint } from './thrown.ts'
+import { describeCauses, describeThrown, installHint } from './thrown.ts'
 import type { FaultDetails } from './fault-details.ts'
 import type { Thrown } from './thrown.ts'
 
@@ -91,7 +91,7 @@ export class Fault extends Error {
     const thrown = message === '' ? name : `${name}: ${message}`
     return withoutStack(
       () =>
-        new Fault(code, `${attempted}: it threw ${thrown}`, {
+        new Fault(code, `${attempted}: it threw ${thrown}${describeCauses(error)}`, {
           hint: installHint(error) ?? 'Fix the code that threw the cause, or make it throw a Fault.',
           cause: error,
         }),

@@ -60,6 +60,22 @@ function describePrimitive(value: unknown): Thrown {
   }
 }
 
+/** The messages of a value's causes that its own does not repeat, such as what is behind "fetch failed". Never throws. */
+export function describeCauses(value: unknown): string {
+  let [text, link] = ['', value]
+  try {
+    for (let depth = 0; depth < 3 && link instanceof Error && link.cause !== undefined; depth++) {
+      link = link.cause
+      const { message, code = '' } = describeThrown(link)
+      const added = message === '' ? String(code) : message
+      if (!`${describeThrown(value).message}${text}`.includes(added)) text += `: ${added}`
+    }
+  } catch {
+    // A getter has thrown.
+  }
+  return text
+}
+
 /** What to do if the value reports a package that is not installed. Never throws. */
 export function installHint(error: unknown): string | undefined {
   const name = /^Cannot find (?:package|module) '((?:@[\w.-]+\/)?\w[\w.-]*)['/]/.exec(

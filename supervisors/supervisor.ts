@@ -5,6 +5,7 @@ import { Deadline } from '../runtime/scheduling/timer-queue.ts'
 import { cancelNextStart, finish, halt, requestStop } from '../runtime/lifecycle/termination.ts'
 import { failedExit, STOPPED } from '../runtime/lifecycle/exit.ts'
 import { Fault } from '../runtime/fault.ts'
+import { describeThrown } from '../runtime/thrown.ts'
 import { withoutMessageContext } from '../runtime/lifecycle/hook.ts'
 import { backoff, backoffDelay, nextAttempt } from './backoff.ts'
 import { RestartGroup } from './restart-group.ts'
@@ -285,9 +286,10 @@ export class Supervisor {
 
   #giveUp(cell: Cell, cause: Fault | undefined): void {
     const { intensity, periodMs, budget } = this.spec
+    const last = cause === undefined ? '' : `. Last failure: ${describeThrown(cause).message}`
     const fault = new Fault(
       'restarts-exhausted',
-      `Cannot restart "${cell.path}": more than ${intensity} restarts within ${periodMs} ms`,
+      `Cannot restart "${cell.path}": more than ${intensity} restarts within ${periodMs} ms${last}`,
       {
         hint: 'Find the failure with "why" and fix it, or raise intensity or add a backoff.',
         details: { child: cell.path, intensity, periodMs },

@@ -193,7 +193,9 @@ describe('an exhausted budget', () => {
       cause: 'failed',
       fault: {
         code: 'restarts-exhausted',
-        message: 'Cannot restart "p/b": more than 0 restarts within 1000 ms',
+        message: expect.stringMatching(
+          /^Cannot restart "p\/b": more than 0 restarts within 1000 ms. Last failure: .*threw/,
+        ),
         details: { child: 'p/b', intensity: 0, periodMs: 1_000 },
         cause: { name: 'Fault' },
       },
