@@ -21,26 +21,25 @@ export function inputOf(
 ): Record<string, unknown> {
   const parameters = parametersOf(signature)
   const unknown = Object.keys(given).find((key) => !parameters.some(([name]) => name === key))
-  if (unknown !== undefined) throw optionUnknown(signature, unknown)
+  if (unknown !== undefined) throw optionUnknown(signature, unknown, true)
   const input: Record<string, unknown> = {}
   for (const [name, parameter] of parameters) input[name] = valueOf(signature, name, parameter, given[name])
   return input
 }
 
-export function optionUnknown(signature: Declared, name: string): Fault {
-  const options = parametersOf(signature).flatMap(([key, { place }]) =>
-    place === 'option' ? [optionName(key)] : [],
-  )
+/** @param isKey the name is a key of an object, not a word of a command line */
+export function optionUnknown(signature: Declared, name: string, isKey: boolean = false): Fault {
+  const options = parametersOf(signature).flatMap(([key, { place }]) => {
+    if (isKey) return [key]
+    return place === 'option' ? [`--${optionName(key)}`] : []
+  })
   const near = suggestName(name, options)
-  const all =
-    options.length === 0
-      ? 'It takes no options.'
-      : `Valid options: ${options.map((key) => `--${key}`).join(', ')}.`
+  const all = options.length === 0 ? 'It takes no options.' : `Valid options: ${options.join(', ')}.`
   return new Fault(
     'option-unknown',
     `Cannot run "${signature.name}": unknown option "${escapeText(name, shownMax)}"`,
     {
-      hint: near === undefined ? all : `Did you mean --${near}? ${all}`,
+      hint: near === undefined ? all : `Did you mean ${near}? ${all}`,
     },
   )
 }
@@ -57,7 +56,8 @@ export function argumentInvalid(
   allowed: string,
   hint: string = `Pass ${allowed}; see "help ${command}".`,
 ): Fault {
-  const shown = typeof value === 'string' ? `"${escapeText(value, shownMax)}"` : `a ${typeof value}`
+  const kind = typeof value === 'object' ? 'an object' : `a ${typeof value}`
+  const shown = typeof value === 'string' ? `"${escapeText(value, shownMax)}"` : kind
   return new Fault('argument-invalid', `Cannot run "${command}": ${name} is ${shown}, not ${allowed}`, {
     hint,
     details: { parameter: name },

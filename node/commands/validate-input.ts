@@ -4,6 +4,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { argumentInvalid, inputOf } from './input.ts'
 import { LocalFile } from './parameters.ts'
 import { parseDuration } from './usage.ts'
+import { roundingIn } from '../platform/exact-numbers.ts'
 import { decodeText } from '../platform/text-encoding.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { AnySignature } from './signature.ts'
@@ -22,13 +23,24 @@ export async function validateInput(
   const input = inputOf(signature, Object.fromEntries(present))
   for (const [name, parameter] of Object.entries(parameters)) {
     const value = input[name]
-    if (value === undefined || value === parameter.fallback) continue
+    if (value === undefined || value === parameter.fallback) {
+      input[name] = copyOf(value)
+      continue
+    }
     const place = { command: signature.name, name }
     if (parameter.isRepeated === true)
       input[name] = await Promise.all([value].flat().map((one) => convert(place, parameter, one)))
     else input[name] = await convert(place, parameter, value)
   }
   return input
+}
+
+/** A command may change its input, which must not change the default for the next caller. */
+function copyOf(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(copyOf)
+  if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) !== Object.prototype)
+    return value
+  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, copyOf(member)]))
 }
 
 function isJsonValue(parameter: AnyParameter | undefined): boolean {
@@ -79,8 +91,10 @@ function contentOf(place: ArgumentPlace, value: unknown): FileContent {
 
 function bytesOf({ bytes, text, base64 }: Record<string, unknown>): Uint8Array | undefined {
   if (bytes instanceof Uint8Array) return bytes
-  if (typeof text === 'string') return Buffer.from(text)
-  return typeof base64 === 'string' && !/[^\w\s+/=-]/.test(base64) ? Buffer.from(base64, 'base64') : undefined
+  if (typeof text === 'string') return typeof base64 === 'string' ? undefined : Buffer.from(text)
+  // The decoder would skip other characters, and stop at the first padding.
+  const isValid = typeof base64 === 'string' && !/[^\w\s+/=-]|=\s*[^=\s]/.test(base64)
+  return isValid ? Buffer.from(base64, 'base64') : undefined
 }
 
 /** Decodes UTF-8, or UTF-16 with a byte order mark. @throws {Fault} `file-unreadable` */
@@ -112,10 +126,18 @@ export function fromText(parameter: AnyParameter | undefined, value: unknown): u
   }
 }
 
+/** A number that would be rounded stays text. @throws {Fault} `payload-invalid` if it is part of a larger value */
 export function jsonOrText(text: string): unknown {
+  let value: unknown
   try {
-    return JSON.parse(text) as unknown
+    value = JSON.parse(text)
   } catch {
     return text
   }
+  const problem = roundingIn(text)
+  if (problem === undefined) return value
+  if (typeof value === 'number') return text
+  throw new Fault('payload-invalid', `Cannot read a value as JSON: ${problem}`, {
+    hint: 'Put the number in quotes.',
+  })
 }

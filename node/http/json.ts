@@ -1,5 +1,5 @@
 // Reads and writes the JSON of requests and responses.
-import { Fault } from '../../runtime/fault.ts'
+import { roundingIn } from '../platform/exact-numbers.ts'
 import { requestInvalid } from './fault-status.ts'
 
 /** Nesting depth of a request's JSON. */
@@ -7,29 +7,23 @@ export const requestDepthMax = 64
 
 export type JsonObject = Readonly<Record<string, unknown>>
 
-const hugeNumber = /[:,[]\s*-?(\d{16}|[\d.]+e\+?\d{3})/i
-
 /** An empty text is an empty object. @throws {Fault} `request-invalid` */
 export function parseObject(text: string): JsonObject {
   let value: unknown
   try {
     // Trimming also removes a byte order mark.
-    value = JSON.parse(text.trim() || '{}', hugeNumber.test(text) ? refuseRounded : undefined)
+    value = JSON.parse(text.trim() || '{}')
   } catch (error) {
-    if (Fault.is(error)) throw error
     throw requestInvalid(`it is not JSON (${String(error)})`)
   }
+  checkNumbers(text)
   return asObject(value)
 }
 
-/** An integer may be written exactly, or as JavaScript prints it. */
-function refuseRounded(_: string, value: unknown, { source = '' }: { source?: string } = {}): unknown {
-  if (typeof value !== 'number' || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
-  const isKept =
-    Number.isFinite(value) &&
-    (/[.e]/i.test(source) || source === String(value) || BigInt(source) === BigInt(value))
-  if (isKept) return value
-  throw requestInvalid(`the number ${source.slice(0, 40)} would be rounded; send it as a string`)
+/** @throws {Fault} `request-invalid` */
+export function checkNumbers(json: string): void {
+  const problem = roundingIn(json)
+  if (problem !== undefined) throw requestInvalid(problem)
 }
 
 /** @throws {Fault} `request-invalid` */

@@ -3,7 +3,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { requestInvalid } from '../http/fault-status.ts'
 import { publicRoute } from '../http/http-context.ts'
-import { checkDepth } from '../http/json.ts'
+import { checkDepth, checkNumbers } from '../http/json.ts'
 import { isTool, toolFailure, toolName, toolOf, toolResult } from './tools.ts'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { AppSpec } from '../apps/app.ts'
@@ -42,6 +42,7 @@ export function addMcpRoutes(http: FastifyInstance, context: HttpContext): void 
     if (body === undefined)
       return await reply.code(400).send(responseOf(null, failure(codes.parse, 'The body is not JSON')))
     checkDepth(body)
+    checkNumbers(String(request.body))
     // Only the oldest supported version has batches. All of one is admitted before any of it runs.
     const isBatch = Array.isArray(body) && body.length > 0
     const messages: readonly unknown[] = isBatch ? body : [body]

@@ -3,6 +3,7 @@ import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { argumentInvalid, optionUnknown } from '../../commands/input.ts'
 import { optionName, parametersOf, parseDuration, usageOf } from '../../commands/usage.ts'
+import { isRounded } from '../../platform/exact-numbers.ts'
 import { literal } from './literal.ts'
 import { LocalFile } from '../../commands/parameters.ts'
 import type { AnyParameter } from '../../commands/parameters.ts'
@@ -115,6 +116,12 @@ class ArgumentParser implements ParsedArguments {
     return parametersOf(this.#signature).find(([, { short }]) => short === letter)
   }
 
+  #byLong(word: string): Named | undefined {
+    return parametersOf(this.#signature).find(
+      ([name, { place }]) => place === 'option' && optionName(name) === word,
+    )
+  }
+
   /** Returns whether the option also consumed the next token. */
   #takeOption(text: string, next: string | undefined): boolean {
     const cut = text.indexOf('=')
@@ -124,17 +131,15 @@ class ArgumentParser implements ParsedArguments {
       else this.isHelp = true
       return false
     }
-    const named =
-      word === ''
-        ? this.#byShort(text.slice(1))
-        : parametersOf(this.#signature).find(
-            ([name, { place }]) => place === 'option' && optionName(name) === word,
-          )
+    const named = word === '' ? this.#byShort(text.slice(1)) : this.#byLong(word)
     if (named === undefined) throw optionUnknown(this.#signature, word)
     if (named[1].kind === 'flag') {
       this.#options.push({ named, text: cut === -1 ? 'true' : text.slice(cut + 1) })
       return false
     }
+    // An empty variable in a shell script must not turn `--dry-run` into a value.
+    const [, following = ''] = /^--([^=]+)/.exec(next ?? '') ?? []
+    if (cut === -1 && this.#byLong(following) !== undefined) throw this.#valueMissing(named)
     const value = cut === -1 ? next : text.slice(cut + 1)
     if (value === undefined || value === '') throw this.#valueMissing(named)
     this.#options.push({ named, text: value })
@@ -146,11 +151,10 @@ class ArgumentParser implements ParsedArguments {
       this.values[name] = [...((this.values[name] ?? []) as unknown[]), value]
     else if (this.values[name] === undefined) this.values[name] = value
     else
-      throw argumentInvalid(
-        { command: this.#signature.name, name: `--${optionName(name)}` },
-        'given twice',
-        'given once',
-        'Pass the option only once.',
+      throw new Fault(
+        'argument-invalid',
+        `Cannot run "${this.#signature.name}": --${optionName(name)} is given twice`,
+        { hint: 'Pass the option only once.', details: { parameter: `--${optionName(name)}` } },
       )
   }
 
@@ -195,6 +199,7 @@ async function valueOf(command: string, [name, parameter]: Named, text: string):
     case 'content':
       return new LocalFile(await unquoted(text))
     case 'number':
+      if (isRounded(text)) throw argumentInvalid({ command, name }, text, 'a number that can be kept exactly')
       return text.trim() === '' || Number.isNaN(Number(text)) ? text : Number(text)
     case 'count':
       if (/^-?\d+$/.test(text)) return Number(text)

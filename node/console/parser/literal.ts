@@ -1,12 +1,22 @@
 // Parses JSON5 payload literals.
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { roundingIn } from '../../platform/exact-numbers.ts'
 
 /** Characters of a refused literal that are shown. */
 const shownMax = 40
 
 /** Reads a JSON5 literal. @throws {Fault} `payload-invalid` */
 export async function literal(text: string): Promise<unknown> {
+  const value = await parse(text)
+  const problem = roundingIn(text)
+  if (problem === undefined) return value
+  throw new Fault('payload-invalid', `Cannot read "${escapeText(text, shownMax)}" as a payload: ${problem}`, {
+    hint: 'Put the number in quotes.',
+  })
+}
+
+async function parse(text: string): Promise<unknown> {
   const strict = json(text)
   if (strict !== undefined) return strict
   // Load the JSON5 parser lazily: most payloads are plain JSON.
