@@ -1,6 +1,7 @@
 // Validates an app's configuration. An error names the key and where it was set.
 import { Fault } from '../../runtime/fault.ts'
 import { fromText, issuePath, validateInput } from '../commands/validate-input.ts'
+import { WrittenNumber, asText, withNumbers } from './written-number.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ParameterTable } from '../commands/parameters.ts'
 import type { App } from './app.ts'
@@ -14,7 +15,7 @@ export async function validateConfig(app: App, given: unknown, sources: ConfigSo
   // Some libraries' schemas are functions too.
   const spec = typeof config === 'function' && !('~standard' in config) ? await config() : config
   if (!('~standard' in spec)) return await validateTable(app.name, spec, given, sources)
-  const result = await (spec as StandardSchemaV1)['~standard'].validate(given)
+  const result = await (spec as StandardSchemaV1)['~standard'].validate(withNumbers(given))
   if (result.issues === undefined) return result.value
   const [issue = { message: 'it is invalid' }] = result.issues
   throw configInvalid([app.name, ...issuePath(issue)].join('.'), issue.message, sources)
@@ -26,7 +27,7 @@ async function validateTable(
   given: unknown,
   sources: ConfigSources,
 ): Promise<unknown> {
-  if (typeof given !== 'object' || given === null)
+  if (typeof given !== 'object' || given === null || given instanceof WrittenNumber)
     throw configInvalid(app, 'expected keys and values', sources)
   const unknown = Object.keys(given).find((key) => !Object.hasOwn(table, key))
   if (unknown !== undefined) {
@@ -36,9 +37,8 @@ async function validateTable(
   const config: Record<string, unknown> = {}
   for (const [key, parameter] of Object.entries(table)) {
     const raw: unknown = Reflect.get(given, key)
-    const value =
-      typeof raw === 'number' && parameter.kind === 'text' ? String(raw) : fromText(parameter, raw)
     try {
+      const value = fromText(parameter, withNumbers(parameter.kind === 'text' ? asText(raw) : raw))
       Object.assign(
         config,
         await validateInput({ name: app, parameters: { [key]: parameter } }, { [key]: value }),

@@ -10,7 +10,7 @@ import { Access, rolesOf } from '../commands/access.ts'
 import { validateConfig } from './app-config.ts'
 import { startRoots } from './app-roots.ts'
 import { appNotLoaded, settingsTable } from '../threads/app-settings.ts'
-import { unknownMessage, unknownRole } from './exposure-check.ts'
+import { commandProblems, unknownMessage, unknownRole } from './exposure-check.ts'
 import { App, loadedApps } from './app.ts'
 import { CommandRunner } from '../commands/runner.ts'
 import { familyModule, familyNames } from '../modules/families.ts'
@@ -235,7 +235,11 @@ export class Apps {
     const hasOwnAuth = apps.some(({ name, spec }) => spec.auth !== undefined && name !== 'identity')
     const refused = unknownMessage(app, apps) ?? (hasOwnAuth ? undefined : role)
     if (refused !== undefined) throw appInvalid(app.name, refused.problem, refused.hint)
-    if (role !== undefined) logOf(this.#node, app.name).warn(`Check the app: ${role.problem}. ${role.hint}`)
+    for (const { problem, hint } of [
+      ...(role ? [role] : []),
+      ...commandProblems(app, apps, this.access.roles),
+    ])
+      logOf(this.#node, app.name).warn(`Check the app: ${problem}. ${hint}`)
   }
 
   async #startWithRequired(app: App, trail: readonly string[]): Promise<void> {

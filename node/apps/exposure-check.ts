@@ -1,4 +1,4 @@
-// Finds misspelt messages and roles in an app's `expose` and `topics`, which would otherwise only deny requests.
+// Finds misspelt messages and roles in an app's `expose`, `topics` and commands, which would otherwise only deny requests.
 import { compiled } from '../../runtime/definition.ts'
 import { suggestName } from '../../runtime/suggest-name.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -66,18 +66,40 @@ export function unknownRole(
   apps: readonly App[],
   declared: readonly string[],
 ): ExposureProblem | undefined {
-  const known = new Set([
-    'public',
-    'user',
-    ...declared,
-    ...apps.flatMap(({ spec }) => Object.keys(spec.roles ?? {})),
-  ])
+  const known = knownRoles(apps, declared)
   const rule = [...(app.spec.expose ?? []), ...(app.spec.topics ?? [])].find(({ role }) => !known.has(role))
   if (rule === undefined) return undefined
   return {
     problem: `it exposes "${nameOf(rule)}" to the role "${rule.role}", which no app declares in "roles"`,
     hint: hintFor(rule.role, [...known]),
   }
+}
+
+/** Mistakes in commands that released versions accepted, so that they are only warnings. */
+export function* commandProblems(
+  app: App,
+  apps: readonly App[],
+  declared: readonly string[],
+): Generator<ExposureProblem> {
+  const known = knownRoles(apps, declared)
+  for (const { name, role, parameters } of app.spec.commands ?? []) {
+    if (!known.has(role))
+      yield {
+        problem: `"${name}" needs the role "${role}", which no app declares in "roles"`,
+        hint: hintFor(role, [...known]),
+      }
+    for (const key of ['json', 'help'].filter((one) => parameters[one]?.place === 'option'))
+      yield { problem: `a command line never passes --${key} to "${name}"`, hint: 'Rename the parameter.' }
+  }
+}
+
+function knownRoles(apps: readonly App[], declared: readonly string[]): Set<string> {
+  return new Set([
+    'public',
+    'user',
+    ...declared,
+    ...apps.flatMap(({ spec }) => Object.keys(spec.roles ?? {})),
+  ])
 }
 
 function definitionAt(path: string, apps: readonly App[]): ActorDefinition | undefined {

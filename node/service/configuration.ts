@@ -6,6 +6,7 @@ import { suggestName } from '../../runtime/suggest-name.ts'
 import { inputOf } from '../commands/input.ts'
 import { optionName } from '../commands/usage.ts'
 import { configInvalid } from '../apps/app-config.ts'
+import { WrittenNumber, asText, withNumbers } from '../apps/written-number.ts'
 import { decodeFile, fromText, jsonOrText } from '../commands/validate-input.ts'
 import { settingTable } from './settings.ts'
 import type { AnyParameter } from '../commands/parameters.ts'
@@ -78,13 +79,10 @@ export function appConfiguration(
   let config = base?.config ?? {}
   const configSources = { ...base?.configSources }
   const apply = (path: readonly string[], text: string, source: string): void => {
-    const value = jsonOrText(text)
-    // A number that would not survive the conversion, such as a long account number, stays text.
-    config = withValue(
-      config,
-      path,
-      typeof value === 'number' && String(value) !== text && !text.includes('.') ? text : value,
-    )
+    let value = jsonOrText(text)
+    if (typeof value === 'number' && String(value) !== text)
+      value = text.includes('.') ? new WrittenNumber(text, value) : text
+    config = withValue(config, path, value)
     configSources[path.join('.')] = source
   }
   for (const [variable, text = ''] of Object.entries(env)) {
@@ -103,7 +101,8 @@ export function appConfiguration(
 
 function withValue(tree: Tree, [key = '', ...rest]: readonly string[], value: unknown): Tree {
   const old = Object.hasOwn(tree, key) ? tree[key] : undefined
-  const member = rest.length === 0 ? value : withValue(Object(old) === old ? (old as Tree) : {}, rest, value)
+  const member =
+    rest.length === 0 ? value : withValue(isTree(old) || Array.isArray(old) ? (old as Tree) : {}, rest, value)
   if (Array.isArray(tree) && /^\d{1,4}$/.test(key)) return Object.assign(tree.slice(), { [key]: member })
   return { ...tree, [key]: member }
 }
@@ -120,8 +119,8 @@ function settingNamed(name: string, file: string): [string, AnyParameter] {
 
 /** Paths are relative to the file. */
 function fileValue(key: string, parameter: AnyParameter, value: unknown, folder: string): unknown {
-  if (typeof value === 'number' && parameter.kind === 'text') return String(value)
-  if (typeof value !== 'string' || value === '') return value
+  if (typeof value !== 'string' || value === '')
+    return withNumbers(parameter.kind === 'text' ? asText(value) : value)
   const isPath = key === 'app' || key === 'load' ? /\.[cm]?[jt]s$/.test(value) : parameter.kind === 'file'
   return isPath && !value.includes('://') ? resolve(folder, value) : fromText(parameter, value)
 }
@@ -133,10 +132,20 @@ function variableValue(parameter: AnyParameter, text: string): unknown {
 
 /** JSON is read as YAML, of which it is a subset. */
 async function readConfigFile(file: string): Promise<Tree> {
-  const { parse } = await import('yaml')
+  const { parseDocument, visit } = await import('yaml')
   try {
     const text = decodeFile(await readFile(file), file).replaceAll(/\r\n?/g, '\n')
-    const tree: unknown = parse(text, { merge: true }) ?? {}
+    const document = parseDocument(text, { merge: true })
+    if (document.errors[0] !== undefined) throw document.errors[0]
+    for (const warning of document.warnings) process.emitWarning(warning)
+    visit(document, {
+      Scalar(place, scalar) {
+        const { value, source = '' } = scalar
+        if (place !== 'key' && typeof value === 'number' && String(value) !== source)
+          scalar.value = new WrittenNumber(source, value)
+      },
+    })
+    const tree: unknown = document.toJS() ?? {}
     if (isTree(tree)) return tree
     throw new Error('expected keys and values at the top level')
   } catch (error) {
@@ -154,5 +163,7 @@ function camelCase(name: string): string {
 }
 
 function isTree(value: unknown): value is Tree {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return (
+    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof WrittenNumber)
+  )
 }

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
+import { defineApp } from 'troupe'
 import { validateConfig } from '../../../node/apps/app-config.ts'
 import { listenAddress } from '../../../node/http/http-options.ts'
 import { loadConfiguration } from '../../../node/service/configuration.ts'
@@ -70,6 +71,32 @@ test.each([
   ['- a', {}, {}, /top level/],
 ])('an error names the key and its source: %#', async (content, env, flags, message) => {
   await expect(load(content, env, flags)).rejects.toThrow(message)
+})
+
+test.each(['1.10', '0123', '3275311328.17418201121', '1234567890123456789', '1e3', '0x1F', '-0'])(
+  'a text setting keeps %s from a file, a variable and a flag',
+  async (text) => {
+    const all = [
+      await load(`config: {shop: {currency: ${text}}}`),
+      await load('', { TROUPE_SHOP__CURRENCY: text }),
+      await load('', {}, { set: [`shop.currency=${text}`] }),
+    ]
+    for (const loaded of all) expect(loaded.shop).toMatchObject({ currency: text })
+  },
+)
+
+test('a number stays a number however it is written, in a table and for a schema', async () => {
+  const written =
+    'name: 007\nmirrors: 2.0\nconfig: {shop: {itemsMax: 7.0}, a: &a {b: [0.50, 1234567890123456789]}, c: {<<: *a}}'
+  expect(await load(written)).toMatchObject({ name: '007', mirrors: 2, shop: { itemsMax: 7 } })
+  const { config } = await loadConfiguration({ config: join(folder, 'troupe.yaml'), set: ['c.d=1.50'] }, {})
+  const schema = {
+    '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
+  } as const
+  expect(await validateConfig(defineApp({ name: 'c', config: schema }), config['c'], {})).toEqual({
+    b: [0.5, '1234567890123456789'],
+    d: 1.5,
+  })
 })
 
 test('a routable address needs TLS or a proxy', () => {
