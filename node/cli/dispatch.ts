@@ -1,14 +1,16 @@
 // Runs a command line whose target is a service, a temporary node, a family's own command, or help.
 import { existsSync } from 'node:fs'
+import { defineCliCommand } from '../apps/app-command.ts'
 import { commandLines } from '../commands/format/help-page.ts'
 import { firstWords } from '../commands/names.ts'
 import { builtInCommands } from '../commands/registry.ts'
 import { tokensFrom } from '../console/parser/tokens.ts'
 import { familyNames } from '../modules/families.ts'
 import { loadConfiguration } from '../service/configuration.ts'
+import { programCommands } from '../service/program.ts'
 import { runningService } from '../service/service-file.ts'
 import { defaultDataFolder, settingTable } from '../service/settings.ts'
-import { familyCommands } from './family-commands.ts'
+import { familyCommands, noteSkippedFamilies } from './family-commands.ts'
 import { runOnTemporaryNode, runWithoutNode } from './local.ts'
 import { runRemote } from './remote.ts'
 import { endpointAt } from '../service/endpoint.ts'
@@ -73,6 +75,12 @@ async function explain(options: SessionOptions, signal: AbortSignal): Promise<nu
     return 0
   }
   const commands = [...builtInCommands, ...(await familyCommands(familyNames()))]
+  if (group !== 'help' && !firstWords(commands).includes(group)) {
+    noteSkippedFamilies()
+    // So that they are suggested for a mistyped word. None of them matches it.
+    for (const [name, [, summary]] of Object.entries(programCommands))
+      if (name !== group) commands.push(defineCliCommand({ name, summary, run: () => undefined }))
+  }
   const isBareGroup = second === undefined && firstWords(commands).includes(group)
   return await runShell(
     isBareGroup ? { ...options, words: tokensFrom(['help', group]) } : options,

@@ -1,4 +1,5 @@
 // Imports the commands of the built-in families.
+import { installHint } from '../../runtime/thrown.ts'
 import { App } from '../apps/app.ts'
 import { familyModule, familyNames } from '../modules/families.ts'
 import { resolveOwnName } from '../modules/module-hooks.ts'
@@ -13,12 +14,29 @@ export async function cliCommands(families: readonly string[] = familyNames()): 
 
 /** The commands of the given families, for help and for suggestions. */
 export async function familyCommands(families: readonly string[]): Promise<(CliCommand | AppCommand)[]> {
-  const commands = [await cliCommands(families), ...(await Promise.all(families.map(appCommands)))].flat()
+  const commands = [
+    await cliCommands(families),
+    ...(await Promise.all(families.map((family) => appCommands(family, families.length === 1)))),
+  ].flat()
   return commands.filter((command) => commands.find(({ name }) => name === command.name) === command)
 }
 
-export async function appCommands(family: string): Promise<AppCommand[]> {
-  const { app } = await importFamily(family, 'index')
+/** Their optional libraries are not installed. */
+const skippedFamilies = new Set<string>()
+
+/** For a command that was not found. */
+export function noteSkippedFamilies(): void {
+  if (skippedFamilies.size === 0) return
+  const names = [...skippedFamilies].join(', ')
+  process.stderr.write(`The commands of ${names} need "npm install --include=optional".\n`)
+}
+
+export async function appCommands(family: string, isNeeded: boolean): Promise<AppCommand[]> {
+  const { app } = await importFamily(family, 'index').catch((error: unknown) => {
+    if (isNeeded || installHint(error) === undefined) throw error
+    skippedFamilies.add(family)
+    return { app: undefined }
+  })
   return app instanceof App ? (app.spec.commands ?? []).filter(({ isHidden }) => isHidden !== true) : []
 }
 

@@ -1,13 +1,23 @@
 // Runs commands in the CLI's own process: on a temporary node, or without a node.
 import { existsSync } from 'node:fs'
+import { suggestName } from '../../runtime/suggest-name.ts'
+import { configInvalid } from '../apps/app-config.ts'
+import { loadedApps } from '../apps/app.ts'
+import { appModule } from '../apps/apps.ts'
+import { firstWords } from '../commands/names.ts'
+import { Definitions } from '../modules/definitions.ts'
+import { familyModule } from '../modules/families.ts'
 import { validateInput } from '../commands/validate-input.ts'
 import { describeCommand, renderOutput } from '../commands/description.ts'
-import { commandsOf, consoleCommand } from '../console/console-commands.ts'
+import { commandsOf, consoleCommand, shellCommands } from '../console/console-commands.ts'
 import { startNode } from '../start-node.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
 import { temporaryFolder } from '../service/temporary-folder.ts'
-import { checkDataFolder } from './data-folder.ts'
+import { dataFolderFor } from './data-folder.ts'
+import { noteSkippedFamilies } from './family-commands.ts'
 import { runShell } from './shell.ts'
+import { withOwnOptions } from './target-options.ts'
+import type { App } from '../apps/app.ts'
 import type { CommandContext } from '../commands/context.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 import type { Invoker } from '../console/console-commands.ts'
@@ -15,17 +25,23 @@ import type { SessionOptions } from './target.ts'
 import type { AppConfiguration } from '../service/configuration.ts'
 import type { Settings } from '../service/settings.ts'
 
-/** Starts a node for the command and stops it afterwards. Without a data folder, nothing is kept. */
+/** Starts a node for the command and stops it afterwards. */
 export async function runOnTemporaryNode(
-  options: SessionOptions,
+  given: SessionOptions,
   { settings, ...appConfig }: AppConfiguration & { readonly settings: Settings },
   signal: AbortSignal,
 ): Promise<number> {
-  await checkDataFolder(options, settings)
+  const definitions = new Definitions()
+  for (const file of [...settings.load, ...settings.app.map(appModule)]) await definitions.load(file)
+  const apps = loadedApps(definitions)
+  const appCommands = apps.flatMap(({ spec }) => spec.commands ?? [])
+  checkAppNames(apps, appConfig)
+  const options = withOwnOptions(given, appCommands)
+  const kept = dataFolderFor(options, settings, appCommands)
   await using cleanup = new AsyncDisposableStack()
   const { http: _http, adminToken: _token, ...nodeOptions } = serviceOptionsOf(settings, process.env)
-  const data = settings.data ?? settings.cluster ?? (await temporaryFolder(cleanup))
-  if ((settings.data ?? settings.cluster ?? settings.journal) === undefined && process.stderr.isTTY)
+  const data = kept ?? (await temporaryFolder(cleanup))
+  if ((kept ?? settings.journal) === undefined && process.stderr.isTTY)
     process.stderr.write(
       'Using a temporary node. Pass --data DIR to keep its state, or --url to use a service.\n',
     )
@@ -35,7 +51,20 @@ export async function runOnTemporaryNode(
   const quiet = 'TROUPE_LOG' in process.env ? {} : ({ log: { level: 'warn' } } as const)
   const node = cleanup.use(await startNode({ ...quiet, ...nodeOptions, ...appConfig, ...threads, data }))
   const commands = await commandsOf(node, undefined, process.stdin)
+  const [first] = options.words
+  if (first !== undefined && !firstWords([...commands, ...shellCommands]).includes(first.text))
+    noteSkippedFamilies()
   return await runShell(options, { name: node.name, commands }, signal)
+}
+
+/** Catches a misspelled name. Variables and files may also configure apps that this command does not load. */
+function checkAppNames(apps: readonly App[], { config, configSources }: AppConfiguration): void {
+  const names = apps.map(({ name }) => name)
+  const others = Object.keys(config).filter(
+    (name) => !names.includes(name) && familyModule(name) === undefined,
+  )
+  const wrong = others.find((name) => suggestName(name, names) !== undefined)
+  if (wrong !== undefined) throw configInvalid(wrong, 'no app of that name is loaded', configSources)
 }
 
 export async function runWithoutNode(

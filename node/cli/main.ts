@@ -104,7 +104,8 @@ function systemLookups(groups: readonly OfflineGroup[]): Lookups {
     urlVariable: env['TROUPE_URL'],
     builtIns: async () => (await import('../console/console-commands.ts')).consoleCommands,
     cliCommands: async () => await (await import('./family-commands.ts')).cliCommands(),
-    appCommands: async (family) => await (await import('./family-commands.ts')).appCommands(family),
+    appCommands: async (family, isNeeded) =>
+      await (await import('./family-commands.ts')).appCommands(family, isNeeded),
     isFile: (path) => existsSync(path) && statSync(path).isFile(),
     async hasDefaultService() {
       const { runningService } = await import('../service/service-file.ts')

@@ -1,8 +1,10 @@
 // Runs console commands on a running service, for `troupe attach` and `--url`.
 import { resolve } from 'node:path'
+import { Fault } from '../../runtime/fault.ts'
 import { consoleCommand } from '../console/console-commands.ts'
 import { connect } from '../client/connect.ts'
 import { runShell } from './shell.ts'
+import { withOwnOptions } from './target-options.ts'
 import { getJson } from '../service/endpoint.ts'
 import type { CommandDescription } from '../commands/description.ts'
 import type { Invoker } from '../console/console-commands.ts'
@@ -21,6 +23,7 @@ export async function runRemote(
   ])
   using client = connect(endpoint.url, { token: endpoint.token })
   const withPaths = (command: string, input: object): object => {
+    checkFinite(command, input)
     if (endpoint.sharesFiles !== true) return input
     const parameters = described.find((one) => one.name === command)?.parameters
     const paths = Object.entries(input).filter(
@@ -42,5 +45,15 @@ export async function runRemote(
   const commands = described
     .filter(({ isHidden }) => isHidden !== true)
     .map((one) => consoleCommand(one, invoker, process.stdin))
-  return await runShell(options, { name, commands, complete }, signal)
+  return await runShell(withOwnOptions(options, commands), { name, commands, complete }, signal)
+}
+
+/** JSON5 has numbers that the request's JSON would turn into null. */
+function checkFinite(command: string, value: unknown): void {
+  if (typeof value === 'number' && !Number.isFinite(value))
+    throw new Fault('argument-invalid', `Cannot run "${command}": ${value} cannot be sent to a service`, {
+      hint: 'Pass a finite number, or null.',
+    })
+  if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return
+  for (const member of Object.values(value)) checkFinite(command, member)
 }

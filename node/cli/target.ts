@@ -1,20 +1,14 @@
 // Decides where a command line runs. It has no effects, and learns about its surroundings only through `Lookups`.
 import { Fault } from '../../runtime/fault.ts'
 import { firstWords, matchCommand, matchSynonym } from '../commands/names.ts'
-import { readArguments } from '../console/parser/arguments.ts'
-import { program, programCommands } from '../service/program.ts'
+import { programCommands } from '../service/program.ts'
+import { withTargetOptions } from './target-options.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 import type { Command } from '../commands/define.ts'
 import type { Token } from '../console/parser/tokens.ts'
-import type { ProgramInput } from '../service/program.ts'
+import type { SessionOptions } from './target-options.ts'
 
-/** A command line, with the options before the command parsed. */
-export interface SessionOptions {
-  readonly input: ProgramInput
-  readonly isJson: boolean
-  /** A single command from the command line; if present, stdin is not read. */
-  readonly words: readonly Token[]
-}
+export type { SessionOptions }
 
 /** Commands that share their first word and need no node, such as `troupe journal ls ./data`. */
 export interface OfflineGroup {
@@ -38,7 +32,8 @@ export interface Lookups {
   builtIns(): Promise<readonly Command[]>
   /** The families' commands that need no node. */
   cliCommands(): Promise<readonly CliCommand[]>
-  appCommands(family: string): Promise<readonly Command[]>
+  /** None if the family's optional libraries are missing, unless it is needed. */
+  appCommands(family: string, isNeeded: boolean): Promise<readonly Command[]>
   isFile(path: string): boolean
   /** Whether a service runs on the default data folder. */
   hasDefaultService(): Promise<boolean>
@@ -64,9 +59,6 @@ interface FamilyCommand {
   readonly family: string
   readonly command: Command
 }
-
-/** Options that may also follow the command, unless it has one of the same name. */
-const targetOptions = new Set(['url', 'token', 'data', 'config', 'set', 'app'])
 
 /** @throws {Fault} `option-unknown` for `--url` with a command on local files, and those of `readArguments` */
 export async function targetOf(options: SessionOptions, lookups: Lookups): Promise<Target> {
@@ -138,31 +130,11 @@ async function searchFamilies(
     families = isRemote ? likely : []
   }
   for (const family of families) {
-    const command = match(await lookups.appCommands(family), words)
+    const isNamed = !hasUrl && [family, family.replace(/s$/, '')].includes(words[0]?.text ?? '')
+    const command = match(await lookups.appCommands(family, isNamed), words)
     if (command !== undefined) return { cli, found: { family, command } }
   }
   return cli && { cli }
-}
-
-async function withTargetOptions(
-  options: SessionOptions,
-  command: Command | undefined,
-): Promise<SessionOptions> {
-  const rest = [...options.words]
-  const words: Token[] = []
-  const taken: Token[] = []
-  for (let token = rest.shift(); token !== undefined; token = rest.shift()) {
-    const [, name = '', equals] = /^--([a-z]+)(=|$)/.exec(token.text) ?? []
-    if (token.text === '--') words.push(token, ...rest.splice(0))
-    else if (!targetOptions.has(name) || command?.parameters[name]?.place === 'option') words.push(token)
-    else taken.push(token, ...rest.splice(0, equals === '' ? 1 : 0))
-  }
-  const { values } = await readArguments(program, taken)
-  const merged = (key: 'app' | 'set'): string[] => [
-    ...options.input[key],
-    ...((values[key] ?? []) as string[]),
-  ]
-  return { ...options, words, input: { ...options.input, ...values, app: merged('app'), set: merged('set') } }
 }
 
 function runsLocally(name: string): Fault {

@@ -18,9 +18,10 @@ export class ProgramRun {
   out = ''
   err = ''
 
-  constructor(words: readonly string[], env: Readonly<Record<string, string>> = {}) {
+  constructor(words: readonly string[], env: Readonly<Record<string, string>> = {}, cwd?: string) {
     const { PATH = '', HOME = '' } = process.env
     this.child = spawn(process.execPath, ['--conditions=troupe-source', cli, ...words], {
+      cwd,
       env: { PATH, HOME, LANG: 'C.UTF-8', XDG_STATE_HOME: '/nonexistent/state', ...env },
     })
     this.child.stdout.setEncoding('utf8').on('data', (text: string) => (this.out += text))
@@ -52,8 +53,9 @@ export function runProgram(
   words: readonly string[],
   input = '',
   env: Readonly<Record<string, string>> = {},
+  cwd?: string,
 ): Promise<Ended> {
-  const run = new ProgramRun(words, env)
+  const run = new ProgramRun(words, env, cwd)
   run.child.stdin.end(input)
   return run.ended
 }

@@ -75,6 +75,17 @@ test('refuses to read from a data folder that does not exist, and creates it for
   expect((await runProgram(['ledger', 'export', '--data', data])).out).toContain('Begun')
 }, 60_000)
 
+test("keeps the change of an app's command that names no folder, and refuses to read another folder", async () => {
+  const cwd = join(folder, 'project')
+  await runProgram(['init', cwd])
+  const add = ['counter', 'add', 'visits', '--app', 'app.ts']
+  expect((await runProgram(add, '', {}, cwd)).out).toContain('value  1')
+  expect((await runProgram(add, '', {}, cwd)).out).toContain('value  2')
+  expect((await runProgram(['ls', '--data', cwd])).err).toMatch(/^data-missing.*has no journal/)
+  expect((await runProgram([...add, '--set', 'cuonters.a=1'], '', {}, cwd)).err).toMatch(/^config-invalid/)
+  expect((await runProgram(['serv'])).err).toContain('Did you mean "serve"?')
+}, 90_000)
+
 test('rejects an invalid thread count as a usage error', async () => {
   for (const number of ['x', '64', '-1', '1.5']) {
     const { code, err } = await runProgram(['--threads', number])

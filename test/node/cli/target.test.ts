@@ -1,6 +1,7 @@
 // Where each kind of command line runs.
 import { expect, test } from 'vitest'
 import { targetOf } from '../../../node/cli/target.ts'
+import { withOwnOptions } from '../../../node/cli/target-options.ts'
 import { inputOf } from '../../../node/commands/input.ts'
 import { resolveCommand } from '../../../node/commands/names.ts'
 import { consoleCommands } from '../../../node/console/console-commands.ts'
@@ -106,6 +107,23 @@ test('target options after the command become options of the program, up to "--"
   const { options } = await targetFor('--app a tell x --app b --data=d m -- --url U')
   expect(options.input).toMatchObject({ app: ['a', 'b'], data: 'd', url: undefined })
   expect(options.words.map(({ text }) => text).join(' ')).toBe('tell x m -- --url U')
+})
+
+test("an app's command gets its own options back, unless they have selected the service", async () => {
+  const text = param.option(param.text('text'))
+  const commands = [command('hook add', { url: text, data: text })]
+  const own = async (line: string) => {
+    const { input, words } = withOwnOptions((await targetFor(line)).options, commands)
+    return [input.url, input.token, words.map((word) => word.text).join(' ')]
+  }
+  expect(await own('--url S hook add --url W --data d --token T')).toEqual([
+    'S',
+    'T',
+    'hook add --url W --data d',
+  ])
+  expect(await own('--data d hook add --app a')).toEqual([undefined, undefined, 'hook add'])
+  for (const line of ['hook add --url S', '--app a hook add --data=d'])
+    await expect(own(line)).rejects.toThrow(/is also an option of troupe/)
 })
 
 test('a command on local files refuses --url', async () => {
