@@ -3,13 +3,14 @@ import { isAscii, isUtf8 } from 'node:buffer'
 import { createReadStream } from 'node:fs'
 import { Fault } from 'troupe'
 import { isBinaryFormat, unicodeEncoding } from './unicode.ts'
+import { isAccentedLetters, Utf8Evidence } from './western.ts'
 
 /** Distinguishes UTF-8, UTF-16, Windows-1251 and Windows-1252 by the first `byteCount` bytes. Throws `file-invalid`. */
 export async function detectEncoding(file: string, byteCount = Infinity): Promise<string> {
   const decoder = new TextDecoder('utf-8', { fatal: true })
   let isFirst = true
   let last: Buffer = Buffer.alloc(0)
-  let hasUtf8 = false
+  const evidence = new Utf8Evidence()
   for await (const chunk of createReadStream(file, { end: byteCount }) as AsyncIterable<Buffer>) {
     const marked = isFirst ? markedEncoding(chunk) : undefined
     if (marked !== undefined) return marked
@@ -17,11 +18,13 @@ export async function detectEncoding(file: string, byteCount = Infinity): Promis
     // After ASCII, the decoder holds no part of a character.
     const isPlain = isAscii(last.subarray(-1)) && isAscii(chunk)
     last = chunk
-    if (isPlain) continue
-    if (!succeeds(() => decoder.decode(chunk, { stream: true }))) return encodingOfInvalid(chunk, hasUtf8)
-    hasUtf8 ||= !isAscii(chunk.subarray(0, -1))
+    let text = chunk.subarray(-2).toString()
+    if (!isPlain && !succeeds(() => (text = decoder.decode(chunk, { stream: true }))))
+      return encodingOfInvalid(chunk, evidence.genuine > 0)
+    if (evidence.genuine === 0) evidence.add(text)
   }
-  return byteCount < Infinity || succeeds(() => decoder.decode()) ? 'utf-8' : encodingOfInvalid(last, hasUtf8)
+  if (byteCount < Infinity || succeeds(() => decoder.decode())) return evidence.encoding
+  return encodingOfInvalid(last, evidence.genuine > 0)
 }
 
 /** Decodes a whole file. `note` is told if the encoding is a code page, which is only a guess. Throws `file-invalid`. */
@@ -29,7 +32,7 @@ export function decodeText(file: Uint8Array, note?: (message: string) => void): 
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength)
   const marked = markedEncoding(bytes)
   if (marked === undefined && bytes.includes(0)) throw notText('it contains null bytes')
-  const encoding = marked ?? (isUtf8(bytes) ? 'utf-8' : encodingOfInvalid(bytes, false))
+  const encoding = marked ?? (isUtf8(bytes) ? encodingOfValid(bytes) : encodingOfInvalid(bytes, false))
   if (encoding.startsWith('windows'))
     note?.(`the file is not UTF-8 and is read as ${encoding}; save it as UTF-8 if its letters look wrong`)
   try {
@@ -41,10 +44,9 @@ export function decodeText(file: Uint8Array, note?: (message: string) => void): 
 
 /** Encodes a text in the code page of a file. Undefined if it has none, or `decodeText` would not return the text. */
 export function encodeLike(file: Buffer, text: string): Buffer | undefined {
-  if (isUtf8(file) || unicodeEncoding(file) !== undefined) return undefined
-  const page = new TextDecoder(checkedCodePage(file)).decode(
-    Uint8Array.from({ length: 256 }, (_, byte) => byte),
-  )
+  const encoding = unicodeEncoding(file) ?? (isUtf8(file) ? encodingOfValid(file) : checkedCodePage(file))
+  if (!encoding.startsWith('windows')) return undefined
+  const page = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, byte) => byte))
   const bytes = Buffer.from(Array.from(text, (character) => page.indexOf(character)))
   try {
     return decodeText(bytes) === text ? bytes : undefined
@@ -53,11 +55,15 @@ export function encodeLike(file: Buffer, text: string): Buffer | undefined {
   }
 }
 
+function encodingOfValid(bytes: Buffer): string {
+  return isAscii(bytes) ? 'utf-8' : new Utf8Evidence().add(bytes.toString()).encoding
+}
+
 /** Reading a partly valid UTF-8 file in a code page would garble its valid letters. */
 function encodingOfInvalid(bytes: Buffer, followsUtf8: boolean): string {
   const text = bytes.toString()
   const invalid = text.match(/\uFFFD/g)?.length ?? 0
-  const valid = text.match(/[\u0080-\uFFFC]/g)?.length ?? 0
+  const valid = new Utf8Evidence().add(text, invalid / 4).genuine
   if (!followsUtf8 && valid * 4 < invalid) return checkedCodePage(bytes)
   const place = /[^\r\n]{0,30}\uFFFD[^\r\n]{0,10}/.exec(text)?.[0] ?? ''
   throw new Fault('file-invalid', `The file is only partly UTF-8: it has invalid bytes in "${place}"`, {
@@ -110,8 +116,14 @@ function undecodable(encoding: string): Fault {
 /** Words without ASCII letters mean another script. Unless they read as Cyrillic, neither code page is right. */
 function checkedCodePage(bytes: Buffer): string {
   const encoding = legacyEncoding(bytes)
-  const runs = bytes.toString('latin1').match(/[\x80-\xff]+/g) ?? []
-  const long = runs.filter((run) => run.length >= 4)
+  // The end of a Western word and its punctuation, as in „süß“…, are no word of another script.
+  const text = bytes
+    .toString('latin1')
+    .replaceAll(/(?<=[a-z][ß-ÿ]{1,2})[\x85\x93\x94\xa0\xbb]+(?![\x80-\xff])/g, ' ')
+  const runs = text.match(/[\x80-\xff]+/g) ?? []
+  const long = runs.filter(
+    (run) => run.length >= 4 && (encoding === 'windows-1251' || !isAccentedLetters(run)),
+  )
   if (long.join('').length * 2 <= runs.join('').length) return encoding
   if (readsAsCyrillic(new TextDecoder('windows-1251').decode(Buffer.from(long.join(' '), 'latin1'))))
     return 'windows-1251'
@@ -136,7 +148,8 @@ function readsAsCyrillic(text: string): boolean {
 /** Cyrillic words consist of high bytes only, whereas accented letters stand next to ASCII letters. */
 function legacyEncoding(bytes: Buffer): string {
   const text = bytes.toString('latin1')
-  const cyrillic = text.match(/(?<![a-zA-ZÀ-ÿ])[À-ÿ]{2,}(?![a-zA-ZÀ-ÿ])/g)?.length ?? 0
+  const words = text.match(/(?<![a-zA-ZÀ-ÿ])[À-ÿ]{2,}(?![a-zA-ZÀ-ÿ])/g) ?? []
+  const cyrillic = words.filter((word) => !isAccentedLetters(word)).length
   const western = text.match(/[a-zA-Z][À-ÿ]|[À-ÿ][a-zA-Z]/g)?.length ?? 0
   return cyrillic > western ? 'windows-1251' : 'windows-1252'
 }

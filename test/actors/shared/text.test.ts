@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { parseEntity } from '../../../actors/academy/world/entity-schema.ts'
 import { readSeries } from '../../../actors/healing/csv/series-file.ts'
 import { readLines } from '../../../actors/ledger/verify/lines.ts'
-import { decodeText } from '../../../actors/shared/text/encoding.ts'
+import { decodeText, detectEncoding, encodeLike } from '../../../actors/shared/text/encoding.ts'
 import { folderWith, open } from '../graph/support.ts'
 import { project } from '../pipelines/fixtures.ts'
 
@@ -24,6 +24,17 @@ const encodings: [name: string, titles: string[], encode: (text: string) => Buff
   ['Windows-1251', russian, (text) => encode(text, 'windows-1251')],
   ['Windows-1251 with short words', ['Лев', 'Ян', 'Ия'], (text) => encode(text, 'windows-1251')],
   ['Windows-1252', ['Zoë', 'Müller', 'café'], (text) => encode(text, 'windows-1252')],
+  [
+    'Windows-1252 that is valid UTF-8',
+    ['NESCAFÉ® Gold', 'Tea', 'Gruß“'],
+    (text) => encode(text, 'windows-1252'),
+  ],
+  [
+    'Windows-1252 that is partly valid UTF-8',
+    ['„Spaß“', 'Gruß“', 'Tee'],
+    (text) => encode(text, 'windows-1252'),
+  ],
+  ['Windows-1252 without ASCII letters', ['ÅÄÖ', 'ÉÈÀ', 'àéè'], (text) => encode(text, 'windows-1252')],
 ]
 
 const header = ['id', 'title', 'timestamp', 'value']
@@ -105,4 +116,42 @@ test('refuses a double-byte code page, and UTF-8 mixed with another encoding', (
   const shiftJis = Buffer.from('938c8b9e93732c91e58de3957b', 'hex')
   expect(() => decodeText(shiftJis)).toThrow(/UTF-8/)
   expect(() => decodeText(Buffer.concat([Buffer.from('Zoë,'), encode('café', 'latin1')]))).toThrow(/partly/)
+})
+
+test('reads Western words between any quotation marks, and says that the code page is a guess', () => {
+  const words = 'Spaß süß Größe CAFÉ JOSÉ MENÜ PERÚ MALMÖ É café voilà ÅÄÖ æøå äöüß áéíóú àéèù'.split(' ')
+  for (const word of words) {
+    for (const form of ['„_“', '“_”', '«_»', '«\u00A0_\u00A0»', '„_“…', '“_…”', '‘_’']) {
+      const text = `id;w\n1;${form.replace('_', word)}\n`
+      const notes: string[] = []
+      expect(decodeText(encode(text, 'windows-1252'), (note) => notes.push(note))).toBe(text)
+      expect(notes).toEqual([expect.stringContaining('windows-1252')])
+    }
+  }
+})
+
+test('keeps short texts in UTF-8 and Windows-1251', () => {
+  const cyrillic = 'дед ешь пиво как Вика май район Йемен серйозно цех ООО'.split(' ')
+  for (const word of cyrillic) expect(decodeText(encode(word, 'windows-1251'))).toBe(word)
+  const others =
+    'Və Gəncə IAȘI THƠ Nguyễn HAWAIʻI TNFα 10kΩ CAFÉ KOŠ XLх app内 kɔ NESCAFɮ,é CAFE\u0301'.split(' ')
+  for (const word of [...cyrillic, ...others]) expect(decodeText(Buffer.from(word))).toBe(word)
+})
+
+test('judges a file alike wherever its pieces end', async () => {
+  const cases: [Buffer, string][] = [
+    [encode('CAFÉ® x', 'windows-1252'), 'windows-1252'],
+    [encode(`Spaß“${' '.repeat(70_000)}„Spaß“`, 'windows-1252'), 'windows-1252'],
+    [Buffer.from(`CAFɮ${' '.repeat(70_000)}é`), 'utf-8'],
+  ]
+  for (const [bytes, encoding] of cases) {
+    for (let length = 65_530; length <= 65_536; length++) {
+      const folder = folderWith({ 'a.txt': Buffer.concat([Buffer.alloc(length, ' '), bytes]) })
+      expect(await detectEncoding(join(folder, 'a.txt'))).toBe(encoding)
+    }
+  }
+})
+
+test('keeps the code page of an edited file that is also valid UTF-8', () => {
+  expect(encodeLike(encode('CAFÉ®', 'windows-1252'), 'CAFÉ® 2')).toEqual(encode('CAFÉ® 2', 'windows-1252'))
 })
