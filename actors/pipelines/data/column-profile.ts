@@ -171,8 +171,14 @@ export class ColumnProfile {
     const spelling = this.#spellings[notation.decimal ?? '.']
     if (spelling.ambiguous === undefined || this.plan.families !== undefined)
       return { notation, type, spelling }
+    if (!spelling.needsText(this.plan.name)) {
+      this.#assumptions.push(
+        `is read as ${type}, so all its values get ${scaleOf(type)} decimal places; declare its type as VARCHAR if "${spelling.ambiguous}" is a version or a code, or as ${type} to confirm`,
+      )
+      return { notation, type, spelling }
+    }
     this.#assumptions = [
-      `is read as text, because "${spelling.ambiguous}" may be a version or a code; declare its type, such as ${type}, if it has amounts`,
+      `is read as text, because "${spelling.ambiguous}" may be a version or a code; if it has amounts, declare its type, such as ${type}, or else max, min and sorting compare them as text`,
     ]
     return undefined
   }
