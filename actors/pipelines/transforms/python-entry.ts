@@ -17,18 +17,36 @@ def load(text):
 def parse_float(text):
     return float(text) if decimal.Decimal(repr(float(text))) == decimal.Decimal(text) else decimal.Decimal(text)
 
-def encode(value):
+def text_of(value, place):
+    # Dates, UUIDs and the like define their text. For other objects, str only describes them.
+    if type(value).__str__ is object.__str__ or isinstance(value, (bytes, bytearray, BaseException)):
+        raise TypeError(f'{place} is of type {type(value).__name__}; return dicts, lists, strings and numbers')
+    return str(value)
+
+def encode_dict(value, place):
+    entries = {}
+    for key, item in value.items():
+        is_plain = key is None or isinstance(key, (str, int, float))
+        name = json.dumps(str(key) if is_plain else text_of(key, 'a key of ' + place))
+        if name in entries:
+            raise ValueError(f'{place} has two keys that are both written as {name}')
+        entries[name] = name + ':' + encode(item, name)
+    return '{' + ','.join(entries.values()) + '}'
+
+def encode(value, place='the result'):
+    if value is None or isinstance(value, (str, int, float)):
+        return json.dumps(value)
     if isinstance(value, dict):
-        return '{' + ','.join(json.dumps(str(key)) + ':' + encode(item) for key, item in value.items()) + '}'
+        return encode_dict(value, place)
     if isinstance(value, (list, tuple)) or hasattr(value, '__next__'):
-        return '[' + ','.join(map(encode, value)) + ']'
+        return '[' + ','.join(encode(item, place) for item in value) + ']'
     if isinstance(value, decimal.Decimal):
         return format(value, 'f') if value.is_finite() else json.dumps(float(value))
-    return json.dumps(value, default=str)
+    return json.dumps(text_of(value, place))
 
 def transform_row(row):
     try:
-        return encode({'value': call(row)})
+        return '{"value":' + encode(call(row)) + '}'
     except Exception as error:
         return encode({'error': traceback.format_exception_only(error)[-1].strip()})
 

@@ -115,7 +115,10 @@ test('keeps long nested numbers through a script, redacts keys, and reports esca
     d: { inputs: ['c'], write: { path: 'out.jsonl' } },
     e: { inputs: ['c'], write: { path: 'out.csv' } },
   }
-  expect((await run({ tasks })).warnings).toEqual([expect.stringContaining('"note" that a spreadsheet')])
+  expect((await run({ tasks })).warnings).toEqual([
+    expect.stringContaining('such as 12345678901234567890, as strings'),
+    expect.stringContaining('"note" that a spreadsheet'),
+  ])
   expect(readFileSync(path('out.jsonl'), 'utf8')).toContain(
     '{"n":12345678901234567890,"[EMAIL]":1,"[EMAIL]_3":2}',
   )
@@ -155,6 +158,8 @@ test('a script that returns its row changes nothing', async () => {
   const { run, path } = project()
   const sql = `SELECT * FROM (VALUES
     ('inf'::DOUBLE, 1.10::DECIMAL(9,2), '"12"'::JSON, '😀', 9007199254740993, '\\x00'::BLOB, '2024-01-01'),
+    ('-0.0', 0, 'null', '-0', 0, NULL, NULL),
+    (0, 0, '[-0.0, null]', 'null', 0, NULL, NULL),
     ('nan', 2.5, '12', 'NaN', -1, '', 'N/A'),
     (5e-324, NULL, '{"a":1.0}', '', NULL, NULL, NULL)) t (f, d, j, s, n, b, day)`
   const tasks = {
@@ -165,4 +170,52 @@ test('a script that returns its row changes nothing', async () => {
   }
   expect((await run({ tasks })).fault).toBeUndefined()
   expect(readFileSync(path('after.csv'), 'utf8')).toBe(readFileSync(path('before.csv'), 'utf8'))
+})
+
+test('fails a script that joins a long number where it adds the others, and warns of any other use', async () => {
+  const rows = [{ n: 5 }, { n: 9007199254740993n }]
+  const compute = (code: string) =>
+    transform({ javascript: `const transform = (r) => ({ m: ${code} })` }, rows)
+  for (const code of ['r.n + 1', '0.5 + r.n', 'r.n + r.n'])
+    expect((await compute(code)).fault).toMatchObject({
+      code: 'script-failed',
+      message: expect.stringContaining('joined digits'),
+    })
+  expect((await compute('r.n * 2')).logs).toContainEqual(expect.stringContaining('other operators round'))
+  expect((await compute('BigInt(r.n) + 1n')).rows).toEqual([{ m: 6 }, { m: '9007199254740994' }])
+  expect((await compute('"0" + r.n')).rows).toEqual([{ m: '05' }, { m: '09007199254740993' }])
+})
+
+test('a computed -0 or null does not change the type of a column', async () => {
+  const { run, path } = project()
+  const sql = `FROM (VALUES (0, 'null'::JSON, 'null'::JSON), (1, '{"a":"x"}', NULL)) t (n, j, k)`
+  const tasks = {
+    a: { sql },
+    b: { inputs: ['a'], javascript: 'const transform = (r) => ({ n: -r.n, j: r.j && r.j.a, k: r.k })' },
+    c: { inputs: ['b'], sql: 'SELECT *, typeof(n) AS type FROM b' },
+    d: { inputs: ['c'], write: { path: 'out.csv' } },
+  }
+  expect((await run({ tasks })).warnings).toEqual([])
+  expect(readFileSync(path('out.csv'), 'utf8')).toBe('n,j,k,type\n0,,null,BIGINT\n-1,x,,BIGINT\n')
+})
+
+test('rejects the JavaScript values that JSON would drop or turn into plain objects', async () => {
+  const kinds = [
+    'Function',
+    'Symbol',
+    'Uint8Array',
+    'ArrayBuffer',
+    'Map Iterator',
+    'RegExp',
+    'Error',
+    'circular',
+  ]
+  const javascript = `function transform(row) {
+    return { v: [''.trim, [Symbol()], new Uint8Array(1), new ArrayBuffer(1), new Map().keys(), /a/, new TypeError(), row.self = row][row.n] }
+  }`
+  const { rejected } = await transform(
+    { javascript, rejectedMax: 8 },
+    kinds.map((_, n) => ({ n })),
+  )
+  expect(rejected.map(({ reason }) => reason)).toEqual(kinds.map((kind) => expect.stringContaining(kind)))
 })
