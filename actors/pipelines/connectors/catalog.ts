@@ -30,7 +30,7 @@ export const sourceOptions: Options = {
   onEdit: {
     ...onRead(
       'text',
-      'what the cursor does after an edit of the query; by default, an appending sink fails the run',
+      'what the cursor does after an edit of the query or of later tasks; by default, an appending sink fails the run',
     ),
     choices: ['continue', 'restart'],
   },

@@ -56,6 +56,8 @@ export function criticalPath(pipeline: Pipeline, durationMs: (name: string) => n
 export interface Consumers {
   /** Every sink that rows of the task can reach. */
   readonly sinks: readonly Endpoint[]
+  /** For each sink, the operations that change or filter rows before it. */
+  readonly transforms: readonly (readonly unknown[])[]
   /** There are sinks, and no other task receives the rows. */
   readonly isDirect: boolean
 }
@@ -65,5 +67,12 @@ export function consumersOf(pipeline: Pipeline, name: string): Consumers {
   for (const [other, task] of taskOrder(pipeline))
     if (task.inputs?.some((input) => input === name || reached.has(input)) === true) reached.set(other, task)
   const sinks = [...reached.values()].flatMap(({ write }) => (write === undefined ? [] : [write]))
-  return { sinks, isDirect: sinks.length > 0 && sinks.length === reached.size }
+  const transforms = [...reached]
+    .filter(([, { write }]) => write !== undefined)
+    .map(([sink]) =>
+      taskOrder(pipeline, [sink], (task) => task.inputs ?? []).flatMap(
+        ([, task]): unknown => task.sql ?? task.javascript ?? task.python ?? task.redact ?? [],
+      ),
+    )
+  return { sinks, transforms, isDirect: sinks.length > 0 && sinks.length === reached.size }
 }

@@ -84,6 +84,8 @@ export interface TaskSpec {
   readonly drift?: 'warn' | 'fail' | 'add' | 'keep'
   /** The task fails with more rejected rows. Default 0, unless a check has `onFailure`. */
   readonly rejectedMax?: number
+  /** The query's joins and totals are meant for the rows of one run of an incremental source. */
+  readonly perRun?: boolean
   readonly retry?: RetrySpec
   readonly timeoutMs?: number
   readonly memoryMiB?: number

@@ -73,6 +73,7 @@ const task = S.Struct({
     'What to do when the columns of a source change',
   ),
   rejectedMax: optional(count(0), 'The task fails with more rejected rows'),
+  perRun: optional(S.Boolean, "The query's joins and totals are meant for one run's rows"),
   memoryMiB: optional(count(256, 65_536), 'Memory for SQL; default 512'),
 })
 

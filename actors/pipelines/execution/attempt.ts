@@ -12,7 +12,7 @@ import type { Consumers } from '../definition/graph.ts'
 import type { Params, Pipeline, TaskSpec } from '../definition/pipeline.ts'
 import type { Batch } from '../storage/artifact-store.ts'
 import type { Environment } from './environment.ts'
-import type { Checkpoint } from './checkpoint.ts'
+import type { Checkpoint, Checkpoints } from './checkpoint.ts'
 
 /** Time for one attempt of a pipeline task. */
 const taskTimeoutMsDefault = 3_600_000
@@ -34,6 +34,7 @@ export interface TaskJob {
   readonly params: Params
   readonly variables: Params
   readonly checkpoint: Checkpoint | undefined
+  readonly formerCheckpoints?: Checkpoints | undefined
   readonly consumers?: Consumers | undefined
   readonly timeoutMs: number
 }

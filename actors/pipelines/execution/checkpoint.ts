@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
 import type { Column } from '../data/columns.ts'
+import type { Pipeline } from '../definition/pipeline.ts'
 import type { CursorState } from './cursor.ts'
 import type { Resolved } from './endpoint.ts'
 
@@ -16,9 +17,14 @@ export interface Origin {
   readonly params: Readonly<Record<string, string>>
 }
 
+/** For each target's scope, a hash of the tasks that transform its rows. */
+export type Targets = Readonly<Record<string, string>>
+
 export interface Progress extends CursorState {
   readonly origin?: Origin | undefined
   readonly position?: unknown
+  /** The sinks that have received the rows so far. */
+  readonly targets?: Targets | undefined
 }
 
 /** What a pipeline remembers about a source after a successful run. */
@@ -30,6 +36,21 @@ export interface Checkpoint extends Progress {
   readonly scope?: string
   /** The progress in other data that the task has read, by scope. */
   readonly others?: Readonly<Record<string, Progress>>
+  /** The former name of the task, whose checkpoint this one replaces. */
+  readonly replaces?: string | undefined
+}
+
+/** By task. */
+export type Checkpoints = Readonly<Record<string, Checkpoint | undefined>>
+
+/** What may have belonged to a task under another name. */
+export function formerCheckpoints(
+  all: Checkpoints,
+  { tasks }: Pipeline,
+  name: string,
+): Checkpoints | undefined {
+  if (tasks[name]?.read === undefined || all[name] !== undefined) return undefined
+  return Object.fromEntries(Object.entries(all).filter(([task]) => !Object.hasOwn(tasks, task)))
 }
 
 const selectors = [
@@ -82,11 +103,11 @@ export function splitProgress(
   scope: string,
 ): { progress: Progress | undefined; others: Record<string, Progress> } {
   if (checkpoint === undefined) return { progress: undefined, others: {} }
-  const { cursor, seen, position, origin } = checkpoint
+  const { cursor, seen, position, origin, targets } = checkpoint
   const all: Record<string, Progress> = { ...checkpoint.others }
   const latest = checkpoint.scope ?? (checkpoint.source === source ? scope : undefined)
   if (latest !== undefined && (cursor ?? seen ?? position) !== undefined)
-    all[latest] = { cursor, seen, position, origin }
+    all[latest] = { cursor, seen, position, origin, targets }
   const { [scope]: progress, ...others } = all
   if (Object.keys(others).length < taskCursorsMax) return { progress, others }
   throw new Fault(

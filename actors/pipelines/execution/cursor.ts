@@ -53,6 +53,10 @@ interface CursorContext extends ConnectorContext {
   readonly folder: string | undefined
   /** The query was edited, so the columns of delivered rows may differ now. */
   readonly isEdited: boolean
+  /** Every sink keeps the last row of each key, so a row that may have changed can be delivered again. */
+  readonly isUpserted: boolean
+  /** The columns of the last run. */
+  readonly previous: readonly Column[]
 }
 
 /** If only some rows were fetched, `index` has the key and cursor of all rows, and `ids` their hashes. */
@@ -65,29 +69,32 @@ const isChecked = ({ cursorCheck, cursorParam }: CursorOptions): boolean =>
 function hashedColumns(
   all: readonly Column[],
   { cursor, cursorKey }: CursorOptions,
+  { isUpserted }: CursorContext,
 ): { columns: string[]; identity: string[] } {
   const key = cursorKey ?? all.filter(({ isKey }) => isKey === true).map(({ name }) => name)
   const identity = [...new Set([...key, cursor])]
-  return { identity, columns: cursorKey === undefined ? all.map(({ name }) => name) : identity }
+  return { identity, columns: cursorKey === undefined || isUpserted ? all.map(({ name }) => name) : identity }
 }
 
 const hashesLike = (seen: SeenRows, hashed: ReturnType<typeof hashedColumns>): boolean =>
   seen.version !== undefined &&
   isDeepStrictEqual([seen.columns, seen.identity], [hashed.columns, hashed.identity])
 
-/** Fetches at least the rows that may be new. `previous` are the columns of the last run. */
+/** Fetches at least the rows that may be new. */
 export async function fetchCandidates(
   read: (part: Pick<ReadContext, 'cursor' | 'columns'>) => Promise<ReadResult>,
   options: CursorOptions,
   { cursor, seen }: CursorState,
-  previous: readonly Column[],
   context: CursorContext,
 ): Promise<Fetched> {
   if (!isChecked(options) || context.folder === undefined) return read({ cursor })
-  const hashed = hashedColumns(previous, options)
+  const hashed = hashedColumns(context.previous, options, context)
+  // A new row may have the time that another one had, which only its other columns show.
+  const hasKey = options.cursorKey !== undefined || context.previous.some(({ isKey }) => isKey === true)
   if (
     cursor === undefined ||
     familyOf(cursor.column.type) === 'text' ||
+    (!hasKey && isDated(cursor.column)) ||
     context.isEdited ||
     seen?.isComplete !== true ||
     seen.hasTies === true ||
@@ -135,7 +142,7 @@ export async function applyCursor(
   checkCursor(column, last, context)
 
   // The hashed columns can change only when all rows are at hand.
-  const wanted = hashedColumns(all.columns, options)
+  const wanted = hashedColumns(all.columns, options, context)
   const hashed =
     index === undefined
       ? wanted
@@ -213,9 +220,12 @@ async function newRows(
   { all, hashes, known }: { all: Table; hashes: Table; known: string },
   { cursor: name, cursorInclusive = false, cursorLookBack }: CursorOptions,
   { cursor, seen }: CursorState,
-  { workspace, isEdited }: CursorContext,
+  { workspace, isEdited, isUpserted, previous }: CursorContext,
 ): Promise<{ table: Table; changed: number }> {
-  if (cursor === undefined && seen === undefined) return { table: all, changed: 0 }
+  // Of two versions of a row, the later one must be written last.
+  const order = `ORDER BY ${isUpserted ? `${quoteName(name)} NULLS FIRST, ` : ''}file_row_number`
+  if (cursor === undefined && seen === undefined)
+    return { table: isUpserted ? await workspace.table(`FROM ${scan(all)} ${order}`) : all, changed: 0 }
   const { identity = [], highest } = seen ?? {}
   // From here on, a row that has changed is new again, because an update may leave the cursor as it is.
   const recent = cursorLookBack === undefined ? (highest ?? cursor) : cursor
@@ -225,22 +235,29 @@ async function newRows(
     seen !== undefined && identity.every((each) => all.columns.some((other) => other.name === each))
   const bound = highest ?? cursor
   let verdict = `if(${bound === undefined ? 'true' : `value > ${boundOf(bound)}`}, 'new', 'same')`
+  // The hash of an unchanged row differs once one of its columns is gone or has another type.
+  const isReshaped = (seen?.columns ?? []).some((each) => {
+    const [before, now] = [previous, all.columns].map((columns) => columns.find((one) => one.name === each))
+    return now === undefined || familyOf(now.type) !== familyOf((before ?? now).type)
+  })
+  const keepsChanged = isEdited || isUnique || isReshaped ? 'true' : isBelow(recent)
+  // A version that has left the source and returns must replace the one that came in between.
+  const delivered = isUpserted && seen?.version !== undefined ? `(FROM ${known} WHERE id IS NOT NULL)` : known
   if (canCompare)
     verdict = `CASE WHEN occurrence <= times OR ${seen.isComplete === true && !isEdited ? 'false' : isBelow(cursor)} THEN 'same'
-      WHEN size <= known_size AND ${isEdited || isUnique ? 'true' : isBelow(recent)} THEN 'changed' ELSE 'new' END`
+      WHEN size <= known_size AND ${isUpserted && !isEdited ? 'false' : keepsChanged} THEN 'changed' ELSE 'new' END`
   // Equal rows are counted, so that a second one is delivered. Without aliases, DuckDB takes two files for one table.
   const verdicts = await workspace.table(`FROM (
     SELECT position, if(${cursorInclusive ? `NOT ${isBelow(recent)}` : 'false'}, 'new', ${verdict}) AS verdict
     FROM (SELECT *, row_number() OVER (PARTITION BY content ORDER BY position) AS occurrence,
       count(*) OVER (PARTITION BY id) AS size FROM ${scan(hashes)})
-    LEFT JOIN (SELECT content, count(*) AS times FROM ${known} AS entry SEMI JOIN ${scan(hashes)} AS fetched USING (content) GROUP BY 1) USING (content)
+    LEFT JOIN (SELECT content, count(*) AS times FROM ${delivered} AS entry SEMI JOIN ${scan(hashes)} AS fetched USING (content) GROUP BY 1) USING (content)
     LEFT JOIN (SELECT id, count(*) AS known_size FROM ${known} AS entry SEMI JOIN ${scan(hashes)} AS fetched USING (id) GROUP BY 1) USING (id))
     WHERE verdict <> 'same'`)
   const table = await workspace.table(`FROM ${scan(all)}
-    WHERE file_row_number IN (SELECT position FROM ${scan(verdicts)} WHERE verdict = 'new') ORDER BY file_row_number`)
+    WHERE file_row_number IN (SELECT position FROM ${scan(verdicts)} WHERE verdict = 'new') ${order}`)
   const changed = verdicts.rows - table.rows
-  const hasAllColumns = seen?.columns.every((each) => all.columns.some((other) => other.name === each))
-  if (changed > 0 && !isEdited && hasAllColumns === true)
+  if (changed > 0 && !isEdited && !isReshaped)
     workspace.warn(
       `${changed} ${changed === 1 ? 'row differs' : 'rows differ'} from what was delivered with the same ${nameList(identity)}, and ${changed === 1 ? 'is' : 'are'} not delivered again. If they are new rows, set cursorKey to the columns that identify a row; to follow updates, use a cursor that they advance`,
     )

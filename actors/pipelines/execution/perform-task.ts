@@ -13,16 +13,17 @@ import { runRedact } from '../transforms/redact.ts'
 import { runScript, startJavaScript } from '../transforms/script.ts'
 import { parseQuery, runSql } from '../transforms/sql.ts'
 import { scopeOf } from './checkpoint.ts'
-import { isIncremental, replacesEarlierRuns, resolveEndpoint, withDriver } from './endpoint.ts'
+import { isIncremental, resolveEndpoint, withDriver } from './endpoint.ts'
 import { readSource } from './read-source.ts'
 import { originOf } from './source-edit.ts'
+import { needsOfSinks } from './targets.ts'
 import type { Consumers } from '../definition/graph.ts'
 import type { WriteContext } from '../connectors/connector.ts'
 import type { Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Endpoint, Params, TaskSpec } from '../definition/pipeline.ts'
 import type { EndpointScope, Resolved } from './endpoint.ts'
-import type { Checkpoint } from './checkpoint.ts'
+import type { Checkpoint, Checkpoints } from './checkpoint.ts'
 
 export interface TaskContext extends WriteContext, EndpointScope {
   /** Only `run` writes, waits or consumes. `validate` computes columns but no rows. */
@@ -31,6 +32,8 @@ export interface TaskContext extends WriteContext, EndpointScope {
   readonly variables: Params
   readonly params: Params
   readonly checkpoint?: Checkpoint | undefined
+  /** Those of the tasks that the pipeline no longer has. */
+  readonly formerCheckpoints?: Checkpoints | undefined
   readonly consumers?: Consumers | undefined
   /** Rows to read from a source outside a real run. */
   readonly limit?: number
@@ -44,8 +47,10 @@ export async function performTask(
   const [input] = context.inputs.values()
   if (task.read !== undefined) {
     const source = await resolveEndpoint(task.read, 'read', context)
-    const stable = await stableSource(task.read, context)
-    const { isReplaced, ...needs } = await needsOfSinks(context.consumers, context)
+    const stable = await stableEndpoint(task.read, 'read', context)
+    const { isReplaced, ...needs } = await needsOfSinks(context.consumers, (sink) =>
+      stableEndpoint(sink, 'write', context),
+    )
     if (isReplaced && isIncremental(source) && context.checkpoint !== undefined)
       workspace.warn(
         'Only new rows are read, and a sink replaces its target with them; append or upsert to keep earlier rows',
@@ -108,31 +113,11 @@ export async function performTask(
   return { table: input }
 }
 
-/** What a source has to know about the sinks that its rows reach. */
-export async function needsOfSinks(
-  consumers: Consumers | undefined,
-  scope: EndpointScope,
-): Promise<{ allowsRepeats: boolean; isPostgresCopy: boolean; isReplaced: boolean }> {
-  const { sinks = [], isDirect = false } = consumers ?? {}
-  // A sink reports its own invalid options.
-  const targets = await Promise.all(
-    sinks.map((sink) => resolveEndpoint(sink, 'write', scope).catch(() => undefined)),
-  )
-  return {
-    // A sink without a mode, such as a broker, appends.
-    allowsRepeats: targets.every(
-      (sink) => sink?.connector.options['mode'] !== undefined && sink.options['mode'] !== 'append',
-    ),
-    isReplaced: sinks.some((sink, index) => replacesEarlierRuns(sink, targets[index])),
-    isPostgresCopy: isDirect && targets.every((sink) => sink?.connector.name === 'postgres'),
-  }
-}
-
-/** The variables of a run and the location of the pipeline's folder do not make a source another one. */
-function stableSource(read: Endpoint, context: TaskContext): Promise<Resolved> {
+/** The variables of a run and the location of the pipeline's folder do not make a source or sink another one. */
+function stableEndpoint(endpoint: Endpoint, use: 'read' | 'write', context: TaskContext): Promise<Resolved> {
   const variables = { ...context.variables, 'run.id': 0, 'run.date': 'date', 'run.time': 'time' }
   const environment = { ...context.environment, resolvePath: normalize }
-  return resolveEndpoint(read, 'read', { ...context, environment, variables })
+  return resolveEndpoint(endpoint, use, { ...context, environment, variables })
 }
 
 async function query(text: string, { workspace, inputs, variables, mode }: TaskContext): Promise<Table> {

@@ -5,23 +5,23 @@ import { hasUnknownColumns } from '../data/records.ts'
 import { scopeOf, sourceOf, splitProgress } from './checkpoint.ts'
 import { applyCursor, fetchCandidates } from './cursor.ts'
 import { isIncremental, withDriver } from './endpoint.ts'
-import { afterEdit, editedScope } from './source-edit.ts'
+import { afterEdit, afterRename, editedScope, restartsForTargets } from './source-edit.ts'
+import { targetChange } from './targets.ts'
 import type { ConnectorContext, ReadContext, ReadResult } from '../connectors/connector.ts'
 import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { TaskSpec } from '../definition/pipeline.ts'
-import type { Checkpoint, Origin } from './checkpoint.ts'
+import type { Checkpoint, Checkpoints, Origin } from './checkpoint.ts'
 import type { CursorOptions, Fetched } from './cursor.ts'
 import type { Resolved } from './endpoint.ts'
+import type { SinkNeeds } from './targets.ts'
 
-export interface SourceRequest extends ConnectorContext {
+export interface SourceRequest extends ConnectorContext, Partial<SinkNeeds> {
   readonly checkpoint?: Checkpoint | undefined
+  readonly formerCheckpoints?: Checkpoints | undefined
   /** Identifies the selected data. Default: by the resolved options. */
   readonly scope?: string
   readonly origin?: Origin | undefined
-  /** No sink would store a row twice if it were read again. */
-  readonly allowsRepeats?: boolean
-  readonly isPostgresCopy?: boolean
   readonly drift?: TaskSpec['drift']
   readonly limit?: number | undefined
 }
@@ -30,20 +30,10 @@ export async function readSource(
   resolved: Resolved,
   request: SourceRequest,
 ): Promise<{ table: Table; checkpoint: Checkpoint }> {
-  const { workspace, checkpoint, origin, scope = scopeOf(resolved) } = request
+  const { workspace, origin, targets, isUpserted = false, scope = scopeOf(resolved) } = request
   const { connector, options } = resolved
   const source = sourceOf(resolved)
-  const previous = checkpoint?.source === source ? checkpoint.columns : undefined
-  const { progress: own, others } = splitProgress(checkpoint, source, scope)
-  const hasOthers = Object.keys(others).length > 0
-  const edited = own === undefined && origin !== undefined ? editedScope(others, origin) : undefined
-  const allowsRepeats = request.allowsRepeats === true || request.limit !== undefined
-  const progress = edited === undefined ? own : afterEdit(others[edited], options, allowsRepeats)
-  if (edited !== undefined) delete others[edited]
-  if (progress === undefined && hasOthers && isIncremental(resolved))
-    workspace.warn(
-      'Earlier runs read another source or used other parameters, so this one is read from its start',
-    )
+  const { previous, progress, others, isEdited, replaces } = progressOf(resolved, request, scope)
   const types = options['types'] as Record<string, string> | undefined
   async function read(
     part: Pick<ReadContext, 'cursor' | 'columns'>,
@@ -66,12 +56,21 @@ export async function readSource(
   const cursorOptions = options['cursor'] === undefined ? undefined : (options as unknown as CursorOptions)
   const last = { cursor: progress?.cursor, seen: progress?.seen }
   const folder = request.limit === undefined ? `cursors/${request.taskId}/${scope}` : undefined
-  const cursorContext = { ...request, folder, isEdited: edited !== undefined }
+  const cursorContext = { ...request, folder, isEdited, isUpserted, previous: previous ?? [] }
   const fetched: Fetched = await (cursorOptions === undefined
     ? readPart({})
-    : fetchCandidates(readPart, cursorOptions, last, previous ?? [], cursorContext))
+    : fetchCandidates(readPart, cursorOptions, last, cursorContext))
   const { table: all, position } = fetched
-  const next = { ...progress, source, scope, others, position, origin }
+  const next = {
+    ...progress,
+    source,
+    scope,
+    others,
+    position,
+    origin,
+    replaces,
+    targets: targets ?? progress?.targets,
+  }
   if (hasUnknownColumns(all)) return { table: all, checkpoint: { ...next, columns: previous } }
 
   const accepted = await applyDrift(workspace, all, previous ?? all.columns, request.drift ?? 'warn')
@@ -85,6 +84,44 @@ export async function readSource(
     cursorContext,
   )
   return { table: { ...table, columns }, checkpoint: { ...next, ...state, columns } }
+}
+
+/** Where the source continues, after any edits of the pipeline. `previous` are the columns of its last run. */
+function progressOf(
+  resolved: Resolved,
+  request: SourceRequest,
+  scope: string,
+): ReturnType<typeof splitProgress> & {
+  previous: Checkpoint['columns']
+  isEdited: boolean
+  replaces: string | undefined
+} {
+  const { workspace, origin, formerCheckpoints = {} } = request
+  const { options } = resolved
+  const source = sourceOf(resolved)
+  const allowsRepeats = request.allowsRepeats === true || request.limit !== undefined
+  const renamed = isIncremental(resolved)
+    ? afterRename(formerCheckpoints, resolved, scope, allowsRepeats)
+    : undefined
+  const checkpoint = request.checkpoint ?? renamed
+  const { progress: own, others } = splitProgress(checkpoint, source, scope)
+  const hasOthers = Object.keys(others).length > 0
+  const edited = own === undefined && origin !== undefined ? editedScope(others, origin) : undefined
+  const progress = edited === undefined ? own : afterEdit(others[edited], options, allowsRepeats)
+  if (edited !== undefined) delete others[edited]
+  if (progress === undefined && hasOthers && isIncremental(resolved))
+    workspace.warn(
+      'Earlier runs read another source or used other parameters, so this one is read from its start',
+    )
+  const change = targetChange(progress?.targets, request.targets)
+  const restarts = change !== undefined && restartsForTargets(change, options, { allowsRepeats, workspace })
+  return {
+    previous: checkpoint?.source === source ? checkpoint.columns : undefined,
+    progress: restarts ? undefined : progress,
+    others,
+    isEdited: edited !== undefined,
+    replaces: renamed?.replaces,
+  }
 }
 
 async function applyDrift(

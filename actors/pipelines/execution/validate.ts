@@ -8,6 +8,8 @@ import { resolveParams, variablesOf } from '../definition/variables.ts'
 import { evaluate } from './dry-run.ts'
 import { hidePassword, isIncremental, replacesEarlierRuns, resolveEndpoint } from './endpoint.ts'
 import { localEnvironment } from './environment.ts'
+import { inWorkspace } from './inspect.ts'
+import { partialQueryProblem } from './partial-queries.ts'
 import type { Column } from '../data/columns.ts'
 import type { Issue, Pipeline } from '../definition/pipeline.ts'
 import type { DryRunOptions, DryRunTask } from './dry-run.ts'
@@ -83,15 +85,23 @@ export async function validatePipeline(source: unknown, options: ValidateOptions
       report('warning', 'Its columns are known only in a run, so later tasks are checked for syntax only')
     }
   }
+  const incremental = [...endpoints]
+    .filter(([name, each]) => pipeline.tasks[name]?.read && isIncremental(each))
+    .map(([name]) => name)
+  for (const { name, fault, status } of incremental.length === 0 ? [] : evaluated) {
+    if (pipeline.tasks[name]?.sql === undefined || fault !== undefined || status === 'skipped') continue
+    const message = await inWorkspace({ environment }, (workspace) =>
+      partialQueryProblem(workspace, pipeline, name, { incremental, variables }),
+    )
+    if (message !== undefined) issues.push({ severity: 'error', path: `tasks.${name}.sql`, message })
+  }
   return {
     isValid: issues.every(({ severity }) => severity !== 'error'),
     issues: issues.map(locate),
     pipeline,
     text,
     columns: Object.fromEntries([...results].map(([name, { columns }]) => [name, columns])),
-    incremental: [...endpoints]
-      .filter(([name, each]) => pipeline.tasks[name]?.read && isIncremental(each))
-      .map(([name]) => name),
+    incremental,
   }
 }
 

@@ -7,6 +7,7 @@ import { Fault } from 'troupe'
 import { consumersOf } from '../definition/graph.ts'
 import { resolveParams, variablesOf } from '../definition/variables.ts'
 import { runAttempt, settleSource, timeoutOf } from '../execution/attempt.ts'
+import { formerCheckpoints } from '../execution/checkpoint.ts'
 import { localEnvironment, groupIdOf, taskIdOf } from '../execution/environment.ts'
 import { inWorkspace } from '../execution/inspect.ts'
 import { publishFile } from '../storage/files.ts'
@@ -80,6 +81,7 @@ export async function runExternalTask(
       connections: pipeline.connections,
       variables: variablesOf(pipeline, params, logicalMs, logicalMs),
       checkpoint: committed?.checkpoints[name],
+      formerCheckpoints: formerCheckpoints(committed?.checkpoints ?? {}, pipeline, name),
       consumers: task.read && consumersOf(pipeline, name),
       timeoutMs: timeoutOf(pipeline, task),
     }

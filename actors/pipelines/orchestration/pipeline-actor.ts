@@ -1,6 +1,7 @@
 // One pipeline: it keeps the versions and checkpoints, and starts its runs one at a time.
 import { randomUUID } from 'node:crypto'
 import { appSettings, defineActor, Fault } from 'troupe'
+import { lineageOf } from '../definition/lineage.ts'
 import { nextScheduled } from '../definition/parse.ts'
 import { resolveParams } from '../definition/variables.ts'
 import { findAnomalies } from './anomalies.ts'
@@ -8,7 +9,7 @@ import { initialState, isFinished, pipelineEvents } from './pipeline-state.ts'
 import { reportRun } from './report.ts'
 import { runActor } from './run-actor.ts'
 import type { RefOf, Self } from 'troupe'
-import type { Params } from '../definition/pipeline.ts'
+import type { Params, Pipeline } from '../definition/pipeline.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
 import type { Verification } from '../verification/verify.ts'
 import type { PipelineState, RunSummary, Settings, Version } from './pipeline-state.ts'
@@ -59,6 +60,7 @@ export const pipelineActor = defineActor('pipeline', {
           hint: 'Load the latest version and repeat your change, or use another name.',
         })
       }
+      if (state.partlyLoaded !== undefined) checkSinkNames(state, pipeline)
       const isSameSchedule =
         JSON.stringify(pipeline.schedule) === JSON.stringify(state.current?.pipeline.schedule)
       const nextMs = isSameSchedule
@@ -170,6 +172,19 @@ export const pipelineActor = defineActor('pipeline', {
       requireRun(state, number ?? state.lastNumber),
   },
 })
+
+/** A sink recognizes the rows that it has committed by the names of the run and the task. */
+function checkSinkNames({ current, partlyLoaded }: PipelineState, next: Pipeline): void {
+  const before = current === undefined ? [] : lineageOf(current.pipeline)
+  for (const { task, target } of lineageOf(next)) {
+    const former = before.find((flow) => flow.target === target && !Object.hasOwn(next.tasks, flow.task))
+    if (former === undefined || before.some((flow) => flow.task === task)) continue
+    throw conflict(
+      `Cannot rename "${former.task}" to "${task}": run ${partlyLoaded} has loaded part of its rows, and would write them again`,
+      'Keep the name until that run has succeeded.',
+    )
+  }
+}
 
 /** Returns the numbers of the runs. */
 async function trigger(

@@ -128,7 +128,9 @@ export const pipelineEvents = {
     state.totals = totals
     if (result.status === 'failed') state.failingSince ??= result.number
     if (result.status === 'succeeded') state.failingSince = undefined
-    state.checkpoints = { ...state.checkpoints, ...checkpoints }
+    const replaced = new Set(Object.values(checkpoints).map(({ replaces }) => replaces))
+    const kept = Object.entries(state.checkpoints).filter(([task]) => !replaced.has(task))
+    state.checkpoints = { ...Object.fromEntries(kept), ...checkpoints }
     state.partlyLoaded = isPartlyLoaded ? result.number : undefined
   },
   forgotten(state: PipelineState, number: number): void {

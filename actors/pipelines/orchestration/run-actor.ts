@@ -4,6 +4,7 @@ import { messageOf } from '../data/libraries.ts'
 import { consumersOf } from '../definition/graph.ts'
 import { variablesOf } from '../definition/variables.ts'
 import { settleSource, timeoutOf } from '../execution/attempt.ts'
+import { formerCheckpoints } from '../execution/checkpoint.ts'
 import { actorEnvironment, groupIdOf, taskIdOf } from '../execution/environment.ts'
 import { exportEvents, taskEvents } from './export-actor.ts'
 import { afterProgress, initialTasks, isActive, resultOf, schedule, withLog } from './run-state.ts'
@@ -179,6 +180,7 @@ function taskJob(job: RunJob, tasks: Tasks, name: string): TaskJob {
     connections: pipeline.connections,
     variables: variablesOf(pipeline, params, job.number, job.logicalMs),
     checkpoint: job.checkpoints[name],
+    formerCheckpoints: formerCheckpoints(job.checkpoints, pipeline, name),
     consumers: task.read && consumersOf(pipeline, name),
     timeoutMs: timeoutOf(pipeline, task),
   }

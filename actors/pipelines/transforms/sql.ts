@@ -10,6 +10,10 @@ export interface Query {
   /** The lower-case names of the tables and common table expressions that it mentions. */
   readonly tables: ReadonlySet<string>
   readonly tree: SelectNode
+  /** It matches rows with other rows: by a join, a subquery, `EXCEPT` or `INTERSECT`. */
+  readonly hasJoin: boolean
+  /** An aggregate or window function in it to which every row contributes. */
+  readonly total: string | undefined
 }
 
 /** The part of DuckDB's syntax tree that shows whether a query passes columns through. */
@@ -25,17 +29,27 @@ interface SelectNode {
   }[]
 }
 
+const totals =
+  /^(sum|count(_star|_?if)?|avg|mean|median|product|string_agg|list|array_agg|(stddev|var|quantile)\w*)$/
+
 /** Throws `sql-invalid` unless the text is exactly one query. */
 export async function parseQuery(workspace: Workspace, sql: string): Promise<Query> {
   const tables = new Set<string>()
+  let hasJoin = false
+  let total: string | undefined
   const json = await workspace.value(`SELECT json_serialize_sql(${quoteText(sql)})`)
   const tree = JSON.parse(json ?? '{}', (key, value: unknown) => {
     if (key === 'table_name') tables.add(String(value).toLowerCase())
+    hasJoin ||=
+      key === 'join_type' ||
+      key === 'subquery_type' ||
+      (key === 'setop_type' && !String(value).startsWith('UNION'))
+    if (key === 'function_name' && totals.test(String(value))) total ??= String(value).replace('_star', '')
     return value
   }) as { error_type?: string; error_message?: string; statements?: { node: SelectNode }[] }
   const [statement, other] = tree.statements ?? []
   if (statement !== undefined && other === undefined)
-    return { select: `FROM query(${quoteText(sql)})`, tables, tree: statement.node }
+    return { select: `FROM query(${quoteText(sql)})`, tables, tree: statement.node, hasJoin, total }
   const problem = tree.error_type === 'parser' ? tree.error_message : 'it must be exactly one SELECT'
   throw new Fault('sql-invalid', `The SQL is invalid: ${problem}`, {
     hint: 'Write one query in the DuckDB dialect. A PIVOT needs an IN list.',

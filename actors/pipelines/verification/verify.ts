@@ -6,8 +6,9 @@ import { changeColumn, hasChanges, scan, withDeclarations } from '../data/column
 import { Workspace } from '../data/workspace.ts'
 import { consumersOf, taskOrder } from '../definition/graph.ts'
 import { resolveEndpoint, withDriver } from '../execution/endpoint.ts'
-import { needsOfSinks, performTask } from '../execution/perform-task.ts'
+import { performTask } from '../execution/perform-task.ts'
 import { readSource } from '../execution/read-source.ts'
+import { needsOfSinks } from '../execution/targets.ts'
 import { compareTables } from './compare.ts'
 import type { WriteContext } from '../connectors/connector.ts'
 import type { SinkOptions } from '../connectors/load-plan.ts'
@@ -66,7 +67,9 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
     const { connector, options } = await resolveEndpoint(read, 'read', common)
     const whole = { ...options, cursor: undefined, onlyNew: undefined }
     const limit = connector.isIncremental === true ? Number.MAX_SAFE_INTEGER : undefined
-    const needs = await needsOfSinks(consumersOf(pipeline, name), common)
+    const needs = await needsOfSinks(consumersOf(pipeline, name), (sink) =>
+      resolveEndpoint(sink, 'write', common),
+    )
     return (await readSource({ connector, options: whole }, { ...common, ...needs, workspace, limit })).table
   }
   async function compute(name: string, task: TaskSpec): Promise<Table | undefined> {

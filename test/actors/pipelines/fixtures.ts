@@ -34,7 +34,10 @@ export function project(files: Record<string, string | Uint8Array> = {}) {
     path,
     put,
     environment,
-    async read(source: Endpoint, options: { checkpoint?: any; limit?: number; drift?: any } = {}) {
+    async read(
+      source: Endpoint,
+      options: { checkpoint?: any; limit?: number; drift?: any; isUpserted?: boolean } = {},
+    ) {
       const logs: string[] = []
       await using workspace = new Workspace({ log: (line) => logs.push(line) })
       const resolved = await resolveEndpoint(source, 'read', { environment })

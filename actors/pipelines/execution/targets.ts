@@ -1,0 +1,54 @@
+// What a source has to know about the sinks that its rows reach, and how they have changed since its last run.
+import { hash } from 'node:crypto'
+import { scopeOf } from './checkpoint.ts'
+import { replacesEarlierRuns } from './endpoint.ts'
+import type { Consumers } from '../definition/graph.ts'
+import type { Endpoint } from '../definition/pipeline.ts'
+import type { Targets } from './checkpoint.ts'
+import type { Resolved } from './endpoint.ts'
+
+export interface SinkNeeds {
+  /** No sink would store a row twice if it were read again. */
+  readonly allowsRepeats: boolean
+  /** Every sink keeps the last row of each key. */
+  readonly isUpserted: boolean
+  readonly isPostgresCopy: boolean
+  readonly isReplaced: boolean
+  /** Unknown if a sink is invalid. */
+  readonly targets: Targets | undefined
+}
+
+export async function needsOfSinks(
+  consumers: Consumers | undefined,
+  resolve: (sink: Endpoint) => Promise<Resolved>,
+): Promise<SinkNeeds> {
+  const { sinks = [], transforms = [], isDirect = false } = consumers ?? {}
+  // A sink reports its own invalid options.
+  const resolved = await Promise.all(sinks.map((sink) => resolve(sink).catch(() => undefined)))
+  const replaces = sinks.map((sink, index) => replacesEarlierRuns(sink, resolved[index]))
+  const upserts = resolved.map((sink) => sink?.options['mode'] === 'upsert')
+  const targets: Record<string, string> = {}
+  for (const [index, sink] of resolved.entries()) {
+    if (sink === undefined) continue
+    const scope = scopeOf(sink)
+    targets[scope] = hash('sha256', JSON.stringify([targets[scope], transforms[index]])).slice(0, 12)
+  }
+  return {
+    allowsRepeats: upserts.every((isUpsert, index) => isUpsert || replaces[index]),
+    isUpserted: sinks.length > 0 && !upserts.includes(false),
+    isReplaced: replaces.includes(true),
+    isPostgresCopy: isDirect && resolved.every((sink) => sink?.connector.name === 'postgres'),
+    targets: consumers === undefined || resolved.includes(undefined) ? undefined : targets,
+  }
+}
+
+/** Why the rows of earlier runs may be missing from a target, or differ from what they would be now. */
+export function targetChange(
+  before: Targets | undefined,
+  now: Targets | undefined,
+): 'added' | 'transformed' | undefined {
+  if (before === undefined || now === undefined) return undefined
+  const scopes = Object.keys(now)
+  if (scopes.some((scope) => before[scope] === undefined)) return 'added'
+  return scopes.some((scope) => before[scope] !== now[scope]) ? 'transformed' : undefined
+}
