@@ -15,6 +15,8 @@ import type { App } from 'troupe'
 
 /** For a node that missed the announcement of a change. */
 const settingsPollMs = 5_000
+/** For charges that the key store failed to take. */
+const chargeRetryMs = 1_000
 const archiveIntervalMs = 3_600_000
 
 const counter = (name: string, help: string, value: number) => ({
@@ -40,6 +42,8 @@ export const app: App = defineApp({
     runningGateways.set(context.dataDir, gateway)
     context.peers.provide('refresh', () => gateway.table.refresh().then(() => gateway.table.error ?? null))
     context.every(settingsPollMs, 'read the gateway settings', () => gateway.table.load())
+    void gateway.keys.flush()
+    context.every(chargeRetryMs, 'record gateway usage', () => gateway.keys.flush())
     context.every(archiveIntervalMs, 'archive gateway usage', () => archiveUsage(context))
     return gateway
   },

@@ -3,11 +3,12 @@ import { Fault } from 'troupe'
 import { clusterKey } from 'troupe/identity'
 import { ResponseCache, cachedResponseLengthMax } from './cache/response-cache.ts'
 import { modelRequestMsMax, nanosPerUsd } from './keys/accounting.ts'
-import { Bill, typicalOutputTokens } from './keys/bill.ts'
+import { Bill } from './keys/bill.ts'
 import { KeyClient } from './keys/key-client.ts'
 import { keyStorePath } from './keys/key-store.ts'
 import { badResponse } from './protocol/errors.ts'
 import { checkBounded, complexityOf, measureRequest, parseRequest } from './protocol/request.ts'
+import { typicalOutputTokens } from './providers/attempt.ts'
 import { countTokens } from './providers/count-tokens.ts'
 import { callWithFallback } from './providers/fallback.ts'
 import { orderTargets } from './providers/routing.ts'
@@ -53,13 +54,14 @@ export class Gateway {
   readonly responses: ResponseStore
   readonly statistics: Statistics = new Statistics()
   readonly #host: Host
-  #active = 0
+  /** The requests in progress, each with a promise of its end. */
+  readonly #active = new Map<AbortController, Promise<void>>()
   #redactionKey: string | undefined
 
   constructor(host: Host) {
     this.#host = host
     this.table = new RouteTable(host)
-    this.keys = new KeyClient(host.ref<typeof keyStore>(keyStorePath), host.log, host.signal)
+    this.keys = new KeyClient(host.ref<typeof keyStore>(keyStorePath), host.node.name, host.log, host.signal)
     this.cache = new ResponseCache(host.config.cache)
     this.responses = new ResponseStore(host.node, host.config.responseTtlMs)
   }
@@ -90,7 +92,8 @@ export class Gateway {
     const body = parseRequest(request.api, request.body)
     if (!this.table.isLoaded) await this.table.load()
     const route = this.routeOf(body.model, key)
-    if (this.#active >= modelRequestsMax)
+    if (this.#host.signal.aborted) throw stopping()
+    if (this.#active.size >= modelRequestsMax)
       throw new Fault('gateway-full', `The node has ${modelRequestsMax} requests in progress`, {
         hint: 'Retry, or add nodes.',
         details: { status: 429 },
@@ -111,15 +114,19 @@ export class Gateway {
       () => controller.abort(badResponse(`it took over ${modelRequestMsMax} ms`)),
       modelRequestMsMax,
     )
-    this.#active++
+    const ended = Promise.withResolvers<void>()
+    this.#active.set(controller, ended.promise)
     try {
       return { text: await this.#respond(request, body, route, record), record }
-    } catch (error) {
+    } catch (thrown) {
+      // A wait that the gateway has aborted throws an error without the reason.
+      const error: unknown = Fault.is(controller.signal.reason) ? controller.signal.reason : thrown
       if (Fault.is(error)) record.outcome = error.code
       else record.outcome = controller.signal.aborted ? 'cancelled' : 'gateway-failed'
       throw error
     } finally {
-      this.#active--
+      this.#active.delete(controller)
+      ended.resolve()
       clearTimeout(deadline)
       record.latencyMs = performance.now() - startedMs
       this.statistics.add(record)
@@ -144,9 +151,12 @@ export class Gateway {
     return countTokens({ api, body, beta, signal: controller.signal }, targets)
   }
 
+  /** Ends the requests in progress, and charges what they have used. */
   async stop(): Promise<void> {
+    for (const controller of this.#active.keys()) controller.abort(stopping())
+    await Promise.all(this.#active.values())
     for (const { targets } of this.routes.values()) for (const { provider } of targets) provider.close()
-    await this.keys.flush()
+    await this.keys.close()
   }
 
   async #respond(
@@ -196,6 +206,7 @@ export class Gateway {
         write,
         signal,
         keyName: key.name,
+        hasBudget: bill.hasBudget,
         redaction: redaction?.isEmpty ? undefined : redaction,
         onHeaders: (headers) => request.onHeaders?.(headers),
       }
@@ -210,6 +221,8 @@ export class Gateway {
       return text
     } finally {
       bill.settle()
+      // Otherwise a crash after the reply would replace the known cost with an estimate. An exact hit reserves nothing.
+      if (exact === undefined) await this.keys.stored()
     }
   }
 
@@ -218,6 +231,12 @@ export class Gateway {
     this.#redactionKey ??= clusterKey(this.#host.node).derive('gateway redaction').toString('hex')
     return new Redaction(body, this.#redactionKey + tenant)
   }
+}
+
+function stopping(): Fault {
+  return new Fault('gateway-unavailable', 'The gateway is stopping on this node', {
+    hint: 'Discard any partial output and retry.',
+  })
 }
 
 /** A response of the Responses API has its own id and stored state, so it is never replayed. */

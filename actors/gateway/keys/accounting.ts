@@ -67,9 +67,12 @@ export interface Batch {
   readonly settle: readonly Settlement[]
   /** From version 2, a reservation that does not fit gets `unspent` instead of `over-budget`. */
   readonly version?: 2
+  /** Only one process has a node's name at a time, so a new sender ends the earlier ones of its node. */
+  readonly node?: string
 }
 
 interface Sender {
+  readonly node?: string
   sequence: number
   atMs: number
   decisions: Decision[]
@@ -108,8 +111,16 @@ export function spentOn({ spent, day: lastDay }: Account, day: string): Account[
   return { total: spent.total, month: lastDay.startsWith(day.slice(0, 7)) ? spent.month : 0, day: 0 }
 }
 
+export function hasExpiredReservation({ senders }: Accounts, atMs: number): boolean {
+  return senders.values().some(({ open }) => {
+    const [oldest] = open.values()
+    return oldest !== undefined && oldest.atMs + reservationMs <= atMs
+  })
+}
+
 export function applyBatch(state: Accounts, batch: Batch & { atMs: number }): void {
-  const { atMs, sequence } = batch
+  const { atMs, sequence, node } = batch
+  const isNewProcess = node !== undefined && !state.senders.has(batch.sender)
   const day = dayOf(atMs)
   const close = ({ open }: Sender, [id, amount, tokens, usage]: Settlement) => {
     const held = open.get(id)
@@ -125,6 +136,7 @@ export function applyBatch(state: Accounts, batch: Batch & { atMs: number }): vo
       addUsage(state.usage, day, { key: held.key, model: held.model, amount, tokens }, usage)
   }
   const sender: Sender = {
+    ...(node !== undefined && { node }),
     sequence,
     atMs,
     decisions: [],
@@ -133,8 +145,9 @@ export function applyBatch(state: Accounts, batch: Batch & { atMs: number }): vo
   state.senders.set(batch.sender, sender)
   for (const settlement of batch.settle) close(sender, settlement)
   for (const [name, other] of state.senders) {
+    const hasEnded = isNewProcess && other.node === node
     for (const [id, held] of other.open) {
-      if (held.atMs + reservationMs > atMs) break
+      if (!hasEnded && held.atMs + reservationMs > atMs) break
       close(other, [id, Math.min(held.amount, held.estimate ?? Infinity), 0, ['', 0, true]])
     }
     if (other.open.size === 0 && other.atMs + reservationMs < atMs) state.senders.delete(name)

@@ -1,6 +1,7 @@
 // The reservations and charges of one request. Each attempt that a provider bills has its own reservation.
 import { Fault } from 'troupe'
 import { thinkingTokensOf } from '../protocol/request.ts'
+import { typicalOutputTokens } from '../providers/attempt.ts'
 import { costOf, highestRates, isPriced, unpricedOption } from '../providers/prices.ts'
 import { nanosPerUsd } from './accounting.ts'
 import type { RequestSize } from '../protocol/request.ts'
@@ -12,8 +13,6 @@ import type { KeyClient } from './key-client.ts'
 
 /** The output that the gateway reserves for a request without a limit. */
 const outputTokensDefault = 128_000
-/** Assumed of a request without a limit, to compare prices and to charge it if its node is lost. */
-export const typicalOutputTokens = 4_096
 /** The lowest output limit that all providers accept. */
 const outputTokensFloor = 16
 

@@ -11,6 +11,8 @@ import type { KeyInfo, keyStore } from './key-store.ts'
 const settleDelayMs = 20
 /** How long a gateway request waits for other requests to release their part of a budget. */
 const budgetWaitMsMax = 30_000
+/** How long a gateway reply waits for its charge to be stored. The charge is then stored later. */
+const chargeWaitMsMax = 5_000
 
 interface ReserveOptions {
   readonly needed?: number
@@ -25,16 +27,23 @@ interface ReserveOptions {
 export class KeyClient {
   readonly #store: RefOf<typeof keyStore>
   readonly #log: Log
-  readonly #retried: AskOptions
+  readonly #node: string
   readonly #sender = randomUUID()
   readonly #policies = new Map<string, KeyPolicy>()
   readonly #waiting: { reservation: Reservation; result: PromiseWithResolvers<Decision> }[] = []
   readonly #settlements: Settlement[] = []
+  #retried: AskOptions
+  /** The first batch makes the store charge what this node's previous process left open. */
+  #owesFirstBatch = true
+  /** Resolves when the next batch is stored or has failed. */
+  #nextBatch: PromiseWithResolvers<void> | undefined
+  #lastProblem = ''
   #lastId = 0
   #flushing: Promise<void> | undefined
   #timer: NodeJS.Timeout | undefined
 
-  constructor(store: RefOf<typeof keyStore>, log: Log, signal: AbortSignal) {
+  constructor(store: RefOf<typeof keyStore>, node: string, log: Log, signal: AbortSignal) {
+    this.#node = node
     this.#store = store
     this.#log = log
     this.#retried = { retry: { signal } }
@@ -52,13 +61,27 @@ export class KeyClient {
     await this.#store.ask('update', { name, limits }, this.#retried)
   }
 
-  /** Under load, flushing never ends and the figures are current anyway. */
-  async flushIfIdle(): Promise<void> {
-    if (this.#flushing === undefined) await this.flush()
+  /** Waits until the queued settlements are durable. If the store fails or is slow, it resolves and they are sent again. */
+  async stored(): Promise<void> {
+    if (this.#settlements.length === 0 && !this.#owesFirstBatch) return
+    if (this.#nextBatch !== undefined) return this.#nextBatch.promise
+    const { promise, resolve } = (this.#nextBatch = Promise.withResolvers<void>())
+    const timer = setTimeout(resolve, chargeWaitMsMax)
+    void this.flush()
+    await promise
+    clearTimeout(timer)
+  }
+
+  /** Sends what is left. The app's signal has aborted by now, so the retries get a time limit instead. */
+  async close(): Promise<void> {
+    this.#retried = { retry: { forMs: chargeWaitMsMax } }
+    this.#owesFirstBatch = false
+    await this.#flushing
+    await this.flush()
   }
 
   async list(): Promise<KeyInfo[]> {
-    await this.flushIfIdle()
+    await this.stored()
     return this.#store.ask('list', undefined, this.#retried)
   }
 
@@ -114,10 +137,13 @@ export class KeyClient {
 
   async #sendAll(): Promise<void> {
     await nextTurn()
-    while (this.#waiting.length + this.#settlements.length > 0) {
+    while (this.#waiting.length + this.#settlements.length > 0 || this.#owesFirstBatch) {
       const waiting = this.#waiting.splice(0)
+      const stored = this.#nextBatch
+      this.#nextBatch = undefined
       const batch = {
         version: 2 as const,
+        node: this.#node,
         sender: this.#sender,
         sequence: ++this.#lastId,
         reserve: waiting.map(({ reservation }) => reservation),
@@ -126,14 +152,22 @@ export class KeyClient {
       try {
         const decisions = await this.#store.ask('account', batch, this.#retried)
         waiting.forEach(({ result }, index) => result.resolve(decisions[index] ?? 'revoked'))
+        this.#owesFirstBatch = false
+        this.#lastProblem = ''
       } catch (error) {
-        this.#log.warn(`Cannot record gateway usage: ${String(error)}`)
+        const problem = String(error)
+        if (problem !== this.#lastProblem) this.#log.warn(`Cannot record gateway usage: ${problem}`)
+        this.#lastProblem = problem
         for (const { result } of [...waiting, ...this.#waiting.splice(0)]) result.reject(error)
         // The batch may have been applied. Settling is idempotent, so the next batch covers both cases.
         this.#settlements.push(...batch.settle, ...batch.reserve.map(([id]): Settlement => [id, 0, 0]))
         break
+      } finally {
+        stored?.resolve()
       }
     }
+    this.#nextBatch?.resolve()
+    this.#nextBatch = undefined
     this.#flushing = undefined
   }
 }

@@ -1,7 +1,7 @@
 // The durable singleton that holds every key's limits and spend.
 import { Fault, defineActor } from 'troupe'
 import { emptyUsageLog } from '../usage/usage-log.ts'
-import { applyBatch, dayOf, nanosPerUsd, newAccount, spentOn } from './accounting.ts'
+import { applyBatch, dayOf, hasExpiredReservation, nanosPerUsd, newAccount, spentOn } from './accounting.ts'
 import type { UsageSum } from '../usage/usage-log.ts'
 import type { Accounts, Batch, Decision, KeyLimits, KeyPolicy } from './accounting.ts'
 
@@ -33,6 +33,17 @@ interface NewKey {
 interface Update {
   readonly name: string
   readonly limits: KeyLimits
+}
+
+/** An empty batch charges the expired reservations, so that a report includes them even without traffic. */
+function chargeExpired(self: {
+  readonly state: Accounts
+  now(): number
+  persist(event: 'accounted', batch: Batch & { atMs: number }): unknown
+}): void {
+  const atMs = self.now()
+  if (hasExpiredReservation(self.state, atMs))
+    void self.persist('accounted', { sender: '', sequence: 0, reserve: [], settle: [], atMs })
 }
 
 export const keyStore = defineActor('gateway-keys', {
@@ -84,7 +95,7 @@ export const keyStore = defineActor('gateway-keys', {
       void self.persist('updated', update)
     },
     /** A retried batch gets its original decisions. */
-    account(self, { sender, sequence, reserve, settle, version }: Batch): Decision[] {
+    account(self, { sender, sequence, reserve, settle, version, node }: Batch): Decision[] {
       if (sequence > (self.state.senders.get(sender)?.sequence ?? 0))
         void self.persist('accounted', {
           sender,
@@ -93,19 +104,25 @@ export const keyStore = defineActor('gateway-keys', {
           settle: [...settle],
           atMs: self.now(),
           ...(version && { version }),
+          ...(node !== undefined && { node }),
         })
       return self.state.senders.get(sender)?.decisions ?? []
     },
-    usage: ({ state: { usage } }): { days: [string, UsageSum[]][]; archivedDays: string[] } => ({
-      days: Array.from(usage.days, ([day, sums]) => [day, Array.from(sums.values(), (sum) => ({ ...sum }))]),
-      archivedDays: [...usage.archivedDays],
-    }),
+    usage(self): { days: [string, UsageSum[]][]; archivedDays: string[] } {
+      chargeExpired(self)
+      const { days, archivedDays } = self.state.usage
+      return {
+        days: Array.from(days, ([day, sums]) => [day, Array.from(sums.values(), (sum) => ({ ...sum }))]),
+        archivedDays: [...archivedDays],
+      }
+    },
     archived(self, day: string): void {
       if (self.state.usage.days.has(day)) void self.persist('archived', day)
     },
     find: ({ state }, hash: string): KeyPolicy | undefined =>
       state.keys.get(state.namesByHash.get(hash) ?? '')?.policy,
     list(self): KeyInfo[] {
+      chargeExpired(self)
       const day = dayOf(self.now())
       return Array.from(self.state.keys.values(), (account) => ({
         ...account.policy,

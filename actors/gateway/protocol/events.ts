@@ -15,9 +15,17 @@ export function frame(event: Json | StreamEvent): string {
 const endsResponse = ({ type }: StreamEvent) =>
   type === 'response.completed' || type === 'response.incomplete'
 
-/** Matches every event that has usage or an error, or that ends a stream. A false match only costs a parse. */
+export const hasStopReason = (event: StreamEvent): boolean =>
+  endsResponse(event) ||
+  Boolean(event.delta?.stop_reason ?? event.choices?.some((choice) => choice.finish_reason))
+
+/** The end of a block or an item, which can be the answer's last. */
+export const endsPart = ({ type }: StreamEvent): boolean =>
+  type === 'content_block_stop' || type?.endsWith('.done') === true
+
+/** Matches every event that has usage or an error, or that ends a part or a stream. A false match only costs a parse. */
 const significant =
-  /"usage"\s*:\s*\{|"error"|_reason"\s*:\s*"|"choices"\s*:\s*\[\s*\]|"response"\s*:|message_stop|\[DONE\]/g
+  /"usage"\s*:\s*\{|"error"|_reason"\s*:\s*"|"choices"\s*:\s*\[\s*\]|"response"\s*:|_stop"|\.done"|\[DONE\]/g
 const deltaText =
   /"(?:content|reasoning_content|arguments|text|thinking|partial_json|delta)"\s*:\s*"([^"\\]*(?:\\.[^"\\]*)*)"/g
 
@@ -50,7 +58,7 @@ export async function* readEvents(
   let data = ''
   let hasBegun = false
   let isAtFrame = false
-  let hasStopReason = false
+  let hasStopped = false
   let isComplete = false
   for await (const chunk of chunks) {
     const events: (StreamEvent | string)[] = []
@@ -60,7 +68,7 @@ export async function* readEvents(
     // Searching only the chunk keeps a long line from being scanned again and again.
     const hasLine = chunk.includes('\n')
     while (hasLine && start < text.length) {
-      if (isAtFrame && hasBegun && !hasStopReason) {
+      if (isAtFrame && hasBegun && !hasStopped) {
         const plainEnd = endOfPlainFrames(text, start)
         if (plainEnd > start) events.push(text.slice(start, plainEnd))
         start = plainEnd
@@ -79,16 +87,14 @@ export async function* readEvents(
       if (event.error || event.type === 'error' || event.type === 'response.failed')
         throw faultOf(JSON.stringify(event.response ?? event), [...events, event])
       hasBegun ||= keepsFrames && hasContent(event)
-      hasStopReason ||=
-        endsResponse(event) ||
-        Boolean(event.delta?.stop_reason ?? event.choices?.some((choice) => choice.finish_reason))
+      hasStopped ||= hasStopReason(event)
       isComplete = endsResponse(event) || event.type === 'message_stop'
       events.push(event)
     }
     rest = text.slice(start)
     yield events
   }
-  if (!hasStopReason || !(isComplete || rest.trim() === doneFrame.trim()))
+  if (!hasStopped || !(isComplete || rest.trim() === doneFrame.trim()))
     throw badResponse('the stream was truncated')
 }
 

@@ -70,6 +70,11 @@ export function thinkingTokensOf({ thinking }: RequestBody): number {
   return typeof tokens === 'number' && tokens > 0 && tokens < 100_000 ? Math.ceil(tokens) : 0
 }
 
+export function asksForReasoning({ thinking, reasoning, reasoning_effort }: RequestBody): boolean {
+  const effort = isObject(reasoning) ? reasoning['effort'] : reasoning_effort
+  return (isObject(thinking) && thinking['type'] !== 'disabled') || (effort ?? 'none') !== 'none'
+}
+
 export interface RequestSize {
   readonly inputBound: number
   readonly writesCache: boolean

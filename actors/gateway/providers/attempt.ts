@@ -4,8 +4,10 @@ import { checkFinished, normalizeChat } from '../protocol/chat-collector.ts'
 import { badResponse, budgetEnded } from '../protocol/errors.ts'
 import {
   doneFrame,
+  endsPart,
   frame,
   hasContent,
+  hasStopReason,
   keepAliveFrame,
   outputBytesOf,
   parseResponse,
@@ -14,6 +16,7 @@ import {
   readEvents,
 } from '../protocol/events.ts'
 import { isObject } from '../protocol/json.ts'
+import { asksForReasoning } from '../protocol/request.ts'
 import { readUsage } from '../protocol/usage.ts'
 import { providerFault } from './failures.ts'
 import { providerRequest, withOutputLimit } from './provider-request.ts'
@@ -30,6 +33,12 @@ import type { Service } from './service.ts'
 const keepAliveMs = 5_000
 /** Unparsed frames are kept up to this length, because their size matters only if no usage follows. */
 const unmeasuredLength = 65_536
+/** How long the gateway reads on for the usage of a finished answer that is no longer wanted. */
+const usageWaitMsMax = 5_000
+/** Assumed of output that nothing is known about: to compare prices, and to charge a lost or cancelled request. */
+export const typicalOutputTokens = 4_096
+/** What each answer leaves of a target's earlier peak. */
+const peakDecay = 0.9
 const resultFields = { chat: 'choices', messages: 'content', embeddings: 'data', responses: 'output' }
 
 /** What a reservation covers. */
@@ -43,6 +52,7 @@ export interface Call extends Allowance {
   readonly api: Api
   readonly body: RequestBody
   readonly keyName: string
+  readonly hasBudget: boolean
   readonly beta: string | undefined
   readonly signal: AbortSignal
   readonly redaction: Redaction | undefined
@@ -62,6 +72,14 @@ export class Attempt {
   readonly #call: Call
   readonly #request: ProviderRequest
   readonly #reported: Partial<Tokens> = {}
+  /** Closes the provider's connection. */
+  readonly #upstream = new AbortController()
+  #usageTimer: NodeJS.Timeout | undefined
+  /** After `part-ended`, either more output or the stop reason follows. */
+  #progress: 'writing' | 'part-ended' | 'stopped' = 'writing'
+  /** A stop reason that reports a failure. It is thrown after the usage, which follows it. */
+  #failure: Fault | undefined
+  #unseenTokens = 0
   #limit: number | undefined
   #outputBytes = 0
   #unmeasured = ''
@@ -87,7 +105,7 @@ export class Attempt {
     if (this.#reported.output === undefined) this.#measure()
     return {
       input: Math.ceil(bound.input / 3),
-      output: Math.min(bound.output, Math.ceil(this.#outputBytes / 3)),
+      output: Math.min(bound.output, Math.ceil(this.#outputBytes / 3) + this.#unseenTokens),
       ...this.#reported,
     }
   }
@@ -104,10 +122,53 @@ export class Attempt {
 
   /** Returns the response body, or the last frames of a stream. */
   async run(): Promise<string> {
+    const { signal } = this.#call
+    const cancel = () => this.#cancel()
+    signal.throwIfAborted()
+    signal.addEventListener('abort', cancel)
+    try {
+      const text = await this.#exchange()
+      const { output = 0, reasoning = 0 } = this.#reported
+      const peak = this.target.peakTokens
+      this.target.peakTokens = {
+        output: Math.max(output, Math.floor((peak?.output ?? 0) * peakDecay)),
+        reasoning: Math.max(reasoning, Math.floor((peak?.reasoning ?? 0) * peakDecay)),
+      }
+      return text
+    } catch (error) {
+      if (this.#isAccepted) this.#unseenTokens = this.#estimateUnseen()
+      throw this.#failure ?? error
+    } finally {
+      signal.removeEventListener('abort', cancel)
+      clearTimeout(this.#usageTimer)
+    }
+  }
+
+  /** Stops a provider that is still writing. One that may have finished gets time to report its usage. */
+  #cancel(): void {
+    if (this.#progress === 'writing') this.#upstream.abort()
+    else this.#usageTimer ??= setTimeout(() => this.#upstream.abort(), usageWaitMsMax)
+  }
+
+  /** The output that an unfinished attempt is billed for but has not shown, such as its reasoning. */
+  #estimateUnseen(): number {
+    const { body, hasBudget, signal } = this.#call
+    // The whole answer has arrived.
+    if (!body.stream && this.#outputBytes > 0) return 0
+    const peak = this.target.peakTokens
+    if (asksForReasoning(body) && !peak?.reasoning) return typicalOutputTokens
+    const hasClientLeft = signal.aborted && !Fault.is(signal.reason)
+    if (peak) return hasClientLeft && !body.stream ? peak.output : peak.reasoning
+    // A client that cancels every request must not get around its budget.
+    return hasBudget && hasClientLeft ? typicalOutputTokens : 0
+  }
+
+  async #exchange(): Promise<string> {
     const { api, body: request, redaction } = this.#call
     const { translations } = this.#request
     const response = await this.#post()
     if (request.stream) return this.#relay(response)
+    this.#progress = 'stopped'
     const text = await readBody(response)
     this.#isAccepted = false
     let body = parseResponse(text) as Json
@@ -133,7 +194,8 @@ export class Attempt {
 
   async #post(): Promise<IncomingMessage> {
     const { provider, health } = this.target
-    const { signal, beta } = this.#call
+    const { signal } = this.#upstream
+    const { beta } = this.#call
     for (let tries = 1; ; tries++) {
       const startedMs = performance.now()
       const body = withOutputLimit(this.#request, this.target, this.#limit)
@@ -197,8 +259,26 @@ export class Attempt {
       (event.choices ?? []).some((choice) => choice.finish_reason === 'length')
   }
 
+  /** Follows a stream towards its end. */
+  #advance(event: StreamEvent | string): void {
+    if (this.#progress === 'stopped') return
+    if (typeof event === 'string') {
+      if (this.#progress === 'part-ended' && outputBytesOf(event) > 0) this.#progress = 'writing'
+    } else if (hasStopReason(event)) this.#progress = 'stopped'
+    else if (endsPart(event)) this.#progress = 'part-ended'
+    else if (event.type !== 'message_delta' && hasContent(event)) this.#progress = 'writing'
+  }
+
+  async #write(text: string): Promise<void> {
+    try {
+      await this.#call.write(text)
+    } catch (error) {
+      if (!this.#call.signal.aborted) throw error
+    }
+  }
+
   async #relay(response: IncomingMessage): Promise<string> {
-    const { api, body, redaction } = this.#call
+    const { api, body, redaction, signal } = this.#call
     const encoders = this.#request.translations.map((translation) => translation.stream(body))
     const keepsFrames = encoders.length === 0 && !redaction
     if (encoders.length === 0) encoders.push(passThrough(body.stream_options?.include_usage === true))
@@ -214,6 +294,7 @@ export class Attempt {
     let writtenMs = performance.now()
     for await (const events of readEvents(response, faultOf, keepsFrames)) {
       for (const event of events) {
+        this.#advance(event)
         if (typeof event === 'string') {
           if (this.#unmeasured.length > unmeasuredLength) this.#measure()
           this.#unmeasured += event
@@ -221,7 +302,12 @@ export class Attempt {
           continue
         }
         this.#count(event)
-        this.#observe(event)
+        try {
+          this.#observe(event)
+        } catch (error) {
+          if (!Fault.is(error)) throw error
+          this.#failure ??= error
+        }
         const delta = event.delta ?? event.choices?.[0]?.delta
         const content =
           typeof delta === 'string' ? delta : (event.delta?.text ?? event.choices?.[0]?.delta?.content)
@@ -230,17 +316,23 @@ export class Attempt {
             typeof content === 'string' ? content : JSON.stringify(delta),
           )
         hasBegun ||= hasContent(event)
-        if (!this.#isCutByBudget) for (const encoded of encoder.event(event)) unsent += frame(encoded)
+        if (this.#isCutByBudget || this.#failure) continue
+        for (const encoded of encoder.event(event)) unsent += frame(encoded)
+      }
+      if (signal.aborted || this.#failure) {
+        this.#cancel()
+        continue
       }
       // The opening events wait for the first content, so that another target can still take over.
       if (hasBegun && unsent !== '') {
         this.hasOutput = true
-        await this.#call.write(unsent)
+        await this.#write(unsent)
         unsent = ''
-      } else if (performance.now() - writtenMs >= keepAliveMs) await this.#call.write(keepAliveFrame)
+      } else if (performance.now() - writtenMs >= keepAliveMs) await this.#write(keepAliveFrame)
       else continue
       writtenMs = performance.now()
     }
+    if (this.#failure) throw this.#failure
     if (this.#isCutByBudget) throw budgetEnded(this.#call.limit.tokens)
     const last = encoder.end(this.tokens)
     this.response = last.at(-1)?.response

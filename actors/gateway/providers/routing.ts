@@ -13,6 +13,8 @@ export interface Target extends Omit<TargetConfig, 'provider'> {
   readonly health: { requests: number; failures: number; latencyMs: number; lastError: string }
   /** The model's own output limit, once its provider has named it in an error. */
   outputTokensMax?: number
+  /** The most tokens that recent answers had, to estimate an answer whose usage never arrives. */
+  peakTokens?: { readonly output: number; readonly reasoning: number } | undefined
   /** Whether the latest failure was one that waiting does not end, such as a bad key or an empty balance. */
   needsOperator?: boolean
 }
@@ -52,6 +54,7 @@ export function buildRoutes(
       ...target,
       ...(price && { price }),
       provider,
+      peakTokens: old?.peakTokens,
       breaker: old?.breaker ?? new CircuitBreaker(config.breaker),
       health: old?.health ?? { requests: 0, failures: 0, latencyMs: 0, lastError: '' },
     }

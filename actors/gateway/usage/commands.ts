@@ -33,7 +33,7 @@ async function rowsOf(
     if (Number.isNaN(Date.parse(day)) || dayOf(Date.parse(day)) !== day)
       throw invalidRange(`"${day}" is not a day`)
   if (from !== undefined && from > to) throw invalidRange(`${from} is after ${to}`)
-  await app.state.keys.flushIfIdle()
+  await app.state.keys.stored()
   const rows = await readUsage(app, from ?? dayOf(Date.parse(to) - 29 * dayMs), to)
   return rows.filter((row) => (key ?? row.key) === row.key && (model ?? row.model) === row.model)
 }

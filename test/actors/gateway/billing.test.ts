@@ -157,14 +157,16 @@ test('does not fall back beyond the budget after a billed attempt', async () => 
   expect([(await settled()).spentUsd, script.mock.calls]).toEqual([0.0007, []])
 })
 
-test('charges the input of a request that is cancelled before any output', async () => {
+test("charges a request that is cancelled before any output like the target's recent answers", async () => {
   const { chat, settled } = await client()
   const controller = new AbortController()
+  script = () => ({ text: 'Hi' })
+  await (await client()).chat.create({ ...request, model: 'gpt' })
   script = () => controller.abort()
   await expect(chat.create({ ...request, model: 'gpt' }, { signal: controller.signal })).rejects.toThrow(
     'abort',
   )
   expect((await settled()).usage).toMatchObject([
-    { outputTokens: 0, estimatedUsd: expect.toSatisfy((usd) => usd > 0) },
+    { outputTokens: 5, estimatedUsd: expect.toSatisfy((usd) => usd > 0) },
   ])
 })

@@ -4,11 +4,61 @@ import { startScriptedProvider } from 'troupe/gateway'
 import { playScenario } from 'troupe/testing'
 import { expect, test } from 'vitest'
 import { hasChromium, openInspector } from '../../support/browser.ts'
-import { runCli, serveInProcess } from '../../support/serve.ts'
+import { runCli, serveInProcess, serveProcesses } from '../../support/serve.ts'
+
+function isRunning(pid) {
+  try {
+    return process.kill(pid, 0)
+  } catch {
+    return false
+  }
+}
 
 test('keeps a budget when a node is killed', { timeout: 300_000 }, async () => {
   expect(await playScenario('gateway', { mode: 'local' })).toMatchObject({ isKept: true })
 })
+
+test(
+  'keeps the charge of a reply, and frees a budget, through kill -9 and SIGTERM',
+  { timeout: 300_000 },
+  async () => {
+    const partial = 'data: {"choices":[{"delta":{"content":"abcdef"}}]}\n\n'
+    await using provider = await startScriptedProvider(({ stream }, response) =>
+      stream ? void response.write(partial) : 'Hello',
+    )
+    const targets = [{ provider: 'p', model: 'm', price: { input: 0, output: 10 } }]
+    await using service = await serveProcesses({
+      apps: ['gateway'],
+      config: { gateway: { providers: { p: { url: provider.url } }, models: { m: { targets } } } },
+    })
+    const [node] = service.nodes
+    const ask = async (name, stream) => {
+      const { key } = await node.call('gateway key create', { name, budget: 1 })
+      return node.fetch('/v1/chat/completions', {
+        method: 'POST',
+        headers: { 'x-api-key': key },
+        body: JSON.stringify({ model: 'm', stream, messages: [{ role: 'user', content: 'Hi' }] }),
+      })
+    }
+    const lost = (await ask('lost', true)).text().catch(() => 'broken')
+    await (await ask('paid', false)).json()
+    await node.kill()
+    expect(await lost).toBe('broken')
+    await node.restart()
+    const stopped = (await ask('stopped', true)).text()
+    // `node.stop` would kill the process before the grace period for requests is over.
+    const pid = node.pid()
+    process.kill(pid, 'SIGTERM')
+    expect(await stopped).toContain('gateway-unavailable')
+    await expect.poll(() => isRunning(pid), { timeout: 60_000 }).toBe(false)
+    await node.restart()
+    expect((await node.call('gateway key ls')).slice(1)).toMatchObject([
+      { name: 'lost', reservedUsd: 0, spentUsd: 0.04096 },
+      { name: 'paid', reservedUsd: 0, spentUsd: 0.00005 },
+      { name: 'stopped', reservedUsd: 0, spentUsd: 0.00002 },
+    ])
+  },
+)
 
 test.skipIf(!hasChromium)(
   'creates a key and chats in the browser and the CLI',

@@ -38,3 +38,34 @@ test('holds its decisions until they are durable, and forgets those whose write 
   await reserveAll()
   expect(replies).toEqual(['budgeted', 'budgeted', { unspent: 1e9 }])
 })
+
+async function storeWithReservations(node) {
+  const store = await node.spawn(keyStore, 'keys')
+  await store.ask('create', { hash: 'h', policy: { name: 'k' }, limits: { budgetUsd: 1 } })
+  // The last sender is of an earlier release, which does not name its node.
+  for (const [sender, name] of [['a', 'n1'], ['b', 'n2'], ['c']])
+    await store.ask('account', { ...batchOf(sender), node: name, reserve: [[1, 'k', 3e8, 1e7, 'm']] })
+  return store
+}
+
+test("charges a restarted node's earlier reservations, and keeps those of other nodes", async () => {
+  await using node = await startTestNode()
+  const store = await storeWithReservations(node)
+  await store.ask('account', { ...batchOf('a2'), node: 'n1', reserve: [] })
+  await store.ask('account', { ...batchOf('a2'), node: 'n1', sequence: 2, reserve: [[2, 'k', 1e8]] })
+  // A delayed batch of the earlier process neither charges twice nor ends the new one.
+  await store.ask('account', { sender: 'a', node: 'n1', sequence: 2, reserve: [], settle: [[1, 5e6, 1]] })
+  expect((await store.ask('list')).at(-1)).toMatchObject({ spentUsd: 0.01, reservedUsd: 0.7 })
+})
+
+test.each(['list', 'usage'])('charges expired reservations before it answers "%s"', async (first) => {
+  await using node = await startTestNode()
+  const store = await storeWithReservations(node)
+  await node.advance(719_000)
+  expect((await store.ask('list')).at(-1)).toMatchObject({ spentUsd: 0, reservedUsd: 0.9 })
+  await node.advance(1_000)
+  const answer = await store.ask(first)
+  expect([await store.ask('list'), await store.ask('usage')]).toContainEqual(answer)
+  expect((await store.ask('list')).at(-1)).toMatchObject({ spentUsd: 0.03, reservedUsd: 0 })
+  expect((await store.ask('usage')).days).toMatchObject([[expect.any(String), [{ estimated: 3e7 }]]])
+})

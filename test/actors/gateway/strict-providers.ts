@@ -199,7 +199,10 @@ const apis = {
   '/v1/responses': [responsesProblem, responsesReply],
 }
 
-/** `script(body, text, response)` returns `{ text, calls, isCut, usage }`, for chat also `{ reason, extra }`, or nothing if it responds itself. */
+/**
+ * `script(body, text, response)` returns `{ text, calls, isCut, usage, hold }`, for chat also `{ reason, extra }`, or nothing
+ * if it responds itself. The frame that contains `hold.at` waits for the promise `hold.until`.
+ */
 export async function startStrictProvider(script) {
   const server = createServer(async (request, response) => {
     const text = (await Array.fromAsync(request.setEncoding('utf8'))).join('')
@@ -215,7 +218,10 @@ export async function startStrictProvider(script) {
     const turn = await script(body, text, response)
     if (turn === undefined) return
     const reply = replyOf({ text: '', calls: [], ...turn })
-    for (const part of body.stream ? reply.frames : [reply.body]) response.write(part)
+    for (const part of body.stream ? reply.frames : [reply.body]) {
+      if (turn.hold && part.includes(turn.hold.at)) await turn.hold.until
+      response.write(part)
+    }
     response.end()
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
