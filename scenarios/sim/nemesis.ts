@@ -109,9 +109,12 @@ export class Nemesis {
         return this.#unreachableJoiner(injected, victim)
       case 'move-kill':
         return this.#killInMove(injected, victim)
-      case 'upgrade':
-        this.upgraded.add(victim)
-        return this.#kill(victim)
+      case 'upgrade': {
+        const heal = this.#kill(victim)
+        // A node that is not running may already be starting with the older modules.
+        if (heal !== undefined) this.upgraded.add(victim)
+        return heal
+      }
       case 'journal-lost':
       case 'disk-lost':
         return this.#lose(injected, victim)
