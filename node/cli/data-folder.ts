@@ -26,15 +26,18 @@ export function dataFolderFor(
   const [first] = named
   if (first === undefined || words.some(({ text }) => text === '--help' || text === '-h')) return data
   if (data === undefined)
-    return words.length > 0 && first.risk === 'high' && appCommands.includes(first)
-      ? defaultDataFolder
-      : undefined
+    return words.length > 0 && appCommands.includes(first) && isChange(first) ? defaultDataFolder : undefined
   const onlyReads = named.every((command) => command !== undefined && isReadOnly(command))
   const problem = onlyReads ? problemOf(data, data === settings.cluster) : undefined
   if (problem === undefined) return data
   throw new Fault('data-missing', `Cannot run "${first.name}": the data folder ${data} ${problem}`, {
     hint: 'Check the path. "troupe serve" and commands that change something create the folder.',
   })
+}
+
+/** The result of a stream, such as a generated pipeline, is its output. */
+function isChange({ answers, risk, http }: Command): boolean {
+  return answers === 'once' && (risk === 'high' || (http?.method ?? 'GET') !== 'GET')
 }
 
 /** An empty folder was made for this purpose, and a cluster's folder has its certificates before a journal. */
