@@ -166,7 +166,10 @@ describe.skipIf(postgresBin() === undefined)('change capture', () => {
     expect(local.sql('a.db', 'SELECT * FROM t')).toEqual([])
     await server.query(`UPDATE users SET kind = 'test' WHERE id = 4`)
     const { warnings } = await run(`FROM users WHERE _change = 'upsert' AND kind <> 'test'`)
-    expect(warnings).toEqual([expect.stringContaining('earlier versions')])
+    expect(warnings).toEqual([
+      expect.stringContaining('applies only to new rows'),
+      expect.stringContaining('earlier versions'),
+    ])
   })
 
   test('captures twelve tables with one slot, which waits for the slowest and is replaced if lost', async () => {
