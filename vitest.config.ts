@@ -14,7 +14,8 @@ export default defineConfig({
     setupFiles: ['test/support/setup.ts'],
     unstubEnvs: true,
     pool: 'threads',
-    maxWorkers: 2,
+    // More than the two cores, because tests often wait for timers, disks and processes.
+    maxWorkers: 3,
     sequence: { sequencer: SlowFirstSequencer },
     fsModuleCache: true,
     // Generous, so that a loaded machine does not fail a test.
