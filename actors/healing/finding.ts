@@ -159,6 +159,11 @@ export function isUnder(path: string, ancestor: string): boolean {
   return `${path}/`.startsWith(`${ancestor}/`)
 }
 
+/** The keys of the problems that exist now. A symptom may be missing from one sample, but its incident stays open. */
+export function knownProblems(analysis: Analysis | undefined, open: readonly { cause: Finding }[]): string[] {
+  return [...new Set([...(analysis?.findings ?? []), ...open.map(({ cause }) => cause)].map(keyOf))]
+}
+
 /** Failures that were not there before, which make a change count as harmful. */
 export function regressions({ diagnoses }: Analysis, before: readonly string[]): Finding[] {
   const kinds = new Set<FindingKind>([
@@ -173,9 +178,11 @@ export function regressions({ diagnoses }: Analysis, before: readonly string[]):
     'leak',
     'metric',
   ])
-  return diagnoses
-    .map(({ cause }) => cause)
-    .filter((one) => kinds.has(one.kind) && !before.includes(keyOf(one)))
+  // Between two restarts, a crash loop can show as errors.
+  const isKnown = ({ kind, subject }: Finding): boolean =>
+    before.includes(keyOf({ kind, subject })) ||
+    (kind === 'errors' && before.includes(keyOf({ kind: 'crash-loop', subject })))
+  return diagnoses.map(({ cause }) => cause).filter((one) => kinds.has(one.kind) && !isKnown(one))
 }
 
 export function percent(share: number): string {

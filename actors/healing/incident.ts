@@ -31,7 +31,7 @@ export interface Attempt {
   readonly executor?: string | undefined
   /** What the action's `prepare` returned. */
   readonly before?: unknown
-  /** The symptom and the keys of all findings when the action started. */
+  /** The symptom and the keys of all known problems when the action started. */
   readonly baseline?: {
     readonly value: number
     readonly throughput: number

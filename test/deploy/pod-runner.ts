@@ -63,11 +63,8 @@ export function runPods(plane, namespace) {
     })
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (chunk) => log.push(`${name}: ${chunk}`))
-    let output = ''
-    child.stdout.on('data', (chunk) => (output += chunk))
     const exit = once(child, 'exit').then(([code]) => {
-      // A pod that is deleted while its process starts has nothing to shut down.
-      if (!child.killed || output.includes('Listening on')) exitCodes.push(code)
+      exitCodes.push(code)
       return running.delete(name)
     })
     const { containerPort } = container.ports.find(

@@ -75,7 +75,10 @@ export const healthCommands: readonly AppCommand[] = [
     name: 'healing nodes',
     summary: "List the provider's nodes and their releases.",
     role: 'view',
-    run: async (_, { app }: Context) => (await app.state.findProvider()).list(),
+    run: async (_, { app }: Context) =>
+      (await (await app.state.findProvider()).list()).map(
+        ({ instance: _id, isStarting: _is, ...node }) => node,
+      ),
   }),
 ]
 

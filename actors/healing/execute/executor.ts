@@ -1,7 +1,7 @@
 // The loop stage that runs and undoes approved actions. The start of each is durable before it changes anything.
 import { withTimeout } from 'troupe'
 import { errorText } from '../../shared/error-text.ts'
-import { keyOf, regressions } from '../finding.ts'
+import { keyOf, knownProblems, regressions } from '../finding.ts'
 import { activeAttempt, endAttempt, updateAttempt } from '../incident.ts'
 import { defineStage } from '../stage.ts'
 import type { Analysis, Finding } from '../finding.ts'
@@ -153,7 +153,7 @@ class Execution {
         phase: 'running',
         executor: name,
         before,
-        baseline: this.#baseline(),
+        baseline: await this.#baseline(),
         atMs: Date.now(),
       } as const
       await this.#record(change, 'started', option.title)
@@ -177,11 +177,11 @@ class Execution {
     )
   }
 
-  #baseline(): NonNullable<Attempt['baseline']> {
+  async #baseline(): Promise<NonNullable<Attempt['baseline']>> {
     const { cause } = this.#incident
-    const findings = this.#service.latest?.findings ?? []
-    const { value, throughput = 0 } = findings.find((one) => keyOf(one) === keyOf(cause)) ?? cause
-    return { value, throughput, keys: findings.map(keyOf) }
+    const { latest, store } = this.#service
+    const { value, throughput = 0 } = latest?.findings.find((one) => keyOf(one) === keyOf(cause)) ?? cause
+    return { value, throughput, keys: knownProblems(latest, (await store.view()).open) }
   }
 
   async #step(step: Step): Promise<{ value?: unknown; error?: string }> {

@@ -4,6 +4,7 @@ import { actionFailed } from './action.ts'
 import {
   awaitNode,
   drainNode,
+  isLive,
   managedNode,
   memberNumber,
   movableRoots,
@@ -16,6 +17,12 @@ import type { Action, Loop } from './action.ts'
 
 interface Target {
   readonly node: string
+}
+
+/** The process that a restart replaces. */
+interface Original {
+  readonly member?: number | undefined
+  readonly instance?: string | undefined
 }
 
 const disruptive = { risk: 'high', isIdempotent: true, isExclusive: true, timeoutMs: 600_000 } as const
@@ -52,7 +59,7 @@ function drain(loop: Loop): Action<Target> {
   }
 }
 
-function restartNode(loop: Loop): Action<Target, number | undefined> {
+function restartNode(loop: Loop): Action<Target, Original | number | undefined> {
   return {
     ...disruptive,
     name: 'restart-node',
@@ -67,15 +74,22 @@ function restartNode(loop: Loop): Action<Target, number | undefined> {
         : undefined
     },
     async prepare({ args }) {
-      await managedNode(loop, args.node)
-      return memberNumber(loop, args.node)
+      const { instance } = await managedNode(loop, args.node)
+      return { member: memberNumber(loop, args.node), instance }
     },
     async run({ args: { node }, finding, before, isResumed, signal }) {
-      const { isRunning } = await managedNode(loop, node)
+      // Earlier versions stored only the member's number.
+      const original: Original = typeof before === 'object' ? before : { member: before }
+      const current = await managedNode(loop, node)
       const member = memberNumber(loop, node)
-      const hasReturned = finding.kind === 'node-down' && member !== undefined
-      if (hasReturned || (isResumed && isRunning && member !== before)) await awaitNode(loop, node, signal)
-      else await replaceNode(loop, node, signal)
+      const isReplaced =
+        original.instance === undefined
+          ? current.isStarting === true || member !== original.member
+          : current.instance !== original.instance
+      if (finding.kind === 'node-down' && member !== undefined) await awaitNode(loop, node, signal)
+      else if (isResumed && isReplaced && isLive(current))
+        await awaitNode(loop, node, signal, original.member)
+      else await replaceNode(loop, node, signal, { instance: current.instance })
     },
     undo: ({ args }) => undrainNode(loop, args.node),
   }

@@ -2,7 +2,7 @@
 import { isUnder } from '../finding.ts'
 import { waitFor } from '../wait-for.ts'
 import { actionFailed } from './action.ts'
-import type { ManagedNode } from '../providers/provider.ts'
+import type { ManagedNode, RestartRequest } from '../providers/provider.ts'
 import type { Loop } from './action.ts'
 
 /** How long a node that was added or restarted by an action may take to join and report. */
@@ -13,6 +13,11 @@ export async function managedNode(loop: Loop, name: string): Promise<ManagedNode
   const node = (await (await loop.findProvider()).list()).find((one) => one.name === name)
   if (node === undefined) throw actionFailed(`The provider does not manage the node ${name}`)
   return node
+}
+
+/** Whether the node runs, or will run without a further call. */
+export function isLive({ isRunning, isStarting = false }: ManagedNode): boolean {
+  return isRunning || isStarting
 }
 
 /** Changes whenever the node's process is replaced. */
@@ -72,10 +77,10 @@ export async function replaceNode(
   loop: Loop,
   name: string,
   signal: AbortSignal,
-  release?: string,
+  request: RestartRequest,
 ): Promise<void> {
   const replaced = memberNumber(loop, name)
   await drainNode(loop, name)
-  await (await loop.findProvider()).restart(name, { release }, signal)
+  await (await loop.findProvider()).restart(name, request, signal)
   await awaitNode(loop, name, signal, replaced)
 }

@@ -1,11 +1,11 @@
 // Upgrades the provider's nodes one at a time, and rolls them back if new failures appear.
 import { errorText } from '../../shared/error-text.ts'
 import { Fields } from '../../shared/fields.ts'
-import { keyOf, regressions } from '../finding.ts'
+import { knownProblems, regressions } from '../finding.ts'
 import { storePath } from '../knowledge/store.ts'
 import { waitFor } from '../wait-for.ts'
 import { actionFailed } from './action.ts'
-import { awaitNode, managedNode, movableRoots, replaceNode, undrainNode } from './node-operations.ts'
+import { awaitNode, isLive, managedNode, movableRoots, replaceNode, undrainNode } from './node-operations.ts'
 import type { Action, Loop } from './action.ts'
 
 /** Roots that return to an upgraded node, so that the new release is judged under load. */
@@ -40,7 +40,7 @@ export function addUpgradeAction(loop: Loop): void {
           .filter((root) => root !== storePath)
           .slice(0, canaryRootsMax),
       }))
-      return { nodes, findings: (await loop.analysis())?.findings.map(keyOf) ?? [] }
+      return { nodes, findings: knownProblems(await loop.analysis(), (await loop.store.view()).open) }
     },
     async run({ args, before, signal }) {
       for (const { name, roots } of before.nodes) {
@@ -61,9 +61,14 @@ export function addUpgradeAction(loop: Loop): void {
 
 async function deploy(loop: Loop, name: string, release: string, signal: AbortSignal): Promise<void> {
   const current = await managedNode(loop, name)
-  if (current.release !== release || !current.isRunning) return replaceNode(loop, name, signal, release)
-  await undrainNode(loop, name)
-  await awaitNode(loop, name, signal)
+  if (current.release !== release || !isLive(current)) await replaceNode(loop, name, signal, { release })
+  else {
+    // While the replacement starts, a draining member is the process that is leaving.
+    if (current.isRunning) await undrainNode(loop, name)
+    await awaitNode(loop, name, signal)
+  }
+  const { release: actual } = await managedNode(loop, name)
+  if (actual !== release) throw actionFailed(`${name} runs ${actual} instead of ${release}`)
 }
 
 async function returnRoots(loop: Loop, name: string, roots: readonly string[]): Promise<void> {

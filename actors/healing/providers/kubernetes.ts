@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { Fields } from '../../shared/fields.ts'
 import { KubernetesApi } from './kubernetes-api.ts'
-import type { ManagedNode, NodeProvider } from './provider.ts'
+import type { ManagedNode, NodeProvider, RestartRequest } from './provider.ts'
 
 /** How long a change of a StatefulSet is retried after conflicts, or waits for its controller or a disruption budget. */
 const kubernetesChangeMsMax = 60_000
@@ -77,6 +77,9 @@ export class KubernetesProvider implements NodeProvider {
         name,
         release: this.#image(pod ?? set.spec.template),
         isRunning: pod?.status.phase === 'Running',
+        // The controller creates a pod that is missing or has ended.
+        isStarting: !['Running', 'Unknown'].includes(pod?.status.phase ?? ''),
+        instance: pod?.metadata.uid,
         isReady:
           pod?.status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true,
       }
@@ -120,21 +123,18 @@ export class KubernetesProvider implements NodeProvider {
   }
 
   /** Evicts the pod, which the controller creates again from the template. */
-  async restart(
-    name: string,
-    { release }: { release?: string | undefined },
-    signal: AbortSignal,
-  ): Promise<void> {
+  async restart(name: string, request: RestartRequest, signal: AbortSignal): Promise<void> {
+    const { release } = request
     const set = await this.#read()
     if (!this.#names(set).includes(name))
       throw unsupported(
         `Cannot restart ${name}: it is not a pod of ${this.#name}`,
         'Name a pod of the StatefulSet.',
       )
-    if (release === undefined) return this.#evict(set, name, signal)
+    if (release === undefined) return this.#evict(set, name, request, signal)
     try {
       await this.#awaitController(await this.#setImage(release, signal), signal)
-      await this.#evict(set, name, signal)
+      await this.#evict(set, name, request, signal)
     } catch (error) {
       // A rollback skips pods that still have the old image, so it would leave the new one in the template.
       await this.#setImage(this.#image(set.spec.template))
@@ -174,9 +174,12 @@ export class KubernetesProvider implements NodeProvider {
   }
 
   /** Waits while a disruption budget forbids the eviction. */
-  async #evict(set: StatefulSet, name: string, signal: AbortSignal): Promise<void> {
-    const uid = (await this.#pods(set)).get(name)?.metadata.uid
-    if (uid === undefined) return
+  async #evict(set: StatefulSet, name: string, request: RestartRequest, signal: AbortSignal): Promise<void> {
+    const pod = (await this.#pods(set)).get(name)
+    if (pod === undefined) return
+    const { uid } = pod.metadata
+    const { release, instance = uid } = request
+    if (uid !== instance || this.#image(pod) === release) return
     const eviction = {
       apiVersion: 'policy/v1',
       kind: 'Eviction',

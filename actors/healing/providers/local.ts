@@ -6,7 +6,7 @@ import { Fields, settingInvalid } from '../../shared/fields.ts'
 import { waitFor } from '../wait-for.ts'
 import { isAlive, runTroupe, startTroupe, stopProcess } from './local-process.ts'
 import type { AppContext } from 'troupe'
-import type { ManagedNode, NodeProvider } from './provider.ts'
+import type { ManagedNode, NodeProvider, RestartRequest } from './provider.ts'
 
 /** How long a node of the local provider may take to start. */
 const providerStartMsMax = 180_000
@@ -79,6 +79,7 @@ class LocalProvider implements NodeProvider {
       name: slot.name,
       release: slot.release,
       isRunning: await this.#isRunning(slot),
+      instance: slot.pid?.toString(),
     })
     return this.#mutex.run(() => Promise.all(this.#inventory.slots.map(describe)))
   }
@@ -115,11 +116,13 @@ class LocalProvider implements NodeProvider {
     })
   }
 
-  restart(name: string, { release }: { release?: string | undefined }, signal: AbortSignal): Promise<void> {
+  restart(name: string, { release, instance }: RestartRequest, signal: AbortSignal): Promise<void> {
     return this.#mutex.run(async () => {
       const slot = this.#inventory.slots.find((one) => one.name === name)
       if (slot === undefined) throw this.#fault(`it does not manage the node "${name}"`)
       this.#argsOf(release ?? slot.release)
+      const isReplaced = release === slot.release || (instance !== undefined && instance !== String(slot.pid))
+      if (isReplaced && (await this.#isRunning(slot))) return
       await this.#stop(slot)
       slot.release = release ?? slot.release
       await this.#start(slot, signal)

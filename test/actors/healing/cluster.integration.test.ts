@@ -6,7 +6,7 @@ import { quickHealing } from '../../../scenarios/self-heal/incidents.ts'
 import { serveProcesses } from '../../support/serve.ts'
 import { eventsOf, eventually, incidentWith } from './support.ts'
 
-test('an action survives the loss of its node without running twice', { timeout: 600_000 }, async () => {
+test('an action survives the loss of its node without running twice', async () => {
   const app = join(import.meta.dirname, 'cluster-app.ts')
   const healing = { ...quickHealing, risk: { 'add-node': 'low' } }
   const releases = { v1: [`--app=${app}`, `--set=healing=${JSON.stringify(healing)}`] }

@@ -92,3 +92,30 @@ test('undoes the growth of a pool whose dependency is the limit, and loses no jo
   using _ = setInterval(() => waiting.splice(0).forEach((resolve) => resolve()), 1)
   await eventually(() => expect(counts.done).toBe(counts.sent))
 })
+
+test('a symptom that comes and goes is not blamed on an action that starts in one of its gaps', async () => {
+  await using loop = await startHealing()
+  const gauge = { value: 20 }
+  loop.healing.addAction({
+    name: 'tap',
+    risk: 'low',
+    cost: 0.1,
+    async prepare() {
+      gauge.value = 0
+      await eventually(async () => {
+        const { nodes } = await loop.call('healing status')
+        return nodes.every(({ findings }: any) => findings.length === 0)
+      })
+    },
+    run: () => void (gauge.value = 20),
+    undo() {},
+  })
+  loop.healing.addSensor({
+    name: 'pressure',
+    read: () => gauge.value,
+    above: 10,
+    actions: [{ action: 'tap' }],
+  })
+  const { attempts } = await loop.incident(1, { status: 'escalated' })
+  expect(attempts.map(({ outcome }) => outcome)).toEqual(['ineffective'])
+})

@@ -11,7 +11,6 @@ const app = defineApp({ name: 'feeds', requires: ['healing'], actors: [priceFeed
 
 test.skipIf(postgresBin() === undefined)(
   'a move does not resolve a crash loop, and a lost database is one alert',
-  { timeout: 300_000 },
   async () => {
     using receiver = await startReceiver()
     await using postgres = await startPostgres({ fsync: 'off' })

@@ -23,7 +23,8 @@ export const eventsOf = ({ timeline }: IncidentDetail) => timeline.map(({ event 
 export function incidentWith(call: Call, id: number, expected: object): Promise<IncidentDetail> {
   return eventually(async () => {
     const incident = await call('healing incident', { id })
-    expect(incident).toMatchObject(expected)
+    const timeline = incident.timeline.map(({ event, text }: any) => `${event}: ${text}`)
+    expect(incident, timeline.join('\n')).toMatchObject(expected)
     expect(incident.ledger).toHaveLength(incident.timeline.length)
     return incident
   })
