@@ -15,17 +15,15 @@ import { Operator } from './operator.ts'
 import { refAt } from '../runtime/messaging/ref.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import { SupervisionTree } from '../supervisors/tree.ts'
+import { WorkerDirectory } from './threads/directory/worker-directory.ts'
 import { WorkerServices } from './handler-api/worker-services.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
-import type { DeadReason } from '../runtime/messaging/dead-letters.ts'
 import type { Durability } from '../runtime/durable/durable-context.ts'
 import type { Random } from '../runtime/contracts/random.ts'
 import type { ThreadInside } from '../runtime/contracts/threads.ts'
-import type { Home } from '../transports/link/record.ts'
 import type { ThreadContext } from './commands/context.ts'
 import type { CommandServer } from './commands/dispatch/command-server.ts'
 import type { CommandRequest } from './rpc/command-protocol.ts'
-import type { DirectoryClient } from './threads/directory/directory-client.ts'
 import type { Endpoint } from './threads/endpoint.ts'
 import type { ThreadCalls } from './rpc/thread-protocol.ts'
 import type { MoveStep } from './migration/thread/mover.ts'
@@ -46,6 +44,9 @@ export interface ThreadContracts {
 export async function runThread(inside: ThreadInside, contracts: ThreadContracts): Promise<Endpoint> {
   const { request } = inside
   const { failpoint, definitions = new Definitions() } = contracts
+  const durability = request.journal
+    ? proxyDurability(request.id, contracts.clock, () => rootHost)
+    : undefined
   const runtime = new Runtime({
     name: request.name,
     thread: request.id,
@@ -53,18 +54,24 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     isStrict: request.strict,
     latencies: request.latencies,
     turned: () => inside.turn(),
-    durability: request.journal ? proxyDurability(request.id, contracts.clock, () => rootHost) : undefined,
+    durability,
     ...contracts,
   })
   inside.hosting?.(runtime.host)
   Object.assign(settingsTable(runtime.host), request.appSettings)
-  if (request.lease !== undefined)
-    enforceLease(new SharedLease(request.lease), runtime.host.scheduler, contracts.clock, inside.aheadMs)
+  if (request.lease !== undefined) {
+    const lease = new SharedLease(request.lease)
+    enforceLease(lease, runtime.host.scheduler, contracts.clock, inside.aheadMs)
+    runtime.host.hasOlderPeers = () => lease.hasOlderPeers
+  }
   const fault = contracts.definitions === undefined ? await loadAll(definitions, request.load) : undefined
+  const directory = new WorkerDirectory(() => rootHost, durability?.journal)
   const rpc = new ThreadRpcHandler(() => ({
     rootHost,
     mover,
     verb: (order) => runCommand(order),
+    otherCall: (_link, method, input) =>
+      method === 'locate' ? directory.locate(input as string) : undefined,
     otherNote: (_link, method, input) => services.handleNotification(method, input),
   }))
   const rootHost: RootHost = new RootHost({
@@ -72,8 +79,9 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
     runtime,
     definitions,
     rpc,
-    directory: directoryClient(() => rootHost),
+    directory,
   })
+  rootHost.endpoint.isHashed = (path) => directory.isHashed(path)
   const services = new WorkerServices(rootHost.endpoint, definitions)
   runtime.host.services = services
   runtime.host.remoteSpawner = {
@@ -95,7 +103,11 @@ export async function runThread(inside: ThreadInside, contracts: ThreadContracts
   return rootHost.endpoint
 }
 
-function proxyDurability(thread: number, clock: Clock, rootHost: () => RootHost): Durability {
+function proxyDurability(
+  thread: number,
+  clock: Clock,
+  rootHost: () => RootHost,
+): Durability & { readonly journal: JournalClient } {
   const journal = new JournalClient({
     thread,
     clock,
@@ -126,51 +138,4 @@ function commandRunner(context: ThreadContext): (order: CommandRequest) => Promi
     server ??= open()
     return await (await server).handle(order)
   }
-}
-
-/** An RPC proxy for the node directory. */
-function directoryClient(rootHost: () => RootHost): DirectoryClient {
-  const tell = (method: string, input: unknown): void => {
-    rootHost().endpoint.control(0, method, input)
-  }
-  return {
-    resolve: (path, answer) => void resolve(rootHost(), path, answer),
-    awaken: (path, waitMs, answer) => void awaken(rootHost(), { path, waitMs }, answer),
-    watch: (path, watcher) => tell('watch', { path, watcher }),
-    unwatch: (path, watcher) => tell('unwatch', { path, watcher }),
-    ended: (path, exit) => tell('ended', { path, exit }),
-    tellEnd: (watcher, path, exit) => tell('tell-end', { watcher, path, exit }),
-    placed: (rootPath) => tell('placed', rootPath),
-    captured: (home) => tell('captured', home),
-    gone: (home, exit) => tell('gone', { home, exit }),
-  }
-}
-
-async function awaken(
-  rootHost: RootHost,
-  input: ThreadCalls['awaken']['input'],
-  answer: (found: Home | DeadReason | undefined) => void,
-): Promise<void> {
-  const found = await rootHost.endpoint.call(0, 'awaken', input).then(
-    (way) => way as ThreadCalls['awaken']['answer'],
-    () => null,
-  )
-  if (found === null || !('reason' in found)) return answer(found ?? undefined)
-  // Only the main thread knows why an entity failed, and `answer` refuses the waiting messages at once.
-  rootHost.endpoint.runtime.host.asks.failureOf = (path) =>
-    path === input.path ? (found.failure ?? undefined) : undefined
-  answer(found.reason)
-}
-
-/** The call fails only if the main thread is gone, in which case this worker is exiting too. */
-async function resolve(
-  rootHost: RootHost,
-  path: string,
-  answer: (home: Home | undefined) => void,
-): Promise<void> {
-  const home = await rootHost.endpoint.call(0, 'resolve', path).then(
-    (found) => found as Home | null,
-    () => null,
-  )
-  answer(home ?? undefined)
 }

@@ -102,6 +102,7 @@ export class Runtime {
       traces: this.traces,
       isStrict: deps.isStrict ?? false,
       durability: deps.durability,
+      hasOlderPeers: () => false,
       findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
       activator: undefined,
       rootExitListeners: [],

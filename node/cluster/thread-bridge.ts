@@ -1,4 +1,5 @@
 // Connects this node's threads to the cluster services, and passes on membership and lease changes.
+import { keyArchiveVersion } from '../../runtime/cluster/state/cluster-version.ts'
 import { RemoteChildren } from './roots/remote-children.ts'
 import type { ClusterResolver } from './roots/cluster-resolver.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
@@ -25,6 +26,7 @@ export class ThreadBridge {
     coordinator.directory.clusterDirectory = guide
     coordinator.directory.homes.ended = (entry) => guide.released(entry)
     coordinator.isSenderAuthorized = (...args) => peerRpc.authorization.maySendAs(...args)
+    runtime.host.hasOlderPeers = () => services.facts().language < keyArchiveVersion
     runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })
   }
 

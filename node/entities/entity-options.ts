@@ -18,7 +18,7 @@ export interface EntityOptions {
   readonly residentMax?: number
   /** Idle time before passivation, in milliseconds; 100 to 2,147,483,647, default 60,000. */
   readonly idleMs?: number
-  /** Thread placement, evaluated on each activation; default `auto`. */
+  /** Thread placement, evaluated on each activation; default `auto`, by a hash of the path. */
   readonly place?: Place
 }
 

@@ -29,11 +29,16 @@ export class ThreadAffinity {
     }
   }
 
-  /** Removes and returns the entity's thread, if it has an affinity. */
-  take(path: string, nowMs: number): number | undefined {
+  /** The entity's thread, if it has an affinity. */
+  get(path: string, nowMs: number): number | undefined {
     const pin = this.#byPath.get(path)
-    if (pin === undefined) return undefined
+    return pin !== undefined && pin.untilMs > nowMs ? pin.thread : undefined
+  }
+
+  /** Like `get`, and removes the affinity. */
+  take(path: string, nowMs: number): number | undefined {
+    const thread = this.get(path, nowMs)
     this.#byPath.delete(path)
-    return pin.untilMs > nowMs ? pin.thread : undefined
+    return thread
   }
 }

@@ -29,6 +29,8 @@ export interface ThreadedActivatorDeps<H> {
    * fails
    */
   start(path: string, kind: EntityType): Promise<void>
+  /** Assigns a home without starting the entity, if it belongs on that thread. */
+  reserve(path: string, kind: EntityType, thread: number): boolean
   /** Passivates idle entities of one type or of any. Resolves with the number evicted. */
   evict(name: string | undefined, count: number): Promise<number>
 }
@@ -66,12 +68,18 @@ export class ThreadedActivator<H> {
     else this.#activate({ path, kind, dueMs: host.clock.now() + waitMs, answer }, activationTriesMax)
   }
 
-  /** Starts an entity that has no home, unless it is cooling down or would have to wait for capacity. */
-  startIfPossible(path: string): void {
-    const { host, register, cooldowns } = this.#deps
+  /**
+   * Gives an entity that has no home one on the thread, which starts it. Returns false, having done nothing, if the
+   * entity belongs elsewhere, is cooling down or would have to wait for capacity.
+   */
+  reserve(path: string, thread: number): boolean {
+    const { host, register, cooldowns, reserve } = this.#deps
     const kind = register.find(path)
-    if (kind !== undefined && this.#hasRoom(kind) && !cooldowns.isCooling(path, host.clock.now()))
-      this.#begin(path, kind)
+    if (kind === undefined || !this.#hasRoom(kind) || cooldowns.isCooling(path, host.clock.now()))
+      return false
+    if (!reserve(path, kind, thread)) return false
+    this.#count(kind)
+    return true
   }
 
   /** Called when an entity has stopped or failed to activate. */
@@ -92,7 +100,7 @@ export class ThreadedActivator<H> {
     else if (cooldowns.isCooling(path, host.clock.now())) {
       kind.tally.refusedCooling++
       answer('entity-cooling')
-    } else if (triesLeft === 0) answer('actor-failed')
+    } else if (triesLeft === 0) answer('thread-lost')
     else if (this.#hasRoom(kind)) this.#start(request, triesLeft)
     else {
       this.#pending.push(request)
@@ -104,22 +112,21 @@ export class ThreadedActivator<H> {
     return this.#pending.length === 0 && this.#deps.register.checkCapacity(kind) === 'room'
   }
 
-  /** The home is assigned synchronously, before the entity runs. */
-  #begin(path: string, kind: EntityType): void {
-    const { register, start } = this.#deps
-    register.add(kind, 1)
+  #count(kind: EntityType): void {
+    this.#deps.register.add(kind, 1)
     kind.tally.activated++
-    void start(path, kind).catch((error: unknown) => this.#notStarted(path, error))
   }
 
   #start(request: ActivationRequest<H>, triesLeft: number): void {
-    const { keeps } = this.#deps
+    const { keeps, start } = this.#deps
     const { path, kind } = request
     if (keeps?.(path) === false) {
       request.answer(undefined)
       return
     }
-    this.#begin(path, kind)
+    this.#count(kind)
+    // The home is assigned synchronously, before the entity runs.
+    void start(path, kind).catch((error: unknown) => this.#notStarted(path, error))
     if (this.#deps.hasHome(path)) this.#resolve(request, triesLeft)
     else this.#activate(request, triesLeft - 1)
   }

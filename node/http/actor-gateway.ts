@@ -1,6 +1,7 @@
 // Authorizes and validates clients' messages and subscriptions against what the apps expose.
 import { Fault } from '../../runtime/fault.ts'
 import { decodeKey, entityPath } from '../../runtime/entity-key.ts'
+import { timeoutMsDefault } from '../../runtime/messaging/ask.ts'
 import { isPath } from '../../runtime/path.ts'
 import { validateMessage } from '../commands/actors/validate-message.ts'
 import { acceptedFrom, answerAsk, readMessage, refuseKey } from './client-message.ts'
@@ -50,12 +51,23 @@ export class ActorGateway {
   /** Sends a message that came over HTTP, and resolves with the body of the response. */
   send(action: 'ask' | 'tell', accepted: AcceptedMessage, closed: AbortSignal): Promise<object> {
     if (action === 'ask') return answerAsk(accepted, closed)
-    this.tell(accepted)
-    return Promise.resolve({ path: accepted.path, message: accepted.message })
+    return this.tell(accepted).then(() => ({ path: accepted.path, message: accepted.message }))
   }
 
-  tell({ ref, message, payload, metadata }: AcceptedMessage): void {
-    ref.tell(message, payload, { metadata, isExternal: true })
+  /** Resolves once the message is in the mailbox, because the client takes a response for success. */
+  tell({
+    ref,
+    message,
+    payload,
+    metadata,
+    timeout: timeoutMs = timeoutMsDefault,
+  }: AcceptedMessage): Promise<void> {
+    const options = { timeoutMs, metadata, isExternal: true }
+    // Such a mailbox is meant to drop messages instead of making senders wait.
+    const mayDrop = (this.#knownDefinition(ref.path)?.overflow ?? 'reject') !== 'reject'
+    return mayDrop
+      ? Promise.resolve(ref.tell(message, payload, options))
+      : ref.offer(message, payload, options)
   }
 
   async *stream(accepted: AcceptedMessage, signal: AbortSignal): AsyncGenerator {

@@ -34,9 +34,13 @@ export class Authenticator {
   /** An invalid token gives the anonymous caller. */
   authenticate(token: string | undefined): Caller | Promise<Caller> {
     if (token === undefined) return anonymous
-    if (isEqual(token, this.#adminToken) || this.#isSession(token)) return administrator
+    if (this.isAdminToken(token) || this.#isSession(token)) return administrator
     const caller = this.#access.provider?.authenticate(token)
     return caller instanceof Promise ? caller.then((found) => found ?? anonymous) : (caller ?? anonymous)
+  }
+
+  isAdminToken(token: string): boolean {
+    return isEqual(token, this.#adminToken)
   }
 
   /** Calls `revoked` when the token stops being valid or loses a role, or `recheck` throws. Returns a function that stops watching. */
@@ -62,7 +66,7 @@ export class Authenticator {
 
   /** The cookie for a token. The administrator token itself is never stored in a browser. */
   cookieFor(token: string): string {
-    return isEqual(token, this.#adminToken) ? this.#newSession() : token
+    return this.isAdminToken(token) ? this.#newSession() : token
   }
 
   createLoginCode(code: string = randomToken()): string {

@@ -146,6 +146,11 @@ export class Listener {
   }
 
   #handle(request: IncomingMessage, response: ServerResponse): void {
+    // A pipelined request gets the socket after the previous response. Running it earlier could reorder their effects.
+    if (response.socket === null) {
+      response.once('socket', () => queueMicrotask(() => this.#handle(request, response)))
+      return
+    }
     if (this.#handler === undefined) {
       const status = this.stopping.aborted ? 'stopping' : 'starting'
       const isLiveness = request.url === '/livez'

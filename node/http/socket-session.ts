@@ -223,7 +223,7 @@ export class SocketSession {
     this.#lastAccepted = accepting.catch(() => undefined)
     const { caller, message: accepted } = await accepting
     const message = { ...accepted, codec: operation.codec }
-    if (type === 'tell') return gateway.tell(message)
+    if (type === 'tell') return await gateway.tell(message)
     if (type === 'ask') return await askAccepted(message, signal)
     return await this.#sendStream(operation, caller, gateway.stream(message, signal))
   }

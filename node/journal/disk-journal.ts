@@ -77,6 +77,9 @@ export class DiskJournal implements Journal, JournalMaintenance {
   readonly #checkpointBytes: number
   readonly #tip = (): number => this.#log.tip
   readonly #purging = new Mutex()
+  /** The last positions that were appended: of all records, and of each type given to `endOf`. */
+  #lastPosition = 0
+  readonly #lastOfType = new Map<string, number>()
   #nextPurge: Promise<void> | undefined = undefined
   #closing: Promise<void> | undefined = undefined
 
@@ -153,6 +156,19 @@ export class DiskJournal implements Journal, JournalMaintenance {
     record.position = position === 0 ? Infinity : position
     // The rejection is reported later, but the sequence number must be reusable now.
     if (position === 0) owner.undo(record, 'known')
+    else this.#noteAppend(append.id, position)
+  }
+
+  endOf(type: string): number {
+    if (!this.#lastOfType.has(type)) this.#lastOfType.set(type, Math.max(this.#lastPosition, this.tip - 1))
+    return (this.#lastOfType.get(type) ?? 0) + 1
+  }
+
+  #noteAppend(id: string, position: number): void {
+    this.#lastPosition = position
+    if (this.#lastOfType.size === 0) return
+    const type = id.slice(0, id.indexOf('/'))
+    if (this.#lastOfType.has(type)) this.#lastOfType.set(type, position)
   }
 
   release(id: string, epoch: number): void {

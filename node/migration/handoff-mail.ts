@@ -50,6 +50,10 @@ export class HandoffMail {
     return [...this.#byEntity.keys()]
   }
 
+  has(entity: string): boolean {
+    return this.#byEntity.has(entity)
+  }
+
   /** Collects a departing entity's message on the main thread. */
   collect(entity: string, envelope: Envelope): void {
     if (this.#endpoint.thread === 0) this.#store(entity, envelope)

@@ -106,6 +106,10 @@ export class MirroredJournal implements Journal {
     return this.own.feed(from, options)
   }
 
+  endOf(type: string): number {
+    return this.own.endOf?.(type) ?? Infinity
+  }
+
   onTip(listener: () => void): () => void {
     return this.own.onTip(listener)
   }

@@ -40,7 +40,8 @@ export class Ownership {
   keyOf(id: string): string | undefined {
     const home = this.#deps.facts().under(id)
     if (home !== undefined) return home.top
-    const entity = id.split('/', 2).join('/')
+    const end = id.indexOf('/', id.indexOf('/') + 1)
+    const entity = end < 0 ? id : id.slice(0, end)
     return this.#deps.isEntity(entity) ? shardKey(shardOf(entity, this.#deps.facts().shardGroups)) : undefined
   }
 

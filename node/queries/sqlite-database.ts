@@ -54,6 +54,7 @@ export class SqliteDatabase implements IndexDatabase {
   }
 
   async changes(type: string, from: number, to: number): Promise<ChangePage> {
+    if ((this.#journal.endOf?.(type) ?? Infinity) <= from) return { changes: [], next: to }
     if (this.#scan?.from !== from) this.#scan = { from, page: this.#read(from, to) }
     try {
       const { byType, next } = await this.#scan.page

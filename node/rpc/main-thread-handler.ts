@@ -1,8 +1,11 @@
 // Handles the RPCs that only the main thread serves: lookups, activation, remote spawns and the journal.
+import { Fault } from '../../runtime/fault.ts'
 import { threadTable } from './rpc-table.ts'
 import type { IdTranslator } from '../../transports/link/id-translation.ts'
 import type { NodeDirectory } from '../threads/directory/node-directory.ts'
 import type { Home } from '../../transports/link/record.ts'
+import type { HomeEntry } from '../threads/directory/home-table.ts'
+import type { EntityLookup, EntityStart, JournalRecovery } from './thread-protocol.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { JournalServer } from './journal/journal-server.ts'
 
@@ -12,6 +15,9 @@ export interface MainThreadHandlerDeps {
   readonly host: Host
   /** Undefined on a node without a journal. */
   readonly journal: JournalServer | undefined
+  isDurable(entityType: string): boolean
+  /** The workers that an entity's type hashes to; none for other paths. */
+  hashedThreads(path: string): readonly number[]
 }
 
 export class MainThreadHandler {
@@ -26,16 +32,11 @@ export class MainThreadHandler {
       new Promise((resolve) =>
         this.#deps.directory.resolve(path, (home) => resolve(this.#homeFor(thread, home))),
       ),
-    awaken: ({ path, waitMs }, thread) =>
-      new Promise((resolve) =>
-        this.#deps.directory.awaken(path, waitMs, (found) =>
-          resolve(
-            typeof found === 'string'
-              ? { reason: found, failure: this.#deps.host.asks.failureOf?.(path) ?? null }
-              : this.#homeFor(thread, found),
-          ),
-        ),
-      ),
+    awaken: async ({ path, waitMs }, thread) => {
+      const entry = this.#deps.directory.reserve(path, thread)
+      const found = (entry && (await this.#prepare(entry))) ?? (await this.#awaken(path, waitMs, thread))
+      return { found, threads: this.#deps.hashedThreads(path) }
+    },
     'node-request': (request) => this.#deps.host.services?.call(request),
     'start-far': ({ child, owner }) => this.#deps.host.remoteSpawner?.start(child, owner).then(() => null),
   })
@@ -44,6 +45,40 @@ export class MainThreadHandler {
   handle(thread: number, method: string, input: unknown): unknown {
     return (
       this.#methods.get(method)?.handle(input, thread) ?? this.#deps.journal?.handle(thread, method, input)
+    )
+  }
+
+  /** Returns undefined if the entity has lost its home while its records were read. */
+  async #prepare(entry: HomeEntry): Promise<EntityStart | undefined> {
+    const { directory, journal, isDurable } = this.#deps
+    const { order, thread, top: id } = entry
+    const { version, epoch, idleMs } = order
+    if (journal === undefined || !isDurable(order.definition))
+      return { version, epoch, idleMs, recovery: null }
+    const { promise, resolve } = Promise.withResolvers<EntityStart | undefined>()
+    const finish = (recovery: JournalRecovery | Fault): void => {
+      entry.isRecovering = false
+      if (directory.homes.get(id) === entry) resolve({ version, epoch, idleMs, recovery })
+      else if (!Fault.is(recovery)) journal.release({ id, epoch: recovery.epoch })
+    }
+    entry.isRecovering = true
+    entry.whenGone(() => resolve(undefined))
+    journal
+      .recover(thread, { id, epoch: null })
+      .then(finish, (error: unknown) => finish(Fault.wrap(error, 'call-failed', `Cannot recover "${id}"`)))
+    return await promise
+  }
+
+  #awaken(path: string, waitMs: number, thread: number): Promise<EntityLookup> {
+    const { directory, host } = this.#deps
+    return new Promise((resolve) =>
+      directory.awaken(path, waitMs, (found) =>
+        resolve(
+          typeof found === 'string'
+            ? { reason: found, failure: host.asks.failureOf?.(path) ?? null }
+            : this.#homeFor(thread, found),
+        ),
+      ),
     )
   }
 

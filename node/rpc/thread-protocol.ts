@@ -40,6 +40,21 @@ export interface MoveOutcome {
   readonly pausedMs: number
 }
 
+/** An entity's home, or why it has none. */
+export type EntityLookup = Home | { readonly reason: DeadReason; readonly failure: FaultRecord | null } | null
+
+/** A journal claim with the first page of records. */
+export interface JournalRecovery extends Claim {
+  /** Null if there are no records. */
+  readonly page: RecordBatch | null
+  readonly isAll: boolean
+}
+
+/** Lets the calling worker start an entity, and has what a durable one would request first. */
+export interface EntityStart extends Pick<RootSpawnRequest, 'version' | 'epoch' | 'idleMs'> {
+  readonly recovery: JournalRecovery | Fault | null
+}
+
 /** Request and response types by method. */
 export interface ThreadCalls extends JournalCalls {
   /** A handler's call to the node API. */
@@ -81,8 +96,11 @@ export interface ThreadCalls extends JournalCalls {
   /** Main thread only: activates an entity. */
   awaken: {
     readonly input: { readonly path: string; readonly waitMs: number }
-    readonly answer: Home | { readonly reason: DeadReason; readonly failure: FaultRecord | null } | null
+    /** `threads` are the workers that its type hashes to. */
+    readonly answer: { readonly found: EntityLookup | EntityStart; readonly threads: readonly number[] }
   }
+  /** Workers only: finds or activates an entity that hashes to this thread. */
+  locate: { readonly input: string; readonly answer: EntityLookup }
   /** Passivates idle entities of one or any definition; returns the count. */
   evict: { readonly input: { readonly name: string | null; readonly count: number }; readonly answer: number }
   /** Passivates the eligible entities of these shards. */
@@ -105,10 +123,9 @@ export interface ThreadCalls extends JournalCalls {
 interface JournalCalls {
   /** Appends in order. Returns a fault or null per record, or null if all are durable. */
   'journal-append': { readonly input: RecordBatch; readonly answer: readonly (Fault | null)[] | null }
-  /** Returns the claim and the first page. */
   'journal-recover': {
     readonly input: { readonly id: string; readonly epoch: number | null }
-    readonly answer: { readonly claim: Claim; readonly page: RecordBatch; readonly isAll: boolean }
+    readonly answer: JournalRecovery
   }
   /** Reads one page from `fromSeq`, omitting the first `skip` records. */
   'journal-read': {

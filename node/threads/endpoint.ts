@@ -48,6 +48,8 @@ export class Endpoint {
   readonly ids: IdTranslator | undefined
   /** Records that were written to threads that died before they read them. */
   lostRecords = 0
+  /** Whether an entity is known to start in a worker. */
+  isHashed: (path: string) => boolean = () => false
   readonly #deps: EndpointDeps
   readonly #routing: InboundHandlerDeps
 
@@ -139,6 +141,12 @@ export class Endpoint {
         else resolve()
       })
     })
+  }
+
+  /** Whether, as far as this worker knows, a worker of this node runs or would start the actor. */
+  isInWorker(path: string): boolean {
+    const home = this.router.routes.get(path)?.home
+    return home === undefined ? this.isHashed(path) || this.router.local.has(path) : home.thread > 0
   }
 
   /** Sends the buffered records now. */

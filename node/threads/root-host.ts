@@ -96,13 +96,9 @@ export class RootHost {
    * @throws {Fault} those of `node.spawn`, `definition-differs`
    */
   async spawn(order: RootSpawnRequest, given?: ActorDefinition): Promise<void> {
+    if (order.idleMs !== undefined) return this.activate(order, given)
     const { runtime } = this.endpoint
-    const definition = given ?? this.definitions.get(order.definition)
-    if (definition.version !== order.version) throw differs(order, definition.version)
-    if (order.idleMs !== undefined) {
-      this.#activate(order, order.idleMs, definition)
-      return
-    }
+    const definition = this.#definitionOf(order, given)
     const name = order.number === undefined ? { name: order.path } : {}
     const started = runtime.spawn({
       definition,
@@ -122,7 +118,9 @@ export class RootHost {
   }
 
   /** Activates an entity without waiting; its supervisor handles start failures. */
-  #activate({ path, epoch, args }: RootSpawnRequest, idleMs: number, definition: ActorDefinition): void {
+  activate(order: RootSpawnRequest, given?: ActorDefinition): void {
+    const { path, epoch, args, idleMs } = order
+    const definition = this.#definitionOf(order, given)
     const { runtime, thread } = this.endpoint
     const start = (): Cell => activate(runtime.guardian, { definition, options: path, args })
     const cell = this.handoffMail.activate(path, start)
@@ -133,6 +131,12 @@ export class RootHost {
     }
     this.adopt(cell, home, idleMs)
     this.#directory.placed(path)
+  }
+
+  #definitionOf(order: RootSpawnRequest, given: ActorDefinition | undefined): ActorDefinition {
+    const definition = given ?? this.definitions.get(order.definition)
+    if (definition.version !== order.version) throw differs(order, definition.version)
+    return definition
   }
 
   /** Passivates idle entities of one or any definition and resolves with the count. */

@@ -8,6 +8,7 @@ export const leasePollMs = 20
 const state = 0
 const until = 1
 const wallOffset = 2
+const olderPeers = 3
 const states = { never: 0, until: 1 } as const
 
 /**
@@ -19,7 +20,7 @@ export class SharedLease {
   readonly words: Int32Array
 
   /** @param words an existing shared array; a new lease starts revoked */
-  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT))) {
+  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(4 * Int32Array.BYTES_PER_ELEMENT))) {
     this.words = words
   }
 
@@ -35,6 +36,15 @@ export class SharedLease {
     Atomics.store(this.words, until, Math.floor(untilMs) | 0)
     Atomics.store(this.words, wallOffset, Math.round(wallOffsetMs) | 0)
     Atomics.store(this.words, state, states.until)
+  }
+
+  /** Kept with the lease, so that a worker knows it before it runs any actor. */
+  get hasOlderPeers(): boolean {
+    return Atomics.load(this.words, olderPeers) === 1
+  }
+
+  set hasOlderPeers(has: boolean) {
+    Atomics.store(this.words, olderPeers, Number(has))
   }
 
   /** @param nowMs by the main thread's clock */

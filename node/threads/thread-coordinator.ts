@@ -72,7 +72,14 @@ export class ThreadCoordinator {
     this.directory.homes.emptied = (thread) => this.#emptied(thread)
     this.directory.activator = this.#createActivator(deps.entities)
     const { directory, ids } = this
-    const inquiries = new MainThreadHandler({ directory, ids, host: runtime.host, journal: this.#journal })
+    const inquiries = new MainThreadHandler({
+      directory,
+      ids,
+      host: runtime.host,
+      journal: this.#journal,
+      isDurable: (type) => deps.entities.register.get(type)?.definition.isDurable === true,
+      hashedThreads: (path) => this.#hashedThreads(path),
+    })
     this.#handler = new ThreadRpcHandler(() => ({
       rootHost: this.rootHost,
       mover,
@@ -180,11 +187,18 @@ export class ThreadCoordinator {
       isStopping: () => this.#isStopping,
       epochFor: (path) => this.directory.epochFor(path),
       keeps: (path) => this.directory.clusterDirectory?.keeps(path) !== false,
-      placeFor: (path, request) => this.#respawner.threadOfSuspect(path) ?? this.placeFor(path, request),
+      fixedThread: (path, kind) =>
+        this.#respawner.threadOfSuspect(path) ?? this.#spawner.hashedThread(path, kind),
+      placeFor: (path, request) => this.placeFor(path, request),
       spawn: (thread, order, definition) => {
         if (thread === 0) return this.rootHost.spawn(order, definition)
         void this.rootHost.handoffMail.sendTo(thread, order.path)
-        return this.call(thread, 'spawn', order)
+        return this.call(thread, 'spawn', order).catch(async (fault: unknown) => {
+          // A wire closes before its thread exits, and the next attempt would choose the same thread until then.
+          if (this.rootHost.endpoint.wasLost(thread, fault))
+            await this.workerPool.member(thread)?.gone.promise
+          throw fault
+        })
       },
       evict: (thread, input) => this.call(thread, 'evict', input),
     })
@@ -286,13 +300,16 @@ export class ThreadCoordinator {
 
   /** Stops an entity between messages and keeps its mailbox for its new node. */
   handOffEntity(path: string): void {
-    const thread = this.directory.homes.get(path)?.thread
-    if (thread === 0) this.rootHost.handleNotification('hand-off', path)
+    const entry = this.directory.homes.get(path)
+    const thread = entry?.thread
+    if (entry?.isRecovering === true) this.directory.homes.release(entry)
+    else if (thread === 0) this.rootHost.handleNotification('hand-off', path)
     else if (thread !== undefined) this.rootHost.endpoint.control(thread, 'hand-off', path)
   }
 
   /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */
   mayActUntil(untilMs: number, wallOffsetMs: number): void {
+    this.#lease.hasOlderPeers = this.#deps.runtime.host.hasOlderPeers()
     this.#lease.extend(untilMs, wallOffsetMs)
   }
 
@@ -336,14 +353,21 @@ export class ThreadCoordinator {
   }
 
   /**
-   * Whether a worker may send to an actor in place of this thread: the actor is in a worker, and the message cannot
-   * overtake a tell from here. Activates an entity, so that the worker need not ask for that.
+   * Whether a worker may send to an actor in place of this thread: the actor runs or would start in a worker, and the
+   * message cannot overtake a tell from here.
    */
   prepareDirectSend(path: string): boolean {
     const { directory } = this
     if (!this.rootHost.endpoint.router.confirmTells(path)) return false
-    directory.activateIfPossible(path)
-    return (directory.homes.under(path)?.thread ?? 0) > 0
+    const thread = directory.homes.under(path)?.thread
+    return thread === undefined
+      ? directory.isInactive(path) && this.#hashedThreads(path).length > 0
+      : thread > 0
+  }
+
+  #hashedThreads(path: string): readonly number[] {
+    const kind = this.#deps.entities.register.find(path)
+    return kind === undefined ? [] : this.#spawner.hashedThreads(kind)
   }
 
   slotOf(thread: number): number {

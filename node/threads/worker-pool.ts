@@ -52,6 +52,8 @@ export class PoolWorker {
   /** Utilization at the last check. */
   loadShare = 0
   readonly ready: PromiseWithResolvers<void> = Promise.withResolvers<void>()
+  /** Resolves when it has left the pool. */
+  readonly gone: PromiseWithResolvers<void> = Promise.withResolvers<void>()
   isReady = false
   /** It could not load its modules. */
   isUnfit = false
@@ -262,6 +264,7 @@ export class WorkerPool {
   #gone(member: PoolWorker, why: Fault): void {
     this.#members.delete(member.id)
     member.ready.reject(why)
+    member.gone.resolve()
     if (!this.#isStopped) this.#events.lost(member, why)
   }
 

@@ -167,6 +167,8 @@ export interface Journal {
   readonly isShared?: boolean
   /** On a shared journal, where `tip` lags, advances it past every record that any node has acknowledged. */
   refreshTip?(): Promise<void>
+  /** A position after all records whose IDs begin with `type/`. It is exact for those appended since the first call. */
+  endOf?(type: string): number
   /**
    * Whether durable records may be missing, through corruption or through tail damage that looks like a torn write.
    * Omitted if unknown.

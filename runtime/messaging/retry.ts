@@ -57,7 +57,8 @@ export async function retryOn<T>(
 /** A handler that threw would throw again, and a failed actor is worth waiting for only if an outage made it fail. */
 function mayRetry(fault: Fault): boolean {
   const { code, details } = fault
-  if (code === 'ask-cancelled' || code === 'handler-failed') return false
+  if (code === 'ask-cancelled' || code === 'handler-failed' || details?.['isTransient'] === false)
+    return false
   const failure = code === 'actor-failed' || code === 'entity-cooling' ? details?.['failure'] : undefined
   if (typeof failure === 'string') return mayRetry(new Fault(failure, fault.message, { hint: fault.hint }))
   return details?.['isTransient'] === true || outageCodes.has(code) || isTransientFault(fault)

@@ -15,13 +15,16 @@ export const journey = defineScenario({
     const { node } = stage
     const ada = await node.spawn(avatar, { name: 'ada', place: { node: 'n3' } })
     let taught = 0
+    let forgotten = 0
     let isOver = false
+    // An ask that timed out may still be applied, so ada can know more than she has acknowledged, but never less.
+    const compare = (lessons: number): void => {
+      forgotten += Math.max(0, taught - lessons)
+      taught = lessons
+    }
     const teaching = (async () => {
       while (!isOver) {
-        await ada.ask('learn', taught + 1, { timeoutMs: 500 }).then(
-          (lessons) => (taught = lessons),
-          () => undefined,
-        )
+        await ada.ask('learn', taught + 1, { timeoutMs: 500 }).then(compare, () => undefined)
         await stage.wait(5)
       }
     })()
@@ -40,9 +43,9 @@ export const journey = defineScenario({
     await node.move(ada, { node: 'n1' })
     isOver = true
     await teaching
-    const lessons = await ada.ask('learn', taught)
+    compare(await ada.ask('learn', 0))
     stage.say(`${taught} lessons were taught on the way`)
     const { member } = node.cluster?.facts.home('ada') ?? { member: 0 }
-    return `ada lives on ${node.cluster?.facts.member(member)?.name}, and has forgotten ${taught - lessons} lessons`
+    return `ada lives on ${node.cluster?.facts.member(member)?.name}, and has forgotten ${forgotten} lessons`
   },
 })

@@ -3,6 +3,7 @@ import { crashedFault, terminatedFault } from '../../node/threads/recovery/threa
 import { invariant } from '../../runtime/invariant.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { ThreadClock } from './thread-clock.ts'
+import type { Host } from '../../runtime/cell.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
@@ -52,6 +53,11 @@ export class MemoryThreads implements Threads {
   /** The threads that are neither lost nor terminated, frozen ones too, in the order they were started. */
   get alive(): readonly number[] {
     return [...this.#threads.values()].filter((thread) => thread.isAlive).map(({ id }) => id)
+  }
+
+  /** The kernel of a thread that has started and is neither frozen nor lost. @internal */
+  hostOf(id: number): Host | undefined {
+    return this.#thread(id).host
   }
 
   start(request: ThreadRequest, listener: ThreadListener): Thread {
@@ -120,6 +126,10 @@ class MemoryThread implements Thread {
     return this.clock.life !== 'dead'
   }
 
+  get host(): Host | undefined {
+    return this.clock.life === 'running' ? this.#inside.host : undefined
+  }
+
   connect(other: Thread): void {
     invariant(other instanceof MemoryThread, 'A thread was connected to one of another kind')
     const [own, theirs] = memoryWires([this.clock, other.clock], this.#wires)
@@ -166,10 +176,15 @@ class MemoryInside implements ThreadInside {
   readonly #wires: [id: number, wire: Wire][] = []
   readonly #listeners: ((id: number, wire: Wire) => void)[] = []
   turns = 0
+  host: Host | undefined
 
   constructor(request: ThreadRequest, wire: Wire) {
     this.request = request
     this.wire = wire
+  }
+
+  hosting(host: Host): void {
+    this.host = host
   }
 
   turn(): void {

@@ -20,7 +20,7 @@ export class OutboundHandler implements Remoting {
   tell(to: RemoteAddress, envelope: Envelope, transfer?: readonly ArrayBuffer[]): void {
     const { route } = to
     if (route instanceof Route && route.state === 'open' && route.link?.isFull === false) {
-      route.hasTells = true
+      if (!route.hasTells) this.router.routes.noteTell(route)
       this.router.countSent(route, envelope.from?.path)
       this.router.dispatch.tell(route.link, envelope, transfer)
       return

@@ -8,6 +8,7 @@ import { Dispatcher } from './dispatcher.ts'
 import { LinkRegistry } from '../link/links.ts'
 import { LocalRoots } from './local-roots.ts'
 import { RouteTable } from './route-table.ts'
+import { TellMarks } from './tell-marks.ts'
 import { crossesNodeBoundary, isNode } from '../link/id-translation.ts'
 import { deliverLocally } from './local-delivery.ts'
 import { findInAncestors } from '../../runtime/path.ts'
@@ -54,6 +55,7 @@ export class RemoteRouter {
   constructor(deps: RemoteRouterDeps) {
     this.#deps = deps
     this.#isRelay = deps.thread === 0
+    if (this.#isRelay) this.routes.marks = new TellMarks()
     this.local = new LocalRoots(deps.host)
     this.dispatch = new Dispatcher(deps)
   }
@@ -159,11 +161,13 @@ export class RemoteRouter {
     else route.link?.fence(route)
   }
 
-  /** Whether this runtime's tells and stops to a path are known to have arrived. If not, it starts to find out. */
+  /** Whether the main thread's tells and stops to a path are known to have arrived. If not, it starts to find out. */
   confirmTells(path: string): boolean {
-    const route = this.routes.get(path)
-    if (route?.hasTells === true) this.drain(route)
-    return route === undefined || (!route.hasTells && !this.routes.waiting.has(route))
+    const { marks, waiting } = this.routes
+    for (const route of marks?.sharing(path) ?? [])
+      if (route.hasTells) this.drain(route)
+      else if (!waiting.has(route)) marks?.delete(route)
+    return this.routes.get(path)?.isMarked !== true
   }
 
   /** Drains a route that has a link, and calls `run` while nothing is in flight. */
@@ -328,7 +332,7 @@ export class RemoteRouter {
 
   #send(route: Route, link: Link, routed: RoutedMessage): void {
     if (this.#isOrphan(routed)) return
-    route.hasTells ||= routed.envelope?.origin === undefined
+    if (routed.envelope?.origin === undefined) this.routes.noteTell(route)
     this.countSent(route, localSenderOf(routed))
     this.dispatch.send(link, routed)
   }

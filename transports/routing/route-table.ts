@@ -3,6 +3,7 @@ import { Route } from './route.ts'
 import { prefixesOf } from '../../runtime/path.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { RoutedMessage } from './routed-message.ts'
+import type { TellMarks } from './tell-marks.ts'
 
 export class RouteTable {
   readonly #routes = new Map<string, Route>()
@@ -12,6 +13,8 @@ export class RouteTable {
   readonly waiting: Set<Route> = new Set()
   /** Total number of those messages. */
   held = 0
+  /** Main thread only: includes every route that holds or has sent a tell. */
+  marks: TellMarks | undefined = undefined
 
   get size(): number {
     return this.#routes.size
@@ -52,6 +55,7 @@ export class RouteTable {
   }
 
   delete(route: Route): void {
+    this.marks?.delete(route)
     this.#routes.delete(route.path)
     for (const prefix of prefixesOf(route.path)) {
       const below = this.#below.get(prefix)
@@ -63,6 +67,13 @@ export class RouteTable {
     route[list].push(routed)
     this.held++
     this.waiting.add(route)
+    if (routed.envelope?.origin === undefined) this.marks?.add(route)
+  }
+
+  /** Records that anything other than an ask is sent on the route. */
+  noteTell(route: Route): void {
+    route.hasTells = true
+    this.marks?.add(route)
   }
 
   /** Puts the returned messages at the front of the queue. */

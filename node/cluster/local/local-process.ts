@@ -9,8 +9,8 @@ import type { Readable, Writable } from 'node:stream'
 
 /** Startup timeout. */
 export const localStartMsMax = 60_000
-/** Grace period before SIGKILL. */
-export const localEndMsMax = 8_000
+/** Grace period before SIGKILL. It covers the wait for requests in progress, an app's `stop` hook and the handover. */
+export const localEndMsMax = 30_000
 /** Lines of stderr retained for fault messages. */
 export const localStderrLinesMax = 8
 /** Maximum pending commands. */

@@ -255,9 +255,14 @@ export class NodeMoves {
     }
   }
 
-  #move(request: MoveRequest): Promise<NodeMoveResult> {
-    const { member } = this.#deps
-    return this.#atOwner('move-root', request, () => this.#requests.move(request, member()))
+  async #move(request: MoveRequest): Promise<NodeMoveResult> {
+    const { councilClient, member } = this.#deps
+    const moved = await this.#atOwner('move-root', request, () => this.#requests.move(request, member()))
+    // The owner's response can overtake the commit, and the caller would then still see the old home.
+    const { facts, applied } = councilClient
+    if (facts.member(facts.under(request.path)?.member ?? 0)?.name === moved.from && moved.from !== moved.to)
+      await new Promise<void>((resolve) => applied.catchUp(() => resolve()))
+    return moved
   }
 
   /** Polls or cancels a move that this node requested; undefined if it has finished. */

@@ -48,8 +48,9 @@ export class ClusterEntityTypes {
   /** Whether the path belongs to an entity type registered on any node. */
   isEntity(path: string): boolean {
     const { entityManager, facts, definitions } = this.#deps
-    const [name = '', key, more] = path.split('/', 3)
-    if (key === undefined || more !== undefined || path.includes('$')) return false
+    const cut = path.indexOf('/')
+    if (cut < 0 || path.includes('/', cut + 1) || path.includes('$')) return false
+    const name = path.slice(0, cut)
     if (entityManager.register.has(name)) return true
     const setting = entityKey(name)
     if (setting === undefined || facts().setting(setting) === undefined) return false

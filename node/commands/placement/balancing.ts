@@ -2,9 +2,8 @@
 import { Fault } from '../../../runtime/fault.ts'
 import { imbalance, planMoves } from '../../threads/placement/rebalance.ts'
 import { callerIn, ratesOf, trafficRatesOf } from '../../threads/placement/root-rates.ts'
-import { gather } from '../dispatch/gather.ts'
-import { rootLoadProbe } from '../probes/root-load.ts'
-import { unlessAborted, within } from '../../../runtime/scheduling/timeout.ts'
+import { gatherMsMax, servingThreads } from '../dispatch/gather.ts'
+import { unlessAborted, withTimeout, within } from '../../../runtime/scheduling/timeout.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { CommandNode } from '../context.ts'
 import type { BalanceFacts, BalanceRoot, BalanceThread } from '../../threads/placement/load-model.ts'
@@ -38,7 +37,7 @@ export interface BalanceResult {
   readonly moves: readonly BalanceMove[]
 }
 
-/** @throws {Fault} `thread-unknown` the node has no threads */
+/** @throws {Fault} `thread-unknown` the node has no threads · `thread-silent` `thread-lost` */
 export async function balance(
   node: CommandNode,
   goal: Goal,
@@ -47,12 +46,21 @@ export async function balance(
 ): Promise<BalanceResult> {
   const { coordinator } = node
   if (coordinator === undefined) throw noThreads(goal)
-  const scanned = { input: null, signal }
-  const before = await gather(node, rootLoadProbe, scanned)
-  const { clock } = node.runtime.host
+  const { host } = node.runtime
+  const { clock } = host
+  // A thread that is left out would count as idle, and actors would move to it.
+  const sample = (): Promise<ThreadLoadSample[]> => {
+    const samples = servingThreads(coordinator).map(async ({ slot, id }) => ({
+      slot,
+      id,
+      data: await coordinator.call(id, 'shares', null),
+    }))
+    return unlessAborted(signal, withTimeout(host, gatherMsMax, Promise.all(samples)))
+  }
+  const before = await sample()
   await within(clock, { ms: over, signal }, new Promise<never>(() => {}))
-  const after = await gather(node, rootLoadProbe, scanned)
-  const facts = factsOf(coordinator, { before: before.parts, after: after.parts, nowMs: clock.now() })
+  const after = await sample()
+  const facts = factsOf(coordinator, { before, after, nowMs: clock.now() })
   const plan = planMoves(goal, facts, { movesMax: limit }).map(withReadableReason)
   const moves: BalanceMove[] = []
   for (const planned of plan) {

@@ -2,7 +2,6 @@
 import { preflightProbe } from './preflight.ts'
 import { eventsProbe } from './lifecycle-events.ts'
 import { paths } from './paths.ts'
-import { rootLoadProbe } from './root-load.ts'
 import { statisticsProbes } from '../api/registry.ts'
 import { tallies } from './message-counts.ts'
 import { threadStatsProbe } from './thread-stats.ts'
@@ -11,7 +10,6 @@ import type { AnyProbe, AnyStreamProbe } from './probe.ts'
 export const probes: readonly AnyProbe[] = [
   preflightProbe,
   paths,
-  rootLoadProbe,
   tallies,
   threadStatsProbe,
   ...statisticsProbes,

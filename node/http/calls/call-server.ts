@@ -1,5 +1,6 @@
-// The main thread's side of actor calls over HTTP. It admits every call, serves new connections, lends the busy ones to
+// The main thread's side of actor calls over HTTP. It admits calls, serves new connections, lends the busy ones to
 // workers, and passes a connection to Fastify for good at its first request of another kind.
+import { invariant } from '../../../runtime/invariant.ts'
 import { withKey, withTrace } from '../client-message.ts'
 import { serviceUnavailable } from '../fault-status.ts'
 import { bodyBytesMaxDefault, headersMsMax, keepAliveMs } from '../http-options.ts'
@@ -27,6 +28,7 @@ export class CallServer implements ConnectionFront, ConnectionOwner {
   readonly #connections = new Set<CallConnection>()
   readonly #lent = new Map<PoolWorker, LentConnections>()
   readonly #sweeps = setInterval(() => this.#sweep(), pauseMsMax).unref()
+  readonly #standing = new Int32Array(new SharedArrayBuffer(4))
   #lastId = 0
   #canLend = true
 
@@ -35,8 +37,11 @@ export class CallServer implements ConnectionFront, ConnectionOwner {
     this.counts = listener.counts.own
     this.bodyBytesMax = Math.min(smallRequestBytes, options.bodyBytesMax ?? bodyBytesMaxDefault)
     this.#context = context
-    if (node.coordinator !== undefined)
-      node.coordinator.admitCall = (request, thread) => this.#admit(request as AdmissionRequest, thread)
+    if (node.coordinator === undefined) return
+    node.coordinator.admitCall = (request, thread) => this.#admit(request as AdmissionRequest, thread)
+    const suspend = (): void => void Atomics.store(this.#standing, 0, 0)
+    listener.stopping.addEventListener('abort', suspend)
+    node.apps.access.auditStarted = suspend
   }
 
   get lentCount(): number {
@@ -65,8 +70,9 @@ export class CallServer implements ConnectionFront, ConnectionOwner {
     if (lent === undefined || connection.socket.destroyed) return
     this.#connections.delete(connection)
     const socket = connection.detach()
-    this.#canLend = lent.lend(connection.id, socket)
-    if (!this.#canLend) this.accept(socket)
+    const outcome = lent.lend(connection.id, socket)
+    this.#canLend = outcome !== 'untransferable'
+    if (outcome !== 'lent') this.#resume(socket)
   }
 
   closed(connection: CallConnection): void {
@@ -104,11 +110,19 @@ export class CallServer implements ConnectionFront, ConnectionOwner {
     try {
       const accepted = await this.#accept({ action, headers, body }, connection, signal)
       const isDirect = action === 'ask' && node.coordinator?.prepareDirectSend(accepted.path) === true
-      if (isDirect) return accepted.metadata['caller'] ?? ''
+      if (isDirect) return { callerId: accepted.metadata['caller'] ?? '', isStanding: this.#stands(headers) }
       return okResponse(await gateway.send(action, accepted, signal))
     } catch (error) {
       return faultResponse(report(error))
     }
+  }
+
+  /** The administrator token cannot be revoked, and has no rate limit or policy. Only an audit needs each of its calls. */
+  #stands(headers: Call['headers']): boolean {
+    const { node, listener, authenticator, tokenOf } = this.#context
+    if (node.apps.access.isAudited || listener.stopping.aborted) return false
+    Atomics.store(this.#standing, 0, 1)
+    return authenticator.isAdminToken(tokenOf({ headers, socket: {} }) ?? '')
   }
 
   /** Makes the same checks as the route in Fastify, in the same order. */
@@ -137,9 +151,11 @@ export class CallServer implements ConnectionFront, ConnectionOwner {
   #lentTo(worker: PoolWorker): LentConnections {
     const known = this.#lent.get(worker)
     if (known !== undefined) return known
+    const tellMarks = this.#context.node.coordinator?.rootHost.endpoint.router.routes.marks?.words
+    invariant(tellMarks !== undefined, 'A node without threads lent a connection')
     const deps = {
       ...this.#context,
-      bodyBytesMax: this.bodyBytesMax,
+      setup: { bodyBytesMax: this.bodyBytesMax, standing: this.#standing, tellMarks },
       resume: (socket: Socket) => this.#resume(socket),
     }
     const lent = new LentConnections(worker, deps, () => this.#lent.delete(worker))

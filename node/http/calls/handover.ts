@@ -15,7 +15,13 @@ export const beatMs = 100
 export interface ListenerSetup {
   readonly counts: Float64Array
   readonly beats: Int32Array
+  /** For `whileOpen` and `closeDoor`. */
+  readonly door: Int32Array
   readonly bodyBytesMax: number
+  /** Holds 1 while standing admissions apply. */
+  readonly standing: Int32Array
+  /** Of the main thread's `TellMarks`. */
+  readonly tellMarks: Int32Array
 }
 
 export interface Handover {
@@ -42,8 +48,13 @@ export type AdmissionRequest = readonly [
   headers: Call['headers'],
   body: string,
 ]
-/** The caller's id if the worker is to ask the actor, or else the response. */
-export type Admission = string | CallResponse
+/** Lets the worker ask the actor. */
+export interface Permission {
+  readonly callerId: string
+  /** It also covers the connection's later asks that have the same host and token. */
+  readonly isStanding: boolean
+}
+export type Admission = Permission | CallResponse
 
 /**
  * Sends a paused socket that has nothing left to write. Node.js transfers only sockets that have not been used, because
@@ -74,4 +85,23 @@ export function sendSocket(port: MessagePort, id: number, socket: Socket, pendin
 export function receiveSocket({ socket, unread }: Handover): Socket {
   if (unread !== null) socket.unshift(unread)
   return socket
+}
+
+const doorStates = { open: 0, inUse: 1, closed: 2 } as const
+
+/** Runs `send` unless the worker is exiting. A socket that reaches its port afterwards would close with it. */
+export function whileOpen<T>(door: Int32Array, send: () => T): T | undefined {
+  if (Atomics.compareExchange(door, 0, doorStates.open, doorStates.inUse) !== doorStates.open)
+    return undefined
+  try {
+    return send()
+  } finally {
+    Atomics.store(door, 0, doorStates.open)
+  }
+}
+
+/** Afterwards, the worker's port gets no more sockets. */
+export function closeDoor(door: Int32Array): void {
+  while (Atomics.compareExchange(door, 0, doorStates.open, doorStates.closed) === doorStates.inUse)
+    Atomics.wait(door, 0, doorStates.inUse, 1)
 }

@@ -3,7 +3,7 @@ import { MessageChannel } from 'node:worker_threads'
 import { Fault } from '../../../runtime/fault.ts'
 import { threadLost } from '../../threads/endpoint.ts'
 import { faultResponse } from './call-format.ts'
-import { beatMs, receiveSocket, sendSocket } from './handover.ts'
+import { beatMs, receiveSocket, sendSocket, whileOpen } from './handover.ts'
 import type { Socket } from 'node:net'
 import type { MessagePort } from 'node:worker_threads'
 import type { PoolWorker } from '../../threads/worker-pool.ts'
@@ -18,7 +18,7 @@ const missedBeatsMax = 3
 const blockedPauseMs = 10_000
 
 export interface LenderDeps extends Pick<HttpContext, 'listener' | 'report'> {
-  readonly bodyBytesMax: number
+  readonly setup: Omit<ListenerSetup, 'counts' | 'beats' | 'door'>
   /** Serves a returned connection. */
   resume(socket: Socket): CallConnection
 }
@@ -35,6 +35,7 @@ export class LentConnections {
   readonly #deps: LenderDeps
   readonly #port: MessagePort
   readonly #beats = new Int32Array(new SharedArrayBuffer(4))
+  readonly #door = new Int32Array(new SharedArrayBuffer(4))
   /** Completes the calls that the worker had in progress when it returned their connections. */
   readonly #pending = new Map<number, (response: CallResponse) => void>()
   #openFromMs = Infinity
@@ -49,7 +50,7 @@ export class LentConnections {
     this.#worker = worker
     this.#deps = deps
     this.#port = port1
-    const setup: ListenerSetup = { counts: counts.cells, beats: this.#beats, bodyBytesMax: deps.bodyBytesMax }
+    const setup: ListenerSetup = { ...deps.setup, counts: counts.cells, beats: this.#beats, door: this.#door }
     port1.postMessage(setup, [])
     port1.on('message', (message: FromWorker) => this.#take(message))
     port1.on('close', () => {
@@ -67,13 +68,13 @@ export class LentConnections {
     return this.#missedBeats < 2 && performance.now() >= this.#openFromMs
   }
 
-  /** Returns false if the socket cannot be transferred. */
-  lend(id: number, socket: Socket): boolean {
+  lend(id: number, socket: Socket): 'lent' | 'exiting' | 'untransferable' {
     const { remoteAddress } = socket
-    if (!sendSocket(this.#port, id, socket)) return false
+    const isSent = whileOpen(this.#door, () => sendSocket(this.#port, id, socket))
+    if (isSent !== true) return isSent === undefined ? 'exiting' : 'untransferable'
     this.byId.set(id, { remoteAddress, closed: new AbortController() })
     this.#timer ??= setInterval(() => this.#check(), beatMs)
-    return true
+    return 'lent'
   }
 
   close(): void {

@@ -1,8 +1,9 @@
-// Serves busy connections in a worker. The main thread admits each call, and the worker asks the actor and responds.
+// Serves busy connections in a worker: gets each call admitted, asks the actor and responds.
 import { once } from 'node:events'
 import { receiveMessageOnPort } from 'node:worker_threads'
 import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
 import { Encoder } from '../../../transports/codec/encoder.ts'
+import { isMarked } from '../../../transports/routing/tell-marks.ts'
 import { onInterrupt } from '../../platform/interrupts.ts'
 import { currentOwner } from '../../platform/stray-errors.ts'
 import { acceptedFrom, answerAsk, readMessage, withKey, withTrace } from '../client-message.ts'
@@ -11,12 +12,20 @@ import { parseObject } from '../json.ts'
 import { ThreadCounts } from '../request-counts.ts'
 import { CallConnection } from './call-connection.ts'
 import { faultResponse, okResponse } from './call-format.ts'
-import { beatMs, misplacedCallsMax, pauseMsMax, receiveSocket, sendSocket } from './handover.ts'
+import { beatMs, closeDoor, misplacedCallsMax, pauseMsMax, receiveSocket, sendSocket } from './handover.ts'
 import type { MessagePort } from 'node:worker_threads'
+import type { MessageRequest } from '../../client/protocol.ts'
 import type { Endpoint } from '../../threads/endpoint.ts'
 import type { ConnectionOwner } from './call-connection.ts'
 import type { Call, CallResponse } from './call-format.ts'
-import type { Admission, AdmissionRequest, FromWorker, Handover, ListenerSetup } from './handover.ts'
+import type {
+  Admission,
+  AdmissionRequest,
+  FromWorker,
+  Handover,
+  ListenerSetup,
+  Permission,
+} from './handover.ts'
 
 export async function listenInWorker(port: MessagePort, endpoint: Endpoint): Promise<void> {
   const [setup] = (await once(port, 'message')) as [ListenerSetup]
@@ -27,7 +36,10 @@ export async function listenInWorker(port: MessagePort, endpoint: Endpoint): Pro
   onInterrupt('returnConnections', () => {
     if (endpoint.runtime.host.current !== undefined || currentOwner() !== undefined) listener.returnAll()
   })
-  process.once('exit', () => listener.returnAll())
+  process.once('exit', () => {
+    closeDoor(setup.door)
+    listener.returnAll()
+  })
   port.postMessage({ type: 'ready' } satisfies FromWorker, [])
 }
 
@@ -36,7 +48,9 @@ class WorkerListener implements ConnectionOwner {
   readonly bodyBytesMax: number
   readonly #port: MessagePort
   readonly #endpoint: Endpoint
-  readonly #beats: Int32Array
+  readonly #setup: ListenerSetup
+  /** Each standing admission, with the headers that it covers. */
+  readonly #standing = new WeakMap<CallConnection, Permission & Pick<Call, 'headers'>>()
   /** Each with its last call. */
   readonly #connections = new Map<CallConnection, Call | undefined>()
   /** When the calls of returned connections time out. */
@@ -52,7 +66,7 @@ class WorkerListener implements ConnectionOwner {
     this.bodyBytesMax = setup.bodyBytesMax
     this.#port = port
     this.#endpoint = endpoint
-    this.#beats = setup.beats
+    this.#setup = setup
   }
 
   adopt(handover: Handover): void {
@@ -103,12 +117,14 @@ class WorkerListener implements ConnectionOwner {
   async #serve(connection: CallConnection, call: Call): Promise<void> {
     let response: CallResponse | undefined
     try {
-      const request: AdmissionRequest = [connection.id, call.action, call.headers, call.body]
-      const admission = (await this.#endpoint.call(0, 'admit', request)) as Admission
-      connection.misplaced = typeof admission === 'string' ? 0 : connection.misplaced + 1
-      if (typeof admission !== 'string') response = admission
+      const standing = this.#standingFor(connection, call)
+      const request = standing && readCall(call)
+      const isCovered = standing !== undefined && request !== undefined && this.#canSend(request.path)
+      const admission = isCovered ? standing : await this.#admit(connection, call)
+      connection.misplaced = 'status' in admission ? connection.misplaced + 1 : 0
+      if ('status' in admission) response = admission
       else if (!this.#hasExpired(connection))
-        response = okResponse(await this.#ask(connection, call, admission))
+        response = okResponse(await this.#ask(connection, call, admission.callerId, request))
     } catch (error) {
       const fault = toFault(error)
       if (statusOf(fault) === 500) this.#post({ type: 'fault', fault: fault.toJSON() })
@@ -120,9 +136,29 @@ class WorkerListener implements ConnectionOwner {
     else connection.respond(response)
   }
 
-  #ask({ closed }: CallConnection, { body, headers }: Call, callerId: string): Promise<object> {
-    const request = readMessage(withKey(parseObject(body), headers))
-    const accepted = withTrace(acceptedFrom(callerId, request, this.#endpoint.runtime.host), headers)
+  #standingFor(connection: CallConnection, { action, headers }: Call): Permission | undefined {
+    const standing = this.#standing.get(connection)
+    if (standing === undefined || action !== 'ask' || Atomics.load(this.#setup.standing, 0) === 0)
+      return undefined
+    const { host, authorization } = standing.headers
+    return headers['host'] === host && headers['authorization'] === authorization ? standing : undefined
+  }
+
+  /** This thread's view of `prepareDirectSend`. */
+  #canSend(path: string): boolean {
+    return !isMarked(this.#setup.tellMarks, path) && this.#endpoint.isInWorker(path)
+  }
+
+  async #admit(connection: CallConnection, { action, headers, body }: Call): Promise<Admission> {
+    const request: AdmissionRequest = [connection.id, action, headers, body]
+    const admission = (await this.#endpoint.call(0, 'admit', request)) as Admission
+    if ('isStanding' in admission && admission.isStanding)
+      this.#standing.set(connection, { ...admission, headers })
+    return admission
+  }
+
+  #ask({ closed }: CallConnection, call: Call, callerId: string, request = readCall(call)): Promise<object> {
+    const accepted = withTrace(acceptedFrom(callerId, request, this.#endpoint.runtime.host), call.headers)
     this.#encoder.admit(accepted.payload, { to: accepted, name: accepted.message })
     return answerAsk(Object.assign(accepted, { checkReply: this.#checkReply }), closed)
   }
@@ -136,7 +172,7 @@ class WorkerListener implements ConnectionOwner {
   }
 
   #beat(): void {
-    Atomics.add(this.#beats, 0, 1)
+    Atomics.add(this.#setup.beats, 0, 1)
     const silentSinceMs = performance.now() - pauseMsMax
     for (const connection of this.#connections.keys()) {
       const { state, sinceMs } = connection
@@ -158,6 +194,10 @@ class WorkerListener implements ConnectionOwner {
   #post(message: FromWorker): void {
     this.#port.postMessage(message, [])
   }
+}
+
+function readCall({ body, headers }: Call): MessageRequest {
+  return readMessage(withKey(parseObject(body), headers))
 }
 
 function timeoutOf({ body }: Call): number {

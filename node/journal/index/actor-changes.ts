@@ -1,5 +1,5 @@
 // Computes the table changes that index an actor's new records. `RecordIndex` does the I/O.
-import { bytesInPage, encodePage } from './page.ts'
+import { bytesInPage, encodePage, firstSeqOf, trimPage } from './page.ts'
 import { encodeHead, isSuperseded } from './head.ts'
 import { updateByteEstimates } from './droppable.ts'
 import { headKey, pageKey, pageSeq, tagKey, wakeKey, wholeKey, wholeKind, wholeSeq } from './keys.ts'
@@ -31,8 +31,8 @@ export interface ActorUpdate {
 
 /** What has to be read before the changes are known. */
 export interface StoredEntries {
-  /** Records of the last page, if it is to be made longer. */
-  readonly lastPage: readonly JournalRecord[]
+  /** The last page, if it is to be made longer. */
+  readonly lastPage: Buffer | undefined
   /** Keys of all pages or wholes, if some of several are to be dropped. */
   readonly pageKeys: readonly Uint8Array[] | undefined
   readonly wholeKeys: readonly Uint8Array[] | undefined
@@ -130,12 +130,11 @@ function addPages(
   { lastPage }: StoredEntries,
   batch: TableChange[],
 ): void {
-  let page: JournalRecord[] = lastPage.filter(({ seq }) => seq >= head.floor)
-  const isLonger = lastPage.length > 0
+  let earlier = lastPage && trimPage(lastPage, head.floor)
+  let page: JournalRecord[] = []
   let bytes = 0
-  for (const record of page) bytes += bytesInPage(record)
-  if (isLonger && page.length < lastPage.length) batch.push([pageKey(id, old.lastPage), undefined])
-  if (isLonger) {
+  if (earlier !== lastPage) batch.push([pageKey(id, old.lastPage), undefined])
+  if (lastPage !== undefined) {
     head.pages--
     if (head.secondPage === head.lastPage) head.secondPage = 0
   }
@@ -143,21 +142,15 @@ function addPages(
     if (!isPaged(record, head)) continue
     page.push(record)
     bytes += bytesInPage(record)
-    if (bytes < pageBytesMax) continue
-    addPage(id, head, { records: page, bytes }, batch)
-    ;[page, bytes] = [[], 0]
+    if (bytes + (earlier?.length ?? 0) < pageBytesMax) continue
+    addPage(id, head, encodePage(page, bytes, earlier), batch)
+    ;[page, bytes, earlier] = [[], 0, undefined]
   }
-  if (page.length > 0) addPage(id, head, { records: page, bytes }, batch)
+  if (page.length > 0) addPage(id, head, encodePage(page, bytes, earlier), batch)
 }
 
-function addPage(
-  id: string,
-  head: Head,
-  { records, bytes }: { readonly records: readonly JournalRecord[]; readonly bytes: number },
-  batch: TableChange[],
-): void {
-  const start = records[0]?.seq ?? 0
-  const value = encodePage(records, bytes)
+function addPage(id: string, head: Head, value: Uint8Array, batch: TableChange[]): void {
+  const start = firstSeqOf(value)
   batch.push([pageKey(id, start), value])
   head.pages++
   if (head.pages === 2) head.secondPage = start

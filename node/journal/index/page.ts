@@ -1,5 +1,6 @@
 // Encodes several records of one actor as a single table value.
 import { writeChecksum, checksumBytes, verifyChecksum } from './checksum.ts'
+import { asBuffer } from './keys.ts'
 import type { JournalRecord, RecordKind } from '../../../runtime/contracts/journal.ts'
 
 const kinds: readonly RecordKind[] = ['commit', 'whole', 'snapshot', 'end']
@@ -16,21 +17,43 @@ export function bytesInPage({ tags, body }: JournalRecord): number {
   return bytes
 }
 
-/** @param records at least one @param bytes what they take, each as `bytesInPage` says */
-export function encodePage(records: readonly JournalRecord[], bytes: number): Uint8Array {
-  const page = Buffer.allocUnsafe(pageHeadBytes + bytes)
+/**
+ * @param records at least one
+ * @param bytes what they take, each as `bytesInPage` says
+ * @param earlier a sound page whose records come first
+ */
+export function encodePage(records: readonly JournalRecord[], bytes: number, earlier?: Buffer): Uint8Array {
+  let offset = earlier?.length ?? pageHeadBytes
+  const page = Buffer.allocUnsafe(offset + bytes)
   const view = new DataView(page.buffer, page.byteOffset, page.byteLength)
-  view.setFloat64(checksumBytes, records[0]?.seq ?? 0)
+  if (earlier === undefined) view.setFloat64(checksumBytes, records[0]?.seq ?? 0)
+  else page.set(earlier)
   view.setFloat64(checksumBytes + 8, records.at(-1)?.seq ?? 0)
-  let offset = pageHeadBytes
   for (const record of records) offset = writeRecord(page, view, offset, record)
   return writeChecksum(page)
 }
 
+/** Returns undefined if the page is corrupt. */
+export function verifyPage(value: Uint8Array): Buffer | undefined {
+  return value.length < pageHeadBytes ? undefined : verifyChecksum(value)
+}
+
+export function firstSeqOf(page: Uint8Array): number {
+  return new DataView(page.buffer, page.byteOffset).getFloat64(checksumBytes)
+}
+
+/** The page without the records before a number; undefined if none is left. */
+export function trimPage(page: Buffer, fromSeq: number): Buffer | undefined {
+  if (firstSeqOf(page) >= fromSeq) return page
+  const kept = decodePage(page, '')?.filter(({ seq }) => seq >= fromSeq) ?? []
+  const bytes = kept.reduce((sum, record) => sum + bytesInPage(record), 0)
+  return kept.length === 0 ? undefined : asBuffer(encodePage(kept, bytes))
+}
+
 /** Bodies are views into the page. Returns undefined if it is corrupt. */
 export function decodePage(value: Uint8Array, id: string): JournalRecord[] | undefined {
-  const page = verifyChecksum(value)
-  if (page === undefined || page.length < pageHeadBytes) return undefined
+  const page = verifyPage(value)
+  if (page === undefined) return undefined
   const view = new DataView(page.buffer, page.byteOffset, page.byteLength)
   const records: JournalRecord[] = []
   let offset = pageHeadBytes

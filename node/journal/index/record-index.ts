@@ -15,7 +15,7 @@ import {
   wakesUntil,
   wholeKey,
 } from './keys.ts'
-import { decodePage } from './page.ts'
+import { decodePage, verifyPage } from './page.ts'
 import type { JournalRecord, WakeTime } from '../../../runtime/contracts/journal.ts'
 import type { ActorUpdate } from './actor-changes.ts'
 import type { Checkpoint } from './checkpoint.ts'
@@ -75,16 +75,14 @@ export class RecordIndex {
     const longer = updates.filter(wantsLastPage)
     const lastPages = await this.#table.getMany(longer.map(({ id, old }) => pageKey(id, old.lastPage)))
     // Do not extend a damaged page; the next read repairs it.
-    const pages = new Map(
-      longer.map(({ id }, place) => [id, decodePage(lastPages[place] ?? nothing, id) ?? []]),
-    )
+    const pages = new Map(longer.map(({ id }, place) => [id, verifyPage(lastPages[place] ?? nothing)]))
     const batch: TableChange[] = []
     let { droppableBytes } = checkpoint
     for (const [place, update] of updates.entries()) {
       if (place % updatesInTurnMax === updatesInTurnMax - 1) await this.#turn()
       const { id } = update
       const parts = {
-        lastPage: pages.get(id) ?? [],
+        lastPage: pages.get(id),
         pageKeys: wantsPageKeys(update) ? await this.#keys(pageRange(id)) : undefined,
         wholeKeys: wantsWholeKeys(update) ? await this.#keys(wholeRange(id)) : undefined,
       }

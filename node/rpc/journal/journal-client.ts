@@ -17,7 +17,7 @@ import type {
   JournalRecord,
   WakeTime,
 } from '../../../runtime/contracts/journal.ts'
-import type { ThreadCalls, ThreadNotifications } from '../thread-protocol.ts'
+import type { JournalRecovery, ThreadCalls, ThreadNotifications } from '../thread-protocol.ts'
 
 /** Maximum append bytes in flight per thread. A single batch may exceed it. */
 export const journalClientBytesMax = 8_388_608
@@ -59,6 +59,7 @@ export class JournalClient implements Journal {
   #waitingCount = 0
   #isDue = false
   #isClosed = false
+  #given: { readonly id: string; readonly recovery: JournalRecovery | Fault } | undefined
   readonly #emptied: (() => void)[] = []
 
   constructor(deps: JournalClientDeps) {
@@ -70,14 +71,26 @@ export class JournalClient implements Journal {
     throw this.#mainThreadOnly('read the journal tip')
   }
 
+  /** Uses a claim of the main thread for a `recover` that `start` calls at once, and otherwise releases it. */
+  withRecovery(id: string, recovery: JournalRecovery | Fault, start: () => void): void {
+    this.#given = { id, recovery }
+    try {
+      start()
+    } finally {
+      if (this.#given !== undefined && !Fault.is(recovery)) this.release(id, recovery.epoch)
+      this.#given = undefined
+    }
+  }
+
   async recover(
     id: string,
     epoch: number | undefined,
     take: (records: readonly JournalRecord[]) => void,
   ): Promise<Claim> {
-    const input = { id, epoch: epoch ?? null }
-    const { claim, page, isAll } = await this.#ask(`recover "${id}"`, 'journal-recover', input)
-    const first = recordsOf(page)
+    const recovery = await this.#claim(id, epoch)
+    const { page, isAll } = recovery
+    const claim = { epoch: recovery.epoch, seq: recovery.seq }
+    const first = page === null ? [] : recordsOf(page)
     try {
       if (first.length > 0) take(first)
       if (!isAll) await this.#recoverRest(id, claim, { first, take })
@@ -160,6 +173,14 @@ export class JournalClient implements Journal {
       this.#emptied.push(resolve)
       this.#schedule()
     })
+  }
+
+  #claim(id: string, epoch: number | undefined): Promise<JournalRecovery> {
+    if (this.#given?.id !== id)
+      return this.#ask(`recover "${id}"`, 'journal-recover', { id, epoch: epoch ?? null })
+    const { recovery } = this.#given
+    this.#given = undefined
+    return Fault.is(recovery) ? Promise.reject(recovery) : Promise.resolve(recovery)
   }
 
   /** Reads the remaining pages. The records can change only if a newer claim has fenced this one. */

@@ -3,7 +3,7 @@ import { threadTable } from '../rpc-table.ts'
 import { appendsOf, BatchBuilder, recordOverheadBytes } from './record-batch.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
-import type { ThreadCalls } from '../thread-protocol.ts'
+import type { JournalRecovery, ThreadCalls } from '../thread-protocol.ts'
 import type { RecordBatch } from './record-batch.ts'
 
 /** Maximum bytes per response. A single record may exceed it. */
@@ -32,7 +32,7 @@ export class JournalServer {
 
   readonly #methods = threadTable({
     'journal-append': (batch) => this.#append(batch),
-    'journal-recover': (request, thread) => this.#recover(thread, request),
+    'journal-recover': (request, thread) => this.recover(thread, request),
     'journal-read': (request) => this.#read(request),
     'journal-find': (request) => this.#find(request),
     'journal-feed': (request) => this.#feed(request),
@@ -43,6 +43,21 @@ export class JournalServer {
   /** @returns undefined for any other method */
   handle(thread: number, method: string, input: unknown): unknown {
     return this.#methods.get(method)?.handle(input, thread)
+  }
+
+  /** Returns only the first page. The client fetches the rest, so nothing is buffered here. */
+  async recover(
+    thread: number,
+    { id, epoch }: ThreadCalls['journal-recover']['input'],
+  ): Promise<JournalRecovery> {
+    const page = new BatchBuilder()
+    let isAll = true
+    const claim = await this.#journal.recover(id, epoch ?? undefined, (records) => {
+      isAll &&= addAll(page, records) === records.length
+    })
+    if (this.#isAlive(thread)) this.#own(id, { epoch: claim.epoch, thread })
+    else this.#journal.release(id, claim.epoch)
+    return { epoch: claim.epoch, seq: claim.seq, page: page.count === 0 ? null : page.take(), isAll }
   }
 
   release({ id, epoch }: { readonly id: string; readonly epoch: number }): void {
@@ -75,21 +90,6 @@ export class JournalServer {
           resolve(faults.some((one) => one !== null) ? faults : null)
         })
     })
-  }
-
-  /** Returns only the first page. The client fetches the rest, so nothing is buffered here. */
-  async #recover(
-    thread: number,
-    { id, epoch }: ThreadCalls['journal-recover']['input'],
-  ): Promise<ThreadCalls['journal-recover']['answer']> {
-    const page = new BatchBuilder()
-    let isAll = true
-    const claim = await this.#journal.recover(id, epoch ?? undefined, (records) => {
-      isAll &&= addAll(page, records) === records.length
-    })
-    if (this.#isAlive(thread)) this.#own(id, { epoch: claim.epoch, thread })
-    else this.#journal.release(id, claim.epoch)
-    return { claim, page: page.take(), isAll }
   }
 
   #own(id: string, owner: Owner): void {

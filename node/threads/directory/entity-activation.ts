@@ -25,6 +25,8 @@ export interface EntityActivationDeps {
   epochFor(path: string): number
   /** Whether this node may activate the entity. */
   keeps(path: string): boolean
+  /** The thread that an entity hashes to or is quarantined in; undefined if `placeFor` has to choose. */
+  fixedThread(path: string, kind: EntityType): number | undefined
   /**
    * Chooses the thread for a root.
    * @throws {Fault} those of `place`
@@ -56,6 +58,15 @@ export function createActivator(deps: EntityActivationDeps): ThreadedActivator<H
     keeps: (path) => deps.keeps(path),
     hasHome: (path) => homes.get(path) !== undefined,
     start: (path, kind) => start(deps, path, { kind, pin: pins.take(path, host.clock.now()) }),
+    reserve: (path, kind, thread) => {
+      const nowMs = host.clock.now()
+      if (deps.isStopping() || (pins.get(path, nowMs) ?? deps.fixedThread(path, kind)) !== thread)
+        return false
+      pins.take(path, nowMs)
+      // No spawn call would report the loss of the thread.
+      homes.claim(orderOf(deps, path, kind), thread).hasStarted = true
+      return true
+    },
     evict: async (name, count) => {
       const threads = [0, ...deps.threads()]
       let evicted = 0
@@ -97,16 +108,10 @@ async function start(
   const { definition, rules } = kind
   if (deps.isStopping()) throw stopping(path)
   const isOpen = pin === 0 || (pin !== undefined && deps.threads().includes(pin))
-  const thread = isOpen ? pin : deps.placeFor(path, { definition, wish: rules.place })
-  const order = spawnRequestOf({
-    path,
-    number: undefined,
-    definition,
-    args: [keyOf(path)],
-    options: {},
-    epoch: deps.epochFor(path),
-    idleMs: rules.idleMs,
-  })
+  const thread = isOpen
+    ? pin
+    : (deps.fixedThread(path, kind) ?? deps.placeFor(path, { definition, wish: rules.place }))
+  const order = orderOf(deps, path, kind)
   const entry = homes.claim(order, thread)
   try {
     await deps.spawn(thread, order, definition)
@@ -119,6 +124,22 @@ async function start(
       throw error
     }
   }
+}
+
+function orderOf(
+  deps: EntityActivationDeps,
+  path: string,
+  { definition, rules }: EntityType,
+): RootSpawnRequest {
+  return spawnRequestOf({
+    path,
+    number: undefined,
+    definition,
+    args: [keyOf(path)],
+    options: {},
+    epoch: deps.epochFor(path),
+    idleMs: rules.idleMs,
+  })
 }
 
 function stopping(path: string): Fault {

@@ -30,6 +30,8 @@ export class HomeEntry {
   state: HomeState = 'starting'
   /** The spawn has completed. Before that, a thread loss fails the spawn and the root is not respawned. */
   hasStarted = false
+  /** An entity whose records are being read for its worker, which has not heard of this home yet. */
+  isRecovering = false
   /** Failed over from a lost node: the start is retried and the name stays reserved. */
   isInherited = false
   /** Set while it respawns after a thread or node loss. */

@@ -91,9 +91,15 @@ export class NodeDirectory implements DirectoryClient {
       })
   }
 
-  /** Starts an entity of this node if that needs no waiting. A refusal is left to the message. */
-  activateIfPossible(path: string): void {
-    if (this.homes.get(path) === undefined && this.#canActivate(path)) this.activator?.startIfPossible(path)
+  /** Gives an inactive entity a home on the calling worker, if it belongs there and need not wait. */
+  reserve(path: string, thread: number): HomeEntry | undefined {
+    if (!this.isInactive(path) || this.#rootHost().handoffMail.has(path)) return undefined
+    return this.activator?.reserve(path, thread) === true ? this.homes.get(path) : undefined
+  }
+
+  /** Whether a message would activate an entity on this node. */
+  isInactive(path: string): boolean {
+    return this.homes.get(path) === undefined && this.#canActivate(path)
   }
 
   /** True for a locally owned entity path that is not below another root. */

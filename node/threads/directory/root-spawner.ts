@@ -3,9 +3,11 @@ import { Fault } from '../../../runtime/fault.ts'
 import { nameTaken } from './home-table.ts'
 import { newName, spawnRequestOf } from './spawn-request.ts'
 import { NODE_LOST } from '../../../runtime/lifecycle/exit.ts'
+import { hashedThread } from '../placement/entity-hash.ts'
 import { place } from '../placement/place.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { EntityType } from '../../entities/entity-types.ts'
 import type { HomeEntry } from './home-table.ts'
 import type { ModuleLoader } from '../module-loader.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
@@ -114,6 +116,21 @@ export class RootSpawner {
     if (Fault.is(placement)) throw placement
     if ('slot' in placement) return placement.slot === 0 ? 0 : (workerPool.inSlot(placement.slot)?.id ?? 0)
     return workerPool.add('dedicated').id
+  }
+
+  /** The workers that entities of this type hash to; none if the type has a placement of its own. */
+  hashedThreads({ definition, rules }: EntityType): number[] {
+    const { workerPool, loading } = this.#deps
+    if (rules.place !== 'auto' || !loading.isHosted(definition.name, definition)) return []
+    return workerPool.serving.flatMap(({ id, kind }) => (kind === 'shared' ? id : []))
+  }
+
+  /** Undefined if that thread is not running, or the entity has to share the thread of another root. */
+  hashedThread(path: string, kind: EntityType): number | undefined {
+    const { workerPool, directory } = this.#deps
+    const thread = hashedThread(path, this.hashedThreads(kind))
+    if (thread === undefined || workerPool.member(thread)?.status !== 'up') return undefined
+    return directory.homes.colocatedWith(path).length === 0 ? thread : undefined
   }
 
   #factsOf({ slot, status, loadShare, id }: PoolWorker): ThreadFacts {

@@ -15,7 +15,7 @@ export interface RootSpawnRequest {
   readonly options: ChildOptions
   readonly epoch: number
   /** Entities only: idle time before passivation. */
-  readonly idleMs?: number
+  readonly idleMs?: number | undefined
   /** Cluster only: the policy for the loss of its node. */
   readonly onLoss?: OnLoss
   /** Cluster only: spawning an existing root returns that root. */

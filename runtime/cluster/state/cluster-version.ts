@@ -8,6 +8,9 @@ import type { StateTables } from './state-tables.ts'
  */
 export const supportedClusterVersion = 3
 
+/** From this version on, every member looks up archived idempotency keys. */
+export const keyArchiveVersion = 3
+
 /** The version that introduced each command; default 1. */
 const since: Readonly<Partial<Record<Command['type'], number>>> = {
   journal: 2,

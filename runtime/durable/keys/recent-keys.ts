@@ -25,6 +25,8 @@ export interface Archived {
   readonly lasting: boolean
   /** Keys of version 0.1.0, which have no scope. */
   readonly unscoped: boolean
+  /** How many of the archived rows also stay in the actor's own records. Default 0. */
+  readonly kept?: number
 }
 
 /** The row with this key, which no caller can use, records that all earlier rows are in the archive. */
@@ -54,7 +56,8 @@ export class RecentKeys {
   apply(row: KeyRow): void {
     if (row[0] === archivedKey) {
       this.archived = row[1] as Archived
-      this.#rows.clear()
+      const { kept = 0 } = this.archived
+      for (const id of this.#rows.keys()) if (this.#rows.size > kept) this.#rows.delete(id)
       return
     }
     const id = entryOf(row)?.id

@@ -1,6 +1,7 @@
 // Clients that append to durable entities, and check that every read has all values acknowledged or read before it.
 import { Fault } from '../../../runtime/fault.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
+import type { Host } from '../../../runtime/cell.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { Arena } from './story.ts'
 
@@ -38,7 +39,8 @@ export class EntityClients {
     const path = isNew
       ? `${this.#type}/k${this.#confirmed.size}`
       : (this.#paths[arena.random.integer(this.#paths.length)] ?? '')
-    const call = isNew ? this.#create(by, path) : this.#use(arena, by, path)
+    const host = arena.random.integer(2) === 0 ? workerOf(by) : undefined
+    const call = isNew ? this.#create(by, path, host) : this.#use(arena, by, path, host)
     call.catch((error: unknown) => {
       if (!Fault.is(error)) arena.flaw(`a call to "${path}" threw ${String(error)}`)
     })
@@ -66,17 +68,17 @@ export class EntityClients {
     await Promise.all([...this.#confirmed.keys()].map((path) => this.#read(arena, by, path, finalTimeoutMs)))
   }
 
-  #use(arena: Arena, by: ClusterNode, path: string): Promise<void> {
-    return arena.random.integer(3) === 0 ? this.#read(arena, by, path, timeoutMs) : this.#append(by, path)
+  #use(arena: Arena, by: ClusterNode, path: string, host: Host | undefined): Promise<void> {
+    return arena.random.integer(3) === 0
+      ? this.#read(arena, by, path, timeoutMs)
+      : this.#append(by, path, host)
   }
 
   /** Two writes at once, and a third whatever became of them. */
-  async #create(by: ClusterNode, path: string): Promise<void> {
+  async #create(by: ClusterNode, path: string, host: Host | undefined): Promise<void> {
     this.#confirmed.set(path, new Set())
-    // As when a worker has read the request from HTTP.
-    if (this.#confirmed.size % 2 === 0) by.node.coordinator?.prepareDirectSend(path)
     try {
-      await Promise.all([this.#append(by, path), this.#append(by, path)])
+      await Promise.all([this.#append(by, path, workerOf(by)), this.#append(by, path, host)])
     } finally {
       await this.#append(by, path)
     }
@@ -99,9 +101,9 @@ export class EntityClients {
     return false
   }
 
-  async #append({ node }: ClusterNode, path: string): Promise<void> {
+  async #append({ node }: ClusterNode, path: string, host: Host = node.runtime.host): Promise<void> {
     const value = ++this.#last
-    await refAt(node.runtime.host, path).ask('append', value, { timeoutMs })
+    await refAt(host, path).ask('append', value, { timeoutMs })
     this.#confirmed.get(path)?.add(value)
   }
 
@@ -115,4 +117,10 @@ export class EntityClients {
     if (new Set(values).size < values.length) arena.flaw(`"${path}" applied a write twice`)
     for (const value of values) this.#confirmed.get(path)?.add(value)
   }
+}
+
+/** A worker sends the requests that it has read from HTTP. */
+function workerOf({ node, threads }: ClusterNode): Host | undefined {
+  const worker = node.coordinator?.workerPool.inSlot(1)
+  return worker?.status === 'up' ? threads.hostOf(worker.id) : undefined
 }

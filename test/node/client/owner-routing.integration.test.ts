@@ -24,7 +24,7 @@ beforeAll(async () => {
     const owned = await Promise.all(cluster.nodes.map((node) => node.call('service shards')))
     expect(owned.map(({ shards }) => shards.length >= 85)).toEqual([true, true, true])
   })
-}, 300_000)
+})
 afterAll(() => cluster.stop())
 
 function clientOf(given: readonly string[], options?: ConnectOptions): Client {
@@ -58,6 +58,27 @@ test('messages and streams go to the owner, also without a login', async () => {
     keys.map((key) => Array.fromAsync(client.entity('list', key).stream('count', 200))),
   )
   expect(counted.map(({ length }) => length)).toEqual(keys.map(() => 200))
+})
+
+test('a request sees each tell that any node acknowledged before it', async () => {
+  const send = async (nodeIndex: number, action: string, body: object) => {
+    const { fetch: request } = cluster.nodes[nodeIndex % 3]!
+    const response = await request(`/api/v1/actors/${action}`, { method: 'POST', body: JSON.stringify(body) })
+    expect(response.ok).toBe(true)
+    return await response.json()
+  }
+  // Nine rounds cover every pair of nodes.
+  const values = Array.from({ length: 18 }, (_, index) => index)
+  await Promise.all(
+    keys.slice(0, 8).map(async (key) => {
+      const path = `list/told-${key}`
+      for (const value of values) {
+        await send(value, 'tell', { path, message: 'append', payload: value })
+        const answer = await send(Math.floor(value / 3), 'ask', { path, message: 'read' })
+        expect(answer).toMatchObject({ reply: values.slice(0, value + 1) })
+      }
+    }),
+  )
 })
 
 test('nothing is sent to a node that was not named', async () => {

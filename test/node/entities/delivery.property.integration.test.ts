@@ -209,25 +209,25 @@ const scarce = fc.constantFrom(1, 2, 3)
 test('delivers exactly once and in order in one thread', async () => {
   const counts = await check(programs(peaceful, { threads: 0, residentMax: plenty }))
   expect(counts.get('passivated')).toBeGreaterThan(runs)
-}, 300_000)
+})
 
 test('does so with a low activation limit, reporting rejections', async () => {
   const counts = await check(programs(peaceful, { threads: 0, residentMax: scarce }))
   expect(counts.get('evicted')).toBeGreaterThan(runs)
   expect(counts.get('refusedFull')).toBeGreaterThan(0)
-}, 300_000)
+})
 
 test('delivers exactly once and in order across threads and moves', async () => {
   const counts = await check(programs(peaceful, { threads: 2, residentMax: plenty }))
   expect(counts.get('passivated')).toBeGreaterThan(runs)
-}, 300_000)
+})
 
 test('does so across threads with a low activation limit', async () => {
   const counts = await check(programs(peaceful, { threads: 2, residentMax: scarce }))
   expect(counts.get('evicted')).toBeGreaterThan(runs)
-}, 300_000)
+})
 
 test('thread losses cause no duplicates, no reordering between losses and no leaked activations', async () => {
   const counts = await check(programs(violent, { threads: 2, residentMax: fc.oneof(plenty, scarce) }))
   expect(counts.get('activated')).toBeGreaterThan(runs)
-}, 300_000)
+})

@@ -3,6 +3,12 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { defineActor, defineApp, defineCommand, param } from 'troupe'
 
+function block(file: string) {
+  writeFileSync(`${file}.begun`, '')
+  while (!existsSync(file)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
+  return 'unblocked'
+}
+
 export const tally = defineActor('tally', {
   state: () => ({ count: 0 }),
   on: {
@@ -15,11 +21,7 @@ export const tally = defineActor('tally', {
     count: (self) => self.state.count,
     echo: (_, value: unknown) => value,
     /** Both say that they have begun, and go on until the file exists. */
-    block(_, file: string) {
-      writeFileSync(`${file}.begun`, '')
-      while (!existsSync(file)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20)
-      return 'unblocked'
-    },
+    block: (_, file: string) => block(file),
     async wait(self, file: string) {
       writeFileSync(`${file}.begun`, '')
       while (!existsSync(file) && !self.signal.aborted) await sleep(20)
@@ -32,17 +34,64 @@ export const tally = defineActor('tally', {
   },
 })
 
+/** Its first start fails for good, so it cools down. */
+export const broken = defineActor('broken', {
+  state() {
+    throw new Error('no state')
+  },
+  on: { add: () => 0 },
+})
+
+/** Has room for one message, which waits while the first one is handled. */
+export const narrow = defineActor('narrow', {
+  mailbox: { messagesMax: 1 },
+  on: { hold: (_, file: string) => wait(file) },
+})
+
+export const lossy = defineActor('lossy', {
+  mailbox: { messagesMax: 1, overflow: 'drop-oldest' },
+  on: { hold: (_, file: string) => wait(file) },
+})
+
+async function wait(file: string) {
+  writeFileSync(`${file}.begun`, '')
+  while (!existsSync(file)) await sleep(20)
+}
+
 const revoked = new Set<string>()
 
 export const app = defineApp({
   name: 'tallies',
-  entities: [tally],
+  entities: [tally, broken, narrow, lossy],
   expose: [{ path: 'tally/*', messages: ['add', 'count', 'echo'], role: 'user' }],
   auth: () => ({
     authenticate: async (token) =>
       token.startsWith('user-') && !revoked.has(token) ? { id: token, roles: [], kind: 'user' } : undefined,
   }),
   commands: [
+    defineCommand({
+      name: 'tallies block',
+      summary: 'Block the main thread.',
+      role: 'admin',
+      risk: 'low',
+      parameters: { file: param.text('ends the block once it exists') },
+      run: ({ file }) => block(file),
+    }),
+    defineCommand({
+      name: 'tallies audit',
+      summary: 'Count the audited asks until a file exists.',
+      role: 'admin',
+      risk: 'low',
+      parameters: { file: param.text('the file') },
+      async run({ file }, { node }) {
+        let asks = 0
+        const remove = node.apps.access.onAudit(({ action }) => void (asks += Number(action === 'ask')))
+        writeFileSync(`${file}.begun`, '')
+        while (!existsSync(file)) await sleep(20)
+        remove()
+        return asks
+      },
+    }),
     defineCommand({
       name: 'tallies revoke',
       summary: 'Revoke a token.',

@@ -151,6 +151,30 @@ test('an ask sees every tell that was acknowledged before it, and each request c
   expect((await completed()) - before).toBe(8 * 100 * 3 + 1)
 })
 
+test('a tell that cannot be delivered fails, unless the mailbox is meant to drop it', async () => {
+  const { send } = open()
+  await send(request('ask', { path: 'broken/one', message: 'add' }))
+  const cooling = await send(request('tell', { path: 'broken/one', message: 'add' }))
+  expect([cooling.status, cooling.body.error.code]).toEqual([503, 'entity-cooling'])
+  for (const [type, status] of Object.entries({ narrow: 504, lossy: 200 })) {
+    const payload = join(service.folder, type)
+    const tell = async (timeout?: number) =>
+      (await send(request('tell', { path: `${type}/one`, message: 'hold', payload, timeout }))).status
+    await tell()
+    await eventually(() => existsSync(`${payload}.begun`))
+    expect([await tell(), await tell(100)]).toEqual([200, status])
+    writeFileSync(payload, '')
+  }
+})
+
+test('pipelined requests take effect in their order', async () => {
+  const { socket, next } = open()
+  const actions = fc.sample(fc.constantFrom('ask', 'tell'), { seed: 1, numRuns: 200 })
+  socket.write(actions.map((action) => request(action, { path: 'tally/pipeline', message: 'add' })).join(''))
+  for (const [index, action] of actions.entries())
+    expect((await next()).body.reply).toBe(action === 'ask' ? index + 1 : undefined)
+})
+
 test('a reply keeps its value when the next message changes the state in it', async () => {
   const connections = [...(await openInWorkers(8)), ...Array.from({ length: 8 }, open)]
   await Promise.all(connections.slice(8).map(({ send }) => send(livez)))
@@ -208,6 +232,34 @@ test('a rate limit and a revocation span the threads', async () => {
   expect(admitted).toBeGreaterThanOrEqual(50)
 })
 
+test('a worker admits the administrator by itself, unless calls are audited', async () => {
+  const [{ send }] = await openInWorkers(1)
+  /** Keeps the connection busy, so that it stays in its worker. */
+  async function during(command: string, work: () => Promise<void>) {
+    const file = join(service.folder, `main-${command}`)
+    const result = node.call(`tallies ${command}`, { file })
+    const begun = eventually(() => existsSync(`${file}.begun`))
+    const busy = (async () => {
+      while (!existsSync(`${file}.begun`)) await send(ask('warm0', 'echo', { payload: 0 }))
+    })()
+    try {
+      await Promise.all([begun, busy])
+      await work()
+    } finally {
+      writeFileSync(file, '')
+    }
+    return await result
+  }
+  const twenty = async () => {
+    for (let payload = 0; payload < 20; payload++)
+      expect((await send(ask('warm0', 'echo', { payload }))).body.reply).toBe(payload)
+  }
+  // The worker learns where the entity runs.
+  await twenty()
+  expect(await during('block', twenty)).toBe('unblocked')
+  expect(await during('audit', twenty)).toBeGreaterThanOrEqual(20)
+})
+
 test('closing a connection cancels its ask', async () => {
   const [{ socket }] = await openInWorkers(1)
   const file = join(service.folder, 'cancel')
@@ -240,6 +292,23 @@ test('a handler that ends its worker closes no connection', async () => {
   const lost = await connections[0].send(ask('exit', 'exit'))
   expect([lost.status, lost.body.error.code]).toEqual([503, 'thread-lost'])
   for (const { send } of connections) expect((await send(livez)).status).toBe(200)
+})
+
+test('new entities and busy connections outlive workers that end', async () => {
+  const outcomes = new Set<string>()
+  let [isOver, key] = [false, 0]
+  const clients = (await openInWorkers(16)).map(async ({ send }) => {
+    for (let done = false; !done; done = isOver)
+      outcomes.add((await send(ask(`new${key++}`, 'add'))).body.error?.code ?? 'ok')
+  })
+  for (let round = 0; round < 3; round++) {
+    await open().send(ask(`exit${round}`, 'exit'))
+    const until = key + 600
+    await Promise.race([eventually(() => key > until), ...clients])
+  }
+  isOver = true
+  await Promise.all(clients)
+  expect(outcomes.difference(new Set(['thread-lost']))).toEqual(new Set(['ok']))
 })
 
 test('a stopping node finishes the calls in its workers', async () => {

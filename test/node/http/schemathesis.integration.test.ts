@@ -26,7 +26,13 @@ test.skipIf(bin === undefined)(
       )
       .map(({ name }) => `--exclude-operation-id=${name.replaceAll(' ', '_')}`)
     const document = join(service.folder, 'openapi.json')
-    writeFileSync(document, await (await node.fetch('/api/v1/openapi.json')).text())
+    const api = await (await node.fetch('/api/v1/openapi.json')).json()
+    // These commands measure for as long as the request says, up to a minute.
+    for (const name of ['spread', 'rebalance']) {
+      const { schema } = api.paths[`/api/v1/actors/${name}`].post.requestBody.content['application/json']
+      schema.properties.over.maximum = 1_000
+    }
+    writeFileSync(document, JSON.stringify(api))
     const args = [
       'run',
       document,

@@ -1,5 +1,5 @@
 // Replies and topic messages reach a client whole, or fail.
-import { afterAll, expect, test, vi } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
 import { defineActor, defineApp, topic } from 'troupe'
 import { box } from '../../properties/boundary-app.ts'
 import { serveInProcess } from '../../support/serve.ts'
@@ -73,7 +73,7 @@ test.each(['Team A', 'café', '100%', '_x', 'a b/c'])(
     await client.subscribe(`box/${key}`, (message) => heard.push(message)).ready
     await client.entity('box', key).ask('put', 1)
     await topic(`box/${key}`).publish(service.node, 2)
-    await vi.waitFor(() => expect(heard).toEqual([1, 2]))
+    await expect.poll(() => heard).toEqual([1, 2])
   },
 )
 

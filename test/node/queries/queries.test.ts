@@ -2,7 +2,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { defineActor, startNode } from '../../../index.ts'
 import { item, savedItem } from './item.ts'
 import { QueryModel } from './query-model.ts'
@@ -41,6 +41,24 @@ test.each([item, savedItem])(
     }
   },
 )
+
+test('an index reads the journal only where its own type has records', async () => {
+  await using node = await startNode({ journal: folder(), load })
+  const { durability } = node.runtime.host
+  // Without the entities' own updates, the index depends on the journal as a replica's does.
+  vi.spyOn(durability!.indexer!, 'update').mockReturnValue()
+  const feed = vi.spyOn(durability!.journal, 'feed')
+  const [model, other] = [new QueryModel(item, 3), counter()]
+  for (let count = 1; count <= 3; count++) {
+    await model.write(node, 20)
+    await model.check(node, 5)
+    expect(feed).toHaveBeenCalled()
+    feed.mockClear()
+    await node.entity(other, 'one').ask('set', { count })
+    await model.check(node, 5)
+    expect(feed).not.toHaveBeenCalled()
+  }
+})
 
 test.each([item, savedItem])('$name agrees with a scan through failover', async (definition) => {
   await using cluster = new TestCluster()

@@ -274,8 +274,8 @@ describe('a thread', () => {
     const clock = new ManualClock()
     const journal = new MemoryJournal(clock)
     const harness = new JournalServer(journal, () => false)
-    const { claim } = (await harness.handle(1, 'journal-recover', { id: 'ada', epoch: null })) as {
-      claim: { epoch: number }
+    const claim = (await harness.handle(1, 'journal-recover', { id: 'ada', epoch: null })) as {
+      epoch: number
     }
     const ada = new Writer(journal, 'ada', { epoch: claim.epoch, seq: 0 }, [])
     expect(await ada.commit()).toEqual(code('journal-fenced'))
