@@ -70,6 +70,15 @@ const assets: Plugin = {
   },
 }
 
+/**
+ * Node.js parses all imports before it runs any, so no code can check the version first. A version without `using`
+ * fails at this line of the entry, and its SyntaxError quotes the name.
+ */
+const versionCheck = '{ using Troupe_needs_Node_js_24_7_or_newer = null }'
+
+/** The entries that a program imports. The client also runs in browsers, and the command checks the version itself. */
+const libraryEntries = /^((actors|scenarios)\/[^/]+\/)?index\.js$/
+
 export default defineConfig({
   input: Object.fromEntries(entries.map((file) => [file.replace(/\.ts$/, ''), `./${file}`])),
   platform: 'node',
@@ -81,6 +90,7 @@ export default defineConfig({
   plugins: [places, lazyBuiltIns, assets],
   output: {
     dir: 'dist',
+    postBanner: ({ fileName }) => (libraryEntries.test(fileName) ? versionCheck : ''),
     // The type declarations have the docstrings.
     comments: { jsdoc: false },
     codeSplitting: {

@@ -1,5 +1,7 @@
 // Validates an app's configuration. An error names the key and where it was set.
 import { Fault } from '../../runtime/fault.ts'
+import { suggestName } from '../../runtime/suggest-name.ts'
+import { familyModule } from '../modules/families.ts'
 import { fromText, issuePath, validateInput } from '../commands/validate-input.ts'
 import { WrittenNumber, asText, withNumbers } from './written-number.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
@@ -51,6 +53,16 @@ async function validateTable(
     }
   }
   return config
+}
+
+/** The keys of `config` that resemble a loaded app's name. Other keys may configure apps that other nodes load. */
+export function misspelledApps(config: object, apps: readonly App[]): { name: string; problem: string }[] {
+  const names = apps.map(({ name }) => name)
+  return Object.keys(config).flatMap((name) => {
+    const near = names.includes(name) ? undefined : suggestName(name, names)
+    if (near === undefined || familyModule(name) !== undefined) return []
+    return [{ name, problem: `no app of that name is loaded; the nearest is "${near}"` }]
+  })
 }
 
 export function configInvalid(key: string, problem: string, sources: ConfigSources): Fault {

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
 import { timeoutOf } from '../../runtime/messaging/ask.ts'
-import { refAt } from '../../runtime/messaging/ref.ts'
 import { expired, within } from '../../runtime/scheduling/timeout.ts'
 import { Access, rolesOf } from '../commands/access.ts'
-import { validateConfig } from './app-config.ts'
+import { misspelledApps, validateConfig } from './app-config.ts'
+import { appRef } from './app-ref.ts'
 import { startRoots } from './app-roots.ts'
 import { appNotLoaded, settingsTable } from '../threads/app-settings.ts'
 import { commandProblems, unknownMessage, unknownRole } from './exposure-check.ts'
@@ -160,6 +160,9 @@ export class Apps {
       else throw appInvalid(app.name, 'it was not made by defineApp of this copy of Troupe')
     }
     await this.#configure()
+    // An app may still be added later, so this is no reason to refuse.
+    for (const { name, problem } of misspelledApps(this.#options.config ?? {}, loadedApps(definitions)))
+      logOf(this.#node, 'apps').warn(`The setting "${name}" has no effect: ${problem}`)
   }
 
   /** Starts the loaded apps that are not running yet, each after those it requires. */
@@ -312,7 +315,7 @@ export class Apps {
         const stopped = until === undefined ? signal : AbortSignal.any([signal, until])
         void repeat({ log, signal: stopped }, timeoutOf({ timeoutMs }), what, work)
       },
-      ref: (path) => refAt(node.runtime.host, perNode.has(path) ? `${path}/${node.name}` : path) as never,
+      ref: (path) => appRef(node, perNode.has(path) ? `${path}/${node.name}` : path) as never,
       call: (command, input, options) => this.call(command, input, options),
       stream: (command, input, options) => this.stream(command, input, options),
       audit: (entry) => this.access.audit(entry),

@@ -1,38 +1,84 @@
-// Chooses the data folder of a node that is started for a command, so that no write is discarded and no read is empty by mistake.
+// Chooses the folders of a node that is started for a command, so that no write is discarded, no read is empty by
+// mistake, and only a change creates a folder.
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
-import { matchCommand, matchSynonym } from '../commands/names.ts'
-import { builtInCommands } from '../commands/registry.ts'
 import { isReadOnly } from '../commands/signature.ts'
+import { consoleCommands } from '../console/console-commands.ts'
+import { parseInvocation } from '../console/parser/invocation.ts'
 import { tokensOf } from '../console/parser/tokens.ts'
 import { defaultDataFolder } from '../service/settings.ts'
+import { runShell } from './shell.ts'
 import type { Command } from '../commands/define.ts'
 import type { Settings } from '../service/settings.ts'
 import type { SessionOptions } from './target.ts'
 
-/** Returns undefined if a temporary folder will do. @throws {Fault} `data-missing` */
-export function dataFolderFor(
-  { input, words }: SessionOptions,
-  settings: Settings,
-  appCommands: readonly Command[],
-): string | undefined {
-  const data = settings.data ?? settings.cluster
-  // Such a node has its records elsewhere.
-  if ((settings.journal ?? settings.store) !== undefined) return data
-  const commands = [...appCommands, ...builtInCommands]
-  const lines = words.length > 0 ? [words] : input.exec.map(tokensOf)
-  const named = lines.map((line) => matchCommand(commands, line) ?? matchSynonym(commands, line))
+type Folders = Partial<Pick<Settings, 'data' | 'journal' | 'cluster' | 'store'>>
+
+/**
+ * Ends a command line that changes nothing if its folder is missing. Help and wrong lines need no node.
+ * @returns the exit code, or undefined if a node should start
+ * @throws {Fault} `data-missing`
+ */
+export async function runWithoutFolder(
+  options: SessionOptions,
+  folders: Folders,
+  appCommands: () => Promise<readonly Command[]>,
+): Promise<number | undefined> {
+  const problem = problemOf(folders)
+  if (problem === undefined) return undefined
+  const added = (await appCommands()).filter(({ isHidden }) => isHidden !== true)
+  const named = await commandsIn(options, added)
+  if (named === undefined || named.some(mayChange)) return undefined
   const [first] = named
-  if (first === undefined || words.some(({ text }) => text === '--help' || text === '-h')) return data
-  if (data === undefined)
-    return words.length > 0 && appCommands.includes(first) && isChange(first) ? defaultDataFolder : undefined
-  const onlyReads = named.every((command) => command !== undefined && isReadOnly(command))
-  const problem = onlyReads ? problemOf(data, data === settings.cluster) : undefined
-  if (problem === undefined) return data
-  throw new Fault('data-missing', `Cannot run "${first.name}": the data folder ${data} ${problem}`, {
-    hint: 'Check the path. "troupe serve" and commands that change something create the folder.',
-  })
+  if (first !== undefined)
+    throw new Fault('data-missing', `Cannot run "${first.name}": ${problem}`, {
+      hint: 'Check the path. "troupe serve" and commands that change something create the folder.',
+      details: { command: first.name },
+    })
+  const builtIn = consoleCommands.filter(
+    ({ name, runsIn }) => runsIn !== 'console' && added.every((command) => command.name !== name),
+  )
+  const code = await runShell(options, { commands: [...builtIn, ...added] }, new AbortController().signal)
+  if (code !== 0) process.stderr.write(`Also, ${problem}.\n`)
+  return code
+}
+
+/** Returns undefined if a temporary folder will do. */
+export async function dataFolderFor(
+  options: SessionOptions,
+  { cluster, data = cluster, journal, store }: Folders,
+  appCommands: readonly Command[],
+): Promise<string | undefined> {
+  const named = await commandsIn(options, appCommands)
+  // With a store, a node has its records elsewhere.
+  if (data !== undefined) return existsSync(data) || named?.some(mayChange) !== false ? data : undefined
+  const [first] = named ?? []
+  if ((journal ?? store) !== undefined || options.words.length === 0 || first === undefined) return undefined
+  return appCommands.includes(first) && isChange(first) ? defaultDataFolder : undefined
+}
+
+/** Leaves out help and the lines that do not parse. Undefined if the lines come from stdin. */
+async function commandsIn(
+  { input, words }: SessionOptions,
+  appCommands: readonly Command[],
+): Promise<Command[] | undefined> {
+  if (words.length === 0 && input.exec.length === 0) return undefined
+  const commands = [...appCommands, ...consoleCommands]
+  const parsed = await Promise.allSettled(
+    words.length > 0
+      ? [parseInvocation(commands, words)]
+      : input.exec.map(async (line) => await parseInvocation(commands, tokensOf(line))),
+  )
+  return parsed
+    .flatMap((line) => (line.status === 'fulfilled' ? (line.value?.command ?? []) : []))
+    .filter(({ name }) => name !== 'help' && name !== 'exit')
+}
+
+/** An app may declare a lower risk for a change that needs no audit. */
+function mayChange(command: Command): boolean {
+  if (command.risk === 'high') return true
+  return !consoleCommands.includes(command) && !isReadOnly({ ...command, risk: 'low' })
 }
 
 /** The result of a stream, such as a generated pipeline, is its output. */
@@ -40,9 +86,21 @@ function isChange({ answers, risk, http }: Command): boolean {
   return answers === 'once' && (risk === 'high' || (http?.method ?? 'GET') !== 'GET')
 }
 
-/** An empty folder was made for this purpose, and a cluster's folder has its certificates before a journal. */
-function problemOf(data: string, isCluster: boolean): string | undefined {
-  if (!existsSync(data)) return 'does not exist'
-  if (isCluster || existsSync(join(data, 'journal'))) return undefined
-  return statSync(data).isDirectory() && readdirSync(data).length === 0 ? undefined : 'has no journal'
+/** A member of a cluster reads from the other members, so its own journal may be new. */
+function problemOf({ data, journal, cluster, store }: Folders): string | undefined {
+  if (store !== undefined) return undefined
+  const own = data ?? cluster
+  if (own !== undefined && !existsSync(own)) return `the data folder ${own} does not exist`
+  if (cluster !== undefined) return undefined
+  if (journal === undefined)
+    return own === undefined || isUsable(own, 'journal') ? undefined : `the data folder ${own} has no journal`
+  if (!existsSync(journal)) return `the journal folder ${journal} does not exist`
+  return isUsable(journal, 'identity.json') ? undefined : `the folder ${journal} is not a journal`
+}
+
+/** An empty folder was made for this purpose. */
+function isUsable(folder: string, entry: string): boolean {
+  return (
+    existsSync(join(folder, entry)) || (statSync(folder).isDirectory() && readdirSync(folder).length === 0)
+  )
 }

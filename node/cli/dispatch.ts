@@ -10,7 +10,8 @@ import { loadConfiguration } from '../service/configuration.ts'
 import { programCommands } from '../service/program.ts'
 import { runningService } from '../service/service-file.ts'
 import { defaultDataFolder, settingTable } from '../service/settings.ts'
-import { familyCommands, noteSkippedFamilies } from './family-commands.ts'
+import { familyCommands } from './family-commands.ts'
+import { noteOtherCommands } from './unknown-command.ts'
 import { runOnTemporaryNode, runWithoutNode } from './local.ts'
 import { runRemote } from './remote.ts'
 import { endpointAt } from '../service/endpoint.ts'
@@ -76,10 +77,10 @@ async function explain(options: SessionOptions, signal: AbortSignal): Promise<nu
   }
   const commands = [...builtInCommands, ...(await familyCommands(familyNames()))]
   if (group !== 'help' && !firstWords(commands).includes(group)) {
-    noteSkippedFamilies()
     // So that they are suggested for a mistyped word. None of them matches it.
     for (const [name, [, summary]] of Object.entries(programCommands))
       if (name !== group) commands.push(defineCliCommand({ name, summary, run: () => undefined }))
+    noteOtherCommands(group, firstWords(commands), options.input.config)
   }
   const isBareGroup = second === undefined && firstWords(commands).includes(group)
   return await runShell(

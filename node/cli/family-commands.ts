@@ -22,14 +22,7 @@ export async function familyCommands(families: readonly string[]): Promise<(CliC
 }
 
 /** Their optional libraries are not installed. */
-const skippedFamilies = new Set<string>()
-
-/** For a command that was not found. */
-export function noteSkippedFamilies(): void {
-  if (skippedFamilies.size === 0) return
-  const names = [...skippedFamilies].join(', ')
-  process.stderr.write(`The commands of ${names} need "npm install --include=optional".\n`)
-}
+export const skippedFamilies: Set<string> = new Set()
 
 export async function appCommands(family: string, isNeeded: boolean): Promise<AppCommand[]> {
   const { app } = await importFamily(family, 'index').catch((error: unknown) => {

@@ -1,20 +1,18 @@
 // Runs commands in the CLI's own process: on a temporary node, or without a node.
 import { existsSync } from 'node:fs'
-import { suggestName } from '../../runtime/suggest-name.ts'
-import { configInvalid } from '../apps/app-config.ts'
+import { configInvalid, misspelledApps } from '../apps/app-config.ts'
 import { loadedApps } from '../apps/app.ts'
 import { appModule } from '../apps/apps.ts'
 import { firstWords } from '../commands/names.ts'
 import { Definitions } from '../modules/definitions.ts'
-import { familyModule } from '../modules/families.ts'
 import { validateInput } from '../commands/validate-input.ts'
 import { describeCommand, renderOutput } from '../commands/description.ts'
 import { commandsOf, consoleCommand, shellCommands } from '../console/console-commands.ts'
 import { startNode } from '../start-node.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
 import { temporaryFolder } from '../service/temporary-folder.ts'
-import { dataFolderFor } from './data-folder.ts'
-import { noteSkippedFamilies } from './family-commands.ts'
+import { dataFolderFor, runWithoutFolder } from './data-folder.ts'
+import { noteOtherCommands } from './unknown-command.ts'
 import { runShell } from './shell.ts'
 import { withOwnOptions } from './target-options.ts'
 import type { App } from '../apps/app.ts'
@@ -31,13 +29,14 @@ export async function runOnTemporaryNode(
   { settings, ...appConfig }: AppConfiguration & { readonly settings: Settings },
   signal: AbortSignal,
 ): Promise<number> {
-  const definitions = new Definitions()
-  for (const file of [...settings.load, ...settings.app.map(appModule)]) await definitions.load(file)
-  const apps = loadedApps(definitions)
+  const apps = await loadApps([...settings.load, ...settings.app.map(appModule)])
   const appCommands = apps.flatMap(({ spec }) => spec.commands ?? [])
-  checkAppNames(apps, appConfig)
+  const [wrong] = misspelledApps(appConfig.config, apps)
+  if (wrong !== undefined) throw configInvalid(wrong.name, wrong.problem, appConfig.configSources)
   const options = withOwnOptions(given, appCommands)
-  const kept = dataFolderFor(options, settings, appCommands)
+  const code = await runWithoutFolder(options, settings, () => Promise.resolve(appCommands))
+  if (code !== undefined) return code
+  const kept = await dataFolderFor(options, settings, appCommands)
   await using cleanup = new AsyncDisposableStack()
   const { http: _http, adminToken: _token, ...nodeOptions } = serviceOptionsOf(settings, process.env)
   const data = kept ?? (await temporaryFolder(cleanup))
@@ -52,19 +51,16 @@ export async function runOnTemporaryNode(
   const node = cleanup.use(await startNode({ ...quiet, ...nodeOptions, ...appConfig, ...threads, data }))
   const commands = await commandsOf(node, undefined, process.stdin)
   const [first] = options.words
-  if (first !== undefined && !firstWords([...commands, ...shellCommands]).includes(first.text))
-    noteSkippedFamilies()
+  if (first !== undefined)
+    noteOtherCommands(first.text, firstWords([...commands, ...shellCommands]), options.input.config)
   return await runShell(options, { name: node.name, commands }, signal)
 }
 
-/** Catches a misspelled name. Variables and files may also configure apps that this command does not load. */
-function checkAppNames(apps: readonly App[], { config, configSources }: AppConfiguration): void {
-  const names = apps.map(({ name }) => name)
-  const others = Object.keys(config).filter(
-    (name) => !names.includes(name) && familyModule(name) === undefined,
-  )
-  const wrong = others.find((name) => suggestName(name, names) !== undefined)
-  if (wrong !== undefined) throw configInvalid(wrong, 'no app of that name is loaded', configSources)
+/** Reads the apps of modules without starting a node. */
+export async function loadApps(files: readonly string[]): Promise<App[]> {
+  const definitions = new Definitions()
+  for (const file of files) await definitions.load(file)
+  return loadedApps(definitions)
 }
 
 export async function runWithoutNode(

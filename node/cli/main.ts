@@ -8,9 +8,10 @@ import { optionsHelp, program, programCommands, programHelp } from '../service/p
 import { Style } from '../commands/format/style.ts'
 import { tokensFrom } from '../console/parser/tokens.ts'
 import { inputOf } from '../commands/input.ts'
+import { matchCommand, matchSynonym } from '../commands/names.ts'
 import { familyNames } from '../modules/families.ts'
 import { targetOf } from './target.ts'
-import type { OfflineGroup, SessionOptions, Lookups } from './target.ts'
+import type { OfflineGroup, SessionOptions, Lookups, Target } from './target.ts'
 import type { ProgramInput } from '../service/program.ts'
 import type { Command } from '../commands/define.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'
@@ -26,6 +27,8 @@ const { stdin, stdout, stderr, env } = process
 
 /** A failure before a session has opened is a usage error. */
 let hasOpened = false
+/** The command that a JSON error names. */
+let commandName = ''
 
 /** A closed output pipe (as with `head`) is a normal exit. A session replaces this with a graceful shutdown. */
 let onOutputClosed = (): void => process.exit(0)
@@ -77,9 +80,11 @@ async function run(
   given: SessionOptions,
   groups: readonly OfflineGroup[],
 ): Promise<number> {
-  const target = await targetOf(given, systemLookups(groups))
+  const lookups = systemLookups(groups)
+  const target = await targetOf(given, lookups)
   const { options } = target
-  if (target.kind === 'console') return await runSession(options)
+  commandName = await commandNameOf(target, lookups)
+  if (target.kind === 'console') return (await runWithoutJournal(options)) ?? (await runSession(options))
   if (target.kind === 'program') return await runProgram(target.name, args, options)
   if (target.kind === 'offline') {
     const { runOffline } = await import('./offline.ts')
@@ -95,6 +100,29 @@ async function run(
   const { runTarget } = await import('./dispatch.ts')
   hasOpened = true
   return await runTarget(target, shutdownSignal())
+}
+
+async function commandNameOf(target: Target, lookups: Lookups): Promise<string> {
+  const { words } = target.options
+  if (target.kind === 'without-node') return target.command.name
+  if ('found' in target && target.found !== undefined) return target.found.command.name
+  const mayBeBuiltIn = words.length > 0 && target.kind !== 'program' && target.kind !== 'offline'
+  const commands = mayBeBuiltIn ? await lookups.builtIns() : []
+  return (matchCommand(commands, words) ?? matchSynonym(commands, words))?.name ?? words[0]?.text ?? ''
+}
+
+/** Returns an exit code if the lines change nothing and their journal is missing. @throws {Fault} `data-missing` */
+async function runWithoutJournal(options: SessionOptions): Promise<number | undefined> {
+  const { journal, cluster, load } = options.input
+  if (journal === undefined || cluster !== undefined) return undefined
+  const { runWithoutFolder } = await import('./data-folder.ts')
+  const code = await runWithoutFolder(options, { journal }, async () => {
+    hasOpened = true
+    const { loadApps } = await import('./local.ts')
+    return (await loadApps(load)).flatMap(({ spec }) => spec.commands ?? [])
+  })
+  hasOpened = false
+  return code
 }
 
 function systemLookups(groups: readonly OfflineGroup[]): Lookups {
@@ -279,7 +307,9 @@ async function printFault(fault: Fault, isJson: boolean): Promise<void> {
     return
   }
   const { SystemClock } = await import('../platform/system-clock.ts')
-  stdout.write(`${envelope('', new SystemClock().wall(), { error: fault })}\n`)
+  const named = fault.code === 'data-missing' ? fault.details?.['command'] : undefined
+  const name = typeof named === 'string' ? named : commandName
+  stdout.write(`${envelope(name, new SystemClock().wall(), { error: fault })}\n`)
 }
 
 /** Flushes stdout and exits, even if user code left timers or sockets open. */

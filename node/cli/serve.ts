@@ -88,7 +88,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
 }
 
 const settingsFaults =
-  /^(argument|config|option|tls|passphrase|cluster-secret|definition)-|-invalid$|^(file-unloadable|file-empty|trust-missing|key-exposed|file-unreadable|line-too-long)$/
+  /^(argument|config|option|tls|passphrase|cluster-secret|definition)-|-invalid$|^(app-unknown|file-unloadable|file-empty|trust-missing|key-exposed|file-unreadable|line-too-long)$/
 
 /** 2 if the settings or the code must change, so that a supervisor stops restarting; otherwise 1. */
 export function startExitCode(error: unknown): number {

@@ -1,5 +1,7 @@
 // Runs a node and its console from startup to graceful shutdown.
 import { Node } from '../node.ts'
+import { misspelledApps } from '../apps/app-config.ts'
+import { loadedApps } from '../apps/app.ts'
 import { threadsMax } from '../threads/worker-pool.ts'
 import { argumentInvalid } from '../commands/input.ts'
 import { packageVersion } from '../version.ts'
@@ -138,11 +140,15 @@ export class Session {
   }
 
   async #load(): Promise<void> {
-    const { load } = this.#options.input
+    const { load, set } = this.#options.input
     const files = load.length > 0 ? load : helloFiles
     // Sequential, so that a duplicate name is reported against the later file.
     for (const file of files) await this.#node.definitions.load(file)
     await this.#node.apps.prepare()
+    // The node logs this too, but a console's log is off.
+    const { config } = appConfiguration(set, this.#deps.env)
+    for (const { name, problem } of misspelledApps(config, loadedApps(this.#node.definitions)))
+      this.notice(`The setting "${name}" has no effect: ${problem}`)
     await this.#node.openThreads()
   }
 

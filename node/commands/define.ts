@@ -1,5 +1,6 @@
 // The one declaration of a command, from which the console, CLI, HTTP routes, WebSocket calls and OpenAPI are derived.
 import { Fault } from '../../runtime/fault.ts'
+import { inputOf } from './input.ts'
 import { usageOf } from './usage.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ConsoleContext, MainContext, RoutedContext } from './context.ts'
@@ -7,7 +8,7 @@ import type { FanOut, StreamFanOut } from './dispatch/fan-out.ts'
 import type { Routing, StreamRouting } from './dispatch/routing.ts'
 import type { View } from './format/view.ts'
 import type { OfflineContext } from './offline/context.ts'
-import type { Parameters } from './parameters.ts'
+import type { Parameters, ParameterTable } from './parameters.ts'
 import type { AnySignature, CommandMetadata } from './signature.ts'
 
 /** A command with the input `I` and the result, or records, `D`. `run` takes the context `X`. */
@@ -80,12 +81,29 @@ export function defineCommand<I, D>(declaration: Declaration<NoInfer<I>, NoInfer
     throw commandInvalid(name, 'the name must be one to three lower-case words')
   if (typeof declaration.summary !== 'string') throw commandInvalid(name, 'it has no summary')
   if (typeof run !== 'function') throw commandInvalid(name, 'run must be a function')
+  checkDefaults(name, parameters)
   return {
     ...declaration,
     parameters,
     examples: declaration.examples ?? [usageOf({ name, parameters }).replace(/ \[--.*/, '')],
     answers: declaration.answers ?? (run.constructor.name === 'AsyncGeneratorFunction' ? 'stream' : 'once'),
     risk: declaration.risk ?? (role === 'view' || http?.method === 'GET' ? 'low' : 'high'),
+  }
+}
+
+/** Warns of a default that a caller could not pass. Released programs use such values, as 0 for no limit. */
+function checkDefaults(name: string, parameters: ParameterTable): void {
+  for (const [key, parameter] of Object.entries(parameters)) {
+    const { fallback, min, max, choices } = parameter
+    if (fallback === undefined || fallback === null || (min ?? max ?? choices) === undefined) continue
+    try {
+      inputOf({ name, parameters: { [key]: parameter } }, { [key]: fallback })
+    } catch (error) {
+      if (!Fault.is(error)) throw error
+      process.emitWarning(
+        error.message.replace(`Cannot run "${name}":`, `In the command "${name}", the default of`),
+      )
+    }
   }
 }
 

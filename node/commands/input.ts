@@ -2,7 +2,7 @@
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { suggestName } from '../../runtime/suggest-name.ts'
-import { durationText, optionName, parametersOf, usageOf } from './usage.ts'
+import { durationText, optionWords, parametersOf, usageOf } from './usage.ts'
 import type { AnyParameter } from './parameters.ts'
 import type { AnySignature } from './signature.ts'
 
@@ -29,10 +29,7 @@ export function inputOf(
 
 /** @param isKey the name is a key of an object, not a word of a command line */
 export function optionUnknown(signature: Declared, name: string, isKey: boolean = false): Fault {
-  const options = parametersOf(signature).flatMap(([key, { place }]) => {
-    if (isKey) return [key]
-    return place === 'option' ? [`--${optionName(key)}`] : []
-  })
+  const options = isKey ? Object.keys(signature.parameters) : optionWords(signature)
   const near = suggestName(name, options)
   const all = options.length === 0 ? 'It takes no options.' : `Valid options: ${options.join(', ')}.`
   return new Fault(

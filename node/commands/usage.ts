@@ -24,10 +24,24 @@ function partOf(name: string, parameter: AnyParameter): string {
   return parameter.isRequired ? shown : `[${shown}]`
 }
 
-/** `--timeout TIME`, `--once`. */
+/** `--timeout TIME`, `--once`, `--[no-]cache`. */
 export function optionOf(name: string, parameter: AnyParameter): string {
-  const flag = `--${optionName(name)}`
+  const flag = `--${isNegatable(parameter) ? '[no-]' : ''}${optionName(name)}`
   return parameter.kind === 'flag' ? flag : `${flag} ${parameter.placeholder ?? valueName(parameter)}`
+}
+
+/** The words that name the options on a command line. */
+export function optionWords(signature: Pick<AnySignature, 'parameters'>): string[] {
+  return parametersOf(signature)
+    .filter(([, { place }]) => place === 'option')
+    .flatMap(([name, parameter]) =>
+      (isNegatable(parameter) ? ['--', '--no-'] : ['--']).map((prefix) => prefix + optionName(name)),
+    )
+}
+
+/** Whether `--no-NAME` turns it off. */
+export function isNegatable({ kind, fallback }: AnyParameter): boolean {
+  return kind === 'flag' && fallback === true
 }
 
 /** Characters of choices that a usage shows. */

@@ -164,10 +164,11 @@ export class Definitions {
     const apps = await this.#withRequired(values.filter((value) => value instanceof LoadableApp))
     const exported = values.filter((value) => value instanceof ActorDefinition)
     const found = [...new Set([...exported, ...apps.flatMap((app) => app.definitions)])]
+    const lastByName = new Map(found.map((one) => [one.name, one]))
+    const twin = found.find((one) => lastByName.get(one.name) !== one)
     const check = (): void => {
       for (const app of apps)
         if ((this.apps.get(app.name) ?? app) !== app) throw appInvalid(app.name, 'another app has that name')
-      const twin = found.find((one) => found.some((other) => other !== one && other.name === one.name))
       if (twin !== undefined && apps[0] !== undefined)
         throw appInvalid(apps[0].name, `two definitions are named "${twin.name}"`)
       for (const definition of found) this.#checkFree(definition, url, file)

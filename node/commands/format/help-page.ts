@@ -1,4 +1,5 @@
 // Generates help pages and the command reference from signatures.
+import { toJson } from '../../platform/to-json.ts'
 import { durationText, optionOf, parametersOf, summaryOf, usageOf } from '../usage.ts'
 import type { AnyParameter } from '../parameters.ts'
 import type { AnySignature } from '../signature.ts'
@@ -47,7 +48,7 @@ export function parameterLines(signature: AnySignature, style: Style): string[] 
     ...named.filter(([, { place }]) => place !== 'option'),
     ...named.filter(([, { place }]) => place === 'option'),
   ]
-  const lines = sorted.map(([name, parameter]) => [leftOf(name, parameter), summaryOf(parameter)] as const)
+  const lines = sorted.map(([name, parameter]) => [leftOf(name, parameter), describe(parameter)] as const)
   const width = Math.max(0, ...lines.map(([left]) => left.length))
   return lines.flatMap(([left, summary]) => {
     const texts = wrap(summary, Math.max(24, columnsMax - width - 4))
@@ -89,12 +90,36 @@ function referenceOf(signature: AnySignature): string[] {
 
 function parameterText(name: string, parameter: AnyParameter): string {
   const shown = parameter.place === 'option' ? optionOf(name, parameter) : name.toUpperCase()
-  return `\`${shown}\`: ${summaryOf(parameter)}${rangeText(parameter)}`
+  return `\`${shown}\`: ${describe(parameter)}`
 }
 
-function rangeText({ kind, min, max }: AnyParameter): string {
-  if (min === undefined || max === undefined) return ''
-  return kind === 'duration' ? ` (${durationText(min)} to ${durationText(max)})` : ` (${min} to ${max})`
+/** The summary with the range and the default. */
+function describe(parameter: AnyParameter): string {
+  const notes = [rangeText(parameter), defaultText(parameter)].filter((note) => note !== '')
+  return notes.length === 0 ? summaryOf(parameter) : `${summaryOf(parameter)} (${notes.join('; ')})`
+}
+
+function rangeText(parameter: AnyParameter): string {
+  const { min = -Infinity, max = Infinity } = parameter
+  const [low = '', high = ''] = [min, max].map((bound) =>
+    Math.abs(bound) < Number.MAX_SAFE_INTEGER ? valueText(parameter, bound) : '',
+  )
+  if (low === '') return high === '' ? '' : `at most ${high}`
+  return high === '' ? `at least ${low}` : `${low} to ${high}`
+}
+
+/** Empty if the summary states the default, or if the default is secret, off or empty. */
+function defaultText(parameter: AnyParameter): string {
+  const { summary, fallback = false, isSecret = false, isRepeated = false } = parameter
+  if (isSecret || fallback === false || /[;,.(] ?default\b/i.test(summary)) return ''
+  const values: unknown[] = isRepeated ? [fallback].flat() : [fallback]
+  const text = values.map((value) => valueText(parameter, value)).join(', ')
+  return text === '' ? '' : `default ${text}`
+}
+
+function valueText({ kind }: AnyParameter, value: unknown): string {
+  if (kind === 'duration' && typeof value === 'number') return durationText(value)
+  return typeof value === 'string' && (kind !== 'text' || value === '') ? value : toJson(value)
 }
 
 /** Breaks a text into lines at spaces. */

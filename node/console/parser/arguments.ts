@@ -2,7 +2,14 @@
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { argumentInvalid, optionUnknown } from '../../commands/input.ts'
-import { optionName, parametersOf, parseDuration, usageOf } from '../../commands/usage.ts'
+import {
+  isNegatable,
+  optionName,
+  optionWords,
+  parametersOf,
+  parseDuration,
+  usageOf,
+} from '../../commands/usage.ts'
 import { isRounded } from '../../platform/exact-numbers.ts'
 import { literal } from './literal.ts'
 import { LocalFile } from '../../commands/parameters.ts'
@@ -132,14 +139,19 @@ class ArgumentParser implements ParsedArguments {
       return false
     }
     const named = word === '' ? this.#byShort(text.slice(1)) : this.#byLong(word)
-    if (named === undefined) throw optionUnknown(this.#signature, word)
+    if (named === undefined) {
+      const negated = cut === -1 && word.startsWith('no-') ? this.#byLong(word.slice(3)) : undefined
+      if (negated === undefined || !isNegatable(negated[1])) throw optionUnknown(this.#signature, word)
+      this.#options.push({ named: negated, text: 'false' })
+      return false
+    }
     if (named[1].kind === 'flag') {
       this.#options.push({ named, text: cut === -1 ? 'true' : text.slice(cut + 1) })
       return false
     }
     // An empty variable in a shell script must not turn `--dry-run` into a value.
-    const [, following = ''] = /^--([^=]+)/.exec(next ?? '') ?? []
-    if (cut === -1 && this.#byLong(following) !== undefined) throw this.#valueMissing(named)
+    const [following = ''] = /^--[^=]+/.exec(next ?? '') ?? []
+    if (cut === -1 && optionWords(this.#signature).includes(following)) throw this.#valueMissing(named)
     const value = cut === -1 ? next : text.slice(cut + 1)
     if (value === undefined || value === '') throw this.#valueMissing(named)
     this.#options.push({ named, text: value })

@@ -5,7 +5,7 @@ import { info } from '../../commands/inspect/info.ts'
 import { paths } from '../../commands/probes/paths.ts'
 import { execute } from '../../commands/dispatch/execute.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
-import { optionName, parametersOf } from '../../commands/usage.ts'
+import { optionName, optionWords, parametersOf } from '../../commands/usage.ts'
 import { subcommandsOf, resolveCommand, firstWords } from '../../commands/names.ts'
 import { tokensOf } from './tokens.ts'
 import type { Disk } from '../../../runtime/contracts/disk.ts'
@@ -82,10 +82,7 @@ function tryResolve(
 }
 
 function optionsOf(command: Command, given: readonly Token[]): string[] {
-  const options = parametersOf(command).flatMap(([name, { place }]) =>
-    place === 'option' ? [`--${optionName(name)}`] : [],
-  )
-  return [...options, '--json', '--help']
+  return [...optionWords(command), '--json', '--help']
     .filter((option) => !given.some(({ text }) => text === option))
     .toSorted()
 }

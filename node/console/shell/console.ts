@@ -3,6 +3,7 @@ import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { cancelledFault } from '../../../runtime/scheduling/timeout.ts'
 import { faultText } from '../../commands/format/fault-text.ts'
+import { matchCommand, matchSynonym } from '../../commands/names.ts'
 import { Jobs } from './jobs.ts'
 import { faultOf, parseInvocation } from '../parser/invocation.ts'
 import { OK } from './outcome.ts'
@@ -170,7 +171,7 @@ export class Console implements Shell {
       return await this.#show(order, signal)
     } catch (error) {
       if (error instanceof ScriptFailed) return error.outcome
-      const fault = faultOf(error, firstWord(line))
+      const fault = faultOf(error, commandName(this.commands, line))
       return { code: exitCodeOf(fault, isParsed), fault }
     }
   }
@@ -222,7 +223,9 @@ export class Console implements Shell {
     if (fault.code === 'command-cancelled' && !this.#isJson) {
       this.#output.notice(this.style.paint('faint', 'cancelled'))
     } else if (this.#isJson || isJsonLine(line)) {
-      this.#output.write(envelopeOf({ clock: this.#clock }, firstWord(line), { error: fault }))
+      this.#output.write(
+        envelopeOf({ clock: this.#clock }, commandName(this.commands, line), { error: fault }),
+      )
     } else this.#output.notice(faultText(fault, this.style))
   }
 }
@@ -249,10 +252,14 @@ function exitCodeOf(fault: Fault, isParsed: boolean): ExitCode {
   return fault.code === 'command-cancelled' ? 130 : 1
 }
 
-function firstWord(line: string | readonly Token[]): string {
-  const word =
-    typeof line === 'string' ? (/\S+/.exec(line.slice(0, 1_000))?.[0] ?? '') : (line[0]?.text ?? '')
-  return escapeText(word, 60)
+/** The first word if the line names no command. The rest of the line need not parse. */
+function commandName(commands: readonly Command[], line: string | readonly Token[]): string {
+  const words =
+    typeof line === 'string'
+      ? Array.from(line.slice(0, 1_000).matchAll(/\S+/g), ([text]) => ({ text }))
+      : line
+  const command = matchCommand(commands, words) ?? matchSynonym(commands, words)
+  return command?.name ?? escapeText(words[0]?.text ?? '', 60)
 }
 
 /** Honours `--json` even if the line does not parse. */

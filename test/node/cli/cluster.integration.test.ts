@@ -77,26 +77,22 @@ test('exits with 1 without keys or a passphrase', async () => {
   expect(existsSync(nowhere)).toBe(false)
 })
 
-test(
-  'starts three local nodes, kills and restarts one, and stops all on interrupt',
-  { timeout: 120_000 },
-  async () => {
-    const run = new ProgramRun(['up', '--nodes', '3'])
-    run.child.stdin.write('local ls --json\nspawn counter clicks --place main\n')
-    await run.until(/^clicks/m)
-    const listed = JSON.parse(/^\{.*\}$/m.exec(run.out)?.[0] ?? '{}') as {
-      readonly data: { readonly folder: string; readonly nodes: readonly { readonly pid: number }[] }
-    }
-    expect(listed.data.nodes).toHaveLength(3)
-    run.child.stdin.write('local kill n1\nlocal start n1\nask clicks value\n')
-    await run.until(/^0$/m)
-    expect(run.out).toMatch(/n1 is killed\n✔ n1 is up, process \d+\n0\n/)
-    run.child.kill('SIGINT')
-    expect((await run.ended).code).toBe(130)
-    expect(existsSync(listed.data.folder)).toBe(false)
-    expect(listed.data.nodes.filter(({ pid }) => isAlive(pid))).toEqual([])
-  },
-)
+test('starts three local nodes, kills and restarts one, and stops all on interrupt', async () => {
+  const run = new ProgramRun(['up', '--nodes', '3'])
+  run.child.stdin.write('local ls --json\nspawn counter clicks --place main\n')
+  await run.until(/^clicks/m)
+  const listed = JSON.parse(/^\{.*\}$/m.exec(run.out)?.[0] ?? '{}') as {
+    readonly data: { readonly folder: string; readonly nodes: readonly { readonly pid: number }[] }
+  }
+  expect(listed.data.nodes).toHaveLength(3)
+  run.child.stdin.write('local kill n1\nlocal start n1\nask clicks value\n')
+  await run.until(/^0$/m)
+  expect(run.out).toMatch(/n1 is killed\n✔ n1 is up, process \d+\n0\n/)
+  run.child.kill('SIGINT')
+  expect((await run.ended).code).toBe(130)
+  expect(existsSync(listed.data.folder)).toBe(false)
+  expect(listed.data.nodes.filter(({ pid }) => isAlive(pid))).toEqual([])
+})
 
 function isAlive(pid: number): boolean {
   try {

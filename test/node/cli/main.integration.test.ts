@@ -73,7 +73,7 @@ test('refuses to read from a data folder that does not exist, and creates it for
   expect(existsSync(data)).toBe(false)
   await runProgram(['ledger', 'note', '--data', data, 'Begun'])
   expect((await runProgram(['ledger', 'export', '--data', data])).out).toContain('Begun')
-}, 60_000)
+})
 
 test("keeps the change of an app's command that names no folder, and refuses to read another folder", async () => {
   const cwd = join(folder, 'project')
@@ -84,7 +84,7 @@ test("keeps the change of an app's command that names no folder, and refuses to 
   expect((await runProgram(['ls', '--data', cwd])).err).toMatch(/^data-missing.*has no journal/)
   expect((await runProgram([...add, '--set', 'cuonters.a=1'], '', {}, cwd)).err).toMatch(/^config-invalid/)
   expect((await runProgram(['serv'])).err).toContain('Did you mean "serve"?')
-}, 90_000)
+})
 
 test('rejects an invalid thread count as a usage error', async () => {
   for (const number of ['x', '64', '-1', '1.5']) {

@@ -134,6 +134,17 @@ test('a pending request fails immediately when its thread is lost', async () => 
   expect((await asking).fault?.code).toBe('thread-lost')
 })
 
+test.each(['spread', 'rebalance'])('"%s" fails if a thread does not report its load', async (line) => {
+  await using harness = await openConsole({ threads: 2 })
+  await harness.run('spawn counter a --place 1', 'spawn counter b --place 2')
+  const thread = harness.node.coordinator?.workerPool.inSlot(1)?.id ?? 0
+  harness.node.threads.freeze(thread)
+  const running = harness.console.execute(line)
+  await harness.node.advance(10_000)
+  harness.node.threads.thaw(thread)
+  expect((await running).fault?.code).toBe('thread-lost')
+})
+
 test.each(['ls', 'tree', 'dead', 'audit', 'threads'])(
   '"%s" does not wait for a thread that is blocked',
   async (line) => {
