@@ -1,26 +1,38 @@
 // Two tiers of tests. `unit` needs only this repository. `integration` uses real clusters, servers, a browser and long property runs.
+import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { sourceNodeOptions } from './test/support/programs.ts'
 import { SlowFirstSequencer } from './test/support/sequencer.ts'
 
 /** Where to write a JSON report; `.ci/run` adds up the counts. */
 const report = process.env['TEST_REPORT']
 const integration = ['test/**/*.integration.test.ts']
+/** Detects hangs only. Beside other tests, one of these takes up to three times as long as alone. */
+const hangMs = 600_000
 
 export default defineConfig({
   resolve: { conditions: ['troupe-source'] },
   ssr: { resolve: { conditions: ['troupe-source'] } },
   test: {
-    env: { TROUPE_LOG: process.env['TROUPE_LOG'] ?? 'silent' },
+    env: {
+      TROUPE_LOG: process.env['TROUPE_LOG'] ?? 'silent',
+      // Without the cache, each process and thread strips the types from the whole runtime again.
+      NODE_COMPILE_CACHE:
+        process.env['NODE_COMPILE_CACHE'] ?? join(import.meta.dirname, 'node_modules/.cache/compile'),
+      NODE_OPTIONS: `${process.env['NODE_OPTIONS'] ?? ''} ${sourceNodeOptions}`,
+    },
     setupFiles: ['test/support/setup.ts'],
     unstubEnvs: true,
     pool: 'threads',
     // More than the two cores, because tests often wait for timers, disks and processes.
     maxWorkers: 3,
     sequence: { sequencer: SlowFirstSequencer },
-    fsModuleCache: true,
+    // Node.js loads the modules itself, as it does for users. Vite's runner puts a getter before every imported name.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
     // Generous, so that a loaded machine does not fail a test.
     testTimeout: 60_000,
     hookTimeout: 120_000,
+    expect: { poll: { timeout: 50_000 } },
     reporters: report === undefined ? ['default'] : ['default', ['json', { outputFile: report }]],
     projects: [
       // Unit test files share a thread's modules, because importing the runtime takes longer than most of them run.
@@ -28,7 +40,10 @@ export default defineConfig({
         extends: true,
         test: { name: 'unit', include: ['test/**/*.test.ts'], exclude: integration, isolate: false },
       },
-      { extends: true, test: { name: 'integration', include: integration, testTimeout: 180_000 } },
+      {
+        extends: true,
+        test: { name: 'integration', include: integration, testTimeout: hangMs, hookTimeout: hangMs },
+      },
     ],
   },
 })

@@ -25,9 +25,10 @@ test('at least half of the examples are runnable', () => {
   expect(code.length - shown).toBeGreaterThanOrEqual(shown)
 })
 
-test('the snippets compile', { timeout }, async () => {
+// One run of the compiler, because most of its time goes to the source that both import.
+test('the snippets compile, and the type tests have exactly the expected errors', { timeout }, async () => {
   const files = runnable('ts').map((block) => snippets.writeBlock(block))
-  if (files.length > 0) expect(await snippets.compile(files)).toEqual([])
+  expect(await snippets.compile([...files, '../../test/types'])).toEqual([])
 })
 
 describe.each(blocks.filter((page) => runnable('ts', page.all).length > 0))('$path', ({ all: own }) => {
@@ -44,11 +45,7 @@ describe.each(blocks.filter((page) => runnable('ts', page.all).length > 0))('$pa
 
 describe.each(blocks.filter((page) => runnable('sh', page.all).length > 0))('$path', ({ all: own }) => {
   test.each(runnable('sh', own))('$place prints the expected output', { timeout }, async (block) => {
-    const ended = await runProgram('sh', [
-      '-e',
-      '-c',
-      ['troupe() { npm start -s -- "$@"; }', ...block.lines].join('\n'),
-    ])
+    const ended = await runProgram('sh', ['-e', '-c', block.lines.join('\n')])
     expect(ended.code, ended.output + ended.errors).toBe(Number(/^exit (\d+)$/.exec(block.note)?.[1] ?? 0))
     const printed = linesOf(ended.output)
     if (block.shows !== undefined && !isTranscript(block.shows, printed)) expect(printed).toEqual(block.shows)
@@ -125,10 +122,6 @@ describe('example checker', () => {
     const file = snippets.writeBlock(planBlock('planted:wrong', `const a: number = 'one'`))
     expect(await snippets.compile([file])).toEqual([expect.stringContaining('TS2322')])
   })
-})
-
-test('type tests compile with exactly the expected errors', { timeout }, async () => {
-  expect(await snippets.compile(['../../test/types'])).toEqual([])
 })
 
 /** Selects the runnable blocks of a language. */

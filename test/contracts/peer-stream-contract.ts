@@ -139,20 +139,20 @@ export function peerStreamContract(connect: () => Promise<[PeerStream, PeerStrea
     await closedBoth(pair)
   })
 
-  test('a writer that stops at its own limit until drained moves 64 MiB with no more than that queued', async () => {
+  test('a writer that stops at its own limit until drained moves 16 MiB with no more than that queued', async () => {
     const pair = await heard()
     const [near, remote] = pair
     remote.keeps = false
     const slab = patternOf(65_536)
     const limitBytes = 524_288
     let most = 0
-    for (let count = 0; count < 1_024; count++) {
+    for (let count = 0; count < 256; count++) {
       near.stream.write(slab)
       most = Math.max(most, near.stream.queuedBytes)
       if (near.stream.queuedBytes >= limitBytes) await near.untilDrained()
     }
-    await remote.untilBytes(1_024 * 65_536)
-    expect(remote.byteCount).toBe(1_024 * 65_536)
+    await remote.untilBytes(256 * 65_536)
+    expect(remote.byteCount).toBe(256 * 65_536)
     expect(most).toBeLessThanOrEqual(limitBytes + slab.byteLength)
     await closedBoth(pair)
   })

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { delimiter, join } from 'node:path'
 import { root } from '../../scripts/source-tree.ts'
+import { sourceNodeOptions } from '../support/programs.ts'
 
 /** A program that has not ended by then is killed, in milliseconds. */
 export const programMsMax = 180_000
@@ -17,7 +18,7 @@ export interface Ended {
 export async function runProgram(command: string, args: readonly string[]): Promise<Ended> {
   const child = spawn(command, args, {
     cwd: root,
-    env: userEnvironment(),
+    env: { ...userEnvironment(), NODE_OPTIONS: sourceNodeOptions },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: programMsMax,
     killSignal: 'SIGKILL',

@@ -3,16 +3,12 @@ import { expect, test } from 'vitest'
 import { violationsOf, grownBytesMax, retryOnStall } from './fuzz-bounds.ts'
 import { fuzzNode } from './fuzz.ts'
 
-test(
-  'a node stays responsive under mutated input, without errors, stalls or leaks',
-  { timeout: 300_000 },
-  async () => {
-    const report = await retryOnStall(() => fuzzNode(7, 20_000))
-    expect(violationsOf(report)).toEqual([])
-    expect(report.answer).toBe('number')
-    expect(report.cuts).toBeGreaterThan(1_000)
-  },
-)
+test('a node stays responsive under mutated input, without errors, stalls or leaks', async () => {
+  const report = await retryOnStall(() => fuzzNode(7, 20_000))
+  expect(violationsOf(report)).toEqual([])
+  expect(report.answer).toBe('number')
+  expect(report.cuts).toBeGreaterThan(1_000)
+})
 
 test('reports errors, leaks and reproducible stalls, but not random stalls', async () => {
   const run = { stalls: [], grownBytes: grownBytesMax, thrown: [] }

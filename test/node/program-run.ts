@@ -1,6 +1,7 @@
 // Runs the CLI as a child process and captures its output.
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
+import { sourceNodeOptions } from '../support/programs.ts'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
 
 const cli = fileURLToPath(new URL('../../troupe.ts', import.meta.url))
@@ -20,7 +21,7 @@ export class ProgramRun {
 
   constructor(words: readonly string[], env: Readonly<Record<string, string>> = {}, cwd?: string) {
     const { PATH = '', HOME = '' } = process.env
-    this.child = spawn(process.execPath, ['--conditions=troupe-source', cli, ...words], {
+    this.child = spawn(process.execPath, ['--conditions=troupe-source', sourceNodeOptions, cli, ...words], {
       cwd,
       env: { PATH, HOME, LANG: 'C.UTF-8', XDG_STATE_HOME: '/nonexistent/state', ...env },
     })

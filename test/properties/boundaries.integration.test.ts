@@ -48,7 +48,7 @@ const entry = fc.record({
 // `toStrictEqual` takes an own `constructor` key for the value's type.
 const { deepStrictEqual } = process.getBuiltinModule('node:assert')
 
-test('values, keys and topic names cross every boundary unchanged', { timeout: 240_000 }, async () => {
+test('values, keys and topic names cross every boundary unchanged', async () => {
   await using cluster = await serveProcesses({ count: 2, apps: [`${import.meta.dirname}/boundary-app.ts`] })
   const entries = fc
     .sample(entry, 150)

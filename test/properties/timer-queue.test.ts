@@ -1,4 +1,5 @@
 // Checks the timer queue against a sorted list model.
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../runtime/contracts/random.ts'
@@ -27,8 +28,9 @@ class Trial {
     if (chance < 55) this.#add()
     else if (chance < 97) this.#remove()
     else await this.#advance()
-    expect(this.#timers.count).toBe(this.#waiting.length)
-    expect(this.#clock.pendingAlarms).toBeLessThanOrEqual(1)
+    // `expect` would take most of the time.
+    assert.equal(this.#timers.count, this.#waiting.length)
+    assert.ok(this.#clock.pendingAlarms <= 1)
   }
 
   /** Few different times, so that many are due together; some in the past. */
@@ -51,7 +53,7 @@ class Trial {
   #remove(): void {
     if (this.#waiting.length === 0) return
     const [one] = this.#waiting.splice(this.#random.integer(this.#waiting.length), 1)
-    expect(one !== undefined && this.#timers.remove(one.entry)).toBe(true)
+    assert.ok(one !== undefined && this.#timers.remove(one.entry))
   }
 
   async #advance(): Promise<void> {

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { builtInScenarios } from '../../scenarios/stage/catalogue.ts'
 import { playScenario } from 'troupe/testing'
+import { expectKept } from '../support/scenario.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
 import { SystemClock } from '../../node/platform/system-clock.ts'
 
@@ -21,8 +22,8 @@ test('scenarios without node operations pass repeatedly in attach mode', async (
   expect(names).toContain('heal')
   // Leaked durable state would show in the second run.
   for (const name of [...names, 'heal'])
-    expect(await playScenario(name, order)).toMatchObject({ scenario: name, mode: 'attach', isKept: true })
+    expect(await expectKept(name, order)).toMatchObject({ scenario: name, mode: 'attach' })
   expect(JSON.parse(await nodes.run('n1', 'homes'))).toMatchObject({ data: { homes: [] } })
   // A scenario that needs more nodes is rejected.
   await expect(playScenario('hundred', order)).rejects.toMatchObject({ code: 'nodes-missing' })
-}, 240_000)
+})

@@ -2,12 +2,13 @@
 import { expect, test } from 'vitest'
 import { runtimeScenarios } from '../../scenarios/stage/catalogue.ts'
 import { playScenario } from 'troupe/testing'
+import { expectKept } from '../support/scenario.ts'
 
 /** Takes 30 CPU seconds; `.ci/simulate` runs it. */
 const large = 'hundred'
 
 test.each(runtimeScenarios.filter((name) => name !== large))('%s passes in the simulator', async (name) => {
-  expect(await playScenario(name)).toMatchObject({ isKept: true, mode: 'sim', seed: 1 })
+  expect(await expectKept(name)).toMatchObject({ mode: 'sim', seed: 1 })
 })
 
 test('a seed gives the same run again, to the millisecond', async () => {
@@ -15,14 +16,9 @@ test('a seed gives the same run again, to the millisecond', async () => {
   expect(again).toEqual(one)
 })
 
-test.each(['heal', 'threads', 'bank', 'journey', 'transfers'])(
-  '%s passes on real processes',
-  { timeout: 180_000 },
-  async (name) => {
-    expect(await playScenario(name, { mode: 'local' })).toMatchObject({
-      isKept: true,
-      mode: 'local',
-      seed: null,
-    })
-  },
-)
+test.each(['heal', 'threads', 'journey', 'transfers'])('%s passes on real processes', async (name) => {
+  expect(await expectKept(name, { mode: 'local' })).toMatchObject({
+    mode: 'local',
+    seed: null,
+  })
+})

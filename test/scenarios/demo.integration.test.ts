@@ -76,26 +76,21 @@ test.skipIf(!hasChromium)(
     for (const [, pid] of output().matchAll(/process (\d+)/g))
       expect(() => process.kill(Number(pid), 0)).toThrow('ESRCH')
   },
-  360_000,
 )
 
-test.skipIf(!hasChromium)(
-  'seeds every family and opens every page',
-  async () => {
-    const { url, output } = await runDemo()
-    await expect
-      .poll(() => output().match(/is ready|seeding failed/g) ?? [], patient)
-      .toHaveLength(globSync('actors/*/demo.ts').length)
-    expect(output()).not.toContain('seeding failed')
-    await using ui = await openInspector({ url, token: /the token (\S+)/.exec(output())![1] })
-    for (const link of await ui.page.getByRole('navigation', { name: 'Pages' }).getByRole('link').all()) {
-      const route = (await link.getAttribute('href'))!.slice(2)
-      await ui.goto(route)
-      expect(ui.errors, route).toEqual([])
-    }
-  },
-  360_000,
-)
+test.skipIf(!hasChromium)('seeds every family and opens every page', async () => {
+  const { url, output } = await runDemo()
+  await expect
+    .poll(() => output().match(/is ready|seeding failed/g) ?? [], patient)
+    .toHaveLength(globSync('actors/*/demo.ts').length)
+  expect(output()).not.toContain('seeding failed')
+  await using ui = await openInspector({ url, token: /the token (\S+)/.exec(output())![1] })
+  for (const link of await ui.page.getByRole('navigation', { name: 'Pages' }).getByRole('link').all()) {
+    const route = (await link.getAttribute('href'))!.slice(2)
+    await ui.goto(route)
+    expect(ui.errors, route).toEqual([])
+  }
+})
 
 test('names the choices for an unknown family', () => {
   const { status, stderr } = spawnSync(process.execPath, [...program, '--only', 'nothing'], {

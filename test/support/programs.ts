@@ -21,8 +21,15 @@ export const offlineEnv: NodeJS.ProcessEnv = {
   DO_NOT_TRACK: '1',
   HF_HUB_DISABLE_TELEMETRY: '1',
   LITELLM_LOCAL_MODEL_COST_MAP: 'True',
+  // Without its bytecode cache, a large Python program compiles every module at each start.
+  PYTHONDONTWRITEBYTECODE: undefined,
   TEMPORAL_VERSION_CHECK_DISABLED: '1',
 }
+
+const resolver = `resolve-source.ts${process.env['TEST_BUILD'] === '1' ? '?build' : ''}`
+
+/** The value of `NODE_OPTIONS` that starts Troupe sooner. */
+export const sourceNodeOptions: string = `--import=${new URL(resolver, import.meta.url).href}`
 
 export function findProgram(name: string): string | undefined {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']

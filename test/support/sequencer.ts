@@ -2,8 +2,9 @@
 import { BaseSequencer } from 'vitest/node'
 import type { TestSpecification } from 'vitest/node'
 
-/** Without earlier timings, Vitest would start these short files last. */
-const slow = /(scenarios?|smoke|tutorial|docs|browser)\.integration\.test\.ts$/
+/** Without earlier timings, Vitest would start files by size, and these take long for their size. */
+const slow =
+  /(scenarios?|smoke|tutorial|docs|browser|schemathesis|kubernetes|demo|moves|simulation|rollback)\.integration\.test\.ts$/
 
 export class SlowFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {

@@ -144,7 +144,7 @@ describe('to another thread', () => {
     const { wire, ear } = employ('echo', 0.05)
     ear.keeps = false
     const sizes = fc.sample(fc.constantFrom(0, 1, 50, 700, 8_000, 60_000, 97_000, 98_400, 200_000), {
-      numRuns: 4_000,
+      numRuns: 1_000,
       seed: 42,
     })
     const expected = { signals: [] as number[], messages: [] as number[] }

@@ -201,5 +201,4 @@ test.skipIf(!hasChromium)(
     expect(await school.call('academy audit')).toMatchObject({ isBalanced: true, lostItems: 0 })
     await returned.kill()
   },
-  600_000,
 )

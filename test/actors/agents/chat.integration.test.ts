@@ -13,7 +13,6 @@ const chunk = (content) => `data: ${JSON.stringify({ choices: [{ index: 0, delta
 
 test.skipIf(!hasChromium)(
   'a chat streams, waits for approval, survives an outage and kill -9, and repeats no tool call',
-  { timeout: 300_000 },
   async () => {
     using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-chat-'))
     await build({

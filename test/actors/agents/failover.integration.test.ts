@@ -1,7 +1,7 @@
 // The agents scenario on real processes.
-import { playScenario } from 'troupe/testing'
-import { expect, test } from 'vitest'
+import { expectKept } from '../../support/scenario.ts'
+import { test } from 'vitest'
 
-test('finishes a pipeline when a node is killed', { timeout: 360_000 }, async () => {
-  expect(await playScenario('agents', { mode: 'local' })).toMatchObject({ isKept: true })
+test('finishes a pipeline when a node is killed', async () => {
+  await expectKept('agents', { mode: 'local' })
 })

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { serveProcesses } from '../../support/serve.ts'
 import { temporaryFolder } from '../ledger/support.ts'
 
-test('runs each passed command once, although its node is killed', { timeout: 600_000 }, async () => {
+test('runs each passed command once, although its node is killed', async () => {
   await using cluster = await serveProcesses({
     count: 3,
     apps: [fileURLToPath(new URL('bank-app.ts', import.meta.url))],

@@ -7,7 +7,7 @@ import { hasChromium, openInspector } from '../../support/browser.ts'
 import { runCli, serveInProcess } from '../../support/serve.ts'
 import { temporaryFolder } from '../ledger/support.ts'
 
-test('signs a ballot and verifies the result offline', { timeout: 600_000 }, async () => {
+test('signs a ballot and verifies the result offline', async () => {
   await using service = await serveInProcess({ apps: ['governance'] })
   const cli = async (args, input?) => {
     const { code, stdout, stderr } = await runCli(args, {
@@ -29,7 +29,7 @@ test('signs a ballot and verifies the result offline', { timeout: 600_000 }, asy
   expect(await cli(['proposal', 'verify', '-'], record)).toContain('Verified as passed')
 })
 
-test.skipIf(!hasChromium)('proposes, votes and recounts in the browser', { timeout: 600_000 }, async () => {
+test.skipIf(!hasChromium)('proposes, votes and recounts in the browser', async () => {
   await using service = await serveInProcess({ apps: ['governance'], config: { governance: config } })
   await seed(service)
   await using ui = await openInspector(service, 'proposals')

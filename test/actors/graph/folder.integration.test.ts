@@ -86,51 +86,47 @@ async function linkedPair(files: Record<string, string | Uint8Array>) {
   return { a, b, left, right, converge }
 }
 
-test(
-  'a vault reaches a second process byte for byte, through offline edits, renames and kill -9',
-  { timeout: 300_000 },
-  async () => {
-    const [data, left, right] = [folderWith(), folderWith(generatedVault(150)), folderWith()]
-    const original = filesIn(left)
-    const expected = folderWith(generatedVault(150))
-    const [a, b] = [new DeviceProcess('a', data), new DeviceProcess('b', data)]
-    onTestFinished(async () => void (await Promise.all([a.kill(), b.kill()])))
-    await Promise.all([a.start(), b.start()])
-    await b.call('pair', { code: (await a.call<{ code: string }>('invite')).code })
-    await b.call('folder add', { path: right })
-    const adding = a.call('folder add', { path: left }).catch(() => {})
-    await eventually(() => fs.readdirSync(right).length).toBeGreaterThan(0)
-    await Promise.all([a.kill(), b.kill(), adding])
-    await Promise.all([a.start(), b.start()])
-    await eventually(() => filesIn(right)).toEqual(original)
-    expect(filesIn(left)).toEqual(original)
+test('a vault reaches a second process byte for byte, through offline edits, renames and kill -9', async () => {
+  const [data, left, right] = [folderWith(), folderWith(generatedVault(150)), folderWith()]
+  const original = filesIn(left)
+  const expected = folderWith(generatedVault(150))
+  const [a, b] = [new DeviceProcess('a', data), new DeviceProcess('b', data)]
+  onTestFinished(async () => void (await Promise.all([a.kill(), b.kill()])))
+  await Promise.all([a.start(), b.start()])
+  await b.call('pair', { code: (await a.call<{ code: string }>('invite')).code })
+  await b.call('folder add', { path: right })
+  const adding = a.call('folder add', { path: left }).catch(() => {})
+  await eventually(() => fs.readdirSync(right).length).toBeGreaterThan(0)
+  await Promise.all([a.kill(), b.kill(), adding])
+  await Promise.all([a.start(), b.start()])
+  await eventually(() => filesIn(right)).toEqual(original)
+  expect(filesIn(left)).toEqual(original)
 
-    await Promise.all([a.kill(), b.kill()])
-    const both = (root: string, change: (root: string) => void) => [root, expected].forEach(change)
-    for (let index = 0; index < 20; index++) {
-      const file = `d${index % 5}/n${index}.md`
-      both(left, (root) => edit(root, file, 'first', 'left'))
-      both(right, (root) => edit(root, file, 'last', 'right'))
-    }
-    both(right, (root) => write(root, 'f1.bin', 'replaced'))
-    both(left, (root) => move(root, 'f1.bin', 'files/moved.bin'))
-    both(left, (root) => move(root, 'd0', 'archive/2025'))
-    both(right, (root) => move(root, 'd1/n1.md', 'Renamed.md'))
-    both(right, (root) => fs.rmSync(join(root, 'd2/n52.md')))
-    both(left, (root) => write(root, 'New.md', 'new'))
-    await Promise.all([a.start(), b.start()])
-    for (const root of [left, right]) await eventually(() => filesIn(root)).toEqual(filesIn(expected))
-    expect(await a.call('folder status')).toMatchObject({
-      problems: [],
-      conflicts: [],
-      skipped: ['.obsidian'],
-    })
+  await Promise.all([a.kill(), b.kill()])
+  const both = (root: string, change: (root: string) => void) => [root, expected].forEach(change)
+  for (let index = 0; index < 20; index++) {
+    const file = `d${index % 5}/n${index}.md`
+    both(left, (root) => edit(root, file, 'first', 'left'))
+    both(right, (root) => edit(root, file, 'last', 'right'))
+  }
+  both(right, (root) => write(root, 'f1.bin', 'replaced'))
+  both(left, (root) => move(root, 'f1.bin', 'files/moved.bin'))
+  both(left, (root) => move(root, 'd0', 'archive/2025'))
+  both(right, (root) => move(root, 'd1/n1.md', 'Renamed.md'))
+  both(right, (root) => fs.rmSync(join(root, 'd2/n52.md')))
+  both(left, (root) => write(root, 'New.md', 'new'))
+  await Promise.all([a.start(), b.start()])
+  for (const root of [left, right]) await eventually(() => filesIn(root)).toEqual(filesIn(expected))
+  expect(await a.call('folder status')).toMatchObject({
+    problems: [],
+    conflicts: [],
+    skipped: ['.obsidian'],
+  })
 
-    write(left, '.New.md.tmp', 'saved atomically')
-    move(left, '.New.md.tmp', 'New.md')
-    await eventually(() => read(right, 'New.md')).toBe('saved atomically')
-  },
-)
+  write(left, '.New.md.tmp', 'saved atomically')
+  move(left, '.New.md.tmp', 'New.md')
+  await eventually(() => read(right, 'New.md')).toBe('saved atomically')
+})
 
 test('keeps both sides of overlapping edits, comments in front matter, and an edit of a deleted file', async () => {
   const { a, left, right, converge } = await linkedPair({
@@ -279,52 +275,48 @@ test('linking an older copy updates it, and linking an imported folder continues
   expect(filesIn(root)).toEqual({ 'a.md': 'written at close' })
 })
 
-test(
-  'after random edits and renames on two devices, both folders have every typed word once',
-  { timeout: 300_000 },
-  async () => {
-    const step = fc.record({
-      kind: fc.constantFrom('edit', 'edit', 'edit', 'graph', 'rename', 'create', 'scan', 'send'),
-      side: fc.nat(1),
-      place: fc.nat(99),
-    })
-    const scripts = fc.array(step, { minLength: 40, maxLength: 40 })
-    for (const script of fc.sample(scripts, { seed, numRuns: Number(process.env['TEST_RUNS'] ?? 3) })) {
-      const note = (name: string) =>
-        ['one', 'two', 'three', 'four'].map((line) => `${name}${line} ${line}${name}\n`).join('\n')
-      const { a, b, left, right, converge } = await linkedPair({ 'x.md': note('x'), 'y.md': note('y') })
-      const typed: string[] = []
-      for (const [index, { kind, side, place }] of script.entries()) {
-        const [device, other, root] = side === 0 ? [a, b, left] : [b, a, right]
-        const files = Object.keys(filesIn(root)).toSorted()
-        const file = files[place % files.length]!
-        const word = `w${index}w`
-        const insert = (text: string) => {
-          typed.push(word)
-          const lines = text.split('\n')
-          return lines.toSpliced(place % lines.length, 0, word).join('\n')
-        }
-        // A rename on both sides keeps both files, which would repeat their words.
-        if (kind === 'rename' && side === 0) move(root, file, `d${index}/r${index}.md`)
-        if (kind === 'edit') write(root, file, insert(read(root, file)))
-        if (kind === 'create') write(root, `n${index}.md`, insert(note(`n${index}`)))
-        if (kind === 'graph') {
-          const { id, text } = device.graph.get(device.graph.list()[0]!.id)
-          device.put(id, insert(text))
-        }
-        if (kind === 'send') deliver(device, other)
-        if (kind === 'scan' || kind === 'rename') await device.folder.sync()
+test('after random edits and renames on two devices, both folders have every typed word once', async () => {
+  const step = fc.record({
+    kind: fc.constantFrom('edit', 'edit', 'edit', 'graph', 'rename', 'create', 'scan', 'send'),
+    side: fc.nat(1),
+    place: fc.nat(99),
+  })
+  const scripts = fc.array(step, { minLength: 40, maxLength: 40 })
+  for (const script of fc.sample(scripts, { seed, numRuns: Number(process.env['TEST_RUNS'] ?? 3) })) {
+    const note = (name: string) =>
+      ['one', 'two', 'three', 'four'].map((line) => `${name}${line} ${line}${name}\n`).join('\n')
+    const { a, b, left, right, converge } = await linkedPair({ 'x.md': note('x'), 'y.md': note('y') })
+    const typed: string[] = []
+    for (const [index, { kind, side, place }] of script.entries()) {
+      const [device, other, root] = side === 0 ? [a, b, left] : [b, a, right]
+      const files = Object.keys(filesIn(root)).toSorted()
+      const file = files[place % files.length]!
+      const word = `w${index}w`
+      const insert = (text: string) => {
+        typed.push(word)
+        const lines = text.split('\n')
+        return lines.toSpliced(place % lines.length, 0, word).join('\n')
       }
-      const texts = Object.values(await converge())
-      const words = texts.join(' ').match(/w\d+w/g) ?? []
-      const isContested = texts.some((text) => text.includes('<<<<<<<'))
-      expect((isContested ? [...new Set(words)] : words).toSorted(), JSON.stringify([script, texts])).toEqual(
-        typed.toSorted(),
-      )
-      expect(texts).toHaveLength(2 + script.filter(({ kind }) => kind === 'create').length)
+      // A rename on both sides keeps both files, which would repeat their words.
+      if (kind === 'rename' && side === 0) move(root, file, `d${index}/r${index}.md`)
+      if (kind === 'edit') write(root, file, insert(read(root, file)))
+      if (kind === 'create') write(root, `n${index}.md`, insert(note(`n${index}`)))
+      if (kind === 'graph') {
+        const { id, text } = device.graph.get(device.graph.list()[0]!.id)
+        device.put(id, insert(text))
+      }
+      if (kind === 'send') deliver(device, other)
+      if (kind === 'scan' || kind === 'rename') await device.folder.sync()
     }
-  },
-)
+    const texts = Object.values(await converge())
+    const words = texts.join(' ').match(/w\d+w/g) ?? []
+    const isContested = texts.some((text) => text.includes('<<<<<<<'))
+    expect((isContested ? [...new Set(words)] : words).toSorted(), JSON.stringify([script, texts])).toEqual(
+      typed.toSorted(),
+    )
+    expect(texts).toHaveLength(2 + script.filter(({ kind }) => kind === 'create').length)
+  }
+})
 
 test('copies that were linked before pairing stay as they are, and follow equal renames and a file that becomes a folder', async () => {
   const { devices, settle } = await trio()

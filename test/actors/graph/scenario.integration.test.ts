@@ -1,7 +1,7 @@
 // Runs the graph-sync scenario on real processes.
-import { playScenario } from 'troupe/testing'
-import { expect, test } from 'vitest'
+import { expectKept } from '../../support/scenario.ts'
+import { test } from 'vitest'
 
 test('three devices converge after offline edits and kill -9', async () => {
-  expect(await playScenario('graph-sync', { mode: 'local' })).toMatchObject({ isKept: true })
+  await expectKept('graph-sync', { mode: 'local' })
 })

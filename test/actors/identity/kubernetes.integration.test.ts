@@ -8,7 +8,6 @@ import { runCli, serveInProcess } from '../../support/serve.ts'
 
 test.skipIf(kubernetesBin === undefined)(
   'admits only the listed account, with a token for this audience',
-  { timeout: 600_000 },
   async () => {
     const plane = await startControlPlane()
     onTestFinished(() => plane.stop())

@@ -6,7 +6,7 @@ import { runCli, serveProcesses } from '../../support/serve.ts'
 
 const patience = { timeout: 90_000, interval: 250 }
 
-test('keeps logins and acknowledged entries when their node is killed', { timeout: 600_000 }, async () => {
+test('keeps logins and acknowledged entries when their node is killed', async () => {
   await using cluster = await serveProcesses({ count: 4, kinds: { n4: 'local' }, apps: ['ledger'] })
   const [first, second, third, untrusted] = cluster.nodes
   const ada = { name: 'ada', password: 'correct horse' }

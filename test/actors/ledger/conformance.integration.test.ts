@@ -33,7 +33,7 @@ test.skipIf(vectors === undefined)('agrees with all 196 published vectors', () =
   expect([all.length, wrong]).toEqual([196, []])
 })
 
-test("Go's tlog and note accept the proofs and signed notes", { timeout: 600_000 }, async ({ skip }) => {
+test("Go's tlog and note accept the proofs and signed notes", async ({ skip }) => {
   const go = debianProgram('go', ['golang-go'])
   skip(go === undefined, 'Go is not installed')
   const cwd = temporaryFolder()

@@ -6,7 +6,7 @@ import { createEmbedder, openSearchIndex } from 'troupe/search'
 import { expect, test } from 'vitest'
 import { toolsFolder } from '../../support/programs.ts'
 
-test('finds documents by meaning with a local model', { timeout: 300_000 }, async ({ skip }) => {
+test('finds documents by meaning with a local model', async ({ skip }) => {
   const embedder = createEmbedder({ model: 'Xenova/all-MiniLM-L6-v2', cacheDir: join(toolsFolder, 'models') })
   await embedder
     .embed(['ready'])

@@ -13,7 +13,7 @@ import { eventually } from '../../support/readiness.ts'
 const program = join(import.meta.dirname, '../../../troupe.ts')
 const keyOf = (name) => `${name}/apps/identity/cluster.key`
 
-test("accepts only the key that encrypts the journal's users and secrets", { timeout: 120_000 }, async () => {
+test("accepts only the key that encrypts the journal's users and secrets", async () => {
   const cwd = mkdtempSync(join(tmpdir(), 'troupe-key-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   for (const name of ['own', 'other']) {

@@ -19,7 +19,7 @@ async function start(url, name, store = {}) {
 
 const addToAll = (node, item) => Promise.all(keys.map((key) => node.entity(list, key).ask('add', item)))
 
-describe.skipIf(postgresBin() === undefined)('outages on PostgreSQL', { timeout: 180_000 }, () => {
+describe.skipIf(postgresBin() === undefined)('outages on PostgreSQL', () => {
   let server
   beforeAll(async () => void (server = await startPostgres({ fsync: 'off' })))
   afterAll(() => server.stop())

@@ -13,5 +13,7 @@ test('warns of an omitted default library, and says how to install one that is n
 })
 
 test("reads the package's own lists", () => {
-  expect(JSON.stringify(libraryChecks(undefined, () => false))).toMatch(/jose.*Kafka: npm install .*kafkajs/)
+  expect(JSON.stringify(libraryChecks(undefined, () => false))).toMatch(
+    /marked.*Kafka: npm install .*kafkajs/,
+  )
 })

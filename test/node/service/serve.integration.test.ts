@@ -55,62 +55,58 @@ test('serves without stdin until SIGTERM, and the CLI reaches it by URL and by d
   )
 })
 
-test(
-  'a cluster tolerates a blocking handler, and a client continues on another node after kill -9',
-  { timeout: 400_000 },
-  async () => {
-    await using cluster = await serveProcesses({
-      count: 3,
-      apps: [shop],
-      config: { shop: { currency: 'CHF' } },
-    })
-    const [n1, n2, n3] = cluster.nodes
-    using client = connect([n1.url, n2.url], { token: adminToken })
-    const members = async () => (await n3.call('nodes')).nodes.map(({ number }) => number)
-    const manager = client.actor('shop/manager')
-    const offers: string[] = []
-    await client.subscribe<string>('offers/all', (offer) => offers.push(offer)).ready
+test('a cluster tolerates a blocking handler, and a client continues on another node after kill -9', async () => {
+  await using cluster = await serveProcesses({
+    count: 3,
+    apps: [shop],
+    config: { shop: { currency: 'CHF' } },
+  })
+  const [n1, n2, n3] = cluster.nodes
+  using client = connect([n1.url, n2.url], { token: adminToken })
+  const members = async () => (await n3.call('nodes')).nodes.map(({ number }) => number)
+  const manager = client.actor('shop/manager')
+  const offers: string[] = []
+  await client.subscribe<string>('offers/all', (offer) => offers.push(offer)).ready
 
-    const before = await members()
-    expect(await manager.ask('settings')).toMatchObject({ nodeName: 'n1' })
-    expect(await manager.ask('next')).toBe(1)
-    expect(await client.actor('shop/clerk/n1').ask('block', 4_000, { timeoutMs: 60_000 })).toBe('done')
-    expect(await manager.ask('next')).toBe(2)
-    expect(await members()).toEqual(before)
-    // A converting schema runs once, wherever the actor is.
-    for (const { name } of cluster.nodes)
-      expect(await client.actor(`shop/clerk/${name}`).ask('measure', 'four')).toBe(4)
+  const before = await members()
+  expect(await manager.ask('settings')).toMatchObject({ nodeName: 'n1' })
+  expect(await manager.ask('next')).toBe(1)
+  expect(await client.actor('shop/clerk/n1').ask('block', 4_000, { timeoutMs: 60_000 })).toBe('done')
+  expect(await manager.ask('next')).toBe(2)
+  expect(await members()).toEqual(before)
+  // A converting schema runs once, wherever the actor is.
+  for (const { name } of cluster.nodes)
+    expect(await client.actor(`shop/clerk/${name}`).ask('measure', 'four')).toBe(4)
 
-    const carts = Array.from({ length: 9 }, (_, index) => client.actor(`cart/${index}`))
-    for (const cart of carts) await eventually(() => cart.ask('add', 'tea', { idempotencyKey: 'first' }))
-    await n1.kill()
-    for (const cart of carts) expect(await eventually(() => cart.ask('items'))).toEqual(['tea'])
-    expect(client.url).toBe(n2.url)
-    expect(await eventually(() => manager.ask('settings'))).toMatchObject({
-      config: { currency: 'CHF' },
-      nodeName: expect.stringMatching(/n[23]/),
-    })
-    await eventually(async () => {
-      await client.actor('shop/clerk/n3').ask('announce', 'sale')
-      expect(offers).toContain('sale')
-    })
+  const carts = Array.from({ length: 9 }, (_, index) => client.actor(`cart/${index}`))
+  for (const cart of carts) await eventually(() => cart.ask('add', 'tea', { idempotencyKey: 'first' }))
+  await n1.kill()
+  for (const cart of carts) expect(await eventually(() => cart.ask('items'))).toEqual(['tea'])
+  expect(client.url).toBe(n2.url)
+  expect(await eventually(() => manager.ask('settings'))).toMatchObject({
+    config: { currency: 'CHF' },
+    nodeName: expect.stringMatching(/n[23]/),
+  })
+  await eventually(async () => {
+    await client.actor('shop/clerk/n3').ask('announce', 'sale')
+    expect(offers).toContain('sale')
+  })
 
-    await n1.restart()
-    expect(await eventually(() => client.actor('shop/clerk/n1').ask('settings'))).toMatchObject({
-      dataDir: join(n1.data, 'apps/shop'),
-    })
-    const { nodeName } = await manager.ask('settings')
-    const count = await manager.ask('next')
-    await cluster.nodes.find(({ name }) => name === nodeName).stop()
-    // A drained actor keeps its memory.
-    expect(await eventually(() => manager.ask('next'))).toBeGreaterThan(count)
+  await n1.restart()
+  expect(await eventually(() => client.actor('shop/clerk/n1').ask('settings'))).toMatchObject({
+    dataDir: join(n1.data, 'apps/shop'),
+  })
+  const { nodeName } = await manager.ask('settings')
+  const count = await manager.ask('next')
+  await cluster.nodes.find(({ name }) => name === nodeName).stop()
+  // A drained actor keeps its memory.
+  expect(await eventually(() => manager.ask('next'))).toBeGreaterThan(count)
 
-    await Promise.all(cluster.nodes.map((node) => node.stop()))
-    await Promise.all(cluster.nodes.map((node) => node.restart()))
-    for (const cart of carts) expect(await eventually(() => cart.ask('items'))).toEqual(['tea'])
-    expect(await eventually(() => client.call('user list'))).toEqual([])
-  },
-)
+  await Promise.all(cluster.nodes.map((node) => node.stop()))
+  await Promise.all(cluster.nodes.map((node) => node.restart()))
+  for (const cart of carts) expect(await eventually(() => cart.ask('items'))).toEqual(['tea'])
+  expect(await eventually(() => client.call('user list'))).toEqual([])
+})
 
 test("a built-in app's commands are found without naming the app", async () => {
   expect(await runCli(['role', 'list'], { cwd: folder })).toMatchObject(output(/operate/))
@@ -153,7 +149,8 @@ test.each(['sim', 'local'])('a scenario starts and configures apps in the mode %
 
 test('init creates an app whose test and command work, and overwrites nothing', async () => {
   const cwd = join(folder, 'My App')
-  expect(await runCli(['init', cwd])).toMatchObject(output(/npm test/))
+  // Always from the source, to which the app then links. `.ci/package` does the same with the build.
+  expect(await runCli(['init', cwd], { env: { NODE_OPTIONS: '' } })).toMatchObject(output(/npm test/))
   // What `npm install` does for a path.
   const { dependencies } = JSON.parse(readFileSync(join(cwd, 'package.json'), 'utf8'))
   mkdirSync(join(cwd, 'node_modules'))

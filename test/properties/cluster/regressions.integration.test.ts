@@ -11,13 +11,9 @@ test.each([
   [1025, 'what had waited for a link was answered before the link could carry an answer'],
   [7060, 'what came back from a node waited behind what had come after it'],
   [2109, 'two nodes waited behind each other for their markers to come back'],
-])(
-  'seed %i: %s',
-  async (seed) => {
-    const simulation = new ClusterSimulation({ seed })
-    await simulation.run()
-    expect(checkHistory(simulation)).toEqual([])
-    await simulation.close()
-  },
-  120_000,
-)
+])('seed %i: %s', async (seed) => {
+  const simulation = new ClusterSimulation({ seed })
+  await simulation.run()
+  expect(checkHistory(simulation)).toEqual([])
+  await simulation.close()
+})

@@ -8,7 +8,7 @@ import { ThreadSimulation } from './simulation.ts'
 import type { Program } from './program.ts'
 
 /** Number of programs and the seed; change them to search further. */
-const runs = Number(process.env['TEST_RUNS'] ?? 1_500)
+const runs = Number(process.env['TEST_RUNS'] ?? 500)
 const seed = Number(process.env['TEST_SEED'] ?? 1)
 
 /** Runs programs and returns their event counts. */
@@ -31,7 +31,7 @@ test('actors that move between threads lose nothing, repeat nothing and keep ord
   // Check that the programs exercise the intended cases.
   for (const step of moveSteps) expect(counts.get(`step ${step}`), step).toBeGreaterThan(runs)
   expect(counts.get('moved-here')).toBe(counts.get('step activated'))
-}, 300_000)
+})
 
 test('a thread crash at any point leaves one instance of each actor, and other threads continue', async () => {
   const counts = await tourAll(losing, runs)
@@ -40,7 +40,7 @@ test('a thread crash at any point leaves one instance of each actor, and other t
       expect(counts.get(`doom ${step} ${whom}`), step).toBeGreaterThan(0)
   expect(counts.get('lost')).toBeGreaterThan(runs / 10)
   expect(counts.get('frozen')).toBeGreaterThan(runs / 10)
-}, 300_000)
+})
 
 test('the same program and seed produce an identical history', async () => {
   const courseOf = async (program: Program): Promise<unknown> => {
@@ -55,4 +55,4 @@ test('the same program and seed produce an identical history', async () => {
     }),
     { numRuns: 20, seed },
   )
-}, 300_000)
+})

@@ -45,7 +45,7 @@ async function play(given: Program, endMs: number, crashAt: number, failure?: (t
   return { commits, outcome: { status, result, effects: [...effects.values()].toSorted() } }
 }
 
-test('a crash at any commit does not change how a workflow ends', { timeout: 600_000 }, async () => {
+test('a crash at any commit does not change how a workflow ends', async () => {
   const property = fc.asyncProperty(program, async (given) => {
     const { endMs, outcome } = reference(given)
     const undisturbed = await play(given, endMs, 0)

@@ -97,7 +97,7 @@ describe('removing', () => {
     const many = Array.from({ length: 200_000 }, () => new Timer())
     for (const [index, one] of many.entries()) timers.add(one, 1_000 + ((index * 7_919) % 100_003))
     expect(timers.count).toBe(200_000)
-    for (const one of many) expect(timers.remove(one)).toBe(true)
+    expect(many.every((one) => timers.remove(one))).toBe(true)
     expect(timers.count).toBe(0)
     for (const ms of [9, 8, 7]) timers.add(timer('t'), ms)
     await clock.advance(10)

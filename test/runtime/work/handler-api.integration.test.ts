@@ -37,23 +37,19 @@ async function openCluster() {
   return { ...realTime, ...places, node, [Symbol.asyncDispose]: () => stack.disposeAsync() }
 }
 
-describe('across threads', { timeout: 120_000 }, () => {
+describe('across threads', () => {
   handlerApiContract(openThreads, { moves: true })
 })
-describe('across nodes', { timeout: 120_000 }, () => {
+describe('across nodes', () => {
   handlerApiContract(openCluster, { moves: true, isRemote: true })
 })
 
-test.each([0, 1])(
-  'late callbacks on thread %i spare a neighbour; other errors stay fatal',
-  { timeout: 120_000 },
-  (thread) => {
-    const program = new URL('late-callback-program.ts', import.meta.url).pathname
-    const { status, stdout, stderr } = spawnSync(process.execPath, [program, String(thread)], {
-      encoding: 'utf8',
-    })
-    expect(stdout, stderr).toContain('neighbour has 41')
-    expect(stderr).toContain('unrelated bug')
-    expect(status).toBe(1)
-  },
-)
+test.each([0, 1])('late callbacks on thread %i spare a neighbour; other errors stay fatal', (thread) => {
+  const program = new URL('late-callback-program.ts', import.meta.url).pathname
+  const { status, stdout, stderr } = spawnSync(process.execPath, [program, String(thread)], {
+    encoding: 'utf8',
+  })
+  expect(stdout, stderr).toContain('neighbour has 41')
+  expect(stderr).toContain('unrelated bug')
+  expect(status).toBe(1)
+})

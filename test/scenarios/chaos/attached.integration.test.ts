@@ -57,7 +57,7 @@ test('repeatedly kills opted-in nodes and waits for recovery', async () => {
   expect(done.map(({ fault }) => fault)).toEqual(['die', 'die', 'stall'])
   expect(ended).toEqual(['n2', 'n2'])
   expect(judgements.filter(({ verdict }) => verdict.holds !== true)).toEqual([])
-}, 180_000)
+})
 
 test('refuses to run if no node has opted in', async () => {
   await using nodes = await startLocalNodes(1, { clock })

@@ -29,4 +29,4 @@ test('three nodes keep all guarantees and recover under the smoke plan', async (
   expect(done.filter(({ trouble }) => trouble !== undefined)).toEqual([])
   expect(new Set(done.map(({ fault }) => fault)).size).toBeGreaterThanOrEqual(8)
   expect(judgements.filter(({ verdict }) => verdict.holds !== true)).toEqual([])
-}, 300_000)
+})

@@ -8,7 +8,7 @@ import { requireNamespaces } from '../chaos/in-namespaces.ts'
 
 const ring = ['stage', 'n1', 'n2', 'n3', 'n4']
 
-test('a ring of five nodes keeps serving through a cut link', { timeout: 400_000 }, async (context) => {
+test('a ring of five nodes keeps serving through a cut link', async (context) => {
   await requireNamespaces(context)
   await using net = await Namespaces.open(ring.length)
   const hostOf = (name: string): number => ring.indexOf(name) + 1

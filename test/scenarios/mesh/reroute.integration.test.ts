@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { serveProcesses } from '../../support/serve.ts'
 
-test('a healing action reroutes a connection', { timeout: 400_000 }, async () => {
+test('a healing action reroutes a connection', async () => {
   await using cluster = await serveProcesses({ count: 3, apps: ['healing'], args: ['--compress-above=0ms'] })
   const node = cluster.nodes[0]!
   await vi.waitFor(() => node.call('healing run', { action: 'reroute', args: { node: 'n2', to: 'n3' } }), {

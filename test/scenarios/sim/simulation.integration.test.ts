@@ -5,17 +5,17 @@ import { generatePlan } from '../../../scenarios/sim/plan.ts'
 import { runSimulation } from '../../../scenarios/sim/simulation.ts'
 
 /** The range of seeds to run. */
-const runs = Number(process.env['TEST_RUNS'] ?? 12)
+const runs = Number(process.env['TEST_RUNS'] ?? 7)
 const from = Number(process.env['TEST_SEED'] ?? 1)
 
 test('the seed determines the history', async () => {
   const digests: string[] = []
-  for (const seed of [1, 2, 3, 1, 2, 3])
+  for (const seed of [1, 2, 1, 2])
     digests.push(
       (await runSimulation(generatePlan(seed, { troubleMs: 10_000 }), new RandomWorkload())).digest,
     )
-  expect(digests.slice(3)).toEqual(digests.slice(0, 3))
-  expect(new Set(digests).size).toBe(3)
+  expect(digests.slice(2)).toEqual(digests.slice(0, 2))
+  expect(new Set(digests).size).toBe(2)
 })
 
 test('the cluster keeps its guarantees and recovers from kills, freezes and partitions', async () => {

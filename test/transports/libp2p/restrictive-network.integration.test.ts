@@ -94,7 +94,6 @@ http {
 
 test.skipIf([nginx, tinyproxy, ...tools].includes(undefined))(
   'a laptop behind an HTTP proxy joins through nginx, receives a moved actor, and outlasts a proxy restart',
-  { timeout: 600_000 },
   async () => {
     const folder = temporaryFolder()
     const office = await createMachine(folder, {})

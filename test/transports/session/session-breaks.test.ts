@@ -26,7 +26,9 @@ function expectAll(near: WireRecorder, far: WireRecorder): void {
   const marks = [...sizes.keys()]
   expect(far.marks('messages')).toEqual(marks)
   expect(far.frames('messages').map(({ body }) => body.byteLength)).toEqual(sizes)
-  expect(far.frames('messages').every(({ body }, mark) => body.every((byte) => byte === mark))).toBe(true)
+  expect(far.frames('messages').every(({ body }, mark) => Buffer.alloc(body.length, mark).equals(body))).toBe(
+    true,
+  )
   expect(far.marks('signals')).toEqual(marks.map((mark) => mark + 100))
   expect(near.marks('messages')).toEqual(marks.map((mark) => mark + 200))
 }

@@ -2,7 +2,8 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
+import { eventually } from '../../../support/readiness.ts'
 import { Namespaces } from '../../../../scenarios/chaos/hosts/namespaces.ts'
 import { requireNamespaces } from '../../../scenarios/chaos/in-namespaces.ts'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
@@ -42,15 +43,14 @@ test('counts packets per peer, drops blocked sources, and detaches when the node
     // Ethernet, IP and UDP headers take 42 bytes.
     { source: member, peers: ['member'], isBlocked: false, packets: 20, bytes: 20 * 142 },
   ]
-  const expectSoon = (check: (status: any) => void) =>
-    vi.waitFor(async () => check(await ask('status')), 10_000)
+  const expectSoon = (check: (status: any) => void) => eventually(async () => check(await ask('status')))
   await expectSoon((status) => expect(status).toMatchObject({ sources, received: { [member]: 20 } }))
   expect((await ask('unblock 10.91.0.0/24')).received).toEqual({ [member]: 20 })
   await send(3, own)
   await expectSoon(({ received }) => expect(received).toEqual({ [member]: 20, [stranger]: 20 }))
 
   host.kill('SIGKILL')
-  await vi.waitFor(() => expect(ip(1, 'link show eth0')).not.toContain('xdp'), 10_000)
+  await eventually(() => expect(ip(1, 'link show eth0')).not.toContain('xdp'))
 })
 
 test('reports itself unavailable without privileges, or without its interface', async (context) => {

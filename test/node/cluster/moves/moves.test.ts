@@ -65,6 +65,18 @@ test('a root can move back before its source has completed the move away', async
   expect([await cluster.through(clicks.ask('value')), homesOf(cluster, 'clicks')]).toEqual([7, ['a']])
 })
 
+test('a node sees the new home as soon as the move that it requested resolves', async () => {
+  // The leader's commit reaches "c" after the owner's response.
+  await using cluster = new TestCluster({
+    shapeOf: (from, to) => (from === 'a' && to === 'c' ? { latencyMs: 100 } : undefined),
+  })
+  const [a, b, c] = await trio(cluster)
+  const clicks = await cluster.through(b.node.spawn(counter, 'clicks'))
+  await cluster.until(() => c.cluster.facts.home('clicks') !== undefined)
+  const home = c.node.move(clicks, { node: 'a' }).then(() => c.cluster.facts.home('clicks')?.member)
+  expect(await cluster.through(home)).toBe(a.cluster.member)
+})
+
 test('any node can request a move of any root', async () => {
   await using cluster = new TestCluster()
   const [a, , c] = await trio(cluster)

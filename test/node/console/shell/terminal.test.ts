@@ -176,7 +176,7 @@ test('counts uncaught errors and reports them at a decreasing rate', async () =>
     Number(n),
   )
   expect(told).toEqual([1, 2, 3, 4, 5, 8, 16])
-  expect(readable(tty.stdout.text)).toMatch(/at .*terminal\.test\.ts:\d+:\d+/)
+  expect(readable(tty.stdout.text)).toMatch(/at .*terminal\.test\.ts\S*:\d+:\d+/)
   expect(await tty.say('tree{Enter}')).toContain('0 actors')
   await tty.type('{Ctrl-D}')
   expect(await tty.ended).toBe(0)

@@ -22,7 +22,7 @@ test('at every operation of a busy log, each state that a crash can leave holds 
   let states = 0
   for (let seed = 0; seed < 12; seed++) states += await crashEverywhere(`busy ${seed}`, 8)
   expect(states).toBeGreaterThan(5_000)
-}, 60_000)
+})
 
 test.each(['full', 'other'] as const)(
   'at every operation of a log whose disk fails with "%s", each state that a crash can leave holds what was acknowledged',
@@ -42,7 +42,6 @@ test.each(['full', 'other'] as const)(
     }
     expect(states).toBeGreaterThan(4_000)
   },
-  60_000,
 )
 
 test('a second crash during recovery changes nothing', async () => {
@@ -58,7 +57,7 @@ test('a second crash during recovery changes nothing', async () => {
     }
   }
   expect(states).toBeGreaterThan(1_000)
-}, 60_000)
+})
 
 test('opening syncs the records left by a crashed process', async () => {
   let unsafe = 0
@@ -75,7 +74,7 @@ test('opening syncs the records left by a crashed process', async () => {
     }
   }
   expect(unsafe).toBeGreaterThan(10)
-}, 60_000)
+})
 
 async function fallWhileOpening(disk: CrashDisk, history: History, random: Random): Promise<number> {
   let states = 0

@@ -1,4 +1,5 @@
 // Tests logs with flipped bits, truncation, and missing, swapped, duplicated or foreign files.
+import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
 import { crc32 } from 'node:zlib'
 import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
@@ -42,23 +43,30 @@ async function survey(
   const { log, replayed } = await openLog(disk)
   const { holes, tornBytes } = log.findings
   const found = replayed.map(named)
-  expect(found).toEqual(ten.filter((name) => found.includes(name)))
-  expect(replayed.map(({ position, seq }) => position - seq)).toEqual(found.map(() => 0))
+  // `assert` is much faster than `expect`, and this runs for every bit of a log.
+  assert.deepEqual(
+    found,
+    ten.filter((name) => found.includes(name)),
+  )
+  assert.deepEqual(
+    replayed.map(({ position, seq }) => position - seq),
+    found.map(() => 0),
+  )
   const last = Math.max(0, ...replayed.map(({ seq }) => seq))
   for (let position = 1; position < last; position++) {
     const isCovered = holes.some(
       ({ fromPosition, toPosition }) => fromPosition <= position && position < toPosition,
     )
-    expect([position, isCovered || found.includes(`a/${position}`)]).toEqual([position, true])
+    assert.ok(isCovered || found.includes(`a/${position}`), `Position ${position} is missing without a hole`)
   }
   const next = await keep(log, record('next', 1))
-  expect(next).toBe(log.tip - 1)
-  expect(next).toBeGreaterThan(last)
-  expect((await readAll(log)).map(named)).toEqual([...found, 'next/1'])
+  assert.equal(next, log.tip - 1)
+  assert.ok(next > last)
+  assert.deepEqual((await readAll(log)).map(named), [...found, 'next/1'])
   await log.close()
   const again = await openLog(disk)
-  expect(again.replayed.map(named)).toEqual([...found, 'next/1'])
-  expect(again.log.findings.tornBytes).toBe(0)
+  assert.deepEqual(again.replayed.map(named), [...found, 'next/1'])
+  assert.equal(again.log.findings.tornBytes, 0)
   return { found, holes, tornBytes }
 }
 

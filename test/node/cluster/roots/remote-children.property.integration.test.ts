@@ -59,4 +59,4 @@ async function story(seed: number): Promise<void> {
 
 test('a child has at most one incarnation, and exactly one after recovery', async () => {
   for (let seed = first; seed < first + seeds; seed++) await story(seed)
-}, 300_000)
+})

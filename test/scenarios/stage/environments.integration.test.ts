@@ -52,7 +52,7 @@ describe.each([
 ] satisfies readonly (readonly [string, () => Promise<Environment>])[])(
   'the %s environment',
   (_mode, open) => {
-    test('provides nodes, remote messaging and a clock', { timeout: 180_000 }, async () => {
+    test('provides nodes, remote messaging and a clock', async () => {
       await using world = await open()
       expect([world.node.name, world.names]).toEqual(['stage', ['n1']])
       const script = async (): Promise<number> => {
