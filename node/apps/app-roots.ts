@@ -14,13 +14,28 @@ type Root = RootDeclaration & RootOptions & { readonly name: string }
 
 /** @throws {Fault} those of `node.spawn` */
 export async function startRoots(app: App, context: AppContext): Promise<void> {
-  const { node } = context
+  const roots = rootsOf(app, context.node)
+  for (const root of roots) await spawnWithRetry(root, context)
+  if (context.node.cluster !== undefined && roots.length > 0) void keepRunning(app, context)
+}
+
+/** A node that is removed and rejoins has lost its per-node actors. */
+export async function respawnMissing(app: App, { node, log, signal }: AppContext): Promise<void> {
+  for (const root of rootsOf(app, node)) {
+    if (signal.aborted || node.find(root.name) !== undefined) continue
+    await spawn(node, root).catch((error: unknown) => {
+      const { code, message } = Fault.wrap(error, 'start-failed', `Cannot start "${root.name}"`)
+      if (code !== 'node-draining' && !signal.aborted) log.warn(message, { code })
+    })
+  }
+}
+
+function rootsOf(app: App, node: AppNode): Root[] {
   const roots: Root[] = []
   for (const [name, root] of app.singletons) roots.push({ ...root, name, isSingleton: true })
   for (const [key, root] of app.perNode)
     roots.push({ onNodeLoss: 'stop', ...root, name: `${key}/${node.name}` })
-  for (const root of roots) await spawnWithRetry(root, context)
-  if (node.cluster !== undefined && roots.length > 0) void respawnMissing(roots, context)
+  return roots
 }
 
 async function spawn(node: AppNode, { definition, args = [], ...options }: Root): Promise<void> {
@@ -47,18 +62,8 @@ async function spawnWithRetry(root: Root, context: AppContext): Promise<void> {
   }
 }
 
-/** A node that is removed and rejoins has lost its per-node actors. */
-async function respawnMissing(roots: readonly Root[], context: AppContext): Promise<void> {
-  const { node, log, signal } = context
-  while (await sleep(context, checkIntervalMs)) {
-    for (const root of roots) {
-      if (signal.aborted || node.find(root.name) !== undefined) continue
-      await spawn(node, root).catch((error: unknown) => {
-        const { code, message } = Fault.wrap(error, 'start-failed', `Cannot start "${root.name}"`)
-        if (code !== 'node-draining' && !signal.aborted) log.warn(message, { code })
-      })
-    }
-  }
+async function keepRunning(app: App, context: AppContext): Promise<void> {
+  while (await sleep(context, checkIntervalMs)) await respawnMissing(app, context)
 }
 
 /** Resolves to false as soon as the app stops. */

@@ -4,11 +4,12 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { Fault } from '../../runtime/fault.ts'
 import { timeoutOf } from '../../runtime/messaging/ask.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
 import { expired, within } from '../../runtime/scheduling/timeout.ts'
 import { Access, rolesOf } from '../commands/access.ts'
 import { misspelledApps, validateConfig } from './app-config.ts'
 import { appRef } from './app-ref.ts'
-import { startRoots } from './app-roots.ts'
+import { respawnMissing, startRoots } from './app-roots.ts'
 import { appNotLoaded, settingsTable } from '../threads/app-settings.ts'
 import { commandProblems, unknownMessage, unknownRole } from './exposure-check.ts'
 import { App, loadedApps } from './app.ts'
@@ -31,6 +32,9 @@ import type { AppMetric, AppPage, AppSpec } from './app.ts'
 const appStopMsMax = 15_000
 /** How long an app may take to report its metrics. */
 const appMetricsMsMax = 3_000
+/** How long a start waits for the node to regain its lease. After that, `health` reports the state. */
+const rejoinWaitMs = 60_000
+const rejoinPollMs = 20
 
 export interface RunningApp {
   readonly spec: AppSpec
@@ -172,6 +176,24 @@ export class Apps {
     return started
   }
 
+  /**
+   * Loading libraries can stall a starting node until the cluster removes it. This waits until the node may run actors
+   * again, and restarts those that its apps have lost.
+   * @internal
+   */
+  async untilServing(): Promise<void> {
+    const { cluster, definitions, runtime } = this.#node
+    if (cluster === undefined) return
+    const { clock } = runtime.host
+    const deadlineMs = clock.now() + rejoinWaitMs
+    while (['frozen', 'joining'].includes(cluster.health.status)) {
+      if (this.#isStopped || clock.now() > deadlineMs) return
+      await pause(clock, rejoinPollMs)
+    }
+    for (const app of loadedApps(definitions))
+      if (this.has(app.name)) await respawnMissing(app, this.get(app.name))
+  }
+
   /** Runs the `stop` hooks in reverse order. @internal */
   async stop(): Promise<void> {
     this.#isStopped = true
@@ -255,6 +277,7 @@ export class Apps {
       await this.#startWithRequired(required, path)
     }
     await this.#startApp(app)
+    await this.untilServing()
   }
 
   async #startApp(app: App): Promise<void> {

@@ -45,7 +45,7 @@ import type { MonitorDriver } from './membership/monitor-driver.ts'
 
 export class Cluster {
   /** @internal */
-  readonly councilClient: CouncilClient = new CouncilClient()
+  readonly councilClient: CouncilClient = new CouncilClient(() => this.isFrozen)
   /** @internal */
   readonly peerNetwork: PeerNetwork
   readonly #deps: ClusterDeps

@@ -15,7 +15,7 @@ const statuses: readonly (readonly [RegExp, number])[] = [
   [/^(handler|start)-failed$|^key-reused$/, 422],
   [/^(command|request|journal|disk|index|view)-failed$|-damaged$/, 500],
   [
-    /-(unavailable|unreachable|lost|unsettled|draining|busy|fenced|silent|cooling)$|^(index-incomplete|shard-moved)$/,
+    /-(unavailable|unreachable|lost|unsettled|draining|busy|fenced|silent|cooling|expelled)$|^(index-incomplete|shard-moved)$/,
     503,
   ],
   [/^(ask|offer)-expired$/, 504],

@@ -87,6 +87,7 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
     }),
     (open) => open.close(),
   )
+  await node.apps.untilServing()
   await writeServiceFile(data, { url, token, pid: process.pid })
   cleanup.defer(async () => {
     const unfinished = await listener.drain()

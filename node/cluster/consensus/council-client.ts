@@ -31,8 +31,12 @@ export interface CouncilClientEvents {
 export class CouncilClient {
   readonly directory: StateReplica = new StateReplica()
   readonly applied: AppliedIndex = new AppliedIndex(() => this.council)
-  readonly proposals: Proposals = new Proposals(() => this.council)
+  readonly proposals: Proposals
   #council: Council | undefined = undefined
+
+  constructor(isFrozen: () => boolean) {
+    this.proposals = new Proposals(() => this.council, isFrozen)
+  }
 
   get council(): Council {
     invariant(this.#council !== undefined, 'The council was used before it was started')

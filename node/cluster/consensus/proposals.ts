@@ -1,25 +1,35 @@
 // Submits cluster state commands to the council and decodes the results.
 import { decodeResult, encodeCommand } from '../../../runtime/cluster/commands/command-codec.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { refusalFault } from './refusal-fault.ts'
+import { notMember, refusalFault } from './refusal-fault.ts'
 import type { Council } from '../../../runtime/cluster/council/council.ts'
 import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
 
 export class Proposals {
   readonly #council: () => Council
+  readonly #isFrozen: () => boolean
 
-  constructor(council: () => Council) {
+  /** @param isFrozen whether this node has lost its lease, as a removed one always has */
+  constructor(council: () => Council, isFrozen: () => boolean) {
     this.#council = council
+    this.#isFrozen = isFrozen
   }
 
   /**
    * A rejected command is returned as a result. @throws {Fault} `council-unreachable` `council-full`
-   * `council-stopped` `proposal-forbidden`
+   * `council-stopped` `proposal-forbidden` `node-expelled`
    */
   async propose(command: Command): Promise<CommandResult> {
-    const { answer, isAnswerLost } = await this.#council().propose(encodeCommand(command))
-    if (!isAnswerLost) return decodeResult(answer)
+    try {
+      const { answer, isAnswerLost } = await this.#council().propose(encodeCommand(command))
+      if (!isAnswerLost) return decodeResult(answer)
+    } catch (fault) {
+      // A removed node has no rights until it has rejoined, which it does by itself.
+      const isForbidden = Fault.is(fault) && fault.code === 'proposal-forbidden'
+      const isJoining = command.type === 'join' || command.type === 'up'
+      throw isForbidden && !isJoining && this.#isFrozen() ? notMember(`Cannot do "${command.type}"`) : fault
+    }
     throw new Fault(
       'council-unreachable',
       `Cannot determine the outcome of "${command.type}": its response was lost`,
@@ -35,6 +45,8 @@ export class Proposals {
     const answer = await this.propose(command)
     if (answer.type !== 'refused') return answer
     const { code, why } = answer
+    // The field `member` names the proposer.
+    if (code === 'member-unknown' && 'member' in command) throw notMember(`Cannot do "${command.type}"`)
     throw refusalFault(`Cannot do "${command.type}"`, code, { why })
   }
 }

@@ -30,3 +30,9 @@ export function refusalFault(attempt: string, code: RefusalCode, { why, hint, ho
     details,
   })
 }
+
+export function notMember(attempt: string): Fault {
+  return new Fault('node-expelled', `${attempt}: this node has lost its membership of the cluster`, {
+    hint: 'Retry once it has rejoined, or use another node. "why NODE" gives the cause.',
+  })
+}

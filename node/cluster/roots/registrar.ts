@@ -3,7 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { nameTaken } from '../../threads/directory/home-table.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { claimsThatFit } from '../../../runtime/cluster/commands/command-codec.ts'
-import { refusalFault } from '../consensus/refusal-fault.ts'
+import { notMember, refusalFault } from '../consensus/refusal-fault.ts'
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
 import type { CommandResult, ClaimResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Claim, Command, HomeMark } from '../../../runtime/cluster/commands/command.ts'
@@ -44,7 +44,7 @@ export class Registrar {
 
   /**
    * @returns the epoch of the home
-   * @throws {Fault} `name-taken` `place-split` `member-draining` `council-unreachable`
+   * @throws {Fault} `name-taken` `place-split` `member-draining` `council-unreachable` `node-expelled`
    */
   claim(claim: Claim): Promise<number> {
     // Releases also queue up while the council is unavailable, so they count towards the limit.
@@ -145,6 +145,7 @@ function refusal({ top: rootPath }: Claim, result: ClaimResult | CommandResult |
       },
     )
   const { code, why, home } = result
+  if (code === 'member-unknown') return notMember(`Cannot claim "${rootPath}"`)
   const hint = 'Check "homes" for name owners and "nodes" for node status.'
   return refusalFault(`Cannot claim "${rootPath}"`, code, { why, hint, home })
 }

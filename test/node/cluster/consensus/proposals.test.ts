@@ -20,7 +20,13 @@ function councilOf(answer: CommandResult | undefined): {
       return Promise.resolve({ index: 1, answer: said, isAnswerLost: answer === undefined })
     },
   }
-  return { proposals: new Proposals(() => council as unknown as Council), heard }
+  return {
+    proposals: new Proposals(
+      () => council as unknown as Council,
+      () => false,
+    ),
+    heard,
+  }
 }
 
 test('submits a command and returns its result', async () => {
