@@ -57,12 +57,11 @@ export class MainThreadHandler {
       return { version, epoch, idleMs, recovery: null }
     const { promise, resolve } = Promise.withResolvers<EntityStart | undefined>()
     const finish = (recovery: JournalRecovery | Fault): void => {
-      entry.isRecovering = false
+      entry.abandonRecovery = undefined
       if (directory.homes.get(id) === entry) resolve({ version, epoch, idleMs, recovery })
       else if (!Fault.is(recovery)) journal.release({ id, epoch: recovery.epoch })
     }
-    entry.isRecovering = true
-    entry.whenGone(() => resolve(undefined))
+    entry.abandonRecovery = () => resolve(undefined)
     journal
       .recover(thread, { id, epoch: null })
       .then(finish, (error: unknown) => finish(Fault.wrap(error, 'call-failed', `Cannot recover "${id}"`)))

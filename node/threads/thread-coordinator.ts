@@ -302,7 +302,7 @@ export class ThreadCoordinator {
   handOffEntity(path: string): void {
     const entry = this.directory.homes.get(path)
     const thread = entry?.thread
-    if (entry?.isRecovering === true) this.directory.homes.release(entry)
+    if (entry?.abandonRecovery !== undefined) this.directory.homes.release(entry)
     else if (thread === 0) this.rootHost.handleNotification('hand-off', path)
     else if (thread !== undefined) this.rootHost.endpoint.control(thread, 'hand-off', path)
   }

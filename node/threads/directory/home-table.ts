@@ -21,6 +21,8 @@ export interface RespawnAttempt {
   exit: Exit | undefined
 }
 
+const noLosses: LossRecord = { losses: [], strikes: [] }
+
 /** One root. */
 export class HomeEntry {
   readonly top: string
@@ -30,8 +32,8 @@ export class HomeEntry {
   state: HomeState = 'starting'
   /** The spawn has completed. Before that, a thread loss fails the spawn and the root is not respawned. */
   hasStarted = false
-  /** An entity whose records are being read for its worker, which has not heard of this home yet. */
-  isRecovering = false
+  /** Set while an entity's records are read for its worker, which has not heard of this home yet. */
+  abandonRecovery: (() => void) | undefined = undefined
   /** Failed over from a lost node: the start is retried and the name stays reserved. */
   isInherited = false
   /** Set while it respawns after a thread or node loss. */
@@ -48,7 +50,7 @@ export class HomeEntry {
   wasAwaited = false
   /** When it was moved last, by the main thread's clock. */
   movedMs: number | undefined = undefined
-  losses: LossRecord = { losses: [], strikes: [] }
+  losses: LossRecord = noLosses
   /** Called once, when it is settled or gone. */
   readonly #waiting: (() => void)[] = []
   /** Called once, when it has no home in this node any more. */
@@ -85,6 +87,7 @@ export class HomeEntry {
   gone(): void {
     const waiting = this.#whenGone ?? []
     this.#whenGone = undefined
+    this.abandonRecovery?.()
     for (const run of waiting) run()
   }
 
