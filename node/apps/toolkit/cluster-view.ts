@@ -37,6 +37,11 @@ export interface ClusterViewDeps {
   readonly clusterFiles: Pick<Enrolment, 'folder' | 'passphraseFile'> | undefined
   readonly storeEnvironment: Enrolment['environment']
   readonly journalUpkeep?: { checkWrites?(): { readonly fault: Fault } | undefined } | undefined
+  readonly runtime?: { readonly guardian: { children(): { readonly path: string }[] } }
+  readonly coordinator?:
+    | { readonly directory: { readonly homes: { entries(): Iterable<{ top: string }> } } }
+    | undefined
+  readonly entityManager?: { readonly register: { find(path: string): unknown } }
   find(path: string): unknown
 }
 
@@ -117,11 +122,21 @@ export class ClusterView {
     return home && { node: home.node, member: cluster.facts.member(home.member), epoch: home.epoch }
   }
 
-  /** The paths of the roots that the cluster has assigned to a node. Empty on a standalone node. */
+  /** The paths of a node's named roots, without entities. */
   rootsOf(name: string): string[] {
     const facts = this.#node.cluster?.facts
-    const member = facts?.memberByName(name)
-    return member === undefined ? [] : Array.from(facts?.homesOf(member.number) ?? [], ({ top }) => top)
+    if (facts === undefined) return name === this.#node.name ? this.#standaloneRoots() : []
+    const member = facts.memberByName(name)
+    return member === undefined ? [] : Array.from(facts.homesOf(member.number), ({ top }) => top)
+  }
+
+  #standaloneRoots(): string[] {
+    const { runtime, coordinator, entityManager } = this.#node
+    const paths =
+      coordinator === undefined
+        ? (runtime?.guardian.children() ?? []).map(({ path }) => path)
+        : Array.from(coordinator.directory.homes.entries(), ({ top }) => top)
+    return paths.filter((path) => !path.includes('$') && entityManager?.register.find(path) === undefined)
   }
 
   /** Short replicated strings, which only trusted nodes can change. Undefined on a standalone node. */

@@ -34,6 +34,10 @@ export class Peers {
     )
     this.#register('poll', (id: string) => this.#poll(id))
     this.#register('cancel', (id: string) => this.#jobs.get(id)?.controller.abort())
+    // A bare reply turns undefined into null, so this method wraps the result.
+    node.cluster?.trustedPeers.provide(`${app}:call`, async (call: { method: string; input: unknown }) => ({
+      value: await this.#invoke(call.method, call.input, stopped),
+    }))
   }
 
   /** The other trusted nodes, oldest first. */
@@ -53,11 +57,11 @@ export class Peers {
     )
   }
 
-  /** @throws {Fault} `node-lost` `call-unknown` `call-forbidden`, or the handler's fault */
+  /** @throws {Fault} `node-lost` `call-unknown` `call-forbidden`, the handler's fault, or `call-failed` for its other errors */
   async call<T>(nodeName: string, method: string, input?: unknown): Promise<T> {
     const { name, cluster } = this.#node
     if (nodeName === name) return (await this.#invoke(method, input, this.#stopped)) as T
-    if (cluster !== undefined) return cluster.trustedPeers.call(nodeName, `${this.#app}.${method}`, input)
+    if (cluster !== undefined) return await this.#callRemote<T>(cluster.trustedPeers, nodeName, method, input)
     throw new Fault(
       'node-unknown',
       `Cannot call "${method}" on "${nodeName}": this node is not in a cluster`,
@@ -80,16 +84,32 @@ export class Peers {
     }
   }
 
+  async #callRemote<T>(peers: TrustedPeers, nodeName: string, method: string, input: unknown): Promise<T> {
+    const wrapper = `${this.#app}:call`
+    try {
+      return (await peers.call<{ value: T }>(nodeName, wrapper, { method, input })).value
+    } catch (error) {
+      // A fault that names the wrapper means that no handler ran: the node is no member, or of a release without it.
+      const isRefused = Fault.is(error) && error.message.includes(`"${wrapper}"`)
+      if (!isRefused) throw error
+      return await peers.call(nodeName, `${this.#app}.${method}`, input)
+    }
+  }
+
   #register(method: string, handler: PeerHandler): void {
     this.#handlers.set(method, handler)
     this.#node.cluster?.trustedPeers.provide(`${this.#app}.${method}`, (input) =>
-      handler(input, this.#stopped),
+      this.#invoke(method, input, this.#stopped),
     )
   }
 
   async #invoke(method: string, input: unknown, signal: AbortSignal): Promise<unknown> {
     const handler = this.#handlers.get(method)
-    if (handler !== undefined) return await handler(input as never, signal)
+    try {
+      if (handler !== undefined) return await handler(input as never, signal)
+    } catch (error) {
+      throw Fault.wrap(error, 'call-failed', `Cannot run "${this.#app}.${method}" on "${this.#node.name}"`)
+    }
     throw new Fault('call-unknown', `Cannot handle "${method}": the app "${this.#app}" does not provide it`, {
       hint: 'Call app.peers.provide in the start hook.',
     })
