@@ -1,5 +1,9 @@
-// Starts an app's singletons and per-node actors, and keeps them running in a cluster.
+// Starts an app's singletons and per-node actors, and keeps them running.
 import { Fault } from '../../runtime/fault.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
+import { readClusterPlace } from '../cluster/roots/cluster-place.ts'
+import { backgroundAlarm } from './toolkit/timing.ts'
+import type { Exit } from '../../runtime/lifecycle/exit.ts'
 import type { AppNode } from './app-node.ts'
 import type { RootOptions } from '../node-options.ts'
 import type { AppContext } from './app-context.ts'
@@ -16,18 +20,31 @@ type Root = RootDeclaration & RootOptions & { readonly name: string }
 export async function startRoots(app: App, context: AppContext): Promise<void> {
   const roots = rootsOf(app, context.node)
   for (const root of roots) await spawnWithRetry(root, context)
-  if (context.node.cluster !== undefined && roots.length > 0) void keepRunning(app, context)
+  if (context.node.cluster === undefined) for (const root of roots) void respawnAfterFailures(root, context)
+  else if (roots.length > 0) void keepRunning(app, context)
 }
 
 /** A node that is removed and rejoins has lost its per-node actors. */
-export async function respawnMissing(app: App, { node, log, signal }: AppContext): Promise<void> {
-  for (const root of rootsOf(app, node)) {
-    if (signal.aborted || node.find(root.name) !== undefined) continue
-    await spawn(node, root).catch((error: unknown) => {
-      const { code, message } = Fault.wrap(error, 'start-failed', `Cannot start "${root.name}"`)
-      if (code !== 'node-draining' && !signal.aborted) log.warn(message, { code })
-    })
+export async function respawnMissing(app: App, context: AppContext): Promise<void> {
+  for (const root of rootsOf(app, context.node)) await restore(root, context)
+}
+
+/** Spawns a missing root, or moves a displaced one back. Logs a failure, which the next check retries. */
+async function restore(root: Root, { node, log, signal }: AppContext): Promise<void> {
+  if (signal.aborted) return
+  try {
+    if (isDisplaced(root, node)) await node.cluster?.moves.move(root.name, { node: node.name })
+    else if (node.find(root.name) === undefined) await spawn(node, root)
+  } catch (error) {
+    const { code, message } = Fault.wrap(error, 'start-failed', `Cannot start "${root.name}"`)
+    if (code !== 'node-draining' && !signal.aborted) log.warn(message, { code })
   }
+}
+
+/** Whether a per-node actor is on another node, although its declaration does not place it there. */
+function isDisplaced({ name, isSingleton, place }: Root, node: AppNode): boolean {
+  const home = isSingleton === true ? undefined : node.cluster?.facts.home(name)
+  return home !== undefined && home.node !== node.name && readClusterPlace(place) === undefined
 }
 
 function rootsOf(app: App, node: AppNode): Root[] {
@@ -53,7 +70,7 @@ async function spawnWithRetry(root: Root, context: AppContext): Promise<void> {
   const deadlineMs = clock.now() + rootStartMsMax
   for (;;) {
     try {
-      return await spawn(node, root)
+      return await (isDisplaced(root, node) ? restore(root, context) : spawn(node, root))
     } catch (error) {
       const isPermanent = !Fault.is(error) || /^start-failed$|-(invalid|missing)$/.test(error.code)
       if (isPermanent || node.cluster === undefined || clock.now() > deadlineMs) throw error
@@ -66,6 +83,16 @@ async function keepRunning(app: App, context: AppContext): Promise<void> {
   while (await sleep(context, checkIntervalMs)) await respawnMissing(app, context)
 }
 
+/** Watches instead of polling, so that an idle standalone node has no timer. */
+async function respawnAfterFailures(root: Root, context: AppContext): Promise<void> {
+  const { host } = context.node.runtime
+  while (!context.signal.aborted) {
+    const { cause } = await new Promise<Exit>((resolve) => void refAt(host, root.name).watch(resolve))
+    if (cause === 'stopped' || cause === 'killed') return
+    if (await sleep(context, checkIntervalMs)) await restore(root, context)
+  }
+}
+
 /** Resolves to false as soon as the app stops. */
 function sleep({ node, signal }: AppContext, ms: number): Promise<boolean> {
   if (signal.aborted) return Promise.resolve(false)
@@ -76,7 +103,8 @@ function sleep({ node, signal }: AppContext, ms: number): Promise<boolean> {
       signal.removeEventListener('abort', finish)
       resolve(!signal.aborted)
     }
-    const alarm = clock.alarm(clock.now() + ms, finish)
+    const alarm =
+      node.cluster === undefined ? backgroundAlarm(clock, ms, finish) : clock.alarm(clock.now() + ms, finish)
     signal.addEventListener('abort', finish)
   })
 }

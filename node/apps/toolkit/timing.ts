@@ -5,6 +5,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { timeoutOf } from '../../../runtime/messaging/ask.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { SystemClock } from '../../platform/system-clock.ts'
+import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Log, RetryOptions } from '../../../runtime/actor.ts'
 
 /** The `retry` option of an ask, for any idempotent request. @throws {Fault} a permanent fault · `service-unavailable` */
@@ -61,4 +62,11 @@ export async function repeat(
       lastProblem = problem
     }
   }
+}
+
+/** An alarm that does not keep the process alive. */
+export function backgroundAlarm(clock: Clock, delayMs: number, run: () => void): Alarm {
+  if (!(clock instanceof SystemClock)) return clock.alarm(clock.now() + delayMs, run)
+  const timer = setTimeout(run, delayMs).unref()
+  return { cancel: () => clearTimeout(timer) }
 }

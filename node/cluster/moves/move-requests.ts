@@ -5,8 +5,9 @@ import { hosting } from '../../../runtime/cluster/placement/hosting.ts'
 import { OutboundMoves } from './outbound.ts'
 import { MoveThrottle } from './throttle.ts'
 import { checkNodeMove } from './preconditions.ts'
-import { isClaimedByUntrusted } from '../../../runtime/cluster/state/home.ts'
+import { isClaimedByUntrusted, isMirrored } from '../../../runtime/cluster/state/home.ts'
 import { sharedJournalTransfer } from './journal-transfer.ts'
+import { perNodeMatcher } from '../roots/per-node.ts'
 import type { MoveTracker, TransferProgress } from './progress.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
@@ -137,6 +138,8 @@ export class MoveRequests {
     return checkNodeMove({
       path,
       isEntity,
+      // One that is declared to fail over leaves with its state at shutdown.
+      isPerNode: home !== undefined && !isMirrored(home) && perNodeMatcher(this.#deps.definitions)(home),
       own: this.#own,
       target,
       survey,

@@ -10,6 +10,7 @@ import type { PreflightReport } from '../../migration/preflight.ts'
 export interface NodeMoveInput {
   readonly path: string
   readonly isEntity: boolean
+  readonly isPerNode?: boolean
   /** Undefined if this node is not a member. */
   readonly own: Member | undefined
   readonly target: Member
@@ -24,6 +25,11 @@ export interface NodeMoveInput {
 /** @returns undefined if the move may proceed */
 export function checkNodeMove(facts: NodeMoveInput): Fault | undefined {
   const { path, isEntity, own, target, survey, hasJournalTransfer } = facts
+  if (facts.isPerNode === true)
+    return new Fault('move-refused', `Cannot move "${path}" to another node: it is a per-node actor`, {
+      hint: 'Leave it on this node; every node has its own.',
+      details: { isPerNode: true },
+    })
   if (survey.flaw !== null) return Fault.from(survey.flaw)
   if (isEntity)
     return refused(

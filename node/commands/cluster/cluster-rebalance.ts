@@ -5,6 +5,7 @@ import { executeMoves, onlyPlanned } from '../placement/node-moves.ts'
 import { planAffinity } from '../../../runtime/cluster/placement/affinity-plan.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { defineCommand } from '../define.ts'
+import { perNodeMatcher } from '../../cluster/roots/per-node.ts'
 import type { BalanceInput } from '../placement/balancing.ts'
 import type { SpreadResult } from './cluster-spread.ts'
 import type { Command } from '../define.ts'
@@ -23,7 +24,7 @@ export const clusterRebalance: Command<BalanceInput, SpreadResult> = defineComma
   async run({ over, limit, dryRun }, { node, ...context }) {
     const cluster = requireCluster(node, 'cluster rebalance')
     const talks = await unlessAborted(context.signal, cluster.moves.talks(over))
-    const plan = planAffinity(cluster.facts, talks, limit)
+    const plan = planAffinity(cluster.facts, talks, limit, perNodeMatcher(node.definitions))
     return { moves: dryRun ? onlyPlanned(plan) : await executeMoves(cluster, plan, context) }
   },
 })

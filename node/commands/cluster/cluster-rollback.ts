@@ -15,6 +15,7 @@ import {
 import { readOutcomes } from './entity-canary.ts'
 import { executeShifts } from './shard-shifts.ts'
 import { defineCommand } from '../define.ts'
+import { perNodeMatcher } from '../../cluster/roots/per-node.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { NodeMoveResult } from '../placement/node-moves.ts'
 import type { ShiftResult } from './shard-shifts.ts'
@@ -50,7 +51,7 @@ export const clusterRollback: Command<RollbackInput, RolledBack> = defineCommand
     const cluster = requireCluster(node, 'cluster rollback')
     const nameless = await unlessAborted(context.signal, cluster.moves.allNameless())
     const request = { definition: name, label, towards: 'oldest', share: 1, nameless } as const
-    const plan = planUpgrade(cluster.facts, request)
+    const plan = planUpgrade(cluster.facts, request, perNodeMatcher(node.definitions))
     const { moves } = dryRun
       ? await dryRunMoves(cluster, plan, context)
       : { moves: await executeMoves(cluster, plan, context) }

@@ -4,6 +4,7 @@ import { count, flag, optionOr } from '../parameters.ts'
 import { planSpread } from '../../../runtime/cluster/placement/spread-plan.ts'
 import { executeMoves, onlyPlanned } from '../placement/node-moves.ts'
 import { defineCommand } from '../define.ts'
+import { perNodeMatcher } from '../../cluster/roots/per-node.ts'
 import type { NodeMoveResult } from '../placement/node-moves.ts'
 import type { Command } from '../define.ts'
 
@@ -33,7 +34,7 @@ export const clusterSpread: Command<SpreadInput, SpreadResult> = defineCommand({
   view: async () => (await import('../views/placement/node-moves.ts')).clusterSpread,
   async run({ limit, dryRun }, { node, ...context }) {
     const cluster = requireCluster(node, 'cluster spread')
-    const plan = planSpread(cluster.facts, limit)
+    const plan = planSpread(cluster.facts, limit, perNodeMatcher(node.definitions))
     return { moves: dryRun ? onlyPlanned(plan) : await executeMoves(cluster, plan, context) }
   },
 })

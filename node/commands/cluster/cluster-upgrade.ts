@@ -11,6 +11,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { irreversibleTypes, judgeEntities, readOutcomes } from './entity-canary.ts'
 import { executeShifts, reverseShifts } from './shard-shifts.ts'
 import { defineCommand } from '../define.ts'
+import { perNodeMatcher } from '../../cluster/roots/per-node.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { NodeMove } from '../../../runtime/cluster/placement/spread-plan.ts'
 import type { NodeMoveResult } from '../placement/node-moves.ts'
@@ -85,7 +86,7 @@ export const clusterUpgrade: Command<UpgradeInput, UpgradeResult> = defineComman
     const nameless = await unlessAborted(context.signal, cluster.moves.allNameless())
     const share = percent / 100
     const request = { definition: name, label, towards: 'newest', share, nameless } as const
-    const plan = planUpgrade(cluster.facts, request)
+    const plan = planUpgrade(cluster.facts, request, perNodeMatcher(node.definitions))
     const shifts = planShardShifts(cluster.facts, request)
     const { clock } = node.runtime.host
     const { signal } = context

@@ -6,11 +6,13 @@ import { flag, nodeName } from '../parameters.ts'
 import { requireMember } from './require-member.ts'
 import { unlessAborted, within } from '../../../runtime/scheduling/timeout.ts'
 import { defineCommand } from '../define.ts'
+import { perNodeMatcher } from '../../cluster/roots/per-node.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Command } from '../define.ts'
 import type { CommandContext } from '../context.ts'
+import type { Home } from '../../../runtime/cluster/state/home.ts'
 import type { MemberStatus } from '../../../runtime/cluster/state/member.ts'
 
 export interface DrainInput {
@@ -48,7 +50,7 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
   name: 'drain',
   summary: 'Move all roots off a node and stop placing new ones on it.',
   details:
-    'Named and unnamed roots move with their state. Entities are passivated and recover their persisted state on another node. ' +
+    'Named and unnamed roots move with their state; the per-node actors of apps stay and are not counted. Entities are passivated and recover their persisted state on another node. ' +
     'Roots that cannot move keep running and are reported, and the exit code is 1. An interrupt skips the remaining moves. ' +
     '--undo makes the node accept roots again but does not move any back.',
   risk: 'high',
@@ -64,11 +66,14 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
   async run({ node: name, undo, noMove, dryRun }, { node, ...context }) {
     const cluster = requireCluster(node, 'drain')
     const { number } = requireMember(cluster.facts, name, 'drain')
+    const isPerNode = perNodeMatcher(node.definitions)
+    const isWanted = (home: Home): boolean => !isPerNode(home)
+    const nothingMoved: DrainProgress = { moved: 0, pausedMsMax: 0, faults: new Map(), isWanted }
     if (dryRun) return await answerOf(cluster, name, nothingMoved)
     const order = undo ? cluster.councilClient.proposals.order({ type: 'up', number }) : cluster.drain(number)
     await unlessAborted<unknown>(context.signal, order)
     if (undo || noMove) return await answerOf(cluster, name, nothingMoved)
-    const away = await moveRootsOff(cluster, number, context)
+    const away = await moveRootsOff(cluster, number, isWanted, context)
     await awaitShardHandoff(cluster, number, { clock: node.runtime.host.clock, signal: context.signal })
     return await answerOf(cluster, name, away)
   },
@@ -105,21 +110,26 @@ interface DrainProgress {
   readonly moved: number
   readonly pausedMsMax: number
   readonly faults: ReadonlyMap<string, FaultRecord>
+  /** Selects the named roots that have to leave. */
+  readonly isWanted: (home: Home) => boolean
 }
-
-const nothingMoved: DrainProgress = { moved: 0, pausedMsMax: 0, faults: new Map() }
 
 async function moveRootsOff(
   cluster: Cluster,
   number: number,
+  isWanted: DrainProgress['isWanted'],
   { signal, progress }: CommandContext,
 ): Promise<DrainProgress> {
   const nameless = await cluster.moves.nameless(number)
-  const all = cluster.facts.homeCountOf(number) + nameless.length
+  const all = [...cluster.facts.homesOf(number)].filter(isWanted).length + nameless.length
   const faults = new Map<string, FaultRecord>()
   let moved = 0
   let pausedMsMax = 0
-  for await (const { path, moved: move, fault } of drainNode(cluster, number, { signal, nameless })) {
+  for await (const { path, moved: move, fault } of drainNode(cluster, number, {
+    signal,
+    nameless,
+    isWanted,
+  })) {
     if (move === undefined) faults.set(path, fault.toJSON())
     else {
       moved++
@@ -127,17 +137,21 @@ async function moveRootsOff(
     }
     progress?.(moved + faults.size, all)
   }
-  return { moved, pausedMsMax: Math.round(pausedMsMax * 1_000) / 1_000, faults }
+  return { moved, pausedMsMax: Math.round(pausedMsMax * 1_000) / 1_000, faults, isWanted }
 }
 
 async function answerOf(
   { facts, moves }: Cluster,
   node: string,
-  { moved, pausedMsMax, faults }: DrainProgress,
+  { moved, pausedMsMax, faults, isWanted }: DrainProgress,
 ): Promise<DrainResult> {
   const { number, status } = requireMember(facts, node, 'drain')
   const nameless = await moves.nameless(number)
-  const staying = planDrain(facts, number, { nameless })
+  // If this node does not run an app, only the refusal identifies its per-node actors.
+  const remaining = planDrain(facts, number, { nameless, isWanted }).filter(
+    ({ top }) => faults.get(top)?.details?.['isPerNode'] !== true,
+  )
+  const staying = remaining
     .slice(0, stayingMax)
     .map(({ top: rootPath, to = null }) => ({ path: rootPath, to, fault: faults.get(rootPath) ?? null }))
   return {
@@ -146,7 +160,7 @@ async function answerOf(
     status,
     moved,
     pausedMsMax,
-    roots: facts.homeCountOf(number) + nameless.length,
+    roots: remaining.length,
     staying,
     shards: facts.shards().filter(({ owner, from }) => (from === 0 ? owner : from) === number).length,
   }

@@ -4,7 +4,7 @@ import { isOpen } from '../state/member.ts'
 import type { ClusterFacts } from '../state/cluster-facts.ts'
 import type { Home } from '../state/home.ts'
 import type { Member } from '../state/member.ts'
-import type { NodeMove } from './spread-plan.ts'
+import type { IsPinned, NodeMove } from './spread-plan.ts'
 
 /** Messages per second by target root. */
 export type Rates = readonly (readonly [top: string, rate: number])[]
@@ -41,11 +41,12 @@ export function planAffinity(
   cluster: ClusterFacts,
   samples: ReadonlyMap<number, TrafficSample>,
   movesMax: number,
+  isPinned: IsPinned = () => false,
 ): NodeMove[] {
   const handled = new Map([...samples].map(([member, sample]) => [member, new Map(sample.handled)]))
   const candidates = [...sendersOf(cluster, samples)]
     .flatMap(([rootPath, senders]) => candidateOf(cluster, handled, { top: rootPath, senders }) ?? [])
-    .filter((one) => one.gain >= gainRateMin)
+    .filter((one) => one.gain >= gainRateMin && !isPinned(one.home))
     .toSorted((a, b) => b.gain - a.gain || (a.home.top < b.home.top ? -1 : 1))
   const moves: NodeMove[] = []
   for (const { home, from, to, rate, nearRate } of candidates) {

@@ -14,6 +14,9 @@ export interface NodeMove {
   readonly why: string
 }
 
+/** Whether a root must stay on its node. */
+export type IsPinned = (home: Home) => boolean
+
 /** Weight of full load relative to an average root count; the same as in `Spread`. */
 const busyWeight = 2
 /** Tolerated imbalance, as a fraction of the average node. */
@@ -30,10 +33,14 @@ interface NodeLoad {
 }
 
 /** Plans moves from the most to the least loaded node. Each root moves at most once; colocated roots stay. */
-export function planSpread(cluster: ClusterFacts, movesMax: number): NodeMove[] {
+export function planSpread(
+  cluster: ClusterFacts,
+  movesMax: number,
+  isPinned: IsPinned = () => false,
+): NodeMove[] {
   const sides = [...cluster.members()].filter(isOpen).map((member): NodeLoad => {
     const { number, name, hosts, load } = member
-    const homes = [...cluster.homesOf(number)].values()
+    const homes = [...cluster.homesOf(number)].values().filter((home) => !isPinned(home))
     return { number, name, hosts, load, roots: cluster.homeCountOf(number), homes }
   })
   const all = sides.reduce((sum, { roots }) => sum + roots, 0)

@@ -5,7 +5,7 @@ import { Spread } from './spread.ts'
 import type { ClusterFacts } from '../state/cluster-facts.ts'
 import type { Member } from '../state/member.ts'
 import type { AnonymousRoot } from './drain-plan.ts'
-import type { NodeMove } from './spread-plan.ts'
+import type { IsPinned, NodeMove } from './spread-plan.ts'
 
 export interface UpgradeRequest {
   /** The name of one definition; undefined stands for all. */
@@ -32,11 +32,16 @@ interface Kind {
 }
 
 /** Plans moves until `share` is reached. Roots are always picked in the same order. */
-export function planUpgrade(cluster: ClusterFacts, request: UpgradeRequest): NodeMove[] {
+export function planUpgrade(
+  cluster: ClusterFacts,
+  request: UpgradeRequest,
+  isPinned: IsPinned = () => false,
+): NodeMove[] {
   const members = [...cluster.members()].filter(isOpen)
   const byName = new Map<string, Running[]>()
   for (const member of members) {
-    for (const home of [...cluster.homesOf(member.number), ...(request.nameless?.get(member.number) ?? [])]) {
+    const named = [...cluster.homesOf(member.number)].filter((home) => !isPinned(home))
+    for (const home of [...named, ...(request.nameless?.get(member.number) ?? [])]) {
       const name = definitionName(home.definition)
       if (request.definition !== undefined && name !== request.definition) continue
       const running = byName.get(name)
