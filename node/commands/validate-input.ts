@@ -43,7 +43,7 @@ function copyOf(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, copyOf(member)]))
 }
 
-function isJsonValue(parameter: AnyParameter | undefined): boolean {
+export function isJsonValue(parameter: AnyParameter | undefined): boolean {
   return parameter?.kind === 'json' || parameter?.kind === 'payload'
 }
 
@@ -84,17 +84,21 @@ export function issuePath({ path = [] }: StandardSchemaV1.Issue): string[] {
 function contentOf(place: ArgumentPlace, value: unknown): FileContent {
   const fields = (typeof value === 'string' ? { text: value } : Object(value)) as Record<string, unknown>
   const name = typeof fields['name'] === 'string' ? fields['name'] : place.name
-  const bytes = bytesOf(fields)
+  const bytes = bytesOf(place, fields)
   if (bytes === undefined) throw argumentInvalid(place, value, 'a string, {text} or {base64}')
   return { name, bytes, text: () => decodeFile(bytes, name) }
 }
 
-function bytesOf({ bytes, text, base64 }: Record<string, unknown>): Uint8Array | undefined {
+function bytesOf(
+  place: ArgumentPlace,
+  { bytes, text, base64 }: Record<string, unknown>,
+): Uint8Array | undefined {
   if (bytes instanceof Uint8Array) return bytes
   if (typeof text === 'string') return typeof base64 === 'string' ? undefined : Buffer.from(text)
+  if (typeof base64 !== 'string') return undefined
   // The decoder would skip other characters, and stop at the first padding.
-  const isValid = typeof base64 === 'string' && !/[^\w\s+/=-]|=\s*[^=\s]/.test(base64)
-  return isValid ? Buffer.from(base64, 'base64') : undefined
+  if (/[^\w\s+/=-]|=\s*[^=\s]/.test(base64)) throw argumentInvalid(place, base64, 'valid base64')
+  return Buffer.from(base64, 'base64')
 }
 
 /** Decodes UTF-8, or UTF-16 with a byte order mark. @throws {Fault} `file-unreadable` */

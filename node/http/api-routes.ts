@@ -3,12 +3,12 @@ import { isUtf8 } from 'node:buffer'
 import { once, setMaxListeners } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
-import { fromText } from '../commands/validate-input.ts'
 import { describeCommand } from '../commands/description.ts'
 import { addMcpRoutes } from '../mcp/mcp-routes.ts'
+import { commandInput } from './command-input.ts'
 import { restBindings } from './command-paths.ts'
 import { publicRoute } from './http-context.ts'
-import { checkDepth, parseObject } from './json.ts'
+import { parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
 import { openApiDocument } from './openapi.ts'
 import { idempotencyKeyOf, withKey, withTrace } from './client-message.ts'
@@ -43,12 +43,12 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
   })
   http.post<{ Params: { '*': string } }>('/commands/*', publicRoute, async (request, reply) => {
     const command = await runner.find(request.params['*'].replaceAll('/', ' '))
-    return await runCommand(context, command, commandInput(command, request, {}), reply)
+    return await runCommand(context, command, {}, reply)
   })
   for (const command of await runner.all()) {
     for (const { method, path, status = 200 } of restBindings(command, !runner.added.includes(command))) {
       const handler = (request: FastifyRequest, reply: FastifyReply): Promise<unknown> =>
-        runCommand(context, command, commandInput(command, request, request.params), reply.code(status))
+        runCommand(context, command, request.params, reply.code(status))
       http.route({ ...publicRoute, method, url: path, handler, exposeHeadRoute: command.answers === 'once' })
     }
   }
@@ -83,29 +83,16 @@ function bodyOf({ body }: FastifyRequest): JsonObject {
   return typeof body === 'string' ? parseObject(body) : {}
 }
 
-/** The path overrides the body, and the body the query. */
-function commandInput(
-  { parameters }: BoundCommand,
-  request: FastifyRequest,
-  pathValues: unknown,
-): JsonObject {
-  const converted = (texts: unknown): JsonObject => {
-    const entries = Object.entries(texts as JsonObject)
-    return Object.fromEntries(entries.map(([name, text]) => [name, fromText(parameters[name], text)]))
-  }
-  const input = { ...converted(request.query), ...bodyOf(request), ...converted(pathValues) }
-  checkDepth(input)
-  return input
-}
-
 async function runCommand(
   context: HttpContext,
   command: BoundCommand,
-  input: JsonObject,
+  pathValues: unknown,
   reply: FastifyReply,
 ): Promise<unknown> {
+  const { request } = reply
+  const input = await commandInput(command, { path: pathValues, query: request.query, body: bodyOf(request) })
   const { runner } = context.node.apps
-  const caller = context.guard.withAddress(reply.request.caller, reply.request.raw)
+  const caller = context.guard.withAddress(request.caller, request.raw)
   reply.header('cache-control', 'no-store')
   if (command.answers === 'stream')
     return await streamResponse(context, reply, (signal) => runner.open(command, input, { caller, signal }))
@@ -116,7 +103,7 @@ async function runCommand(
   const result = await runner.call(command, input, {
     caller,
     signal: controller.signal,
-    idempotencyKey: idempotencyKeyOf(reply.request.headers),
+    idempotencyKey: idempotencyKeyOf(request.headers),
   })
   reply.type('application/json')
   return toJson(result)
