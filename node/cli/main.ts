@@ -48,8 +48,9 @@ export async function runCommandLine(
     const options = await optionsFrom(args, groups)
     if (options !== undefined) await flushAndExit(await run(args, options, groups))
   } catch (error) {
-    await printFault(Fault.wrap(error, 'start-failed', 'Cannot start the node'), args.includes('--json'))
-    await flushAndExit(hasOpened ? 1 : 2)
+    const fault = Fault.wrap(error, 'start-failed', 'Cannot start the node')
+    await printFault(fault, args.includes('--json'))
+    await flushAndExit(hasOpened && fault.code !== 'argument-invalid' ? 1 : 2)
   }
 }
 

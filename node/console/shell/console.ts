@@ -248,7 +248,7 @@ function answerNo(): Fault {
 }
 
 function exitCodeOf(fault: Fault, isParsed: boolean): ExitCode {
-  if (!isParsed) return 2
+  if (!isParsed || fault.code === 'argument-invalid') return 2
   return fault.code === 'command-cancelled' ? 130 : 1
 }
 

@@ -99,7 +99,7 @@ test.each(refused)('reports a fault and a hint: %.60s', async (line, code, hint)
   await harness.run('spawn counter clicks', 'spawn account bank/ada', 'spawn keeper box')
   const outcome = await harness.fail(line)
   expect(outcome.fault?.code).toBe(code)
-  expect(outcome.code).toBe(code === 'argument-invalid' && !line.startsWith('dead') ? 2 : 1)
+  expect(outcome.code).toBe(code === 'argument-invalid' ? 2 : 1)
   expect(outcome.fault?.hint).toContain(hint)
   // Output must be terminal-safe for any input.
   expect(harness.notices.join('\n').replaceAll('\n', '')).not.toMatch(/[\p{C}]/u)
