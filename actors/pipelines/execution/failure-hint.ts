@@ -1,4 +1,5 @@
 // Chooses the advice for an error of a connector's library.
+import { Fault } from 'troupe'
 import type { Connector } from '../connectors/connector.ts'
 
 const sqliteConstraintCode = 19
@@ -18,6 +19,8 @@ const hints: readonly (readonly [RegExp, string])[] = [
 
 export function failureHint(connector: Connector, error: unknown): string {
   const { code, sqlState, errcode, errno } = (error ?? {}) as Readonly<Record<string, unknown>>
+  if (String(code).endsWith('MODULE_NOT_FOUND'))
+    return Fault.wrap(error, 'connector-failed', connector.title).hint
   // MySQL reports a missing value and a failed check as general errors.
   const isConstraint =
     (typeof errcode === 'number' && errcode % 256 === sqliteConstraintCode) ||
