@@ -42,7 +42,12 @@ export interface Device extends AsyncDisposable {
   readonly roster: Roster
   /** Aborts when the device closes. */
   readonly signal: AbortSignal
-  import(path: string, author?: string): Promise<ImportReport>
+  /** `encoding` is the code page of the files that are not Unicode. By default it is guessed. */
+  import(
+    path: string,
+    author?: string,
+    options?: { readonly encoding?: string | undefined },
+  ): Promise<ImportReport>
   export(path: string): Promise<ExportReport>
   close(): Promise<void>
 }
@@ -121,7 +126,8 @@ export async function startDevice(
     log,
     roster,
     signal: closing.signal,
-    import: async (path, author) => (await import('./files/import.ts')).importPath(graph, log, path, author),
+    import: async (path, author, { encoding } = {}) =>
+      (await import('./files/import.ts')).importPath(graph, log, path, author, encoding),
     export: async (path) => new (await import('./files/export.ts')).Exporter(graph, log).run(path),
     close,
     [Symbol.asyncDispose]: close,

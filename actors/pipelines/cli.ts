@@ -256,9 +256,11 @@ export const commands: readonly CliCommand[] = [
       model: textOption(
         'named-entity model for names: a Hugging Face ID or a folder; default TROUPE_PII_MODEL',
       ),
+      encoding: textOption('of the input, such as windows-1250; default detected'),
     },
-    async run({ action, type, model }, context) {
+    async run({ action, type, model, encoding }, context) {
       const options = {
+        encoding,
         action,
         types: type.length > 0 ? type : undefined,
         key: context.env['TROUPE_PII_KEY'],

@@ -10,9 +10,14 @@ export const fileCommands: readonly AppCommand[] = [
     name: 'graph import',
     summary: 'Import a Markdown folder, or a Markdown, CSV or JSON file.',
     role: 'admin',
-    parameters: { path: param.file('the folder or file') },
-    run: async ({ path }, context) => ({
-      ...(await deviceOf(context).import(path, context.caller.id)),
+    parameters: {
+      path: param.file('the folder or file'),
+      encoding: param.option(
+        param.text('of files that are not Unicode, such as windows-1250; default detected'),
+      ),
+    },
+    run: async ({ path, encoding }, context) => ({
+      ...(await deviceOf(context).import(path, context.caller.id, { encoding })),
       hasPassphrase: serviceOf(context).keyring.hasPassphrase,
     }),
     render({ added, updated, unchanged, edges, problems, notes, hasPassphrase }) {

@@ -1,6 +1,6 @@
 // Reads tables of nodes or edges, and writes nodes so that a spreadsheet does not run them as formulas.
 import { isAmbiguousNumber } from './record.ts'
-import { parseRows } from '../../shared/text/csv.ts'
+import { parseRows, tableEnd } from '../../shared/text/csv.ts'
 import { isUnitsRow, repeatsHeader, totalLabel } from '../../shared/text/layout.ts'
 import type { ExportedNode, Row } from './record.ts'
 
@@ -28,22 +28,35 @@ export function writeCsvRow(node: ExportedNode): string {
   return `${cells.join()}\r\n`
 }
 
-/** A row that cannot be read is returned as an error, and a total as undefined. `note` receives decisions that the user should check. */
+/** A row that cannot be read is returned as an error, and a total or footer as undefined. `note` receives decisions that the user should check. */
 export function readCsv(text: string, note: (message: string) => void): (Row | Error | undefined)[] {
   const { start, delimiter } = findHeader(text)
-  const [header = [], ...rows] = parseRows(text.slice(start), delimiter, { trim: true }).map(
-    ({ cells }) => cells,
-  )
+  const [first, ...rows] = parseRows(text.slice(start), delimiter, { trim: true })
+  const header = first?.cells ?? []
+  const { footerStart, problems } = tableEnd(rows, header)
   const names = header.map((name) => (knownColumns.has(columnName(name)) ? columnName(name) : name))
   const repeated = names.find((name, index) => name !== '' && names.indexOf(name) < index)
   if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
   const isExport = names.join() === exportColumns.join()
   const lastDataRow = rows.findLastIndex(
-    (cells) => !isSummary(cells, isTotalWord) && !isSummary(cells, isSubtotal),
+    (each, row) =>
+      row < footerStart &&
+      !problems.has(each) &&
+      !isSummary(each.cells, isTotalWord) &&
+      !isSummary(each.cells, isSubtotal),
   )
   const formatted = new Map<string, string>()
-  const records = rows.map((cells, row) => {
-    if (!isExport && (repeatsHeader(cells, header) || (row === 0 && isUnitsRow(cells, rows[1] ?? [])))) {
+  const records = rows.map((each, row) => {
+    const { cells } = each
+    if (row >= footerStart) {
+      note(`record ${row + 1} ("${cells[0]}") is a footer and was left out`)
+      return undefined
+    }
+    if (problems.has(each) && !isSummary(cells, isTotalWord)) return new Error(`it ${problems.get(each)}`)
+    if (
+      !isExport &&
+      (repeatsHeader(cells, header) || (row === 0 && isUnitsRow(cells, rows[1]?.cells ?? [])))
+    ) {
       note(`record ${row + 1} repeats the header or has the units of the columns, and was left out`)
       return undefined
     }

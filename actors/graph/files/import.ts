@@ -15,7 +15,7 @@ import { isLogseqFolder, listFiles } from './listing.ts'
 import { readMarkdown } from './markdown.ts'
 import { operationsOf, withoutFence } from './record.ts'
 import { Reimport } from './reimport.ts'
-import { attachmentSource, idOf, isMarkdown, markdownSource } from './source-file.ts'
+import { attachmentSource, idOf, isMarkdown, markdownSource, storableBytes } from './source-file.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
 import type { PutOperation } from '../model.ts'
 import type { FeedLog } from '../store/feed-log.ts'
@@ -56,6 +56,7 @@ export async function importPath(
   log: FeedLog,
   path: string,
   author?: string,
+  encoding?: string,
 ): Promise<ImportReport> {
   const info = await stat(path).catch((error: unknown) => {
     throw new Fault('import-invalid', `Cannot import ${path}: ${messageOf(error)}`, {
@@ -63,13 +64,14 @@ export async function importPath(
     })
   })
   const [folder, only] = info.isDirectory() ? [path] : [dirname(path), basename(path)]
-  return new Importer(graph, log, await realpath(folder), author).run(only)
+  return new Importer(graph, log, await realpath(folder), author, encoding).run(only)
 }
 
 class Importer {
   readonly #graph: Graph
   readonly #reimport: Reimport
   readonly #author: string | undefined
+  readonly #encoding: string | undefined
   readonly #report: ImportReport = { added: 0, updated: 0, unchanged: 0, edges: 0, problems: [], notes: [] }
   readonly #seen = new Set<string>()
   readonly #deleted = new Set<string>()
@@ -81,11 +83,18 @@ class Importer {
   /** In a vault, tables are attachments. */
   #isVault = false
 
-  constructor(graph: Graph, log: FeedLog, root: string, author: string | undefined) {
+  constructor(
+    graph: Graph,
+    log: FeedLog,
+    root: string,
+    author: string | undefined,
+    encoding: string | undefined,
+  ) {
     this.#graph = graph
     this.#reimport = new Reimport(graph, log, root)
     this.#root = root
     this.#author = author
+    this.#encoding = encoding
     this.#isLogseq = isLogseqFolder(root)
   }
 
@@ -119,9 +128,13 @@ class Importer {
     const note = (text: string): void => void this.#report.notes.push({ file, note: text })
     const id = idOf(file)
     if (isMarkdown(file)) {
-      const source = markdownSource(file, bytes, this.#isLogseq)
+      const guesses: string[] = []
+      const text = decodeText(bytes, (guess) => guesses.push(guess), this.#encoding)
+      const stored = this.#encoding === undefined ? bytes : storableBytes(bytes, text)
+      const source = markdownSource(file, stored, this.#isLogseq)
       if (this.#skipIfUnchanged(id, source)) return
-      const row = readMarkdown(id, decodeText(bytes, note), { isLogseq: this.#isLogseq, warn: note })
+      for (const guess of guesses) note(guess)
+      const row = readMarkdown(id, text, { isLogseq: this.#isLogseq, warn: note })
       return this.#addRow(file, row, source)
     }
     const readTable = this.#isVault ? undefined : tableReaders[extname(file).toLowerCase()]
@@ -132,7 +145,7 @@ class Importer {
       const { op: _op, ...row } = source.put
       return this.#addRow(file, row, source)
     }
-    const rows = readTable(withoutFence(decodeText(bytes, note)), note)
+    const rows = readTable(withoutFence(decodeText(bytes, note, this.#encoding)), note)
     for (const [index, row] of rows.entries()) {
       if (row === undefined) continue
       const place = `${file}, record ${index + 1}`
@@ -238,6 +251,7 @@ class Importer {
 
   #reportProblem(file: string, error: unknown): void {
     if (isStorageError(error)) throw error
-    this.#report.problems.push({ file, problem: messageOf(error) })
+    const hint = Fault.is(error) && error.code === 'file-invalid' ? `. ${error.hint}` : ''
+    this.#report.problems.push({ file, problem: messageOf(error) + hint })
   }
 }

@@ -7,7 +7,7 @@ import { setPageProperty } from './logseq.ts'
 import { matterOf, readMarkdown, writeYaml } from './markdown.ts'
 import { operationsOf } from './record.ts'
 import { bytesOf, idOf, stateOf } from './source-file.ts'
-import { decodeText, encodeLike } from '../../shared/text/encoding.ts'
+import { decodeUnchecked, encodeLike } from '../../shared/text/encoding.ts'
 import type { ParsedNode } from 'yaml'
 import type { ExportedNode } from './record.ts'
 import type { Source } from './source-file.ts'
@@ -17,7 +17,7 @@ export function patchMarkdown(node: ExportedNode, source: Source): Buffer | unde
   const original = nodeOf(source)
   if (isDeepStrictEqual(original, node)) return bytesOf(source)
   const pathId = idOf(source.file ?? '')
-  const raw = decodeText(bytesOf(source))
+  const raw = decodeUnchecked(bytesOf(source))
   const content = raw.replace(/\r\n?/g, '\n')
   let head = content.slice(0, content.length - original.text.length)
   const isPage = source.isLogseq === true && !/^\n*---/.test(head)
@@ -35,7 +35,7 @@ export function patchMarkdown(node: ExportedNode, source: Source): Buffer | unde
 
 export function nodeOf(source: Source): ExportedNode {
   const [put, ...links] = operationsOf(
-    readMarkdown(idOf(source.file ?? ''), decodeText(bytesOf(source)), source),
+    readMarkdown(idOf(source.file ?? ''), decodeUnchecked(bytesOf(source)), source),
   )
   const edges = links.flatMap((link) =>
     link.op === 'put' ? [] : { type: link.type, to: link.to, properties: link.properties ?? {} },

@@ -7,7 +7,7 @@ import { applyPut } from '../store/transaction.ts'
 import { orgTitle } from './logseq.ts'
 import { readMarkdown } from './markdown.ts'
 import { operationsOf } from './record.ts'
-import { decodeText } from '../../shared/text/encoding.ts'
+import { decodeUnchecked } from '../../shared/text/encoding.ts'
 import type { PutOperation } from '../model.ts'
 import type { NodeState } from '../store/node-state.ts'
 
@@ -29,6 +29,18 @@ export interface Source {
 export function markdownSource(file: string, bytes: Buffer, isLogseq: boolean): Source {
   const encoding = isUtf8(bytes) ? 'utf8' : 'base64'
   return { file, content: bytes.toString(encoding), encoding, isLogseq }
+}
+
+/** A source does not record its code page, so a file whose text would be guessed wrongly is stored as UTF-8. */
+export function storableBytes(bytes: Buffer, text: string): Buffer {
+  const givesText = (candidate: Buffer): boolean => {
+    try {
+      return decodeUnchecked(candidate) === text
+    } catch {
+      return false
+    }
+  }
+  return [bytes, Buffer.from(text)].find(givesText) ?? Buffer.from(`\ufeff${text}`)
 }
 
 /** The source of a file that is not a note. The caller stores its content. */
@@ -62,7 +74,10 @@ export function latestSource(state: NodeState): Source | undefined {
 /** Throws if the file cannot be a note. */
 export function putOf(source: Source, warn: (message: string) => void = () => {}): PutOperation {
   if (source.put !== undefined) return source.put
-  const row = readMarkdown(idOf(source.file ?? ''), decodeText(bytesOf(source), warn), { ...source, warn })
+  const row = readMarkdown(idOf(source.file ?? ''), decodeUnchecked(bytesOf(source), warn), {
+    ...source,
+    warn,
+  })
   return operationsOf(row)[0] as PutOperation
 }
 

@@ -32,7 +32,8 @@ export async function scoreFile(
   options: SeriesOptions,
   { stdin, stdout, stderr, isJson }: CliContext,
 ): Promise<ScoredRow[] | undefined> {
-  const points = readSeries(await readBytes(file === '-' ? stdin : createReadStream(file)), options)
+  const bytes = await readBytes(file === '-' ? stdin : createReadStream(file))
+  const points = readSeries(bytes, options, (note) => void stderr.write(`${note}\n`))
   const gaps = points.filter((point) => !isComplete(point))
   if (gaps.length > 0)
     stderr.write(

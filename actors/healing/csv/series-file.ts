@@ -2,8 +2,8 @@
 import { Fault } from 'troupe'
 import { errorText } from '../../shared/error-text.ts'
 import { fromDayNumbers, parseNumber, parseTime } from '../../shared/text/cells.ts'
-import { decodeText } from '../../shared/text/encoding.ts'
-import { announcedDelimiter, parseRows } from '../../shared/text/csv.ts'
+import { decodeUnchecked } from '../../shared/text/encoding.ts'
+import { announcedDelimiter, parseRows, tableEnd } from '../../shared/text/csv.ts'
 import { isUnitsRow, totalLabel } from '../../shared/text/layout.ts'
 import type { CsvRow } from '../../shared/text/csv.ts'
 import type { DateOrder, DecimalMark } from '../../shared/text/cells.ts'
@@ -26,15 +26,36 @@ export interface Point {
 const timeHeader = /^(time[ _]?stamp|date[ _]?time|time|date|ts)\b/i
 const previewRows = 50
 
-/** @throws {Fault} `series-invalid` */
-export function readSeries(bytes: Uint8Array, options: SeriesOptions = {}): Point[] {
+/** `note` is told of the rows that are left out. Throws `series-invalid`. */
+export function readSeries(
+  bytes: Uint8Array,
+  options: SeriesOptions = {},
+  note?: (message: string) => void,
+): Point[] {
   const { rows: all, delimiter } = rowsOf(decode(bytes))
   const { header, start, timeColumn, valueColumn } = layoutOf(all, options.column)
-  const hasUnits = isUnitsRow(all[start]?.cells ?? [], all[start + 1]?.cells ?? [])
-  const rows = all
-    .slice(start + Number(hasUnits))
-    .filter(({ cells }) => cells[timeColumn] !== header?.[timeColumn] || cells[timeColumn] === '')
-  if (totalLabel([rows.at(-1)?.cells[timeColumn] ?? '']) !== undefined) rows.pop()
+  const below = all.slice(start)
+  const { footerStart, problems } = tableEnd(below, header ?? below[0]?.cells ?? [])
+  function otherKind({ cells }: CsvRow, index: number): string | undefined {
+    const stamp = cells[timeColumn] ?? ''
+    if (index >= footerStart) return 'a footer'
+    if (index === 0 && isUnitsRow(cells, below[1]?.cells ?? [])) return 'a row of units'
+    if (stamp !== '' && stamp === header?.[timeColumn]) return 'a repeated header'
+    return (totalLabel(cells) ?? totalLabel([stamp])) !== undefined && !isTime(stamp) ? 'a total' : undefined
+  }
+  const rows = below.filter((row, index) => {
+    const kind = otherKind(row, index)
+    if (kind !== undefined)
+      note?.(
+        `Line ${row.line} (${JSON.stringify(row.cells.find(Boolean)?.slice(0, 60))}) is ${kind} and was left out`,
+      )
+    else if (problems.has(row))
+      throw seriesInvalid(
+        `line ${row.line} ${problems.get(row)}`,
+        'Correct the line, or export the file again.',
+      )
+    return kind === undefined
+  })
   const wide = rows.find(({ cells }) => cells.findLastIndex(Boolean) >= (header?.length ?? Infinity))
   if (wide !== undefined)
     throw seriesInvalid(
@@ -65,7 +86,7 @@ export function readSeries(bytes: Uint8Array, options: SeriesOptions = {}): Poin
 
 function decode(bytes: Uint8Array): string {
   try {
-    return decodeText(bytes)
+    return decodeUnchecked(bytes)
   } catch {
     if (bytes.includes(0)) throw seriesInvalid('it is not a text file', 'Export it as CSV.')
     // Only times and numbers are used, so wrong letters do no harm.
@@ -86,7 +107,7 @@ function rowsOf(text: string): { rows: CsvRow[]; delimiter: string } {
   try {
     const delimiter = delimiterOf(text)
     const rows = parseRows(text, delimiter, { ltrim: delimiter !== '\t' })
-      .map(({ line, cells }) => ({ line, cells: cells.map(plainCell) }))
+      .map((row) => Object.assign(row, { cells: row.cells.map(plainCell) }))
       .filter(({ cells }) => cells.some(Boolean) && !/^(#|```)/.test(cells[0] ?? ''))
     return { rows, delimiter }
   } catch (error) {

@@ -10,7 +10,7 @@ import { typeColumns } from '../data/typing.ts'
 import { decodeFile, detectEncoding } from '../../shared/text/encoding.ts'
 import { bodyRows, dropEmptyColumns, findLayout, totalRowsFromEndMax } from './layout.ts'
 import { chooseEncoding, restoreWindows1252, toUtf8 } from './encoding.ts'
-import { isFilled, totalLabel } from '../../shared/text/layout.ts'
+import { isFilled, isNoteRow, totalLabel } from '../../shared/text/layout.ts'
 import { sniffCsv, tolerantOptions } from '../../shared/text/csv.ts'
 import type { Options } from 'csv-parse'
 import type { Table, TextRow } from '../data/columns.ts'
@@ -52,7 +52,7 @@ export const csv: Format = {
       !dialect.isPadded && (options.footerRows ?? 0) === 0 && (await stat(file)).size > headBytes
     // DuckDB would expand wildcards in the path.
     async function readNatively(path: string, name: 'utf-8' | 'latin-1'): Promise<Table | undefined> {
-      if (!isLarge || /[*?[]/.test(path) || (await mayEndInTotal(path))) return undefined
+      if (!isLarge || /[*?[]/.test(path) || (await mayHaveFooter(path))) return undefined
       return convert(nativeRelation(path, name, dialect, options.limit)).catch((error: unknown) => {
         if (!Fault.is(error) || error.code !== 'sql-failed') throw error
         return undefined
@@ -116,7 +116,7 @@ async function detectDialect(workspace: Workspace, file: string, options: Format
   return { delimiter, isPadded, layout: { ...layout, isDoubleSpaced: head.includes('\r\r\n') } }
 }
 
-async function mayEndInTotal(file: string): Promise<boolean> {
+async function mayHaveFooter(file: string): Promise<boolean> {
   await using handle = await open(file)
   const { buffer } = await handle.read(Buffer.alloc(1024), 0, 1024, (await handle.stat()).size - 1024)
   const lines = buffer.toString().split(/[\r\n]/)
@@ -124,7 +124,8 @@ async function mayEndInTotal(file: string): Promise<boolean> {
     .map((line) => line.split(/[,;\t|"]/))
     .filter((cells) => cells.some(isFilled))
     .slice(-totalRowsFromEndMax)
-    .some((cells) => totalLabel([cells.find(isFilled) ?? null]) !== undefined)
+    .map((cells) => [cells.find(isFilled) ?? null])
+    .some((label) => totalLabel(label) !== undefined || isNoteRow(label, Infinity))
 }
 
 function parserOptions(delimiter: string): Options {

@@ -2,9 +2,11 @@
 import { Fault } from 'troupe'
 import { uniqueNames } from '../data/columns.ts'
 import {
+  hasOnlyFirstCell,
   headerIndex,
   isDataRow,
   isFilled,
+  isNoteRow,
   isSubheader,
   isUnitsRow,
   isValue,
@@ -120,7 +122,7 @@ export const totalRowsFromEndMax = 5
 
 /**
  * Drops blank rows, repeated headers and the footer. In a table of one column, a blank row before the last value is a
- * null. Throws `value-ambiguous` if the table seems to end in a total.
+ * null. Throws `value-ambiguous` if the table seems to end in a total, or in a note that may be a record.
  */
 export async function* bodyRows<T extends { cells: TextRow }>(
   workspace: Workspace,
@@ -136,11 +138,16 @@ export async function* bodyRows<T extends { cells: TextRow }>(
   let subtotal: string | undefined
   let count = 0
   let headers = 0
+  let followsBlank = false
+  let noteCount = 0
+  let isFooter = false
+  let hasSparseRows = false
   for await (const row of rows) {
     workspace.signal.throwIfAborted()
     if (layout.isFenced && isFence(row.cells)) continue
     if (!row.cells.some(hasNullRows ? (cell) => cell === '' || isFilled(cell) : isFilled)) {
       if (hasNullRows) nulls.push(row)
+      followsBlank = true
       continue
     }
     if (repeatsHeader(row.cells, layout.header ?? [])) {
@@ -149,36 +156,53 @@ export async function* bodyRows<T extends { cells: TextRow }>(
     }
     held.push({ row, nulls })
     nulls = []
-    const first = held.length > (options.footerRows ?? 0) ? held.shift() : undefined
-    if (first === undefined) continue
-    if (nullCount === 0 && first.nulls.length > 0)
-      workspace.warn('The table has one column, so its empty rows are read as null')
-    nullCount += first.nulls.length
-    yield* first.nulls
-    const next = first.row
-    const label = totalLabel(next.cells)
-    if (label !== undefined) total ??= { label, count }
-    else if (
-      total !== undefined &&
-      (next.cells.filter(isFilled).length > 1 || count - total.count >= totalRowsFromEndMax)
-    ) {
-      if (subtotal === undefined)
-        workspace.warn(
-          `A row that starts with "${total.label}" is read as data; filter it out if it is a subtotal`,
-        )
-      subtotal = total.label
-      total = undefined
+    if (noteCount === 0) isFooter = followsBlank
+    followsBlank = false
+    // Without a blank row above it, a short note is rejected like any other short row.
+    const isNote =
+      options.footerRows === undefined &&
+      isNoteRow(row.cells, layout.names.length) &&
+      (isFooter || (count > 0 && !hasSparseRows && row.cells.length >= layout.fieldsMin))
+    noteCount = isNote ? noteCount + 1 : 0
+    if (!isNote && hasOnlyFirstCell(row.cells)) hasSparseRows = true
+    for (const first of held.splice(0, held.length - (options.footerRows ?? noteCount))) {
+      if (nullCount === 0 && first.nulls.length > 0)
+        workspace.warn('The table has one column, so its empty rows are read as null')
+      nullCount += first.nulls.length
+      yield* first.nulls
+      const next = first.row
+      const label = totalLabel(next.cells)
+      if (label !== undefined) total ??= { label, count }
+      else if (
+        total !== undefined &&
+        (next.cells.filter(isFilled).length > 1 || count - total.count >= totalRowsFromEndMax)
+      ) {
+        if (subtotal === undefined)
+          workspace.warn(
+            `A row that starts with "${total.label}" is read as data; filter it out if it is a subtotal`,
+          )
+        subtotal = total.label
+        total = undefined
+      }
+      yield next
+      if (++count >= (options.limit ?? Infinity)) return
     }
-    yield next
-    if (++count >= (options.limit ?? Infinity)) return
   }
   if (nulls.length > 0)
     workspace.warn(`The table has one column; ${nulls.length} empty rows at its end are skipped`)
   if (options.footerRows === undefined && total !== undefined) {
     throw new Fault('value-ambiguous', `A row at the end starts with "${total.label}" and may be a total`, {
-      hint: `Set footerRows (--footer-rows) to ${count - total.count} to skip it, or to 0 to keep it.`,
+      hint: `Set footerRows (--footer-rows) to ${count - total.count + noteCount} to skip it, or to 0 to keep it.`,
     })
   }
+  if (noteCount === 0) return
+  const note = held[0]?.row.cells[0]?.slice(0, 60)
+  if (!isFooter) {
+    throw new Fault('value-ambiguous', `A row at the end starts with "${note}" and may be a footer`, {
+      hint: `Set footerRows (--footer-rows) to ${noteCount} to skip it, or to 0 to keep it.`,
+    })
+  }
+  workspace.warn(`The footer that starts with "${note}" is skipped; set footerRows to 0 if it is data`)
 }
 
 /** Removes the columns that have neither a name nor values, and renumbers the others. */

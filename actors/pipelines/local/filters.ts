@@ -1,5 +1,4 @@
 // The commands that stream to standard output: previews of files and PII redaction.
-import { isAscii } from 'node:buffer'
 import { createReadStream } from 'node:fs'
 import { pipeline } from 'node:stream/promises'
 import { Fault } from 'troupe'
@@ -8,7 +7,7 @@ import { rowBytesMax } from '../data/spool.ts'
 import { Workspace } from '../data/workspace.ts'
 import { connectorOfPath } from '../execution/endpoint.ts'
 import { describeSource, previewOf, sampleSource } from '../execution/inspect.ts'
-import { encodingOf } from '../../shared/text/encoding.ts'
+import { decodeStream } from '../../shared/text/encoding.ts'
 import { formats } from '../formats/formats.ts'
 import { loadNameModel, nameCoverage } from '../../shared/pii/name-model.ts'
 import { hashPii, redactPii } from '../../shared/pii/redact.ts'
@@ -63,7 +62,7 @@ async function withTable(source: Endpoint): Promise<Endpoint> {
 
 /** Redacts whole lines as they arrive, and writes UTF-8. */
 export async function redactStream(
-  options: RedactOptions,
+  { encoding, ...options }: RedactOptions & { readonly encoding?: string | undefined },
   modelName: string | undefined,
   { stdin, stdout, stderr, signal }: CliContext,
 ): Promise<void> {
@@ -87,12 +86,8 @@ export async function redactStream(
     return redactPii(text, { ...options, modelNames: new Map([[text, spans]]) })
   }
   async function* redact(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
-    let decoder: InstanceType<typeof TextDecoder> | undefined
     let rest = ''
-    for await (const chunk of chunks) {
-      // ASCII says nothing about the encoding of what follows.
-      if (!isAscii(chunk) || chunk.includes(0)) decoder ??= new TextDecoder(encodingOf(chunk))
-      const text = decoder?.decode(chunk, { stream: true }) ?? chunk.toString()
+    for await (const text of decodeStream(chunks, encoding)) {
       const end = Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1
       if (end > 0) yield await redactLines(rest + text.slice(0, end))
       rest = end > 0 ? text.slice(end) : rest + text
@@ -102,7 +97,7 @@ export async function redactStream(
         })
       }
     }
-    yield await redactLines(rest + (decoder?.decode() ?? ''))
+    yield await redactLines(rest)
   }
   await pipeline(redact(stdin), stdout, { end: false, signal }).catch(ignoreClosedPipe)
 }

@@ -1,7 +1,7 @@
 // Detects the dialect of delimited text and parses it tolerantly.
 import { parse } from 'csv-parse/sync'
 import { Fault } from 'troupe'
-import { isFilled, isValue, mostCommon } from './layout.ts'
+import { hasOnlyFirstCell, isFilled, isNoteRow, isValue, mostCommon } from './layout.ts'
 import type { Options } from 'csv-parse'
 
 export interface CsvDialect {
@@ -16,6 +16,9 @@ export interface CsvRow {
   /** The row's last line, from 1. */
   readonly line: number
   readonly cells: string[]
+  readonly followsBlank: boolean
+  /** The file ends in this row, without a line break. */
+  isUnterminated?: boolean
 }
 
 export function tolerantOptions(delimiter: string): Options {
@@ -29,15 +32,61 @@ export function parseRows(
   trimming: Pick<Options, 'ltrim' | 'trim'>,
 ): CsvRow[] {
   const rows: CsvRow[] = []
+  let followsBlank = false
   parse(text, {
     ...tolerantOptions(delimiter),
     ...trimming,
     on_record(cells, { lines }) {
-      if (cells.some(isFilled)) rows.push({ line: lines, cells })
+      if (cells.some(isFilled)) rows.push({ line: lines, cells, followsBlank })
+      followsBlank = !cells.some(isFilled)
       return null
     },
   })
+  const last = rows.at(-1)
+  if (last !== undefined && !followsBlank)
+    last.isUnterminated = !/[\r\n]/.test(text.slice(text.trimEnd().length))
   return rows
+}
+
+/**
+ * Examines the last rows of a table. Notes below a blank row are its footer. A row that may or may not be a whole
+ * record gets a problem, unless earlier rows have the same shape.
+ */
+export function tableEnd(
+  rows: readonly CsvRow[],
+  header: readonly string[],
+): { footerStart: number; problems: Map<CsvRow, string> } {
+  const width = header.findLastIndex(isFilled) + 1
+  const notesStart = rows.findLastIndex(({ cells }) => !isNoteRow(cells, width)) + 1
+  const footerStart = rows[notesStart]?.followsBlank === true ? notesStart : rows.length
+  const body = rows.slice(
+    0,
+    rows.findLastIndex(({ cells }) => !hasOnlyFirstCell(cells) && !isNoteRow(cells, width)) + 1,
+  )
+  const problems = new Map<CsvRow, string>()
+  if (body.length > 0 && !body.some(({ cells }) => hasOnlyFirstCell(cells))) {
+    let isApart = false
+    const isSpaced = body.slice(1).some((row) => row.followsBlank)
+    for (const row of rows.slice(body.length, footerStart)) {
+      isApart ||= row.followsBlank && !isSpaced
+      const [first = ''] = row.cells
+      if (isNoteRow(row.cells, width) || (isApart && !isValue(first)))
+        problems.set(
+          row,
+          `may be a footer ("${first.slice(0, 60)}"); delete it, or move it up if it is a record`,
+        )
+    }
+  }
+  const last = rows[footerStart - 1]
+  if (last?.isUnterminated === true && last.cells.length < width && !problems.has(last)) {
+    const count = last.cells.length
+    if (rows.filter(({ cells }) => cells.length <= count).length < Math.max(2, rows.length / 2))
+      problems.set(
+        last,
+        `has ${count} of ${width} cells, so the file seems cut off; end the row with a line break if it is whole`,
+      )
+  }
+  return { footerStart, problems }
 }
 
 /** Matches the line `sep=;` with which Excel starts a file. */

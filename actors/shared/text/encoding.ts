@@ -2,11 +2,22 @@
 import { isAscii, isUtf8 } from 'node:buffer'
 import { createReadStream } from 'node:fs'
 import { Fault } from 'troupe'
+import { CodePageCheck } from './code-page-check.ts'
 import { isBinaryFormat, unicodeEncoding } from './unicode.ts'
 import { isAccentedLetters, Utf8Evidence } from './western.ts'
 
 /** Distinguishes UTF-8, UTF-16, Windows-1251 and Windows-1252 by the first `byteCount` bytes. Throws `file-invalid`. */
 export async function detectEncoding(file: string, byteCount = Infinity): Promise<string> {
+  const encoding = await guessEncoding(file, byteCount)
+  if (encoding !== 'windows-1252') return encoding
+  const check = new CodePageCheck()
+  for await (const chunk of createReadStream(file, { end: byteCount }) as AsyncIterable<Buffer>)
+    if (check.add(chunk).hasEnough) break
+  check.verify()
+  return encoding
+}
+
+async function guessEncoding(file: string, byteCount: number): Promise<string> {
   const decoder = new TextDecoder('utf-8', { fatal: true })
   let isFirst = true
   let last: Buffer = Buffer.alloc(0)
@@ -27,29 +38,54 @@ export async function detectEncoding(file: string, byteCount = Infinity): Promis
   return encodingOfInvalid(last, evidence.genuine > 0)
 }
 
-/** Decodes a whole file. `note` is told if the encoding is a code page, which is only a guess. Throws `file-invalid`. */
-export function decodeText(file: Uint8Array, note?: (message: string) => void): string {
+/**
+ * Decodes a whole file. Unless it is Unicode, it is read in `codePage`, or else in a guessed one, of which `note` is
+ * told. Throws `file-invalid`.
+ */
+export function decodeText(file: Uint8Array, note?: (message: string) => void, codePage?: string): string {
+  if (codePage === undefined) return decodeGuessed(file, note, new CodePageCheck())
+  const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength)
+  const isUnicode = isUtf8(bytes) && encodingOfValid(bytes) === 'utf-8'
+  return strictDecoder(markedEncoding(bytes) ?? (isUnicode ? 'utf-8' : codePage))(bytes)
+}
+
+/** Also accepts an implausible guess, because bytes that are already stored must always give the same text. */
+export function decodeUnchecked(file: Uint8Array, note?: (message: string) => void): string {
+  return decodeGuessed(file, note)
+}
+
+function decodeGuessed(file: Uint8Array, note?: (message: string) => void, check?: CodePageCheck): string {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength)
   const marked = markedEncoding(bytes)
   if (marked === undefined && bytes.includes(0)) throw notText('it contains null bytes')
   const encoding = marked ?? (isUtf8(bytes) ? encodingOfValid(bytes) : encodingOfInvalid(bytes, false))
+  if (encoding === 'windows-1252') check?.add(bytes).verify()
   if (encoding.startsWith('windows'))
     note?.(`the file is not UTF-8 and is read as ${encoding}; save it as UTF-8 if its letters look wrong`)
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
-  } catch {
-    throw undecodable(encoding)
+  return strictDecoder(encoding)(bytes)
+}
+
+/** The function throws `file-invalid` for invalid bytes or an unknown encoding. */
+function strictDecoder(encoding: string): (bytes?: Uint8Array, hasMore?: boolean) => string {
+  let decoder: InstanceType<typeof TextDecoder> | undefined
+  return (bytes, hasMore = false) => {
+    try {
+      decoder ??= new TextDecoder(encoding, { fatal: true })
+      return decoder.decode(bytes, { stream: hasMore })
+    } catch {
+      throw undecodable(encoding)
+    }
   }
 }
 
-/** Encodes a text in the code page of a file. Undefined if it has none, or `decodeText` would not return the text. */
+/** Encodes a text in the code page of a file. Undefined if it has none, or `decodeUnchecked` would not return the text. */
 export function encodeLike(file: Buffer, text: string): Buffer | undefined {
   const encoding = unicodeEncoding(file) ?? (isUtf8(file) ? encodingOfValid(file) : checkedCodePage(file))
   if (!encoding.startsWith('windows')) return undefined
   const page = new TextDecoder(encoding).decode(Uint8Array.from({ length: 256 }, (_, byte) => byte))
   const bytes = Buffer.from(Array.from(text, (character) => page.indexOf(character)))
   try {
-    return decodeText(bytes) === text ? bytes : undefined
+    return decodeUnchecked(bytes) === text ? bytes : undefined
   } catch {
     return undefined
   }
@@ -67,33 +103,53 @@ function encodingOfInvalid(bytes: Buffer, followsUtf8: boolean): string {
   if (!followsUtf8 && valid * 4 < invalid) return checkedCodePage(bytes)
   const place = /[^\r\n]{0,30}\uFFFD[^\r\n]{0,10}/.exec(text)?.[0] ?? ''
   throw new Fault('file-invalid', `The file is only partly UTF-8: it has invalid bytes in "${place}"`, {
-    hint: 'Save all of it as UTF-8, or set encoding, such as windows-1250 or shift_jis.',
+    hint: 'Save all of it as UTF-8, or set encoding (--encoding), such as windows-1250 or shift_jis.',
   })
 }
 
 /** The text of a file in pieces, without its byte order mark. */
 export async function* decodeFile(file: string, encoding?: string): AsyncGenerator<string> {
   const name = encoding ?? (await detectEncoding(file))
-  try {
-    const decoder = new TextDecoder(name, { fatal: true })
-    for await (const chunk of createReadStream(file) as AsyncIterable<Buffer>) {
-      yield decoder.decode(chunk, { stream: true })
-    }
-    yield decoder.decode()
-  } catch (error) {
-    if (!String((error as NodeJS.ErrnoException).code).startsWith('ERR_ENCODING')) throw error
-    throw undecodable(name)
-  }
+  yield* decodeStream(createReadStream(file), name)
 }
 
 export async function readText(file: string, encoding?: string): Promise<string> {
   return (await Array.fromAsync(decodeFile(file, encoding))).join('')
 }
 
-/** The encoding of a stream, judged by one piece of it. */
-export function encodingOf(bytes: Buffer): string {
-  const isValid = succeeds(() => new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: true }))
-  return markedEncoding(bytes) ?? (isValid ? 'utf-8' : legacyEncoding(bytes))
+/** Decodes pieces as they arrive. The encoding is by default judged by the first one beyond ASCII. Throws `file-invalid`. */
+export async function* decodeStream(
+  chunks: AsyncIterable<Buffer>,
+  encoding?: string,
+): AsyncGenerator<string> {
+  let decode = encoding === undefined ? undefined : strictDecoder(encoding)
+  let check: CodePageCheck | undefined
+  let held: Buffer | undefined
+  for await (const chunk of chunks) {
+    const bytes = held === undefined ? chunk : Buffer.concat([held, chunk])
+    held = undefined
+    if (decode === undefined && (!isAscii(bytes) || bytes.includes(0))) {
+      const guess = encodingOfPiece(bytes)
+      if (guess === undefined) {
+        held = bytes
+        continue
+      }
+      decode = strictDecoder(guess)
+      if (guess === 'windows-1252') check = new CodePageCheck()
+    }
+    check?.add(bytes).verify()
+    yield decode?.(bytes, true) ?? bytes.toString()
+  }
+  yield held === undefined ? (decode?.() ?? '') : decodeText(held)
+}
+
+/** Undefined if the piece ends within its first character beyond ASCII. */
+function encodingOfPiece(bytes: Buffer): string | undefined {
+  const marked = markedEncoding(bytes)
+  if (marked !== undefined) return marked
+  let text = ''
+  if (!succeeds(() => (text = strictDecoder('utf-8')(bytes, true)))) return encodingOfInvalid(bytes, false)
+  return isAscii(bytes) || /\P{ASCII}/u.test(text) ? 'utf-8' : undefined
 }
 
 function markedEncoding(head: Buffer): string | undefined {
@@ -109,7 +165,7 @@ function notText(reason: string): Fault {
 
 function undecodable(encoding: string): Fault {
   return new Fault('file-invalid', `The file cannot be decoded as ${encoding}`, {
-    hint: 'Set encoding to the encoding of the file, such as windows-1251, or save it as UTF-8.',
+    hint: 'Set encoding (--encoding) to the encoding of the file, such as windows-1251, or save it as UTF-8.',
   })
 }
 
@@ -130,7 +186,7 @@ function checkedCodePage(bytes: Buffer): string {
   // Runs of dashes, bullets or spaces are the same in both code pages.
   if (long.every((run) => /^(.)\1*$/.test(run))) return encoding
   throw new Fault('file-invalid', 'The file is not UTF-8, and its encoding is unknown: save it as UTF-8', {
-    hint: 'Save it as UTF-8, or set encoding, such as shift_jis, gbk or koi8-r.',
+    hint: 'Save it as UTF-8, or set encoding (--encoding), such as shift_jis, gbk or koi8-r.',
   })
 }
 

@@ -17,13 +17,35 @@ export function mostCommon(numbers: readonly number[]): number {
   return groups.toSorted((a, b) => b[1].length - a[1].length)[0]?.[0] ?? 0
 }
 
-/** A row of nothing but signs or bracketed words, each above a number or date. */
+const unit =
+  /^([\p{Sc}%]|[[(](?!n\/a|none|null|blank|empty|unknown)[^\d\])]{1,12}[\])]|UTC|GMT|USD|EUR|GBP|CHF|RUB|°[CF]|[mµμun]s|sec|(milli)?seconds|minutes|hours|days|years|[kcm]m|[km]g|ml|m[²³]|[kKMGT]i?B|bytes|[kM]Wh?|[kMG]?Hz|[hkM]Pa|ppm|rpm|pcs|percent|\w{1,5}\/[sh])$/u
+/** These are also values, so they count only next to another unit. */
+const possibleUnit = /^([smhgltAVWKCF]|min|bar|count)$/
+
+/** A row of nothing but dashes and units, each unit above a number or date. */
 export function isUnitsRow(row: Cells, next: Cells): boolean {
-  const isUnit = (cell: string, position: number): boolean =>
-    /^([\p{Sc}%-]|[[(][^\d\])]{1,12}[\])])$/u.test(cell.trim()) && isValue(next[position] ?? null)
+  const cells = row.map((cell) => cell?.trim() ?? '')
   return (
-    row.some((cell) => isFilled(cell) && cell !== '-') &&
-    row.every((cell, position) => !isFilled(cell) || isUnit(cell ?? '', position))
+    cells.some((cell) => unit.test(cell)) &&
+    cells.every(
+      (cell, position) =>
+        /^[-–—]?$/.test(cell) ||
+        ((unit.test(cell) || possibleUnit.test(cell)) && isValue(next[position] ?? null)),
+    )
+  )
+}
+
+const noteStart =
+  /^(((data )?sources?|notes?|quelle|stand|hinweis|fuente|fonte|источник|примечание) ?:\s|(exported|generated|printed|downloaded|last updated)(:| (on|at|by|from|\d))|©|copyright (©|\(c\)|\d)|\*+ |page \d+ of \d|\(?\d+ (rows?|records?)( affected| selected)?\)?$|end of (report|file)$)/i
+
+export function hasOnlyFirstCell(cells: Cells): boolean {
+  return cells.findLastIndex(isFilled) === 0
+}
+
+/** Whether a row reads like a note, such as "Source: ACME", and does not fill the `width` columns of its table. */
+export function isNoteRow(cells: Cells, width: number): boolean {
+  return (
+    width > 1 && (cells.length < width || hasOnlyFirstCell(cells)) && noteStart.test(cells[0]?.trim() ?? '')
   )
 }
 

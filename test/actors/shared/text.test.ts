@@ -1,9 +1,12 @@
 // One table of files against every app that reads text: all must get the same values.
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { PassThrough, Readable } from 'node:stream'
 import { describe, expect, test } from 'vitest'
 import { parseEntity } from '../../../actors/academy/world/entity-schema.ts'
 import { readSeries } from '../../../actors/healing/csv/series-file.ts'
 import { readLines } from '../../../actors/ledger/verify/lines.ts'
+import { redactStream } from '../../../actors/pipelines/local/filters.ts'
 import { decodeText, detectEncoding, encodeLike } from '../../../actors/shared/text/encoding.ts'
 import { folderWith, open } from '../graph/support.ts'
 import { project } from '../pipelines/fixtures.ts'
@@ -56,6 +59,9 @@ const layouts: [name: string, text: string][] = [
   ['empty rows', csv([header, [], rows[0], ['', '', '', ''], ...rows.slice(1), []])],
   ['a repeated header', csv([header, rows[0], header, ...rows.slice(1)])],
   ['a row of units', csv([header, ['', '', '', '(ms)'], ...rows])],
+  ['units without brackets', csv([header, ['-', '-', 'UTC', 'ms'], ...rows])],
+  ['a footer', `${csv(table)}\nSource: ACME, Inc.\n(3 rows)`],
+  ['a footer from a spreadsheet', `${csv(table)},,,\nSource: ACME,,,\n`],
   ['a code fence', `\`\`\`csv\n${csv(table)}\`\`\`\n`],
 ]
 
@@ -154,4 +160,108 @@ test('judges a file alike wherever its pieces end', async () => {
 
 test('keeps the code page of an edited file that is also valid UTF-8', () => {
   expect(encodeLike(encode('CAFÉ®', 'windows-1252'), 'CAFÉ® 2')).toEqual(encode('CAFÉ® 2', 'windows-1252'))
+})
+
+async function importCsv(text: string) {
+  return (await open()).import(folderWith({ 'a.csv': text }))
+}
+
+test.each([
+  ['n3,Tea,2025-03-14T10:00:00Z', 'cut off'],
+  ['n3', 'cut off'],
+  ['\nAll figures are provisional\n', 'footer'],
+  ['Source: ACME,,,\n', 'footer'],
+])('no app takes the last row %j for a record', async (end, cause) => {
+  const text = csv(table) + end
+  expect(await importCsv(text)).toMatchObject({
+    added: 3,
+    problems: [{ problem: expect.stringContaining(cause) }],
+  })
+  expect(() => readSeries(Buffer.from(text))).toThrow(cause)
+  const reading = project({ 'a.csv': text }).read({ path: 'a.csv' })
+  expect(await reading.then(({ rejected }) => rejected[0]?.['reason'], String)).toMatch(/fields|footer/)
+})
+
+test('names the total and the footer that it leaves out', async () => {
+  const text = `${csv(table)}Total,,,24\n\nSource: ACME\n`
+  const expected = ['"Total"', '"Source: ACME"'].map((part) => expect.stringContaining(part))
+  const { added, notes: imported } = await importCsv(text)
+  expect([added, imported.map(({ note }) => note)]).toEqual([3, expected])
+  const notes: string[] = []
+  expect(readSeries(Buffer.from(text), {}, (note) => notes.push(note))).toHaveLength(3)
+  expect(notes).toEqual(expected)
+})
+
+test.each([
+  'title,size\nTea,1\nGreen tea,',
+  'title,size\nTea,1\nGreen tea\n',
+  'title,size,age\nTea,1\nMilk,2',
+  'title,size\nTea,ms\nMilk,2',
+  'title,size\nTea,\nNote: buy milk,',
+  'title,size\n\nNote: buy milk,\nTea,1',
+  'title\nTea\n\nNote: buy milk',
+])('keeps both records of %j', async (text) => {
+  expect(await importCsv(text)).toMatchObject({ added: 2, problems: [] })
+})
+
+async function redact(chunks: Buffer[], encoding?: string): Promise<string> {
+  const context: any = { stdin: Readable.from(chunks), stdout: new PassThrough() }
+  await redactStream({ types: ['email'], encoding }, undefined, context)
+  return String(context.stdout.read())
+}
+
+test.each([
+  ['windows-1250', 'Łódź Świętokrzyska'],
+  ['macintosh', 'Zürich café'],
+])('every app asks for the encoding of %s, and then reads it', async (encoding, title) => {
+  const text = `id,title\na,${title}\n`
+  const bytes = encode(text, encoding)
+  const { read } = project({ 'a.csv': bytes })
+  const refusal = { hint: expect.stringContaining('--encoding') }
+  await expect(read({ path: 'a.csv' })).rejects.toMatchObject(refusal)
+  expect((await read({ path: 'a.csv', encoding })).rows).toEqual([{ id: 'a', title }])
+  await expect(redact([bytes])).rejects.toMatchObject(refusal)
+  expect(await redact([bytes], encoding)).toBe(text)
+
+  const device = await open()
+  const folder = folderWith({ 'a.csv': bytes, 'b.md': bytes, 'c.md': text })
+  const problem = { problem: refusal.hint }
+  expect(await device.import(folder)).toMatchObject({ added: 1, problems: [problem, problem] })
+  expect(await device.import(folder, undefined, { encoding })).toMatchObject({ added: 2, problems: [] })
+  expect(['a', 'b', 'c'].map((id) => device.graph.get(id))).toMatchObject([{ title }, { text }, { text }])
+})
+
+test('exports and corrects a note that was stored in a wrong code page', async () => {
+  const device = await open()
+  const bytes = encode('Łódź\n', 'windows-1250')
+  const [folder, copy] = [folderWith({ 'a.md': bytes }), join(folderWith({}), 'copy')]
+  await device.import(folder, undefined, { encoding: 'windows-1252' })
+  await device.export(copy)
+  expect(readFileSync(join(copy, 'a.md'))).toEqual(bytes)
+  await device.import(folder, undefined, { encoding: 'windows-1250' })
+  expect(device.graph.get('a')).toMatchObject({ text: 'Łódź\n' })
+})
+
+test('tells Western words from those of other code pages', () => {
+  const western =
+    '£5|£bn|20 m²|5 m³h|L’Oréal|Œuvre|cœur|Intel®Core|Škoda|L’HAŸ|dateÉchéance|¿Qué?|nº|it´s|Sales¹|µm|°C'
+  for (const text of western.split('|')) expect(decodeText(encode(text, 'windows-1252'))).toBe(text)
+  const others = {
+    'windows-1250': 'Wrocław Łukasz Michał Dąbrowa Żory Dvořák Bucureşti Česká Petrović',
+    'windows-1254': 'Eskişehir Muş',
+    macintosh: 'café Köln Bär it’s Genève Málaga',
+  }
+  for (const [encoding, words] of Object.entries(others))
+    for (const word of words.split(' '))
+      expect(() => decodeText(encode(word, encoding)), word).toThrow(/unknown/)
+})
+
+test('notices a wrong guess after the first piece, and keeps characters that span pieces', async () => {
+  const pieces = ['Kraków\n', 'Łódź\n'].map((text) => encode(text, 'windows-1250'))
+  const folder = folderWith({ a: Buffer.concat([pieces[0], Buffer.alloc(70_000, ' '), pieces[1]]) })
+  await expect(detectEncoding(join(folder, 'a'))).rejects.toThrow(/unknown/)
+  await expect(redact(pieces)).rejects.toThrow(/unknown/)
+  await expect(redact([Buffer.from('é\n'), pieces[0]])).rejects.toThrow(/utf-8/)
+  expect(await redact(Array.from(Buffer.from('Łódź'), (byte) => Buffer.of(byte)))).toBe('Łódź')
+  expect(await redact([encode('café', 'windows-1252')])).toBe('café')
 })
