@@ -252,6 +252,8 @@ export class Totals {
 
 /** A running async handler or hook; allocated on demand to keep idle actors small. */
 class InFlight {
+  /** A durable actor's last record when the handler began. */
+  fromSeq: number | undefined = undefined
   readonly sinceMs: number | undefined
   readonly envelope: Envelope | undefined
   progressMs: number | undefined = undefined
@@ -348,7 +350,14 @@ export class Cell implements Runnable, Addressable {
   }
 
   setInFlight(envelope: Envelope, sinceMs: number): void {
+    const fromSeq = this.current === envelope ? this.#inFlight?.fromSeq : this.#extras?.durable?.seq
     this.#inFlight = new InFlight(envelope, sinceMs, this.flags)
+    this.#inFlight.fromSeq = fromSeq
+  }
+
+  /** Whether a record has become durable since the running async handler began. */
+  get hasStored(): boolean {
+    return (this.#extras?.durable?.seq ?? 0) > (this.#inFlight?.fromSeq ?? Infinity)
   }
 
   clearInFlight(): void {

@@ -1,4 +1,5 @@
 // Implements `self`, an incarnation's view of its cell.
+import { copyOfReply } from './durable/copy-reply.ts'
 import { tryActivate } from './messaging/activation.ts'
 import { detached, ended, starting } from './cell-flags.ts'
 import { Fault } from './fault.ts'
@@ -120,7 +121,9 @@ export class ActorSelf implements Self {
     const cell = alive(this, this.#cell)
     if (cell.host.isStrict) checkEncodable(cell.host, `reply from "${cell.path}"`, value)
     const reply = cell.gate === undefined ? value : cell.gate.copy(value)
-    return completeReply(cell, id, (origin) => origin.settle(reply))
+    return completeReply(cell, id, (origin) =>
+      origin.settle(origin.serializesReply === true ? reply : copyOfReply(cell, reply)),
+    )
   }
 
   reject(id: string, error: unknown): boolean {

@@ -27,5 +27,9 @@ const transientCodes: ReadonlySet<string> = new Set([
 
 /** Whether the same request may succeed later. */
 export function isTransientFault(error: unknown): error is Fault {
-  return Fault.is(error) && (error.outcome === 'unknown' || transientCodes.has(error.code))
+  if (!Fault.is(error)) return false
+  return (
+    transientCodes.has(error.code) ||
+    (error.outcome === 'unknown' && error.details?.['isTransient'] !== false)
+  )
 }

@@ -1,4 +1,5 @@
 // Pending request/response state and its timeout.
+import { unsentReply } from './late-fault.ts'
 import { Fault } from '../fault.ts'
 import type { FaultRecord } from '../fault.ts'
 import type { Envelope, Origin, Addressable } from './envelope.ts'
@@ -78,13 +79,17 @@ export class Ask implements Origin, TimerEntry {
     return this.#isOpen
   }
 
+  get serializesReply(): boolean {
+    return this.convertReply !== undefined
+  }
+
   settle(reply: unknown): void {
     if (!this.#close()) return
     this.#counters.replied++
     try {
       this.#resolve?.(this.convertReply === undefined ? reply : this.convertReply(reply))
     } catch (fault) {
-      this.#reject?.(fault as Fault)
+      this.#reject?.(unsentReply(fault))
     }
   }
 

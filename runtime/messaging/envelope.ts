@@ -23,6 +23,8 @@ export interface Origin {
   readonly receipt?: Receipt
   /** Idempotency keys that the handler uses in its own asks never expire. */
   readonly keepsKeys?: boolean
+  /** Whether `settle` keeps no reference to the reply. */
+  readonly serializesReply?: boolean
   /** The handler has ended with this reply. */
   settle(reply: unknown): void
   /** The message was not handled, or its handler has failed. */

@@ -2,6 +2,8 @@
 import { detached, blocked, closed, ended, paused, traced, working } from '../cell-flags.ts'
 import { Envelope } from './envelope.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
+import { copyOfReply } from '../durable/copy-reply.ts'
+import { unsentReply } from './late-fault.ts'
 import { Fault } from '../fault.ts'
 import { notQueued } from '../scheduling/scheduler.ts'
 import { isControl, messageName, taskName } from './call-message.ts'
@@ -54,25 +56,21 @@ export function sendReply(cell: Cell, envelope: Envelope, origin: Origin, reply:
     try {
       origin.settle(gate.copy(reply))
     } catch (error) {
-      origin.refuse(
-        Fault.wrap(error, 'payload-unencodable', `Cannot answer "${envelope.name}" from "${cell.path}"`),
-      )
+      origin.refuse(unsentReply(error, `Cannot answer "${envelope.name}" from "${cell.path}"`))
     }
     return
   }
   const problem = cell.host.isStrict && origin.isAsk ? cell.host.findPayloadProblem(reply) : undefined
-  if (problem === undefined) origin.settle(reply)
-  else {
-    origin.refuse(
-      new Fault(
-        'payload-unencodable',
-        `Cannot answer "${envelope.name}" from "${cell.path}": ${problem.path} is ${problem.what}`,
-        {
-          hint: 'Reply with plain data, refs, or a Fault.',
-        },
-      ),
+  if (problem !== undefined) {
+    const fault = new Fault(
+      'payload-unencodable',
+      `Cannot answer "${envelope.name}" from "${cell.path}": ${problem.path} is ${problem.what}`,
+      { hint: 'Reply with plain data, refs, or a Fault.' },
     )
-  }
+    origin.refuse(unsentReply(fault))
+  } else if (cell.definition.isDurable && origin.isAsk && origin.serializesReply !== true)
+    origin.settle(copyOfReply(cell, reply))
+  else origin.settle(reply)
 }
 
 /** Replays a dead letter as a tell, since any ask has already settled. */

@@ -18,6 +18,7 @@ import { inNewContextOf, outOfContext } from '../context.ts'
 import { endIncarnation } from '../lifecycle/termination.ts'
 import { noteGate } from '../durable/gate-of.ts'
 import { Fault } from '../fault.ts'
+import { afterStoredWrites } from '../messaging/late-fault.ts'
 import { admitOffers } from '../messaging/offer.ts'
 import { deadLetterFault, drop, sendReply } from '../messaging/router.ts'
 import { processSignals } from '../messaging/signals.ts'
@@ -211,9 +212,10 @@ function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknow
         awaitHandler(cell, envelope, settled(cell, envelope, { error }))
         return
       }
+      const thrown = afterStoredWrites(cell, error)
       cell.flags &= ~busy
       cell.clearInFlight()
-      failed(cell, envelope, error)
+      failed(cell, envelope, thrown)
       if (!runIdleCallback(cell)) cell.wake()
     },
   )

@@ -18,6 +18,8 @@ export interface ReplySender {
   nowMs(): number
   reply(ask: RemoteAsk, reply: unknown): void
   refuse(ask: RemoteAsk, fault: Fault): void
+  /** Whether the ask has come back to the runtime that sent it. */
+  isOwn(ask: RemoteAsk): boolean
   /** If this runtime sent an ask in the chain, returns the message that was being handled at the time. */
   causeOf(chain: readonly number[]): Envelope | undefined
 }
@@ -43,6 +45,10 @@ export class RemoteOrigin implements Origin {
 
   get wanted(): boolean {
     return this.#replies.nowMs() < this.ask.dueMs
+  }
+
+  get serializesReply(): boolean {
+    return !this.#replies.isOwn(this.ask)
   }
 
   settle(reply: unknown): void {

@@ -1,7 +1,8 @@
 // Routes replies to the local or remote caller that awaits them.
 import { Ask } from '../../runtime/messaging/ask.ts'
 import { RemoteOrigin } from './remote-origin.ts'
-import { Fault } from '../../runtime/fault.ts'
+import { unsentReply } from '../../runtime/messaging/late-fault.ts'
+import type { Fault } from '../../runtime/fault.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { ReplySender, RemoteAsk } from './remote-origin.ts'
@@ -68,6 +69,10 @@ export class ReplyRouter implements ReplySender {
     return undefined
   }
 
+  isOwn({ thread }: RemoteAsk): boolean {
+    return thread === this.#thread
+  }
+
   reply({ thread, id }: RemoteAsk, reply: unknown): void {
     if (thread === this.#thread) {
       this.take(id)?.settle(reply)
@@ -77,7 +82,7 @@ export class ReplyRouter implements ReplySender {
       try {
         link?.reply(id, reply)
       } catch (fault) {
-        link?.refuse(id, Fault.wrap(fault, 'payload-unencodable', 'Cannot send a reply'))
+        link?.refuse(id, unsentReply(fault))
       }
     })
   }

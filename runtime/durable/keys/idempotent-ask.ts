@@ -1,5 +1,7 @@
 // Handles an ask once per idempotency key, and answers retries with the stored result.
 import { digestOf, payloadDigest } from './digest.ts'
+import { copyOfReply } from '../copy-reply.ts'
+import { afterStoredWrites } from '../../messaging/late-fault.ts'
 import { drop } from '../../messaging/router.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { Fault } from '../../fault.ts'
@@ -108,14 +110,6 @@ function answerIfKnown(cell: Cell, request: Request, entries: readonly KeyEntry[
   return true
 }
 
-/** The caller may be in this thread, and may change what it gets. */
-function copyOfReply({ host, path }: Cell, reply: unknown): unknown {
-  const codec = host.durability?.codec
-  if (codec === undefined || typeof reply !== 'object') return reply
-  const bytes = codec.encode({ replies: [['', reply]] }, `repeat a reply of "${path}"`)
-  return codec.decode(Uint8Array.from(bytes)).replies?.[0]?.[1]
-}
-
 function keepKeysMs(cell: Cell): number {
   return cell.definition.spec.keepKeysMs ?? keepKeysMsDefault
 }
@@ -180,8 +174,7 @@ class IdempotentAsk implements Origin, Receipt {
     const durable = this.#durable
     durable.isHeld = false
     if (!('error' in outcome)) {
-      this.#stage(this.#storable({ reply: outcome.reply }))
-      await durable.settle(false)
+      await this.#storeReply(outcome.reply)
       return outcome.reply
     }
     const { error } = outcome
@@ -192,6 +185,21 @@ class IdempotentAsk implements Origin, Receipt {
       await durable.settle(false)
     }
     throw error
+  }
+
+  async #storeReply(reply: unknown): Promise<void> {
+    const durable = this.#durable
+    const { seq } = durable
+    const stored = this.#storable({ reply })
+    this.#stage(stored)
+    await durable.settle(false)
+    // Events that the handler did not await have been applied meanwhile, and the reply may be a part of the state.
+    const mayDiffer = typeof reply === 'object' && durable.gate === undefined && durable.seq > seq + 1
+    if (!mayDiffer || this.#cell.incarnation !== this.#incarnation) return
+    const current = this.#storable({ reply })
+    if (payloadDigest(current) === payloadDigest(stored)) return
+    this.#stage(current)
+    await durable.settle(false)
   }
 
   get #isStored(): boolean {
@@ -228,7 +236,7 @@ class IdempotentAsk implements Origin, Receipt {
 
   #faultOf(error: unknown): Fault {
     const attempt = `Cannot handle "${this.#request.name}" in "${this.#cell.path}"`
-    return Fault.wrap(error, 'handler-failed', attempt)
+    return Fault.wrap(afterStoredWrites(this.#cell, error), 'handler-failed', attempt)
   }
 }
 

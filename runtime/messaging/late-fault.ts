@@ -1,0 +1,27 @@
+// Faults that arise after a message has taken effect. A caller must not take them for refusals.
+import { Fault } from '../fault.ts'
+
+const lastingCodes = /^(journal-full|record-too-large|payload-(unencodable|too-large))$/
+
+/** The handler has completed, but its reply cannot be delivered. */
+export function unsentReply(error: unknown, attempted: string = 'Cannot send a reply'): Fault {
+  const fault = Fault.wrap(error, 'payload-unencodable', attempted)
+  return withUnknownOutcome(fault, fault.message)
+}
+
+/** The error of the running handler, marked if it is a refused write that followed a stored one. */
+export function afterStoredWrites(
+  cell: { readonly path: string; readonly hasStored: boolean },
+  error: unknown,
+): unknown {
+  if (!cell.hasStored || !Fault.is(error) || error.outcome === 'unknown') return error
+  return error.code.startsWith('journal-') || lastingCodes.test(error.code)
+    ? withUnknownOutcome(error, `${error.message}; the earlier writes of "${cell.path}" are stored`)
+    : error
+}
+
+function withUnknownOutcome(fault: Fault, message: string): Fault {
+  // An unknown outcome alone would make callers retry.
+  const details = { ...fault.details, ...(lastingCodes.test(fault.code) && { isTransient: false }) }
+  return Fault.from({ ...fault.toJSON(), message, details, outcome: 'unknown' })
+}
