@@ -59,7 +59,7 @@ test.each([0, 1])('a standalone node with %i workers respawns roots that failed'
   for (const path of ['shared', 'own', 'shared']) {
     await ref(path).ask('add', 1)
     const ids = [...((await ref(path).ask('get')) as number[])]
-    const exited = vi.fn()
+    const exited = vi.fn<() => void>()
     ref(path).watch(exited)
     for (let count = 0; count < 4; count++) ref(path).tell('fail')
     await node.advance(20_000)
