@@ -267,8 +267,12 @@ test('reads large files as it reads small ones', async () => {
   const { read, put } = project()
   const texts = ['"é\\n\\"\\u0416"', '""', 'null', '"2024-01-01"', '"\uFEFF007"']
   const numbers = ['20.0', '1.50', '-0.0001', '123456789012345', 'null']
+  // The size in bytes selects the reader, and long rows reach it more cheaply than many.
+  const pad = 'x'.repeat(100)
   const lines = texts
-    .map((text, index) => `{"s": ${text},"n":${numbers[index]},"whole":${index}.0,"ok":true}\n`)
+    .map(
+      (text, index) => `{"s": ${text},"n":${numbers[index]},"whole":${index}.0,"ok":true,"pad":"${pad}"}\n`,
+    )
     .join('')
   const legacy = (text: string) => Buffer.from(text, 'latin1')
   for (const last of [
@@ -283,7 +287,7 @@ test('reads large files as it reads small ones', async () => {
     '{"s":"\\ud800"}',
   ]) {
     put('small.jsonl', lines + last)
-    put('large.jsonl', lines.repeat(1200) + last)
+    put('large.jsonl', lines.repeat(420) + last)
     const [small, large] = [await read({ path: 'small.jsonl' }), await read({ path: 'large.jsonl' })]
     expect([large.types, large.rows.slice(-small.rows.length), large.rejected.length]).toEqual([
       small.types,
@@ -291,18 +295,18 @@ test('reads large files as it reads small ones', async () => {
       small.rejected.length,
     ])
   }
-  put('large.csv', legacy(`name;price\n${'Müller \x80;1,50\n'.repeat(20_000)}`))
+  put('large.csv', legacy(`name;price;pad\n${`Müller \x80;1,50;${pad}\n`.repeat(2500)}`))
   const { rows, logs } = await read({ path: 'large.csv' })
   expect([rows.length, rows.at(-1), logs]).toEqual([
-    20_000,
-    { name: 'Müller €', price: 1.5 },
+    2500,
+    { name: 'Müller €', price: 1.5, pad },
     [expect.stringContaining('windows-1252')],
   ])
 })
 
-test.each([1, 20_000])('keeps the nulls and empty texts of a single column, %i times', async (times) => {
+test.each([1, 600])('keeps the nulls and empty texts of a single column, %i times', async (times) => {
   const local = project()
-  const rows = Array.from({ length: times }, () => ['first', null, null, '', 'last'])
+  const rows = Array.from({ length: times }, () => ['first'.repeat(100), null, null, '', 'last'])
     .flat()
     .map((a) => ({ a }))
   await local.write({ path: 'a.csv' }, rows)
