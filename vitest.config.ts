@@ -7,8 +7,10 @@ import { SlowFirstSequencer } from './test/support/sequencer.ts'
 /** Where to write a JSON report; `.ci/run` adds up the counts. */
 const report = process.env['TEST_REPORT']
 const integration = ['test/**/*.integration.test.ts']
+/** These need both cores, and run after the others. */
+const alone = ['test/**/*.alone.integration.test.ts']
 /** Detects hangs only. Beside other tests, one of these takes up to three times as long as alone. */
-const hangMs = 600_000
+const patient = { testTimeout: 600_000, hookTimeout: 600_000 }
 
 export default defineConfig({
   resolve: { conditions: ['troupe-source'] },
@@ -42,7 +44,11 @@ export default defineConfig({
       },
       {
         extends: true,
-        test: { name: 'integration', include: integration, testTimeout: hangMs, hookTimeout: hangMs },
+        test: { name: 'integration', include: integration, exclude: alone, ...patient },
+      },
+      {
+        extends: true,
+        test: { name: 'alone', include: alone, maxWorkers: 1, sequence: { groupOrder: 1 }, ...patient },
       },
     ],
   },

@@ -306,8 +306,8 @@ const letters: readonly Mutant[] = [
   {
     name: 'a reply with a key is given before it is kept',
     file: 'runtime/durable/keys/idempotent-ask.ts',
-    find: 'await durable.settle(false)\n      return',
-    plant: 'void durable.settle(false)\n      return',
+    find: 'await this.#storeReply(',
+    plant: 'void this.#storeReply(',
     tests: tests.once,
   },
   {

@@ -62,6 +62,5 @@ if (name === 'stage') {
     () => members().filter(({ status }) => status === 'up').length === 5,
     180_000,
   )
-  await request('up')
   await request('last', await scenario.play(stage))
 }

@@ -1,4 +1,4 @@
-// Tests of spreading and rebalancing with real threads.
+// Tests of spreading and rebalancing with real threads. They measure load, so each thread needs a core.
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { openThreadedConsole } from './threaded-console.ts'

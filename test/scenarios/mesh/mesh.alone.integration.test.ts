@@ -1,6 +1,5 @@
 // Runs the script of the mesh scenario on five real nodes in network namespaces.
-import { readdirSync } from 'node:fs'
-import { setPriority } from 'node:os'
+// A node is removed unless its detour opens within ten seconds, and the handshakes need CPU time on all five nodes.
 import { createInterface } from 'node:readline'
 import { expect, test } from 'vitest'
 import { Namespaces } from '../../../scenarios/chaos/hosts/namespaces.ts'
@@ -14,7 +13,6 @@ test('a ring of five nodes keeps serving through a cut link', async (context) =>
   const hostOf = (name: string): number => ring.indexOf(name) + 1
   const addressOf = (name: string): string => `/ip4/${net.address(hostOf(name))}/tcp/${net.port()}`
   let log = ''
-  const pids: number[] = []
   const start = (name: string, ...token: string[]) => {
     const args = [name, `${net.record.folder}/${name}`, addressOf(name), addressOf('stage'), ...token]
     const child = net.run(hostOf(name), [
@@ -23,7 +21,6 @@ test('a ring of five nodes keeps serving through a cut link', async (context) =>
       ...args,
     ])
     child.stderr.on('data', (text) => (log += `${name}: ${text}`))
-    pids.push(child.pid!)
     return child
   }
   const stage = start('stage')
@@ -31,7 +28,6 @@ test('a ring of five nodes keeps serving through a cut link', async (context) =>
   for await (const line of createInterface({ input: stage.stdout })) {
     const [request, one = '', other = ''] = JSON.parse(line) as string[]
     if (request === 'start') start(one, other)
-    else if (request === 'up') log += pids.map(raisePriority).join('')
     else if (request === 'cut') await net.cut(hostOf(one), hostOf(other))
     else if (request === 'heal') await net.heal()
     else {
@@ -42,21 +38,3 @@ test('a ring of five nodes keeps serving through a cut link', async (context) =>
   }
   expect(last, log).toMatch(/^no node was removed, \d{4,} sent, 0 missing, 0 twice or out of order$/)
 })
-
-/**
- * A node is removed unless its detour opens within ten seconds, and the handshakes need CPU time on all five nodes.
- * Once started they use little of it, so they can run ahead of other tests.
- * @returns a line for the log if that is not permitted
- */
-function raisePriority(pid: number): string {
-  let problem = ''
-  // On Linux, each thread has its own priority.
-  for (const thread of readdirSync(`/proc/${pid}/task`)) {
-    try {
-      setPriority(Number(thread), -15)
-    } catch (error) {
-      problem = `process ${pid} keeps its priority: ${String(error)}\n`
-    }
-  }
-  return problem
-}
