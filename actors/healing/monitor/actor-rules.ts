@@ -102,10 +102,14 @@ function leak(
   { config, history }: ActorContext,
 ): Symptom | undefined {
   if (stateBytes < config.leakBytes) return undefined
-  const growth = history.get(`actor ${path} stateBytes`)?.growth(0)
+  const series = history.get(`actor ${path} stateBytes`)
+  const steady = series?.growth(0)
+  const growth = steady ?? series?.continuedGrowth
   if (growth === undefined) return undefined
   const summary = `The state of ${path} grew steadily from ${mebibytes(growth.from)} to ${mebibytes(growth.to)}`
-  return { kind: 'leak', severity: 'warning', summary, value: stateBytes, metric: 'stateBytes' }
+  // Uneven growth starts no repair, but keeps an incident open.
+  const isConfirmed = steady !== undefined
+  return { kind: 'leak', severity: 'warning', summary, value: stateBytes, metric: 'stateBytes', isConfirmed }
 }
 
 function errors(actor: ActorWindow, { config }: ActorContext): Symptom | undefined {

@@ -7,6 +7,8 @@ const monitoredSeriesMax = 1_000
 const seriesSamplesMax = 300
 const samplesPerFloor = 60
 const anomaliesKept = 100
+/** How long uneven growth counts as the same leak. It is bounded, because a leak hides the growth of its heap. */
+const unevenSamples = 60
 
 export interface SeriesData {
   readonly times: number[]
@@ -31,10 +33,14 @@ export class Series {
   readonly #floors: number[] = []
   readonly #detector = new AnomalyDetector()
   #count = 0
+  /** The last steady growth, until the value falls below its end. */
+  #lastGrowth: Growth | undefined
+  #lastGrowthCount = 0
 
   add(atMs: number, value: number): number {
     const { times, values, scores } = this.data
     const score = this.#detector.score(value, atMs)
+    if (value < (this.#lastGrowth?.to ?? 0)) this.#lastGrowth = undefined
     append(times, atMs)
     append(values, value)
     append(scores, score)
@@ -55,11 +61,20 @@ export class Series {
       for (const length of [12, 60, 240].filter((one) => one <= values.length)) {
         const from = steadyRiseFrom(values.slice(-length), latest, amountMin)
         // A buffer that was this large before, and shrank, is not leaking.
-        if (from !== undefined && latest > 1.05 * Math.max(...values.slice(0, -length)))
-          return { from, to: latest }
+        if (from === undefined || latest <= 1.05 * Math.max(...values.slice(0, -length))) continue
+        this.#lastGrowth = { from, to: latest }
+        this.#lastGrowthCount = this.#count
+        return this.#lastGrowth
       }
     }
     return undefined
+  }
+
+  /** What `growth` found last, if the value still rises. After a change of rate, no window is steady for a while. */
+  get continuedGrowth(): Growth | undefined {
+    if (this.#count - this.#lastGrowthCount > unevenSamples) return undefined
+    const [before = 0, latest = 0] = this.data.values.slice(-2)
+    return this.#lastGrowth !== undefined && latest > before ? { ...this.#lastGrowth, to: latest } : undefined
   }
 }
 

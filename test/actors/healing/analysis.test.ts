@@ -80,6 +80,16 @@ test.each([
   expect(historyOf(series(100, value)).growth(0) !== undefined).toBe(isLeak)
 })
 
+test('growth that slows down is reported until it stops', () => {
+  const history = new History()
+  const seen = series(100, (index) => {
+    const one = history.add('size', index, 10 * Math.min(index, 20) + Math.min(index, 60))
+    return one.growth(0) ? 'steady' : one.continuedGrowth && 'continued'
+  })
+  expect(new Set(seen.slice(12, 61))).toEqual(new Set(['steady', 'continued']))
+  expect(new Set(seen.slice(61))).toEqual(new Set([undefined]))
+})
+
 test('keeps a bounded, continuous history when there are too many series', () => {
   const history = new History()
   for (const atMs of [1, 2, 3]) for (let index = 0; index < 1_200; index++) history.add(`s${index}`, atMs, 1)
