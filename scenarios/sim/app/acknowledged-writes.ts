@@ -1,7 +1,7 @@
 // Checks that no acknowledged record of a simulated cluster is later missing or written over.
 import { numberingSpan } from '../../../runtime/contracts/journal.ts'
 import { entityAt } from './stored-entities.ts'
-import type { Journal } from '../../../runtime/contracts/journal.ts'
+import type { Append, Journal } from '../../../runtime/contracts/journal.ts'
 import type { Arena } from '../workloads/story.ts'
 
 export class AcknowledgedWrites {
@@ -10,9 +10,10 @@ export class AcknowledgedWrites {
   readonly #overwritten: string[] = []
 
   /** @param journal the one that a node's actors write to, which answers after replication */
-  observe(journal: Journal): void {
+  observe(journal: Journal, appended: (record: Append) => void): void {
     const append = journal.append.bind(journal)
     journal.append = (record, done, written) => {
+      appended(record)
       const { id, kind } = record
       const seq = record.seq % numberingSpan
       if (kind === 'end') this.#numbers.delete(id)

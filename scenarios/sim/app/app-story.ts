@@ -1,4 +1,5 @@
 // One simulated run of an app: its setup, workload and checks.
+import { QueueRates } from './queue-rates.ts'
 import { AcknowledgedWrites } from './acknowledged-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { mayRetry } from '../../../runtime/messaging/retry.ts'
@@ -65,6 +66,7 @@ export class AppStory<A extends App, S> implements Story {
   readonly #app: A
   readonly #options: SimulateAppOptions<A, S>
   readonly #writes = new AcknowledgedWrites()
+  #rates: QueueRates | undefined = undefined
   #hasPlayed = false
   #users!: SimulatedUsers
   #simulation!: AppSimulation<A> & { readonly state: S }
@@ -82,7 +84,8 @@ export class AppStory<A extends App, S> implements Story {
 
   prepare({ node }: ClusterNode): void {
     const { durability } = node.runtime.host
-    if (durability !== undefined) this.#writes.observe(durability.journal)
+    if (durability !== undefined)
+      this.#writes.observe(durability.journal, (record) => this.#rates?.appended(node, record))
   }
 
   async begin(arena: Arena): Promise<void> {
@@ -95,6 +98,7 @@ export class AppStory<A extends App, S> implements Story {
       random: arena.random.fork('workload'),
       sleep: (ms) => arena.sleep(ms),
     }
+    this.#rates = new QueueRates(arena)
     void watchQueues(arena)
     const state = (await this.#options.setup?.({ ...simulation, node: arena.cluster.node('a').node })) as S
     this.#simulation = { ...simulation, state }

@@ -13,7 +13,7 @@ import type { Arena } from '../workloads/story.ts'
 const sampleMs = 50
 const settleMsMax = 180_000
 
-function isWorkflow({ spec }: ActorDefinition): boolean {
+export function isWorkflow({ spec }: ActorDefinition): boolean {
   return (spec.events as unknown) === historyEvents
 }
 

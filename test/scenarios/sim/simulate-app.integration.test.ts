@@ -1,6 +1,7 @@
 // What simulateApp reports about an app and its test.
+import { queueLimits } from '../../../node/patterns/queue.ts'
 import { expect, test } from 'vitest'
-import { defineApp, defineEntity, defineWorkflow } from 'troupe'
+import { defineApp, defineEntity, defineQueue, defineWorkflow } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 
 const appWith = (add, version = 1) => {
@@ -92,4 +93,32 @@ test('a run that neither ends nor waits for a reason fails the seed', async () =
   const options = { seeds: 1, only: [], troubleMs: 1, setup, workload() {} }
   const report = await simulateApp(defineApp({ name: 'jobs', entities: [job] }), options).catch(String)
   expect(report.match(/\S+ has unfinished work/g)).toEqual(['job/true has unfinished work'])
+})
+
+test.each(['runs', 'steps'])('checks the rate at which a queue starts %s', async (kind) => {
+  const queue = defineQueue('paced', { rate: { count: 4, perMs: 2_000 } })
+  const job = defineWorkflow(
+    'job',
+    (flow) => flow.step('work', () => 1, kind === 'steps' ? { queue } : {}),
+    kind === 'runs' ? { queue } : {},
+  )
+  const jobs = defineApp({
+    name: 'jobs',
+    entities: [queue, job],
+    access: { job: { role: 'user', messages: ['start'] } },
+  })
+  const options = {
+    seeds: 2,
+    shrinkMs: 0,
+    troubleMs: 6_000,
+    workload: ({ as }) =>
+      Promise.all(
+        Array.from({ length: 16 }, (_, key) =>
+          as('ada').entity('job', `${key}`).ask('start', undefined, { retry: true }),
+        ),
+      ),
+  }
+  await simulateApp(jobs, options)
+  queueLimits.set(queue, { rate: { count: 3, perMs: 2_000 } })
+  await expect(simulateApp(jobs, options)).rejects.toThrow('paced/all exceeded its rate')
 })
