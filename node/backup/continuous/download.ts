@@ -2,14 +2,11 @@
 import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { BodyCodec } from '../../journal/commit-codec.ts'
-import { endSubtree, streamsWithin } from '../../journal/end-subtree.ts'
-import { openSystemJournal } from '../../journal/system-journal.ts'
-import { endIfOlder } from '../../mirrors/erasure/local-eraser.ts'
 import { writeDurably } from '../durable-copy.ts'
 import { openSnapshot } from '../file-snapshot.ts'
 import { backupDamaged, headerFiles, pathInBackup } from '../manifest.ts'
 import { settleAll } from '../write-backup.ts'
+import { eraseAgain } from './erase-again.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Contents } from '../manifest.ts'
 import type { Archive, ShippedFile } from './archive.ts'
@@ -92,25 +89,4 @@ async function* chunksOf(
   const read = async ([from, to]: readonly [number, number]): Promise<Uint8Array> =>
     (await archive.get(`${prefix}${from}-${to}`)).subarray(0, bytes - from)
   while (ranges.length > 0) yield* await settleAll(ranges.splice(0, objectsAtOnce).map(read))
-}
-
-async function eraseAgain(
-  folder: string,
-  node: { readonly name: string; readonly clock: Clock; readonly isCluster: boolean },
-  paths: readonly string[],
-): Promise<void> {
-  const { clock } = node
-  const journal = await openSystemJournal(folder, node)
-  try {
-    for (const path of paths) {
-      // Only the council gives out the epochs of a cluster.
-      if (node.isCluster)
-        for (const id of await streamsWithin(journal, path))
-          await endIfOlder({ journal, clock }, id, Infinity)
-      else await endSubtree({ journal, codec: new BodyCodec(String) }, clock, path)
-    }
-    await journal.purge()
-  } finally {
-    await journal.close()
-  }
 }

@@ -176,6 +176,38 @@ test('reverts a saved state from the backup, but not an erased one', async () =>
   expect(await call('revert', { actor: 'account', at })).toMatchObject({ changed: 0, failed: 1 })
 })
 
+test('a restore completes a transaction whose decider was erased after the cut', async () => {
+  const { folder, first, serve, restore } = await setUp()
+  const [ada, bob, cyd] = ['ada', 'bob', 'cyd'].map((key) => first.node.entity(account, key))
+  const { journal } = first.node.runtime.host.durability
+  const append = journal.append.bind(journal)
+  const held = Promise.withResolvers<() => void>()
+  journal.append = (record, done) => {
+    if (record.id !== cyd.path || record.seq !== 2) return append(record, done)
+    const copy = { ...record, body: new Uint8Array(record.body) }
+    held.resolve(() => append(copy, done))
+  }
+  const transfer = first.node.transact([ada, bob, cyd], (decider, from, to) =>
+    Promise.all([
+      decider.ask('note', 'a secret of ada'),
+      from.ask('withdraw', { id: 1 }),
+      to.ask('deposit', 1),
+    ]),
+  )
+  const release = await held.promise
+  expect(await bob.ask('get')).toMatchObject({ balance: 99 })
+  const at = await first.backup.cut().then(now)
+  release()
+  await transfer
+  await first.call('erase', { actor: ada.path })
+  await first.stop()
+  await restore('second', { at })
+  expect(holding(join(folder, 'second'), 'a secret of ada')).toEqual([])
+  const { node } = await serve('second')
+  const states = await Promise.all(['cyd', 'bob', 'ada'].map((key) => node.entity(account, key).ask('get')))
+  expect(states).toMatchObject([{ balance: 101 }, { balance: 99 }, { note: '' }])
+})
+
 test('erases a run with the runs that it started', async () => {
   const { node, call, data } = (await setUp()).first
   await node.entity(leaf, 'shared').ask('start', 'public')

@@ -1,0 +1,30 @@
+// Reads the unfinished decisions of an entity from its records, without starting it.
+import { Fault } from '../../fault.ts'
+import { DeliveryState } from '../delivery-state.ts'
+import { commitOf } from '../state/replay.ts'
+import { decidedTimer } from './protocol.ts'
+import type { CommitCodec, TimerChange } from '../../contracts/commit.ts'
+import type { JournalRecord } from '../../contracts/journal.ts'
+
+/** @returns their timers */
+export async function storedDecisions(
+  codec: CommitCodec,
+  read: (from: number | 'snapshot') => Promise<readonly JournalRecord[]>,
+): Promise<Extract<TimerChange, { readonly name: string }>[]> {
+  let duties = new DeliveryState()
+  try {
+    for (let from: number | 'snapshot' = 'snapshot'; ;) {
+      const records = await read(from)
+      if (records.length === 0) break
+      for (const record of records) {
+        if (record.kind !== 'commit') duties = new DeliveryState()
+        duties.apply(commitOf(codec, record))
+        from = record.seq + 1
+      }
+    }
+  } catch (error) {
+    // Erasing is the remedy for records that nobody can read.
+    if (!Fault.is(error) || !/-(damaged|malformed)$/.test(error.code)) throw error
+  }
+  return [...duties.timers.values()].filter(({ name }) => name === decidedTimer)
+}
