@@ -24,6 +24,7 @@ import { callNode, nodeAccessOf, requestMove, servicesOf } from './work/node-acc
 import { completeReply, deferReply, forwardMessage } from './work/replies.ts'
 import { subscribe, unsubscribe } from './work/subscriptions.ts'
 import { cancelTask, checkTask, startTask } from './work/tasks.ts'
+import type { VolatileEffect } from './durable/atomic/volatile-effect.ts'
 import type { MoveDestination, ReplyId, Subscription, TaskOptions } from './handler-api.ts'
 import type { Metadata } from './messaging/call-message.ts'
 import type { Log, NodeAccess, Ref, Self, SpawnOptions, StartOptions, TimerOptions } from './actor.ts'
@@ -118,7 +119,10 @@ export class ActorSelf implements Self {
     const { key = randomId(cell.host.random), context } = options
     const own = { ...options, key, context: cell.definition.isAtomic ? copyData(context) : context }
     checkTask(cell, own)
-    unlessUndone(cell, () => startTask(cell, (signal) => this.committed().then(() => run(signal)), own))
+    unlessUndone(cell, () => startTask(cell, (signal) => this.committed().then(() => run(signal)), own), {
+      type: 'task',
+      options: own,
+    })
     return key
   }
 
@@ -211,7 +215,7 @@ export class ActorSelf implements Self {
   cancel(key: string): boolean {
     const cell = alive(this, this.#cell)
     if (cell.atomic?.isOpenFor(currentMessage(cell)) === true) {
-      cell.atomic.onCommit(() => cancelTask(cell, key) || cancelTimer(cell, key))
+      cell.atomic.onCommit(() => cancelTask(cell, key) || cancelTimer(cell, key), { type: 'cancel', key })
       const isVolatile =
         findActivity(cell, `task:${key}`) !== undefined || cell.extras.timers?.has(key) === true
       return cancelDurableTimer(cell, key) || isVolatile
@@ -323,15 +327,15 @@ export class ActorSelf implements Self {
     if (options?.durable === true) startDurableTimer(cell, message, time, options.catchUp)
     else {
       checkTimer(cell, message, time)
-      unlessUndone(cell, () => startTimer(cell, message, time))
+      unlessUndone(cell, () => startTimer(cell, message, time), { type: 'timer', message, time })
       cancelDurableTimer(cell, message.key)
     }
   }
 }
 
 /** In an entity's handler, an effect waits until the message commits. */
-function unlessUndone(cell: Cell, effect: () => void): void {
-  if (cell.atomic?.isOpenFor(currentMessage(cell)) === true) cell.atomic.onCommit(effect)
+function unlessUndone(cell: Cell, effect: () => void, described?: VolatileEffect): void {
+  if (cell.atomic?.isOpenFor(currentMessage(cell)) === true) cell.atomic.onCommit(effect, described)
   else effect()
 }
 

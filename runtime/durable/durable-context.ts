@@ -1,4 +1,5 @@
 // The kernel's interface to an incarnation's persistence.
+import type { VolatileEffect } from './atomic/volatile-effect.ts'
 import type { Claim, Journal } from '../contracts/journal.ts'
 import type { Commit, CommitCodec, JournalEvent, SharedObjects } from '../contracts/commit.ts'
 import type { DeliveryState } from './delivery-state.ts'
@@ -81,7 +82,7 @@ export interface AtomicContext {
   /** `self.state` for code that runs on behalf of this message. */
   stateFor(envelope: Envelope | undefined): unknown
   /** Runs an effect if the open message commits. */
-  onCommit(effect: () => void): void
+  onCommit(effect: () => void, described?: VolatileEffect): void
 }
 
 /** An entity's part in transactions. */

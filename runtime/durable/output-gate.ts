@@ -1,4 +1,5 @@
 // Holds what an actor sends while its state is ahead of its journal, and releases it in order as records become durable.
+import type { VolatileEffect } from './atomic/volatile-effect.ts'
 import type { CommitCodec } from '../contracts/commit.ts'
 import type { Fault } from '../fault.ts'
 
@@ -10,7 +11,7 @@ export type Output = (fault: Fault | undefined) => void
 
 /** Where code that runs for a durable actor hands in what it sends. */
 export interface Gate {
-  hold(output: Output): void
+  hold(output: Output, described?: VolatileEffect): void
   /** A held value may be a part of the state, which later messages change. @throws {Fault} `payload-unencodable` */
   copy<T>(value: T): T
   /** The gate for a request whose answer the sender awaits. @throws {Fault} `ask-after-change` */

@@ -301,9 +301,12 @@ export class LocalRef implements Ref {
     if (options?.reliable === true) this.#tellReliably(name, payload, cause?.to)
     else if (gate !== undefined) {
       const copy = gate.copy(payload)
-      gate.hold((fault) => {
-        if (fault === undefined) this.#tellSlowPath(name, copy, cause?.to, undefined)
-      })
+      gate.hold(
+        (fault) => {
+          if (fault === undefined) this.#tellSlowPath(name, copy, cause?.to, undefined)
+        },
+        { type: 'tell', to: this.path, name, payload: copy },
+      )
     } else if (cell !== undefined && (cell.flags & absent) === 0)
       deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
     else this.#tellSlowPath(name, payload, cause?.to, options)

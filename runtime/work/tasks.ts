@@ -40,6 +40,13 @@ export function startTask(cell: Cell, body: TaskBody, options: TaskOptions): str
   return key
 }
 
+/** Reports a task whose function was left behind, as a move reports a running one. */
+export function reportInterrupted(cell: Cell, options: TaskOptions): void {
+  const fault = taskInterrupted(cell, options)
+  if (options.failed === undefined) cell.self?.log.warn(fault.message)
+  else startTask(cell, () => Promise.reject(fault), options)
+}
+
 /** Inside a task: runs code with this metadata in place of what the task has inherited. */
 export function withMetadata<T>(metadata: Metadata | undefined, run: () => T): T {
   const task = contextMessage()
@@ -118,11 +125,7 @@ class Task implements Activity {
 
   handOver(): Message | undefined {
     const cell = this.#cell
-    const interrupted = new Fault(
-      'task-interrupted',
-      `Cannot finish task "${this.#options.key}" of "${cell.path}": the actor is moving`,
-      { hint: 'Start the task again in its `failed` handler.', outcome: 'unknown' },
-    )
+    const interrupted = taskInterrupted(cell, this.#options)
     this.abort(interrupted)
     const outcome = this.outcome ?? { error: interrupted }
     const message = this.messageFor(outcome)
@@ -137,4 +140,11 @@ class Task implements Activity {
       `Cannot finish task "${this.#options.key}" of "${this.#cell.path}"`,
     )
   }
+}
+
+function taskInterrupted({ path }: Cell, { key }: TaskOptions): Fault {
+  return new Fault('task-interrupted', `Cannot finish task "${key}" of "${path}": the actor is moving`, {
+    hint: 'Start the task again in its `failed` handler.',
+    outcome: 'unknown',
+  })
 }

@@ -7,6 +7,7 @@ import { invariant } from '../../invariant.ts'
 import { copyData } from '../state/copy-data.ts'
 import { appliedTo, journalSource, rebuildState } from '../state/replay.ts'
 import { OpenMessage } from './open-message.ts'
+import type { VolatileEffect } from './volatile-effect.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope, Outcome } from '../../messaging/envelope.ts'
@@ -100,7 +101,8 @@ export class Atomic implements AtomicContext {
     return this.mayRead ? this.#committedView() : state
   }
 
-  onCommit(effect: () => void): void {
+  onCommit(effect: () => void, described?: VolatileEffect): void {
+    if (described !== undefined) (this.#opened.described ??= []).push(described)
     ;(this.#opened.effects ??= []).push(effect)
   }
 

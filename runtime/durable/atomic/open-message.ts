@@ -2,6 +2,7 @@
 import { transactionInvalid } from '../transaction/protocol.ts'
 import { digestOf, payloadDigest } from '../keys/digest.ts'
 import { Fault } from '../../fault.ts'
+import type { VolatileEffect } from './volatile-effect.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope } from '../../messaging/envelope.ts'
 import type { Gate, Output, OutputGate } from '../output-gate.ts'
@@ -19,6 +20,8 @@ export class OpenMessage implements Gate {
   events: JournalEvent[] | undefined = undefined
   /** Timers, tasks and the like, which start when it commits. */
   effects: (() => void)[] | undefined = undefined
+  /** The effects and tells, as data. */
+  described: VolatileEffect[] | undefined = undefined
   forgets = false
   /** A saved state as `forget` left it, encoded. */
   emptyState: Uint8Array | undefined = undefined
@@ -46,7 +49,8 @@ export class OpenMessage implements Gate {
     return this.#status === 'undone'
   }
 
-  hold(output: Output): void {
+  hold(output: Output, described?: VolatileEffect): void {
+    if (this.#status === 'open' && described !== undefined) (this.described ??= []).push(described)
     if (this.#status === 'open') (this.#outputs ??= []).push(output)
     else if (this.#status === 'committed') this.#owner.gate.hold(output)
     else output(this.#undone())

@@ -53,7 +53,7 @@ export function startDurableTimer(
   const timer = { key, name, payload, dueMs, periodMs: time.periodMs, catchUp }
   cell.host.durability?.codec.encode({ timers: [timer] }, `start durable timer "${key}" of "${cell.path}"`)
   if (durable.atomic === undefined) cancelTimer(cell, key)
-  else durable.atomic.onCommit(() => cancelTimer(cell, key))
+  else durable.atomic.onCommit(() => cancelTimer(cell, key), { type: 'replace', key })
   const staged = durable.stage()
   ;(staged.timers ??= []).push(timer)
 }

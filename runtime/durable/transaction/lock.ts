@@ -156,8 +156,9 @@ export class Lock {
       this.#commit([])
       return false
     }
-    const { id, decider, holder } = this.request
-    const prepared = { id, decider, holder, ...change }
+    const { id, decider, holder, metadata } = this.request
+    const effects = this.#atomic.open?.described
+    const prepared = { id, decider, holder, ...change, ...(effects && { effects, metadata }) }
     this.#durable.appendAside([this.#timer(preparedTimer, preparedTimer, prepared)])
     this.#owner.prepared = prepared
     return true
@@ -247,8 +248,10 @@ export class Lock {
     timers.add(this.#nextCheck, clock.now() + checkMs)
   }
 
+  /** Tasks start on behalf of this message, and so inherit its caller. */
   #begin(): void {
-    this.#atomic.begin(new Envelope(this.#cell, lockedName, undefined, undefined, undefined))
+    const wrapper = new Envelope(this.#cell, lockedName, undefined, undefined, undefined)
+    this.#atomic.begin(new CallEnvelope(wrapper, { wrapper, metadata: this.request.metadata }))
   }
 
   #timer(key: string, name: string, payload: unknown): TimerChange {

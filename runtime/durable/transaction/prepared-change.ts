@@ -1,11 +1,15 @@
 // Makes a prepared change again from its record, after a recovery or a move.
+import { refAt } from '../../messaging/ref.ts'
+import { cancelTimer, startTimer } from '../../scheduling/actor-timer.ts'
+import { cancelTask, reportInterrupted } from '../../work/tasks.ts'
 import { currentState } from '../state/replay.ts'
+import type { VolatileEffect } from '../atomic/volatile-effect.ts'
 import type { Cell } from '../../cell.ts'
 import type { Durable } from '../durable.ts'
 import type { Prepared } from './protocol.ts'
 
 /** Call with an open message. @throws {Fault} the loaded definition cannot read the change */
-export function redoChange(cell: Cell, durable: Durable, { body, forgets }: Prepared): void {
+export function redoChange(cell: Cell, durable: Durable, { body, forgets, effects = [] }: Prepared): void {
   const { definition, path: id, args } = cell
   const {
     state,
@@ -18,6 +22,7 @@ export function redoChange(cell: Cell, durable: Durable, { body, forgets }: Prep
   ;(durable.stage().timers ??= []).push(...timers)
   if (replies !== undefined) durable.stage().replies = [...replies]
   for (const { to, name, payload } of sent) durable.outbox.send(to, name, payload)
+  for (const effect of effects) durable.atomic?.onCommit(() => redoEffect(cell, effect))
   if (state !== undefined && (events === undefined || state.version === definition.version)) {
     const data = currentState({ definition, id, fresh: () => definition.spec.state?.(...args) }, state)
     // A downgrade has turned the events into their result.
@@ -26,4 +31,14 @@ export function redoChange(cell: Cell, durable: Durable, { body, forgets }: Prep
     durable.noteInitialState()
   }
   if (events !== undefined) durable.atomic?.persist(events)
+}
+
+function redoEffect(cell: Cell, effect: VolatileEffect): void {
+  if (effect.type === 'tell')
+    cell.gate?.hold(
+      (fault) => fault ?? refAt(cell.host, effect.to).tellFrom(cell, effect.name, effect.payload),
+    )
+  else if (effect.type === 'timer') startTimer(cell, effect.message, effect.time)
+  else if (effect.type === 'task') reportInterrupted(cell, effect.options)
+  else if (effect.type === 'replace' || !cancelTask(cell, effect.key)) cancelTimer(cell, effect.key)
 }

@@ -1,5 +1,6 @@
 // The messages and records of a transaction: locks in path order, then a two-phase commit that the first entity decides.
 import { Fault } from '../../fault.ts'
+import type { VolatileEffect } from '../atomic/volatile-effect.ts'
 import type { Metadata } from '../../messaging/call-message.ts'
 import type { OnceMessage } from '../system-messages.ts'
 
@@ -51,10 +52,11 @@ export const preparedTimer = '$transaction prepared 1'
 /** Its payload is a `Decision`. */
 export const decidedTimer = '$transaction decided 1'
 
-export interface Prepared extends Pick<LockRequest, 'id' | 'decider' | 'holder'> {
+export interface Prepared extends Pick<LockRequest, 'id' | 'decider' | 'holder' | 'metadata'> {
   /** The encoded commit, whose messages have no numbers yet. */
   readonly body: Uint8Array
   readonly forgets: boolean
+  readonly effects?: readonly VolatileEffect[]
 }
 
 export interface Decision {

@@ -1,4 +1,6 @@
 // Transactions on one node: effects, misuse, keys, workflows, and a crash at every record.
+import { stopForHandoff } from '../../../node/entities/handoff-stop.ts'
+import { quiesce } from '../../../runtime/migration/quiesce.ts'
 import { describe, expect, test } from 'vitest'
 import { defineActor, defineEntity, defineWorkflow, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -16,6 +18,14 @@ const handlers = (change) => ({
   },
   whisper: (self) => self.entity(account, 'log').tell('hear', 'plain'),
   hear: (_, what: string) => void told.push(what),
+  stir(self) {
+    self.entity(account, 'log').tell('hear', 'plain')
+    self.after(10, 'hear', 'timer')
+    self.after(10, 'hear', 'cancelled', { key: 'other' })
+    self.cancel('other')
+    self.task(() => 'done', { done: 'ended', failed: 'ended' })
+  },
+  ended: (self, { value, fault }) => void told.push(`${value ?? fault.code} for ${self.metadata.caller}`),
   balance: (self) => self.state.balance,
   who: (self) => self.metadata.caller,
   close: (self) => self.forget(),
@@ -296,4 +306,31 @@ test('erasing a decider that cannot start takes its decision from its records', 
   expect(await codeOf(pair[0].ask('balance'))).toBe('entity-cooling')
   await Promise.all([node.apps.call('erase', { actor: pair[0].path }), node.advance(90_000)])
   expect(await at.balances()).toEqual([10, 14])
+})
+
+test.each([
+  ['nothing', 'done', () => {}],
+  ['a handoff', 'task-interrupted', (cell) => stopForHandoff(cell, () => {})],
+  ['a restart', 'task-interrupted', (cell) => cell.self.ref.kill()],
+  ['a move that is called off', 'task-interrupted', (cell) => quiesce(cell, { deadlineMs: 1_000 }, () => {})],
+])('tells, timers and tasks of a prepared entity outlast %s', async (_, task, disturb) => {
+  await using at = await bank()
+  const { node, pair } = at
+  const { journal } = node.runtime.host.durability
+  const append = journal.append.bind(journal)
+  const decided = Promise.withResolvers()
+  journal.append = (written, done) =>
+    append(written, written.id === pair[0].path ? (fault) => decided.promise.then(() => done(fault)) : done)
+  const moved = node.transact(pair, (from, to) => to.ask('stir').then(() => move(4)(from, to)), {
+    metadata: { caller: 'eve' },
+  })
+  await node.advance(1)
+  const resume = disturb(node.runtime.cellAt(pair[1].path))
+  await node.advance(600)
+  expect(told).toEqual([])
+  resume?.()
+  decided.resolve()
+  await node.advance(10_000)
+  expect([await moved, await at.balances()]).toEqual([6, [6, 14]])
+  expect(told.toSorted()).toEqual(['plain', 'timer', `${task} for eve`].toSorted())
 })
