@@ -320,7 +320,10 @@ test.each([
   const append = journal.append.bind(journal)
   const decided = Promise.withResolvers()
   journal.append = (written, done) =>
-    append(written, written.id === pair[0].path ? (fault) => decided.promise.then(() => done(fault)) : done)
+    append(
+      written,
+      written.id === pair[0].path ? async (fault) => done((await decided.promise) ?? fault) : done,
+    )
   const moved = node.transact(pair, (from, to) => to.ask('stir').then(() => move(4)(from, to)), {
     metadata: { caller: 'eve' },
   })
