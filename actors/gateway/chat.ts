@@ -1,11 +1,11 @@
 // Lets commands and actors on any thread call a model through their node's gateway.
-import { randomUUID } from 'node:crypto'
 import { Fault, appSettings, defineActor } from 'troupe'
 import { modelRequestMsMax } from './keys/accounting.ts'
 import { internalKey } from './keys/key-store.ts'
 import { ChatCollector, normalizeChat } from './protocol/chat-collector.ts'
 import { badResponse } from './protocol/errors.ts'
 import { parseResponse } from './protocol/events.ts'
+import { newId } from './system-sources.ts'
 import type { Self } from 'troupe'
 import type { Gateway } from './gateway.ts'
 import type { ChatMessage, ChatRequest, ChatResponse, StreamEvent } from './protocol/types.ts'
@@ -166,7 +166,7 @@ export async function chat(
 ): Promise<ChatResult> {
   const ref = self.lookup(relay, `${relayPath}/${self.node.name}`)
   const limits = { timeoutMs: modelRequestMsMax, ...(signal && { signal }) }
-  const id = randomUUID()
+  const id = newId()
   try {
     if (onText === undefined) return await ref.ask('chat', { id, request, options }, limits)
     for await (const item of ref.stream('stream', { id, request, options }, { ...limits, window: 1 })) {

@@ -192,7 +192,7 @@ export class Gateway {
       { api, body, route, user, size: { ...size, cachesPrefix: mode === 'native' }, costUsdMax, signal },
       record,
     )
-    const { bound, limit } = await bill.reserve(exact !== undefined)
+    const { bound, limit, toolCallsMax } = await bill.reserve(exact !== undefined)
     try {
       if (bill.hasBudget) checkBounded(body)
       const semantic =
@@ -216,6 +216,7 @@ export class Gateway {
         beta,
         bound,
         limit,
+        toolCallsMax,
         write,
         signal,
         mode,

@@ -7,7 +7,7 @@ import { frame } from './protocol/events.ts'
 import { parseJson } from './protocol/json.ts'
 import { modelBodyBytesMax } from './protocol/request.ts'
 import { apiPaths } from './providers/provider.ts'
-import type { IncomingHttpHeaders } from 'node:http'
+import type { ProviderHeaders } from './providers/provider.ts'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Gateway, GatewayRequest } from './gateway.ts'
 import type { KeyPolicy } from './keys/accounting.ts'
@@ -123,7 +123,7 @@ function gatewayRequest(api: Api, request: FastifyRequest, { raw }: FastifyReply
 }
 
 /** The provider's rate limits, and its request id under the names that both SDKs read. */
-function relayedHeaders(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+function relayedHeaders(headers: ProviderHeaders): ProviderHeaders {
   const id = headers['x-request-id'] ?? headers['request-id']
   const limits = Object.entries(headers).filter(([name]) => /^(x|anthropic)-ratelimit-/.test(name))
   return { ...Object.fromEntries(limits), ...(id && { 'x-request-id': id, 'request-id': id }) }
@@ -138,7 +138,7 @@ async function proxy(
 ): Promise<void> {
   const { raw } = reply
   const common = gatewayRequest(api, request, reply)
-  let relayed: IncomingHttpHeaders = {}
+  let relayed: ProviderHeaders = {}
   const start = (record: RequestRecord) => {
     if (raw.headersSent) return
     reply.hijack()

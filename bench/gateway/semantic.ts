@@ -1,6 +1,8 @@
 // Hit rate and false hits of the semantic cache at several thresholds, with a real embedding model.
 import { readFileSync } from 'node:fs'
 import { ResponseCache } from '../../actors/gateway/cache/response-cache.ts'
+import { AppClock } from '../../node/platform/app-clock.ts'
+import { SystemClock } from '../../node/platform/system-clock.ts'
 import type { SemanticKey } from '../../actors/gateway/cache/response-cache.ts'
 import type { Report } from '../standalone.ts'
 
@@ -19,7 +21,8 @@ async function readSet(name: string, embedding: ResponseCache): Promise<Semantic
 }
 
 export async function semantic(report: Report): Promise<void> {
-  const embedding = new ResponseCache(performance, {
+  const clock = new AppClock(new SystemClock())
+  const embedding = new ResponseCache(clock, {
     embedder: { model: process.env['EMBEDDING_MODEL'] ?? 'Xenova/all-MiniLM-L6-v2' },
   })
   // The first call downloads the model.
@@ -31,7 +34,7 @@ export async function semantic(report: Report): Promise<void> {
       'false hits': groups.flatMap((keys) => keys.slice(2)),
     }
     for (const similarityMin of [0.95, 0.97, 0.98, 0.99]) {
-      const cache = new ResponseCache(performance, { similarityMin })
+      const cache = new ResponseCache(clock, { similarityMin })
       for (const [index, [key]] of groups.entries())
         cache.put(String(index), { text: '', costUsd: 0, semantic: key })
       for (const [name, keys] of Object.entries(queries)) {

@@ -90,9 +90,8 @@ const simulatedAcademy =
 /** Identity, apart from its pages, its requests to issuers and the modules that draw secrets or IDs. */
 const simulatedIdentity =
   /^actors\/identity\/(?!web\/|external\/(oidc|workloads)\.|store\/(store|replica)|cluster-key|common-|keyring|passwords|policies|tokens|totp)/
-/** The gateway's deadlines, breakers, accounts and stores. */
-const simulatedGateway =
-  /^actors\/gateway\/(gateway|keys\/(?!key-client)|providers\/(circuit|failures)|responses|settings\/route|usage)/
+/** The gateway, apart from its pages, its sockets and its test servers. */
+const simulatedGateway = /^actors\/gateway\/(?!web\/|providers\/provider\.|scripted-provider|demo)/
 /** The real implementations of those interfaces. */
 const adapters = /\/(system-[\w-]+|worker-bootstrap)\.ts$|^node\/cluster\/local\//
 

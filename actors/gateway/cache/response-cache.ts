@@ -28,14 +28,14 @@ export interface CachedResponse {
 
 export class ResponseCache {
   readonly embedder: Embedder | undefined
-  readonly #clock: Pick<AppClock, 'now'>
+  readonly #clock: Pick<AppClock, 'now' | 'withTimeout'>
   readonly #config: CacheConfig
   readonly #entries = new Map<string, CachedResponse & { expiresMs: number; bytes: number }>()
   readonly #groups = new Map<string, Map<string, SemanticKey>>()
   #bytes = 0
   #embeddingFailures = 0
 
-  constructor(clock: Pick<AppClock, 'now'>, config: CacheConfig = {}) {
+  constructor(clock: Pick<AppClock, 'now' | 'withTimeout'>, config: CacheConfig = {}) {
     this.#clock = clock
     this.#config = config
     this.embedder = createEmbedder(config.embedder)
@@ -67,7 +67,8 @@ export class ResponseCache {
       messages: [...messages.slice(0, -1), { ...last, content: literalsOf(prompt) }],
     })
     try {
-      const [vector] = (await this.embedder?.embed([prompt], AbortSignal.timeout(5_000))) ?? []
+      const [vector] =
+        (await this.#clock.withTimeout(5_000, (signal) => this.embedder?.embed([prompt], signal))) ?? []
       return vector && { group, prompt, vector }
     } catch {
       this.#embeddingFailures++

@@ -89,8 +89,6 @@ interface Sender {
 }
 
 export interface Accounts {
-  /** When format level 4 was first seen, and the tenants that had made requests by then. */
-  finalized?: { readonly atMs: number; readonly tenants: readonly string[] }
   readonly version: 1
   readonly keys: Map<string, Account>
   readonly namesByHash: Map<string, string>

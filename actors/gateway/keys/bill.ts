@@ -2,8 +2,9 @@
 import { Fault } from 'troupe'
 import { thinkingTokensOf } from '../protocol/request.ts'
 import { typicalOutputTokens } from '../providers/attempt.ts'
-import { costOf, highestRates, isPriced, unpricedOption } from '../providers/prices.ts'
+import { costOf, highestFee, highestRates, isPriced, unpricedOption } from '../providers/prices.ts'
 import { nanosPerUsd } from './accounting.ts'
+import { extraPassesOf, serverToolsOf } from '../providers/server-work.ts'
 import type { RequestSize } from '../protocol/request.ts'
 import type { Api, RequestBody } from '../protocol/types.ts'
 import type { Allowance, Attempt } from '../providers/attempt.ts'
@@ -15,6 +16,10 @@ import type { KeyClient } from './key-client.ts'
 const outputTokensDefault = 128_000
 /** The lowest output limit that all providers accept. */
 const outputTokensFloor = 16
+/** The calls that a gateway key with a budget gets of a server tool without a limit. */
+const serverToolCallsDefault = 25
+/** Assumed of the input that a provider adds to each further pass, such as search results or a summary. */
+const addedInputTokens = 32_000
 
 interface BilledRequest {
   readonly api: Api
@@ -55,7 +60,7 @@ export class Bill {
 
   /**
    * Settles the open reservation, if any, and reserves for the next attempt. A request without an output limit gets
-   * one only if the money that is left requires it.
+   * one only if the money that is left requires it. Under a budget, server tools without a limit always get one.
    */
   async reserve(isFree = false): Promise<Allowance> {
     const { api, body, route, size, signal } = this.#request
@@ -65,12 +70,28 @@ export class Bill {
     const asked = body.max_completion_tokens ?? body.max_tokens ?? body.max_output_tokens ?? undefined
     const fixed = asked ?? route.outputTokens
     const choices = api === 'embeddings' ? 0 : (body.n ?? 1)
-    const rates = highestRates(route.targets, size, body)
-    const costAt = (tokens: number) =>
-      isFree ? 0 : Math.round(size.inputBound * rates.input + tokens * choices * rates.output)
+    const tools = serverToolsOf(api, body)
+    const extra = extraPassesOf(body, size.inputBound)
+    /** `calls` is for each group of tools that has no limit. */
+    const costsAt = (calls: number) => {
+      let inputBound = size.inputBound + extra.input + extra.passes * addedInputTokens
+      let fees = 0
+      for (const { names, callsMax = calls } of tools) {
+        inputBound += callsMax * (size.inputBound + addedInputTokens)
+        fees += callsMax * highestFee(route.targets, names)
+      }
+      const rates = highestRates(route.targets, { ...size, inputBound }, body)
+      return { base: fees + inputBound * rates.input, perToken: (1 + extra.passes) * choices * rates.output }
+    }
+    const isOpen = tools.some(({ callsMax }) => callsMax === undefined)
+    let calls = isOpen ? serverToolCallsDefault : 1
+    const least = costsAt(1)
+    let costs = isOpen ? costsAt(calls) : least
+    const costAt = (tokens: number, { base, perToken } = least) =>
+      isFree ? 0 : Math.round(base + tokens * perToken)
     const needed = costAt(fixed ?? outputTokensFloor + thinkingTokensOf(body))
     checkCost(needed / nanosPerUsd, costUsdMax)
-    const full = costAt(fixed ?? outputTokensDefault)
+    const full = costAt(fixed ?? outputTokensDefault, costs)
     const wanted = Math.max(needed, Math.min(full, Math.floor(costUsdMax * nanosPerUsd)))
     const option = unpricedOption(route.targets, body)
     const hasPrice = option === undefined && route.targets.every(({ price }) => price)
@@ -87,11 +108,15 @@ export class Bill {
     this.hasBudget = hasBudget
     const isSet = asked !== undefined || (fixed !== undefined && (hasBudget || costUsdMax < Infinity))
     const granted = hasPrice ? amount : wanted
+    // Calls give way until an answer of typical length fits.
+    const answerTokens = fixed ?? typicalOutputTokens + thinkingTokensOf(body)
+    while (calls > 1 && costAt(answerTokens, costs) > granted) costs = costsAt(--calls)
     const limit: Allowance['limit'] =
-      granted < full
-        ? { tokens: Math.floor((granted - costAt(0)) / (choices * rates.output)), source: 'budget' }
+      granted < costAt(fixed ?? outputTokensDefault, costs)
+        ? { tokens: Math.floor((granted - costAt(0, costs)) / costs.perToken), source: 'budget' }
         : { tokens: fixed ?? outputTokensDefault, source: isSet ? 'set' : 'assumed' }
-    return { limit, bound: { input: size.inputBound, output: limit.tokens * choices } }
+    const toolCallsMax = isOpen && hasBudget ? calls : undefined
+    return { limit, toolCallsMax, bound: { input: size.inputBound, output: limit.tokens * choices } }
   }
 
   /** Replaces the open reservation with the cost of its attempt, and adds that to the request's record. */

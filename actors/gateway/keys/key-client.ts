@@ -1,8 +1,8 @@
 // A node's access to the key store. Concurrent reservations and settlements share one durable write.
-import { hash, randomBytes, randomUUID } from 'node:crypto'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
 import { nanosPerUsd } from './accounting.ts'
+import { newId, nextTurn, randomFraction, secretHex } from '../system-sources.ts'
 import type { AppClock, AskOptions, Log, RefOf } from 'troupe'
 import type { Decision, KeyLimits, KeyPolicy, Reservation, Settlement } from './accounting.ts'
 import type { KeyInfo, keyStore } from './key-store.ts'
@@ -30,7 +30,7 @@ export class KeyClient {
   readonly #clock: AppClock
   readonly #log: Log
   readonly #node: string
-  readonly #sender = randomUUID()
+  readonly #sender = newId()
   readonly #policies = new Map<string, KeyPolicy>()
   readonly #waiting: { reservation: Reservation; result: PromiseWithResolvers<Decision> }[] = []
   readonly #settlements: Settlement[] = []
@@ -54,7 +54,7 @@ export class KeyClient {
 
   /** Returns the secret. Only its hash is stored. */
   async create(policy: KeyPolicy, limits: KeyLimits): Promise<string> {
-    const secret = `tg-${randomBytes(24).toString('hex')}`
+    const secret = `tg-${secretHex(24)}`
     await this.#store.ask('create', { hash: hash('sha256', secret), policy, limits }, this.#retried)
     return secret
   }
@@ -88,9 +88,9 @@ export class KeyClient {
     return this.#store.ask('list', undefined, this.#retried)
   }
 
-  /** The tenants that 0.2.0 may have served within this time. It needs format level 4. */
-  earlyTenants(withinMs: number): Promise<readonly string[]> {
-    return this.#store.ask('earlyTenants', withinMs, this.#retried)
+  /** Whether no other tenant has ever made a request. It needs format level 4. */
+  isOnlyTenant(tenant: string): Promise<boolean> {
+    return this.#store.ask('isOnlyTenant', tenant, this.#retried)
   }
 
   /** Revocation is checked by `reserve`, so it takes effect on every node at once. */
@@ -133,7 +133,7 @@ export class KeyClient {
       if (typeof decision !== 'object') throw refusal(decision, needed, unpricedOption)
       if (decision.unspent < needed) throw refusal('over-budget', needed)
       if (this.#clock.now() > deadlineMs) throw refusal(decision, needed)
-      if (amount <= decision.unspent) await this.#clock.sleep(pauseMs * (0.5 + Math.random()), signal)
+      if (amount <= decision.unspent) await this.#clock.sleep(pauseMs * (0.5 + randomFraction()), signal)
       amount = Math.min(amount, decision.unspent)
     }
   }
@@ -210,7 +210,7 @@ function refusal(decision: Decision, amount: number, unpriced = 'a model'): Faul
       'gateway-budget-exceeded',
       `The remaining budget of the key or its user does not cover this request, which can cost $${amount / nanosPerUsd}`,
       {
-        hint: 'Lower max_tokens, or raise the budget with: troupe gateway key update',
+        hint: 'Lower max_tokens or the calls of server tools, or raise the budget with: troupe gateway key update',
         details: { status: 402 },
       },
     )

@@ -46,13 +46,6 @@ function chargeExpired(self: {
     void self.persist('accounted', { sender: '', sequence: 0, reserve: [], settle: [], atMs })
 }
 
-function activeTenants({ keys }: Accounts): string[] {
-  const used = [...keys.values()].filter(
-    ({ policy, requests }) => requests > 0 && policy.name !== internalKey.name,
-  )
-  return [...new Set(used.map(({ policy }) => policy.tenant))]
-}
-
 export const keyStore = defineActor('gateway-keys', {
   state: (): Accounts => ({
     version: 1,
@@ -71,9 +64,6 @@ export const keyStore = defineActor('gateway-keys', {
       if (account) account.limits = { ...account.limits, ...limits }
     },
     accounted: applyBatch,
-    finalized(state, atMs: number) {
-      state.finalized = { atMs, tenants: activeTenants(state) }
-    },
     archived({ usage }, day: string) {
       usage.days.delete(day)
       usage.archivedDays.push(day)
@@ -81,7 +71,7 @@ export const keyStore = defineActor('gateway-keys', {
   },
   outputGate: true,
   snapshots: { deletesEvents: true },
-  internal: ['create', 'update', 'account', 'find', 'archived', 'earlyTenants'],
+  internal: ['create', 'update', 'account', 'find', 'archived', 'isOnlyTenant'],
   on: {
     create(self, key: NewKey): void {
       const { keys, namesByHash } = self.state
@@ -106,7 +96,6 @@ export const keyStore = defineActor('gateway-keys', {
     },
     /** A retried batch gets its original decisions. */
     account(self, { sender, sequence, reserve, settle, version, node }: Batch): Decision[] {
-      if (!self.state.finalized && self.node.formatLevel >= 4) void self.persist('finalized', self.now())
       if (sequence > (self.state.senders.get(sender)?.sequence ?? 0))
         void self.persist('accounted', {
           sender,
@@ -119,11 +108,13 @@ export const keyStore = defineActor('gateway-keys', {
         })
       return self.state.senders.get(sender)?.decisions ?? []
     },
-    earlyTenants(self, withinMs: number): readonly string[] {
-      const { finalized } = self.state
-      if (finalized === undefined) return activeTenants(self.state)
-      return self.now() < finalized.atMs + withinMs ? finalized.tenants : []
-    },
+    /** The internal key leaves no responses at a provider. */
+    isOnlyTenant: ({ state }, tenant: string): boolean =>
+      state.keys
+        .values()
+        .every(
+          ({ policy, requests }) => requests === 0 || [tenant, internalKey.tenant].includes(policy.tenant),
+        ),
     usage(self): { days: [string, UsageSum[]][]; archivedDays: string[] } {
       chargeExpired(self)
       const { days, archivedDays } = self.state.usage

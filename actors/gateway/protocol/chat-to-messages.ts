@@ -167,7 +167,7 @@ export function usageOf({ input, output, cacheRead = 0 }: Tokens): Record<string
 
 const isThinking = ({ type }: Block) => type === 'thinking' || type === 'redacted_thinking'
 
-export function response(body: unknown, tokens: Tokens): Json {
+export function response(body: unknown, tokens: Tokens, _request: RequestBody, atMs: number): Json {
   const { id, model, content, stop_reason } = body as MessagesResponse
   const choice = {
     index: 0,
@@ -180,15 +180,15 @@ export function response(body: unknown, tokens: Tokens): Json {
   return {
     id,
     object: 'chat.completion',
-    created: Math.floor(Date.now() / 1_000),
+    created: Math.floor(atMs / 1_000),
     model,
     choices: [choice],
     usage: usageOf(tokens),
   }
 }
 
-export function stream({ stream_options }: RequestBody): StreamEncoder {
-  const head = { id: '', model: '', object: 'chat.completion.chunk', created: Math.floor(Date.now() / 1_000) }
+export function stream({ stream_options }: RequestBody, atMs: number): StreamEncoder {
+  const head = { id: '', model: '', object: 'chat.completion.chunk', created: Math.floor(atMs / 1_000) }
   const chunk = (delta: Json, finish_reason: string | null = null): StreamEvent[] => [
     { ...head, choices: [{ index: 0, delta, finish_reason }] },
   ]

@@ -1,5 +1,5 @@
 // Builds a response of the Responses API, and its events, from a chat completion.
-import { randomBytes } from 'node:crypto'
+import { secretHex } from '../system-sources.ts'
 import { ChatCollector } from './chat-collector.ts'
 import { badResponse } from './errors.ts'
 import { packState } from './reasoning.ts'
@@ -39,12 +39,12 @@ function usageOf({ input, output, cacheRead = 0, reasoning = 0 }: Tokens): Json 
   }
 }
 
-export function response(body: unknown, tokens: Tokens, request: RequestBody): Json {
+export function response(body: unknown, tokens: Tokens, request: RequestBody, atMs: number): Json {
   const { model, choices } = body as ChatResponse
   const [choice] = choices
   if (!choice?.message) throw badResponse('it has no message')
   const { message, finish_reason } = choice
-  const encoder = stream(request)
+  const encoder = stream(request, atMs)
   const delta = {
     ...message,
     tool_calls: Array.from(message.tool_calls ?? [], (call, index) => ({ ...call, index })),
@@ -54,12 +54,12 @@ export function response(body: unknown, tokens: Tokens, request: RequestBody): J
 }
 
 /** Text is streamed. Chunks of parallel tool calls can interleave, so the calls are sent whole after the text. */
-export function stream(request: RequestBody): StreamEncoder {
-  const key = `tg${randomBytes(16).toString('hex')}`
+export function stream(request: RequestBody, atMs: number): StreamEncoder {
+  const key = `tg${secretHex(16)}`
   const head: Json = {
     id: `resp_${key}`,
     object: 'response',
-    created_at: Math.floor(Date.now() / 1_000),
+    created_at: Math.floor(atMs / 1_000),
     error: null,
     incomplete_details: null,
     previous_response_id: null,

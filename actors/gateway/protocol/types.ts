@@ -210,6 +210,6 @@ export interface StreamEncoder {
 /** Serves a client of one API from a provider of another. `request` is always the client's own. */
 export interface Translation {
   request(body: RequestBody): Json
-  response(body: unknown, tokens: Tokens, request: RequestBody): Json
-  stream(request: RequestBody): StreamEncoder
+  response(body: unknown, tokens: Tokens, request: RequestBody, atMs: number): Json
+  stream(request: RequestBody, atMs: number): StreamEncoder
 }

@@ -22,7 +22,8 @@ import { providerFault } from './failures.ts'
 import { providerRequest, withOutputLimit } from './provider-request.ts'
 import { readBody } from './provider.ts'
 import { readService, requestedService } from './service.ts'
-import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { withToolLimit } from './server-work.ts'
+import type { ProviderHeaders, ProviderResponse } from './provider.ts'
 import type { AppClock } from 'troupe'
 import type { Redaction } from '../protocol/redact.ts'
 import type { Api, Json, RequestBody, StreamEvent, Tokens } from '../protocol/types.ts'
@@ -45,6 +46,8 @@ const resultFields = { chat: 'choices', messages: 'content', embeddings: 'data',
 /** What a reservation covers. */
 export interface Allowance {
   readonly bound: Tokens
+  /** The limit to give to server tools that have none. */
+  readonly toolCallsMax: number | undefined
   /** Output tokens per choice: what the client or operator `set`, all that a `budget` covers, or what is `assumed` of a model. */
   readonly limit: { readonly tokens: number; readonly source: 'set' | 'budget' | 'assumed' }
 }
@@ -61,7 +64,7 @@ export interface Call extends Allowance {
   readonly redaction: Redaction | undefined
   /** Receives a stream's frames. A returned promise applies backpressure. */
   write(text: string): Promise<unknown> | undefined
-  onHeaders(headers: IncomingHttpHeaders): void
+  onHeaders(headers: ProviderHeaders): void
 }
 
 export class Attempt {
@@ -94,7 +97,8 @@ export class Attempt {
   constructor(call: Call, target: Target) {
     this.target = target
     this.#call = call
-    this.#request = providerRequest(call.api, call.body, target, call.mode)
+    const body = call.mode === 'compact' ? call.body : withToolLimit(call.api, call.body, call.toolCallsMax)
+    this.#request = providerRequest(call.api, body, target, call.mode)
     this.service = requestedService(this.#request.body, target.provider)
     const { tokens, source } = call.limit
     if (call.mode === 'compact') return
@@ -186,7 +190,8 @@ export class Attempt {
     this.#observe(body)
     if (this.#isCutByBudget) throw budgetEnded(this.#call.limit.tokens)
     if (redaction && api !== 'embeddings') body = redaction.restore(body)
-    for (const translation of translations) body = translation.response(body, this.tokens, request)
+    for (const translation of translations)
+      body = translation.response(body, this.tokens, request, this.#call.clock.wall())
     if (api === 'responses') this.response = body
     return redaction || translations.length > 0 ? JSON.stringify(body) : text
   }
@@ -196,7 +201,7 @@ export class Attempt {
     this.#unmeasured = ''
   }
 
-  async #post(): Promise<IncomingMessage> {
+  async #post(): Promise<ProviderResponse> {
     const { provider, health } = this.target
     const { signal } = this.#upstream
     const { beta, mode, clock } = this.#call
@@ -292,9 +297,11 @@ export class Attempt {
     }
   }
 
-  async #relay(response: IncomingMessage): Promise<string> {
+  async #relay(response: ProviderResponse): Promise<string> {
     const { api, body, redaction, signal } = this.#call
-    const encoders = this.#request.translations.map((translation) => translation.stream(body))
+    const encoders = this.#request.translations.map((translation) =>
+      translation.stream(body, this.#call.clock.wall()),
+    )
     const keepsFrames = encoders.length === 0 && !redaction
     if (encoders.length === 0) encoders.push(passThrough(body.stream_options?.include_usage === true))
     if (redaction) encoders.unshift(redaction.restoreStream())

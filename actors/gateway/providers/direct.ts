@@ -10,7 +10,7 @@ export async function chatDirectly(
   request: ChatRequest,
   signal: AbortSignal,
 ): Promise<string> {
-  const provider = new Provider('model', { url, apiKey: apiKey ?? '' }, async () => '', '')
+  const provider = new Provider('model', { url, apiKey: apiKey ?? '' }, async () => '', undefined, '')
   try {
     const response = await provider.post('chat', request, signal)
     const body = await readBody(response)

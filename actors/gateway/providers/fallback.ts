@@ -2,6 +2,7 @@
 import { Fault } from 'troupe'
 import { badResponse, statusOf } from '../protocol/errors.ts'
 import { Attempt } from './attempt.ts'
+import { randomFraction } from '../system-sources.ts'
 import type { Allowance, Call } from './attempt.ts'
 import type { Blame } from './failures.ts'
 import type { Target } from './routing.ts'
@@ -48,7 +49,7 @@ export async function callWithFallback(
   const slow = new Set<Target>()
   let hasTried = false
   for (let round = 0; round < 2 && waitMs() <= fallbackWaitMsMax; round++) {
-    if (round > 0) await call.clock.sleep(waitMs() + 50 + Math.random() * 100, call.signal)
+    if (round > 0) await call.clock.sleep(waitMs() + 50 + randomFraction() * 100, call.signal)
     for (const target of usable) {
       call.signal.throwIfAborted()
       if (slow.has(target)) continue

@@ -96,6 +96,14 @@ export function costOf(target: Target, tokens: Tokens, service: Service = {}): n
   return Math.round(feesUsd * 1e9 + (sum('input') + sum('output')) * factorOf(target, service) * 1_000)
 }
 
+/** The highest fee for one call of any of these server tools. */
+export function highestFee(targets: readonly Target[], names: readonly string[]): number {
+  const fees = targets.flatMap(({ price }) =>
+    [...new Set(names)].map((name) => factorIn(price?.tools, name) ?? 0),
+  )
+  return Math.max(...fees) * 1e9
+}
+
 /** The highest cost of one input and one output token at any of the targets. */
 export function highestRates(
   targets: readonly Target[],

@@ -7,6 +7,7 @@ import { modelRequestMsMax } from '../keys/accounting.ts'
 import { badResponse } from '../protocol/errors.ts'
 import { asksForReasoning, modelBodyBytesMax } from '../protocol/request.ts'
 import { regionOfHost } from './service.ts'
+import type { AppClock } from 'troupe'
 import type { ProviderConfig } from '../config.ts'
 import type { Api, RequestBody } from '../protocol/types.ts'
 
@@ -22,6 +23,8 @@ export const apiPaths: Record<Api | 'messagesCount' | 'responsesCount' | 'compac
 /** How long a model provider may take to connect, or be silent in a stream without reasoning. */
 const providerTimeoutMsDefault = 120_000
 
+export type ProviderResponse = http.IncomingMessage
+export type ProviderHeaders = http.IncomingHttpHeaders
 export type ReadSecret = (name: string) => Promise<string>
 
 export function invalidConfig(problem: string): Fault {
@@ -37,6 +40,7 @@ export class Provider {
   readonly region: string | undefined
   readonly config: ProviderConfig
   readonly #readSecret: ReadSecret
+  readonly #clock: AppClock | undefined
   readonly #url: URL
   readonly #basePath: string
   readonly #transport: typeof http | typeof https
@@ -44,7 +48,13 @@ export class Provider {
   readonly #options: http.RequestOptions
   #apiKey: string | undefined
 
-  constructor(name: string, config: ProviderConfig, readSecret: ReadSecret, defaultPath = '/v1') {
+  constructor(
+    name: string,
+    config: ProviderConfig,
+    readSecret: ReadSecret,
+    clock?: AppClock,
+    defaultPath = '/v1',
+  ) {
     const url = URL.parse(config.url)
     if (url === null || !/^https?:$/.test(url.protocol))
       throw invalidConfig(`the url of "${name}" is not an HTTP URL`)
@@ -57,6 +67,7 @@ export class Provider {
     this.region = config.region ?? regionOfHost(url.hostname)
     this.config = config
     this.#readSecret = readSecret
+    this.#clock = clock
     this.#url = url
     this.#basePath = url.pathname.replace(/\/$/, '') || defaultPath
     this.#transport = url.protocol === 'https:' ? https : http
@@ -101,11 +112,14 @@ export class Provider {
       const stop = (problem: string, isTimeout = false) =>
         (response ?? request).destroy(badResponse(problem, { isTimeout }))
       signal.addEventListener('abort', () => stop('the request was cancelled'))
-      request.on('timeout', () => stop(`no data for ${timeoutMs} ms`, true))
+      const expire = () => stop(`no data for ${timeoutMs} ms`, true)
+      request.on('timeout', expire)
       // The text is made here, so that nothing keeps it while the provider works. As a string, it would be copied to
       // join the headers, and then measured and encoded.
       request.on('error', reject).end(Buffer.from(JSON.stringify(body)), () => {
-        if (response === undefined && !request.destroyed) onSent?.()
+        if (response !== undefined || request.destroyed) return
+        if (this.#clock) watchSilence(request, this.#clock, timeoutMs, expire)
+        onSent?.()
       })
     })
   }
@@ -117,6 +131,29 @@ export class Provider {
   close(): void {
     this.#agent.destroy()
   }
+}
+
+/** The socket times connecting and sending, whose progress only it can see. The wait for the model is on the clock. */
+function watchSilence(
+  request: http.ClientRequest,
+  clock: AppClock,
+  timeoutMs: number,
+  expire: () => void,
+): void {
+  const { socket } = request.setTimeout(0)
+  let heardMs = clock.now()
+  const hear = () => (heardMs = clock.now())
+  const check = () => {
+    const leftMs = heardMs + timeoutMs - clock.now()
+    if (leftMs > 0) alarm = clock.after(leftMs, check)
+    else expire()
+  }
+  let alarm = clock.after(timeoutMs, check)
+  socket?.on('data', hear)
+  request.once('close', () => {
+    alarm.cancel()
+    socket?.off('data', hear)
+  })
 }
 
 export function readBody(response: http.IncomingMessage): Promise<string> {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { CircuitBreaker } from './circuit-breaker.ts'
 import { costOf } from './prices.ts'
 import { Provider, invalidConfig } from './provider.ts'
+import { randomFraction } from '../system-sources.ts'
 import type { AppClock } from 'troupe'
 import type { GatewayConfig, ModelConfig, Price, TargetConfig } from '../config.ts'
 import type { Tokens } from '../protocol/types.ts'
@@ -64,7 +65,7 @@ export function buildRoutes(
   const known = [...previous.values()].flatMap(({ targets }) => targets.map(({ provider }) => provider))
   for (const [name, provider] of Object.entries(config.providers ?? {})) {
     const same = known.find((old) => old.name === name && isDeepStrictEqual(old.config, provider))
-    providers.set(name, same ?? new Provider(name, provider, readSecret))
+    providers.set(name, same ?? new Provider(name, provider, readSecret, clock))
     for (const model of provider.models ?? []) {
       const targets = [...(routes.get(model)?.targets ?? []), targetOf(model, { provider: name, model })]
       routes.set(model, { strategy: 'order', targets })
@@ -85,7 +86,7 @@ export function orderTargets({ strategy, targets }: Route, complexity: string, t
     if (strategy === 'cost') return target.price ? costOf(target, tokens) : Number.MAX_VALUE
     if (strategy === 'latency') return target.health.latencyMs
     // Sorting by exponential variates is a weighted shuffle.
-    return strategy === 'balance' ? -Math.log(Math.random()) / (target.weight ?? 1) : 0
+    return strategy === 'balance' ? -Math.log(randomFraction()) / (target.weight ?? 1) : 0
   }
   return targets
     .map((target) => ({

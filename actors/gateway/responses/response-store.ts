@@ -53,8 +53,8 @@ export class ResponseStore {
   }
 
   /**
-   * Replaces `previous_response_id`, and references to items that the gateway made, with their content. The id of a
-   * response that was made without the gateway is left to the provider. `inherited` counts the earlier items.
+   * Replaces `previous_response_id`, and references to items that the gateway made, with their content. An id that
+   * is not stored is left to the provider, unless it may be another tenant's. `inherited` counts the earlier items.
    */
   async expand(body: RequestBody, tenant: string, { targets }: Route): Promise<Expanded> {
     if (this.#ttlMs === 0) return { body, inherited: 0 }
@@ -126,12 +126,14 @@ export class ResponseStore {
     return stored?.isDeleted ? undefined : stored
   }
 
+  /**
+   * A missing mark proves nothing: a write can fail, and a stream shows its id before it ends. So an id without one
+   * passes only if no other tenant can own it, which the key store has recorded before any request leaves.
+   */
   async #isWithheld(id: string, tenant: string): Promise<boolean> {
     const mark = await this.#load(id, anyTenant)
     if (mark) return mark.response !== JSON.stringify(tenant)
-    // 0.2.0 marks no ids and leaves no trace of a deleted response, so this one may belong to any tenant that it served.
-    if (this.#node.formatLevel < 4) return true
-    return (await this.#keys.earlyTenants(this.#markTtlMs)).some((other) => other !== tenant)
+    return this.#node.formatLevel < 4 || !(await this.#keys.isOnlyTenant(tenant))
   }
 
   async #conversation(id: string, tenant: string): Promise<ResponseItem[] | undefined> {

@@ -150,6 +150,15 @@ test.each(Object.keys(failures))(
   },
 )
 
+test('reserves the conversation again for a search, and only a summary for a compaction', async () => {
+  script = () => ({ text: 'Hi' })
+  const { anthropic } = await client({ budget: 0.15 })
+  const long = { ...request, model: 'plain', messages: [{ role: 'user', content: 'log '.repeat(25_000) }] }
+  await anthropic.messages.create({ ...long, context_management: { edits: [{ type: 'compact_20260112' }] } })
+  const tools = [{ type: 'web_search_20250305', name: 'web_search', max_uses: 1 }]
+  await expect(anthropic.messages.create({ ...long, tools })).rejects.toMatchObject({ status: 402 })
+})
+
 test('does not fall back beyond the budget after a billed attempt', async () => {
   script = vi.fn<() => object>(() => ({ text: 'Hi' }))
   const { chat, settled } = await client({ budget: 0.0015 })

@@ -70,15 +70,17 @@ test.each(['list', 'usage'])('charges expired reservations before it answers "%s
   expect((await store.ask('usage')).days).toMatchObject([[expect.any(String), [{ estimated: 3e7 }]]])
 })
 
-test('names the tenants that were served before format level 4, for a limited time', async () => {
+test('a tenant is the only one until another has reserved, however long ago', async () => {
   await using node = await startTestNode()
   const store = await node.spawn(keyStore, 'keys')
-  for (const [name, level] of Object.entries({ old: 3, older: 3, later: 4 })) {
-    node.runtime.host.formatLevel = () => level
+  const use = (name) => store.ask('account', { ...batchOf(name), reserve: [[1, name, 1]] })
+  const areAlone = () => Promise.all(['a', 'b'].map((name) => store.ask('isOnlyTenant', name)))
+  for (const name of ['a', 'b'])
     await store.ask('create', { hash: name, policy: { name, tenant: name }, limits: {} })
-    await store.ask('account', { ...batchOf(name), reserve: [[1, name, 1]] })
-  }
-  expect(await store.ask('earlyTenants', 1_000)).toEqual(['old', 'older'])
-  await node.advance(1_000)
-  expect(await store.ask('earlyTenants', 1_000)).toEqual([])
+  await Promise.all([use('internal'), use('a')])
+  expect(await areAlone()).toEqual([true, false])
+  await use('b')
+  await store.ask('update', { name: 'b', limits: { isRevoked: true } })
+  await node.advance(40 * 86_400_000)
+  expect(await areAlone()).toEqual([false, false])
 })

@@ -103,7 +103,7 @@ test('holds a budget for each user under concurrency', async () => {
   })
 })
 
-test("continues after an earlier response is deleted, and passes on only ids that are no tenant's", async () => {
+test('continues after an earlier response is deleted', async () => {
   script = () => ({ text: 'Yes' })
   const { responses } = await client('stored')
   const after = (id, input = 'More') => ({ model: 'openai', previous_response_id: id, input })
@@ -122,9 +122,53 @@ test("continues after an earlier response is deleted, and passes on only ids tha
   await expect(responses.create(after(first.id))).rejects.toMatchObject({ status: 400 })
   const other = (await client('stranger')).responses
   await expect(other.create(after(second.id))).rejects.toMatchObject({ status: 400 })
-  const outside = await responses.create(after('resp_direct'))
-  expect(last.previous_response_id).toBe('resp_direct')
-  await responses.create(after(outside.id))
-  expect(last).toMatchObject({ previous_response_id: outside.id, input: 'More' })
-  await expect(other.create(after(outside.id))).rejects.toMatchObject({ status: 400 })
+})
+
+test.each([
+  ['messages', 4, 2],
+  ['messages', undefined, 1],
+  ['responses', 4, 2],
+  ['responses', undefined, 1],
+])('holds a budget when concurrent %s use all of %s searches', async (api, limit, served) => {
+  const name = `${api}-${limit}`
+  const openai = await client(name, { budget: 0.1 })
+  const invoice = []
+  script = ({ tools, max_tool_calls }) => {
+    const calls = tools[0].max_uses ?? max_tool_calls ?? 100
+    invoice.push(calls)
+    return {
+      text: 'Yes',
+      usage: { input_tokens: 1, output_tokens: 5, server_tool_use: { web_search_requests: calls } },
+    }
+  }
+  const body =
+    api === 'messages'
+      ? {
+          ...chat,
+          model: 'anthropic',
+          tools: [{ type: 'web_search_20250305', name: 'web_search', max_uses: limit }],
+        }
+      : {
+          model: 'openai',
+          input: 'Hi',
+          max_output_tokens: 5,
+          tools: [{ type: 'web_search' }],
+          max_tool_calls: limit,
+        }
+  await Promise.allSettled(Array.from({ length: 6 }, () => openai.post(`/${api}`, { body })))
+  expect(invoice).toEqual(Array.from({ length: served }, () => limit ?? 9))
+  await (await client(`${name}-unlimited`)).post(`/${api}`, { body })
+  expect(invoice.at(-1)).toBe(limit ?? 100)
+})
+
+test('holds a budget when concurrent requests are compacted', async () => {
+  const own = { input_tokens: 1, output_tokens: 5 }
+  const iterations = ['compaction', 'message'].map((type) => ({ type, ...own }))
+  script = () => ({ text: 'Yes', usage: { ...own, iterations } })
+  const openai = await client('compacted', { budget: 0.025 })
+  const body = { ...chat, model: 'anthropic', context_management: { edits: [{ type: 'compact_20260112' }] } }
+  await Promise.allSettled(Array.from({ length: 6 }, () => openai.post('/messages', { body })))
+  expect(await service.node.apps.call('gateway usage ls', { key: 'compacted' })).toMatchObject([
+    { spentUsd: 0.02 },
+  ])
 })

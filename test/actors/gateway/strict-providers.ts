@@ -13,7 +13,13 @@ function messagesProblem({ messages, tools = [], temperature, top_p, max_tokens 
     return `max_tokens: ${max_tokens} > ${modelOutputTokens}, which is the maximum allowed number of output tokens`
   if (temperature !== undefined && top_p !== undefined)
     return 'temperature and top_p cannot both be specified'
-  if (tools.some((tool) => Object.values(tool).includes(null) || tool.input_schema.type !== 'object'))
+  if (
+    tools.some(
+      (tool) =>
+        Object.values(tool).includes(null) ||
+        (tool.type !== 'web_search_20250305' && tool.input_schema.type !== 'object'),
+    )
+  )
     return 'tools: invalid'
   const ids = new Set()
   for (const [index, { role, content, ...extra }] of messages.entries()) {
