@@ -17,31 +17,34 @@ export class QueueRates {
     this.#arena = arena
   }
 
-  appended({ runtime, cluster }: Node, { id, kind, body }: Append): void {
+  appended(node: Node, { id, kind, body }: Append): void {
+    const { runtime, cluster } = node
     const cell = runtime.cellAt(id)
     if (kind !== 'commit' || cell === undefined || !isWorkflow(cell.definition) || !cluster?.mayAct) return
     for (const [name, payload] of runtime.host.durability?.codec.decode(new Uint8Array(body)).events ?? []) {
-      if (name === 'admitted') this.#started((cell.state as History).ticket)
+      if (name === 'admitted') this.#started(node, (cell.state as History).ticket)
       else if (name === 'stepChanged' && (payload as StepRecord).status === 'running')
-        this.#started((payload as StepRecord).ticket)
+        this.#started(node, (payload as StepRecord).ticket)
     }
   }
 
-  #started(ticket: Ticket | undefined): void {
+  #started(writer: Node, ticket: Ticket | undefined): void {
     if (ticket === undefined || this.#starts.has(ticket.id) || this.#exceeded.has(ticket.queue)) return
     const { running, clock } = this.#arena.cluster
+    // A node writes before it counts as running.
+    const nodes = [writer, ...running.map(({ node }) => node)]
     this.#starts.set(ticket.id, { ...ticket, atMs: clock.now() })
     const all = [...this.#starts.values()].filter(({ queue }) => queue === ticket.queue)
     const ofKey = all.filter(({ key }) => key === ticket.key)
     // A queue measures the period with the clocks of the nodes that it runs on.
-    const walls = [clock.wall(), ...running.map(({ node }) => node.runtime.host.clock.wall())]
+    const walls = [clock.wall(), ...nodes.map((node) => node.runtime.host.clock.wall())]
     const skewMs = Math.max(...walls) - Math.min(...walls)
     const exceeds = (starts: typeof all, { rate }: QueueLimits = {}): boolean =>
       rate !== undefined &&
       starts.filter(({ atMs }) => clock.now() - atMs < rate.perMs * (1 - driftMax) - skewMs).length >
         rate.count
     // Two versions of the app may have different limits.
-    const limits = running.map(({ node }) =>
+    const limits = nodes.map((node) =>
       queueLimits.get(node.entityManager.register.find(ticket.queue)?.definition ?? {}),
     )
     if (!limits.every((one) => exceeds(all, one) || exceeds(ofKey, one?.perKey))) return
