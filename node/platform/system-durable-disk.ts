@@ -6,7 +6,7 @@ import { diskFault } from '../../runtime/contracts/disk-fault.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { systemDiskFault } from './disk-errors.ts'
 import { inheritOwner, inheritOwnerDown } from './folder-owner.ts'
-import { lockFolder } from './folder-lock.ts'
+import { lockFolder } from './lock/folder-lock.ts'
 import { SystemFile } from './system-file.ts'
 import type { DiskFile, DiskLock, DurableDisk, OpenMode } from '../../runtime/contracts/disk.ts'
 

@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { openLevelTable } from '../../../node/journal/index/level-table.ts'
-import { lockFolder } from '../../../node/platform/folder-lock.ts'
+import { openLevelTable } from '../../../../node/journal/index/level-table.ts'
+import { lockFolder } from '../../../../node/platform/lock/folder-lock.ts'
 
 function makeFolder() {
   const folder = mkdtempSync(join(tmpdir(), 'troupe-anti-corruption-'))
@@ -16,7 +16,7 @@ function makeFolder() {
 
 test('a holder that looks dead keeps the folder until it is killed', async () => {
   const folder = makeFolder()
-  const holder = spawn(process.execPath, [join(import.meta.dirname, 'lock-holder.ts'), folder])
+  const holder = spawn(process.execPath, [join(import.meta.dirname, '../lock-holder.ts'), folder])
   onTestFinished(() => void holder.kill('SIGKILL'))
   await once(holder.stdout, 'data')
   writeFileSync(

@@ -1,9 +1,9 @@
 // Tests mutual exclusion of the lock protocol under arbitrary interleavings and crashes.
 import { expect, test } from 'vitest'
-import { LockProtocol } from '../../../node/platform/lock-protocol.ts'
-import { seededRandom } from '../../../runtime/contracts/random.ts'
-import type { ClaimResult, LockFiles } from '../../../node/platform/lock-protocol.ts'
-import type { Random } from '../../../runtime/contracts/random.ts'
+import { LockProtocol } from '../../../../node/platform/lock/lock-protocol.ts'
+import { seededRandom } from '../../../../runtime/contracts/random.ts'
+import type { ClaimResult, LockFiles } from '../../../../node/platform/lock/lock-protocol.ts'
+import type { Random } from '../../../../runtime/contracts/random.ts'
 
 /** An in-memory folder whose operations the test schedules. */
 class SteppedFolder {

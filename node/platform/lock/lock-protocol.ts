@@ -1,5 +1,5 @@
 // The lock-file protocol: at most one process holds a folder, and a dead holder's lock can be taken over.
-import type { ProcessIdentity } from './process-identity.ts'
+import type { ProcessIdentity } from '../process-identity.ts'
 
 /** Bounds the attempts and the chain of dead successors. Each step requires another process to start or die. */
 export const lockTriesMax = 64
