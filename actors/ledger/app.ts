@@ -42,8 +42,8 @@ export const app: App = defineApp({
   async audit(event, { state, node }) {
     if (!state.isWritable) return
     const json = serializeEvent(event)
-    if (event.details?.['attempt'] !== undefined) await state.outbox.record(json)
-    else if (node.formatLevel >= 4) await state.outbox.recordEvent(json, event.at)
+    if (node.formatLevel >= 4) await state.outbox.recordEvent(json, event.at)
+    else if (event.details?.['attempt'] !== undefined) await state.outbox.record(json)
     else await state.writer.write(json)
   },
   commands,
