@@ -1,8 +1,9 @@
 // Copies tables to staging in the background, while the other tables of a replica stream.
 import { lsnNumber } from '../connectors/postgres/pgoutput.ts'
 import { forTable, TableFailure } from './failures.ts'
-import { checksumOf } from './source.ts'
+import { scanTable } from './polling.ts'
 import type { Socket } from 'node:net'
+import type { Scan } from './polling.ts'
 import type { SourceTable } from './source-tables.ts'
 import type { Source } from './source.ts'
 import type { Staged, Target } from './target.ts'
@@ -33,7 +34,7 @@ export interface Copy extends Staged {
   readonly table: SourceTable
   /** The position of the snapshot, for a streamed table. */
   readonly lsn: bigint | undefined
-  readonly checksum: string | undefined
+  readonly scan: Scan | undefined
 }
 
 /** Copies from one snapshot. A table that changes its shape at that moment is left out. */
@@ -57,8 +58,8 @@ export async function stageTables(
         }, statusIntervalMs)
         rest = tables.slice(index + 1)
         const staged = await forTable(name, 'retry', target.stage(table, client))
-        const checksum = isStreamed ? undefined : await checksumOf(client, table)
-        results.push({ ...staged, table, checksum, lsn: isStreamed ? lsnNumber(snapshot.lsn) : undefined })
+        const scan = isStreamed ? undefined : await scanTable(client, table)
+        results.push({ ...staged, table, scan, lsn: isStreamed ? lsnNumber(snapshot.lsn) : undefined })
         log(
           `${name}: Copied ${staged.rows} ${staged.rows === 1 ? 'row' : 'rows'} (table ${index + 1} of ${tables.length})`,
         )

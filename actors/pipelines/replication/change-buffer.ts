@@ -12,7 +12,7 @@ import type { SourceTable } from './source-tables.ts'
 import type { TableChanges } from './target.ts'
 
 /** Bytes of changes that a replica collects in memory before it writes them. */
-const replicaBatchBytesMax = 16 * 1024 * 1024
+export const replicaBatchBytesMax: number = 16 * 1024 * 1024
 /** The values that a change lacks are the large ones, so few of them are held at once. */
 const completedRows = 200
 

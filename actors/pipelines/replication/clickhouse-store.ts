@@ -16,9 +16,7 @@ import type { Workspace } from '../data/workspace.ts'
 import type { WriteContext } from '../connectors/connector.ts'
 import type { SourceTable } from './source-tables.ts'
 import type { TargetContext } from './target.ts'
-import type { Store } from './typed-target.ts'
-
-const staging = `${ownPrefix}staging`
+import type { ColumnChanges, Store } from './typed-target.ts'
 
 // A dot would be read as the end of a database's name.
 const rowsOf = (name: string): string =>
@@ -28,7 +26,9 @@ export async function clickHouseStore(
   workspace: Workspace,
   address: URL,
   { schema, owner }: TargetContext,
+  isSecond = false,
 ): Promise<Store> {
+  const staging = `${ownPrefix}staging${isSecond ? '_second' : ''}`
   const server = {
     url: address.origin,
     database: schema ?? (decodeURIComponent(address.pathname.slice(1)) || 'default'),
@@ -66,6 +66,12 @@ export async function clickHouseStore(
       FROM ${identifier(server.database)}.${identifier(rowsOf(name))} ${key.length > 0 ? 'FINAL' : ''} WHERE ${changeColumn} = 'upsert'`)
     await publish(name)
   }
+  /** SQL for the text of a value, in the form in which the sink stores it. */
+  async function storedText({ value, type }: ColumnChanges['added'][number]): Promise<string> {
+    await dropTable(staging)
+    await write(staging, [], await workspace.table(`SELECT (${value})::${type} AS stored`))
+    return `unhex('${await session.value(`SELECT hex(toString(stored)) FROM ${staging}`)}')`
+  }
   return {
     has: (name) => session.exists(identifier(name)),
     async state() {
@@ -87,13 +93,13 @@ export async function clickHouseStore(
       await createView(table)
     },
     async alter(table, { dropped, renamed, added }) {
-      if (renamed.length > 0 || added.some(({ value }) => value !== 'NULL'))
-        throw new Error('A column was renamed, or added with a default')
+      if (renamed.length > 0) throw new Error('A column was renamed')
       const alter = `ALTER TABLE ${identifier(rowsOf(table.name))}`
-      for (const column of added)
-        await session.run(
-          `${alter} ADD COLUMN ${identifier(column.name)} Nullable(${clickHouseType(column, await session.isModern())})`,
-        )
+      for (const column of added) {
+        const type = clickHouseType(column, await session.isModern())
+        const fill = column.value === 'NULL' ? '' : `DEFAULT CAST(${await storedText(column)} AS ${type})`
+        await session.run(`${alter} ADD COLUMN ${identifier(column.name)} Nullable(${type}) ${fill}`)
+      }
       await createView(table)
       for (const name of dropped) await session.run(`${alter} DROP COLUMN ${identifier(name)}`)
     },

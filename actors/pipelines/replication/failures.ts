@@ -44,6 +44,9 @@ export class TableFailure extends Error {
   }
 }
 
+export const alteredFailure = (table: string): TableFailure =>
+  new TableFailure(table, 'copy', 'Rows changed under other columns, partitions or another replica identity')
+
 export function forTable<T>(table: string, remedy: TableFailure['remedy'], work: Promise<T>): Promise<T> {
   return work.catch((error: unknown) => {
     throw isOutage(error) || /^(40P01|55P03)$/.test(codeOf(error))

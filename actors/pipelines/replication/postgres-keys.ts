@@ -16,7 +16,8 @@ interface ForeignKey {
 export class ForeignKeys {
   readonly #client: Client
   readonly #warn: (message: string) => void
-  #tables: readonly string[] = []
+  /** The tables of the replica. */
+  tables: readonly string[] = []
   #detached: ForeignKey[] = []
   #maySuspend = true
 
@@ -25,8 +26,7 @@ export class ForeignKeys {
     this.#warn = warn
   }
 
-  begin(tables: readonly string[]): void {
-    this.#tables = tables
+  begin(): void {
     this.#detached = []
   }
 
@@ -85,7 +85,7 @@ export class ForeignKeys {
        FROM pg_constraint, format('ALTER TABLE %s', conrelid::regclass) AS prefix
        WHERE contype = 'f' AND $1::regclass IN (conrelid, confrelid) AND conparentid = 0
          AND current_setting('session_replication_role') <> 'replica'`,
-      [table, this.#tables],
+      [table, this.tables],
     )
     return rows
   }

@@ -2,14 +2,17 @@
 //
 // A batch ends at a position of the log. The tables are described at or after that position, so `evolve` sees every
 // change that the slot does not report. A table with such a change keeps its rows while it is copied to staging. The
-// slot is not confirmed meanwhile, so the batch that installs the copy can read the log again from the copy's snapshot.
+// slot is not confirmed meanwhile, so the log can be read again from the copy's snapshot: by an `Installation` while
+// other tables stream, and otherwise by the batch that installs the copy.
 import { Fault } from 'troupe'
 import { lsnNumber, lsnText } from '../connectors/postgres/pgoutput.ts'
 import { Background, stageTables } from './background.ts'
 import { ChangeBuffer } from './change-buffer.ts'
 import { evolve, layoutOf } from './evolution.ts'
-import { codeOf, forTable, isRace, TableFailure } from './failures.ts'
-import { checksumOf, mark } from './source.ts'
+import { alteredFailure, codeOf, forTable, isRace, TableFailure } from './failures.ts'
+import { Installation, installCopies } from './installation.ts'
+import { insertedSince, keepsChecksum } from './polling.ts'
+import { mark } from './source.ts'
 import type { Copy } from './background.ts'
 import type { Followed } from './change-buffer.ts'
 import type { Layout } from './evolution.ts'
@@ -56,6 +59,10 @@ export class Replica {
   #position: bigint
   #staging: Background<(Copy | TableFailure)[]> | undefined
   readonly #staged = new Map<string, Copy>()
+  /** It has all staged copies. */
+  #installation: Installation | undefined
+  /** What the current batch does with the staged copies. */
+  #turn: 'wait' | 'advance' | 'commit' = 'wait'
   /** A table is tried again when its definition in the source changes. */
   readonly #paused = new Map<string, { failure: TableFailure; version: string }>()
   readonly #failures = new Map<string, number>()
@@ -78,9 +85,15 @@ export class Replica {
     return this.#state
   }
 
-  /** Resolves when the running copy ends. */
+  /** Resolves when the running part of a copy ends. */
   get copying(): Promise<void> | undefined {
-    return this.#staging?.settled
+    return (this.#staging ?? this.#installation?.round)?.settled
+  }
+
+  /** Waits for the work in the background, whose signal must have aborted. */
+  async close(): Promise<void> {
+    await this.copying
+    await this.#endInstallation()
   }
 
   get failures(): TableFailure[] {
@@ -113,6 +126,9 @@ export class Replica {
       return batch
     } catch (error) {
       await this.#source.closeReader()
+      if (this.#turn === 'commit') await this.#endInstallation()
+      // Its transaction may have the lock that the stream needs.
+      else if (this.#installation && codeOf(error) === '55P03') this.#installation.isLastRound = true
       if (error instanceof TableFailure) await this.#fail(error)
       else if (codeOf(error) === '55P03')
         this.#log('Waiting for a transaction that locks a table of the target')
@@ -126,6 +142,7 @@ export class Replica {
    * whether it is equal. Returns no comparison if the position could not be reached now.
    */
   async verify(): Promise<Batch & { comparison?: Background<Map<string, boolean>> }> {
+    if (this.#staged.size > 0) return this.step()
     await using stack = new AsyncDisposableStack()
     const isStreaming = ({ name, isStreamed }: SourceTable): boolean =>
       isStreamed && this.#entry(name)?.shape !== undefined
@@ -150,7 +167,7 @@ export class Replica {
     const startMs = Date.now()
     const source = this.#source
     const isCompareDue =
-      !this.#staging && startMs >= this.#compareAtMs && this.tables.some(({ state }) => state === 'polling')
+      !this.copying && startMs >= this.#compareAtMs && this.tables.some(({ state }) => state === 'polling')
     const isSaveDue =
       this.#position > lsnNumber(this.#state.lsn) && startMs - this.#savedMs >= idleSaveIntervalMs
     if (!snapshot && !isCompareDue && !isSaveDue && this.#walPosition === (await source.walPosition())) {
@@ -158,6 +175,7 @@ export class Replica {
       return { rowsCopied: 0, changes: 0, isCurrent: true }
     }
     this.#walPosition = undefined
+    this.#turn = 'wait'
     // A copy must not be newer than the end of its batch.
     if (snapshot === undefined) await this.#collectCopies()
     const marker = await mark(source.client)
@@ -165,15 +183,13 @@ export class Replica {
     this.#tables = await source.publishedTables(this.#state.tables)
     await this.#followNames()
     const followed = await this.#followShapes()
-    if (isCompareDue) await this.#comparePolled()
+    const inserted = isCompareDue ? await this.#comparePolled() : 0
     const batch = await this.#write(followed, lsnNumber(snapshot?.lsn ?? marker), startMs, snapshot)
-    const stale = this.#tables.filter(({ name }) => !this.#paused.has(name) && !this.#entry(name)?.shape)
-    if (stale.length > 0)
-      this.#staging ??= new Background(stageTables(source, this.#target, stale, this.#log))
+    await this.#continueCopies()
     // Another transaction may have committed between the marker and the reading of the position.
-    if (!this.#staging && !snapshot && lsnNumber(walPosition) - this.#position <= markerCommitBytesMax)
+    if (!this.copying && !snapshot && lsnNumber(walPosition) - this.#position <= markerCommitBytesMax)
       this.#walPosition = walPosition
-    return batch
+    return { ...batch, changes: batch.changes + inserted }
   }
 
   #entry(name: string): CopiedTable | undefined {
@@ -206,6 +222,7 @@ export class Replica {
 
   /** Records that a table must be copied. */
   async #invalidate(name: string): Promise<void> {
+    if (this.#staged.has(name)) await this.#endInstallation()
     await this.#staged.get(name)?.discard()
     this.#staged.delete(name)
     const entry = this.#entry(name)
@@ -223,14 +240,47 @@ export class Replica {
     this.#log(`Warning: the table ${name} is paused until a restart or resync: ${message}`)
   }
 
+  /** Rolls back what it has not committed. The copies stay staged. */
+  async #endInstallation(): Promise<void> {
+    await using installation = this.#installation
+    this.#installation = undefined
+    if (installation !== undefined) this.#turn = 'advance'
+  }
+
   async #collectCopies(): Promise<void> {
-    const staging = this.#staging
-    if (staging?.isDone !== true) return
-    this.#staging = undefined
-    for (const each of staging.result() ?? []) {
-      if (each instanceof TableFailure) await this.#fail(each)
-      else this.#staged.set(each.table.name, each)
+    const [staging, installation] = [this.#staging, this.#installation]
+    if (staging?.isDone === true) {
+      this.#staging = undefined
+      for (const each of staging.result() ?? []) {
+        if (each instanceof TableFailure) await this.#fail(each)
+        else this.#staged.set(each.table.name, each)
+      }
     }
+    if (installation === undefined) {
+      const isBeside = this.#target.isConcurrent && this.tables.some(({ state }) => state === 'streaming')
+      this.#turn = isBeside ? 'advance' : 'commit'
+    } else if (installation.round.isDone) {
+      try {
+        installation.round.result()
+        this.#turn = installation.isLastRound ? 'commit' : 'advance'
+      } catch (error) {
+        await this.#endInstallation()
+        // This batch must still run, or a reader that blocks the installation would stop every table.
+        if (codeOf(error) !== '55P03') throw error
+        this.#log('A copy is waiting for a transaction that locks its table in the target')
+      }
+    }
+  }
+
+  async #continueCopies(): Promise<void> {
+    const [source, target, copies] = [this.#source, this.#target, [...this.#staged.values()]]
+    if (copies.length === 0) {
+      const stale = this.#tables.filter(({ name }) => !this.#paused.has(name) && !this.#entry(name)?.shape)
+      if (stale.length > 0) this.#staging ??= new Background(stageTables(source, target, stale, this.#log))
+    } else if (this.#installation === undefined) {
+      const transaction = await target.begin(this.#tables, true)
+      this.#installation = new Installation(source, transaction, copies, this.#state.tables)
+    } else if (this.#turn === 'advance') await this.#installation.advance(this.#tables, this.#position)
   }
 
   /** Renames and drops tables, and records new ones as the replica's before anything touches them. */
@@ -250,8 +300,8 @@ export class Replica {
       const { name, layout } = entry
       if (this.#table(name) !== undefined || this.#paused.has(name)) continue
       const next = this.#target.isAtomic ? added.get(layout?.id) : undefined
-      if (next === undefined) await this.#invalidate(name)
-      else added.delete(layout?.id)
+      if (next === undefined || this.#staged.has(name)) await this.#invalidate(name)
+      if (next !== undefined) added.delete(layout?.id)
       await this.#save(name, next === undefined ? [] : [{ ...entry, name: next }], (transaction) =>
         forTable(name, 'pause', next === undefined ? transaction.drop(name) : transaction.rename(name, next)),
       )
@@ -296,17 +346,21 @@ export class Replica {
       const before = copy
         ? { name, shape: copy.table.shape, layout: layoutOf(copy.table) }
         : this.#entry(name)
-      if (before?.shape === undefined) continue
+      if (before?.shape === undefined || (copy && this.#turn === 'wait')) continue
       const layout = await evolve(this.#source.client, before.shape, before.layout, table)
       if (typeof layout === 'string') {
         await this.#fail(new TableFailure(name, 'copy', layout))
         continue
       }
       if (definitionOf(before.layout ?? layout) !== definitionOf(layout)) {
-        // The copy is installed as it is, and followed by another.
-        if (copy !== undefined) continue
+        if (copy !== undefined) {
+          // Another copy follows. Only one that needs no catching up is installed meanwhile.
+          if (this.#installation || this.#turn !== 'commit') await this.#invalidate(name)
+          continue
+        }
         if (!this.#target.isAtomic) await this.#invalidate(name)
-        const entry = { ...before, shape, layout }
+        const isStale = !table.isStreamed && !keepsChecksum(before.layout ?? layout, layout)
+        const entry = { ...before, shape, layout, ...(isStale && { checksum: '' }) }
         await this.#save(name, [entry], async (transaction) => {
           Object.assign(entry, {
             types: await forTable(name, 'retry', transaction.alter(table, before, layout)),
@@ -316,18 +370,31 @@ export class Replica {
       }
       followed.push({ table, layout, from: copy?.lsn ?? this.#position })
     }
-    return followed
+    return followed.filter(({ table }) => this.#turn === 'commit' || !this.#staged.has(table.name))
   }
 
-  async #comparePolled(): Promise<void> {
+  /** Returns the number of inserted rows. */
+  async #comparePolled(): Promise<number> {
     const startMs = Date.now()
+    let count = 0
     for (const table of this.#tables) {
-      const { shape, checksum } = this.#entry(table.name) ?? {}
-      if (shape === undefined || table.isStreamed) continue
-      if (checksum === (await checksumOf(this.#source.client, table))) this.#asOfMs.set(table.name, startMs)
-      else await this.#invalidate(table.name)
+      const { name } = table
+      const entry = this.#entry(name)
+      if (entry?.shape === undefined || table.isStreamed) continue
+      const found = await insertedSince(this.#source.client, table, entry)
+      if (found === undefined || (found.rows.length > 0 && !this.#target.isAtomic))
+        await this.#invalidate(name)
+      if (found === undefined) continue
+      const changes = { isTruncated: false, deletes: [], upserts: found.rows }
+      if (found.rows.length > 0)
+        await this.#save(name, [{ ...entry, ...found.scan }], (transaction) =>
+          forTable(name, 'retry', transaction.apply(table, entry.types ?? [], changes)),
+        )
+      count += found.rows.length
+      this.#asOfMs.set(name, startMs)
     }
     this.#compareAtMs = Date.now() + Math.max(comparisonIntervalMsMin, 10 * (Date.now() - startMs))
+    return count
   }
 
   /** Installs the copies, and applies the transactions that committed before `until`. */
@@ -338,17 +405,15 @@ export class Replica {
     snapshot?: Snapshot,
   ): Promise<Batch> {
     await using stack = new AsyncDisposableStack()
-    let opened: TargetTransaction | undefined
+    const installation = this.#turn === 'commit' ? this.#installation : undefined
+    let opened = await installation?.finish(this.#tables, this.#position)
     const open = async (): Promise<TargetTransaction> =>
       (opened ??= stack.use(await this.#target.begin(this.#tables)))
     const entries = new Map(this.#state.tables.map((table) => [table.name, table]))
-    const copies = [...this.#staged.values()]
-    for (const copy of copies) {
-      const { table, types, checksum } = copy
-      const { name } = table
-      await forTable(name, 'pause', (await open()).install(table, copy, entries.get(name)?.layout))
-      entries.set(name, { name, types, checksum, layout: layoutOf(table) })
-    }
+    const copies = this.#turn === 'commit' ? [...this.#staged.values()] : []
+    if (copies.length > 0 && !installation) await installCopies(await open(), copies, this.#state.tables)
+    for (const { table, types, scan } of copies)
+      entries.set(table.name, { name: table.name, types, ...scan, layout: layoutOf(table) })
     for (const {
       table: { name, shape },
       layout,
@@ -362,19 +427,17 @@ export class Replica {
     const streamed = followed
       .filter(({ table }) => table.isStreamed)
       .toSorted((a, b) => a.table.id - b.table.id)
-    const from = streamed.reduce((lowest, each) => (each.from < lowest ? each.from : lowest), this.#position)
+    const from = (installation ? [] : streamed).reduce(
+      (lowest, each) => (each.from < lowest ? each.from : lowest),
+      this.#position,
+    )
     if (from < this.#position) await this.#source.closeReader()
     const reader = await this.#source.reader(lsnText(from))
     const buffer = new ChangeBuffer(reader, streamed)
     const isEnough = (): boolean => buffer.wasFull && snapshot === undefined && !copies.some(({ lsn }) => lsn)
     for await (const [table, changes] of buffer.read((snapshot ?? this.#source).client, until, isEnough)) {
       const { name } = table
-      if (changes === 'altered')
-        throw new TableFailure(
-          name,
-          'copy',
-          'Rows changed under other columns, partitions or another replica identity',
-        )
+      if (changes === 'altered') throw alteredFailure(name)
       // Without a key or a transaction, changes that are repeated after a crash would add their rows twice.
       if (!this.#target.isAtomic && table.key.length === 0 && !this.#staged.has(name))
         await this.#invalidate(name)
@@ -389,10 +452,11 @@ export class Replica {
       await (await open()).commit(state)
       this.#state = state
       this.#savedMs = Date.now()
-      if (this.#staging === undefined) reader.confirm(state.lsn)
+      if (!this.#staging && this.#staged.size === copies.length) reader.confirm(state.lsn)
     }
     this.#position = end
-    this.#staged.clear()
+    if (installation) await this.#endInstallation()
+    if (copies.length > 0) this.#staged.clear()
     for (const copy of copies) {
       await copy.discard()
       this.#failures.delete(copy.table.name)
@@ -400,6 +464,6 @@ export class Replica {
     }
     this.#reached(buffer.next?.commitMs ?? startMs)
     const rowsCopied = copies.reduce((sum, { rows }) => sum + rows, 0)
-    return { rowsCopied, changes: buffer.count, isCurrent: end === until }
+    return { rowsCopied, changes: buffer.count + (installation?.changes ?? 0), isCurrent: end === until }
   }
 }

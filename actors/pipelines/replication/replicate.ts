@@ -70,8 +70,8 @@ async function openTarget(address: string, context: TargetContext): Promise<Targ
   if (isPostgres(address)) return postgresTarget(address, context)
   const url = URL.parse(address.replace(/^clickhouse(s?):/, 'http$1:'))
   if (url !== null && /^https?:$/.test(url.protocol))
-    return typedTarget('clickhouse', `${url.host}${url.pathname} ${schema}`, context, (workspace) =>
-      clickHouseStore(workspace, url, context),
+    return typedTarget('clickhouse', `${url.host}${url.pathname} ${schema}`, context, (workspace, isSecond) =>
+      clickHouseStore(workspace, url, context, isSecond),
     )
   const path = resolve(address)
   const location = `${context.owner ?? hostname()} ${path} ${schema}`
@@ -258,7 +258,7 @@ async function follow(
     throw error
   } finally {
     ending.abort()
-    await replica?.copying
+    await replica?.close()
   }
 }
 

@@ -4,7 +4,7 @@ import { Fault } from 'troupe'
 import { lsnNumber, SlotReader } from '../connectors/postgres/pgoutput.ts'
 import { connect } from '../connectors/postgres/session.ts'
 import { dropSlot, idleSlot } from '../connectors/postgres/slot.ts'
-import { nameList, quoteName, quoteText } from '../data/columns.ts'
+import { quoteName, quoteText } from '../data/columns.ts'
 import { causeOf, codeOf, isRace } from './failures.ts'
 import { cannotCapture, sourceTables } from './source-tables.ts'
 import type { Client } from 'pg'
@@ -27,6 +27,12 @@ export interface Snapshot extends AsyncDisposable {
   readonly lsn: string
   /** Those of the requested tables that it can read. */
   readonly tables: readonly SourceTable[]
+}
+
+/** A reader of a temporary slot, with a session for the values that its changes lack. */
+export interface SecondReader extends AsyncDisposable {
+  readonly reader: SlotReader
+  readonly client: Client
 }
 
 export class Source implements AsyncDisposable {
@@ -79,6 +85,8 @@ export class Source implements AsyncDisposable {
     await this.client
       .query(`SET lock_timeout = '10s'; SELECT pg_advisory_lock(hashtextextended(${quoteText(name)}, 0));
       SET lock_timeout = 0; SET synchronous_commit = local`)
+    // A frozen process keeps its temporary slot.
+    await idleSlot(this.client, `${name}_sync`)
   }
 
   /** Whether the slot has every transaction from `lsn` on. */
@@ -131,6 +139,20 @@ export class Source implements AsyncDisposable {
       }
     }
     return this.#stream.reader
+  }
+
+  /** Reads a copy of the slot, which must not have been confirmed beyond `lsn`. */
+  async secondReader(lsn: string): Promise<SecondReader> {
+    await using stack = new AsyncDisposableStack()
+    const slot = `${this.#name}_sync`
+    const client = stack.use(await openSession(this.#options))
+    await idleSlot(client, slot)
+    const session = stack.use(await connect(this.#options, this.#options.signal, true))
+    await session.query(`SET search_path = pg_catalog;
+      SELECT pg_copy_logical_replication_slot(${quoteText(this.#name)}, ${quoteText(slot)}, true)`)
+    const reader = stack.use(new SlotReader(session, slot, this.publication ?? this.#name, lsn))
+    const owned = stack.move()
+    return { reader, client, [Symbol.asyncDispose]: () => owned.disposeAsync() }
   }
 
   async closeReader(): Promise<void> {
@@ -275,12 +297,4 @@ export async function openSession(options: Pick<SourceOptions, 'url' | 'signal'>
   await client.query(`SET row_security = off; SET search_path = pg_catalog; SET statement_timeout = 0; SET jit = off;
     SET idle_in_transaction_session_timeout = 0; SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5`)
   return client
-}
-
-/** Changes whenever a row does. */
-export async function checksumOf(client: Client, { from, columns }: SourceTable): Promise<string> {
-  const { rows } = await client.query<{ sum: string }>(
-    `SELECT concat(count(*), ' ', sum(hashtextextended(ROW(${nameList(columns)})::text, 0))) AS sum FROM ${from}`,
-  )
-  return rows[0]?.sum ?? ''
 }

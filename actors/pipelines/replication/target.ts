@@ -14,6 +14,8 @@ export interface CopiedTable {
   readonly types?: readonly string[]
   /** Of all rows, for a table that is not streamed. */
   readonly checksum?: string | undefined
+  /** The `pg_snapshot` in which the checksum was computed. */
+  readonly snapshot?: string | undefined
 }
 
 export interface ReplicaState {
@@ -58,6 +60,8 @@ export interface TargetTransaction extends AsyncDisposable {
   /** Changes the columns but no value, and returns their types. */
   alter(table: SourceTable, before: CopiedTable, after: Layout): Promise<readonly string[]>
   apply(table: SourceTable, types: readonly string[], changes: TableChanges): Promise<void>
+  /** Tells a second transaction the current tables, at a moment when the first is not open. */
+  refresh?(tables: readonly SourceTable[]): Promise<void>
   /** Only for an atomic target. */
   rename(name: string, next: string): Promise<void>
   drop(name: string): Promise<void>
@@ -74,6 +78,8 @@ export interface Target extends AsyncDisposable {
   readonly needsColumns: boolean
   /** It has transactions. */
   readonly isAtomic: boolean
+  /** A second transaction can stay open while others commit. */
+  readonly isConcurrent: boolean
   /** Copies what `source` sees. Transactions can run meanwhile. */
   stage(table: SourceTable, source: Client): Promise<Staged>
   freeze(tables: readonly SourceTable[]): Promise<Frozen>
@@ -81,7 +87,7 @@ export interface Target extends AsyncDisposable {
   /** Those of these tables that the target lacks. */
   missing(names: readonly string[]): Promise<string[]>
   /** Disposing of the result without a commit rolls it back. */
-  begin(tables: readonly SourceTable[]): Promise<TargetTransaction>
+  begin(tables: readonly SourceTable[], isSecond?: boolean): Promise<TargetTransaction>
 }
 
 export interface TargetContext {

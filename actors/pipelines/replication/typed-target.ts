@@ -99,7 +99,7 @@ export function typedTarget(
   kind: 'duckdb' | 'parquet' | 'clickhouse',
   location: string,
   { signal, warn }: TargetContext,
-  open: (workspace: Workspace) => Promise<Store>,
+  open: (workspace: Workspace, isSecond?: boolean) => Promise<Store>,
 ): Target {
   // The folder has a fixed name, so that what a killed process left is removed.
   const parent = join(
@@ -107,9 +107,9 @@ export function typedTarget(
     `troupe-replica-${hash('sha256', `${process.getuid?.()} ${location}`).slice(0, 16)}`,
   )
   let isClean = false
-  async function use(): Promise<
-    { workspace: Workspace; store: Store; removeFiles: () => Promise<void> } & AsyncDisposable
-  > {
+  async function use(
+    isSecond = false,
+  ): Promise<{ workspace: Workspace; store: Store; removeFiles: () => Promise<void> } & AsyncDisposable> {
     if (!isClean) {
       await rm(parent, { recursive: true, force: true })
       await mkdir(parent, { mode: 0o700 })
@@ -119,7 +119,7 @@ export function typedTarget(
     const workspace = stack.use(new Workspace({ signal, parent }))
     // A value that does not fit fails a statement, which would end the store's transaction.
     const own = stack.use(new Workspace({ signal, parent, memoryMiB: replicaMemoryMiBMax }))
-    const store = stack.use(await open(own))
+    const store = stack.use(await open(own, isSecond))
     const removeFiles = async (): Promise<void> =>
       void (await Promise.all([workspace.removeFiles(), own.removeFiles()]))
     const owned = stack.move()
@@ -130,6 +130,8 @@ export function typedTarget(
     ignoresCase: true,
     needsColumns: true,
     isAtomic: kind === 'duckdb',
+    // Nobody can read a DuckDB file while a copy is written to it.
+    isConcurrent: kind !== 'duckdb',
     async stage(table, source) {
       checkNames(table)
       await using workspace = new Workspace({ signal, parent })
@@ -192,8 +194,8 @@ export function typedTarget(
       for (const name of names) if (!(await used.store.has(name))) found.push(name)
       return found
     },
-    async begin() {
-      const { workspace, store, removeFiles, ...disposal } = await use()
+    async begin(_, isSecond) {
+      const { workspace, store, removeFiles, ...disposal } = await use(isSecond)
       return {
         ...disposal,
         async install(table, { place, rows, types }) {

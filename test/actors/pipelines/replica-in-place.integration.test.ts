@@ -102,6 +102,49 @@ describe.skipIf(postgresBin() === undefined)('a replica in PostgreSQL', () => {
     await expectEqual(source.client, copy.url)
   })
 
+  test.each(['ends', 'is cut off'])(
+    'streams other tables while a copy is merged and caught up, which %s',
+    async (end) => {
+      const { source, copy, options, follow } = await pair()
+      await source.sql(`CREATE TYPE mood AS ENUM ('sad'); CREATE TABLE c (n int, m mood);
+      ALTER TABLE c REPLICA IDENTITY FULL; INSERT INTO c VALUES (0)`)
+      await follow()
+      // Row 1 holds up the merge, and row 2 the catching up.
+      await copy.sql(`CREATE FUNCTION hold() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_advisory_xact_lock(NEW.n); RETURN NEW; END $$;
+      CREATE TRIGGER hold BEFORE INSERT ON c FOR EACH ROW EXECUTE FUNCTION hold(); SELECT pg_advisory_lock(1), pg_advisory_lock(2)`)
+      await source.sql('INSERT INTO c VALUES (1)')
+      const running = replicate({ ...options, resync: ['c'] })
+      for (const n of [1, 2]) {
+        const waiting = `FROM pg_locks WHERE objid = ${n} AND NOT granted`
+        await expect.poll(() => copy.sql(`SELECT ${waiting}`), eventually).toHaveLength(1)
+        await source.sql(`ALTER TYPE mood ADD VALUE 'm${n}'`)
+        await source.sql(`INSERT INTO c VALUES (${n + 1}, 'm${n}'); INSERT INTO b VALUES (${n + 2}, 1)`)
+        await expect.poll(() => copy.sql('TABLE b'), eventually).toHaveLength(n + 2)
+        expect(await copy.sql('SELECT n FROM c')).toEqual([{ n: 0 }])
+        if (n === 2 && end !== 'ends')
+          await expect
+            .poll(() => copy.sql(`SELECT pg_terminate_backend(pid) ${waiting}`), eventually)
+            .toHaveLength(1)
+        await copy.sql(`SELECT pg_advisory_unlock(${n})`)
+      }
+      expect(await running).toMatchObject({ rowsCopied: end === 'ends' ? 2 : 4 })
+      await expectEqual(source.client, copy.url)
+    },
+  )
+
+  test('copies a table without an identity again only if an earlier row has changed', async () => {
+    const { follow } = await pair()
+    for (const [change, rowsCopied] of [
+      ['CREATE TABLE c (n int)', 4],
+      ['INSERT INTO c VALUES (1), (NULL)', 0],
+      [`ALTER TABLE c ADD t text; INSERT INTO c VALUES (1, NULL), (1, ',)')`, 0],
+      ['DELETE FROM c WHERE n IS NULL; INSERT INTO c VALUES (2)', 4],
+      ['ALTER TABLE c ADD u text; UPDATE c SET u = t; ALTER TABLE c DROP t', 4],
+      ['ALTER TABLE c ADD v int DEFAULT 1; UPDATE c SET v = NULL', 4],
+    ] as const)
+      expect([change, await follow(change)]).toEqual([change, rowsCopied])
+  })
+
   test('tells apart columns that have had the same name', async () => {
     const { follow } = await pair()
     for (const change of [

@@ -44,16 +44,20 @@ describe.skipIf(postgresBin() === undefined)('replicate', () => {
       if (kind === 'duckdb') await inDuckdb(target, 'CREATE INDEX mine ON t (lower(a))')
       await source.sql(`UPDATE t SET b = 5 WHERE id = 1; ALTER TABLE t ADD c text, DROP b, ALTER a TYPE text; INSERT INTO t VALUES (3, 'longer', 'c');
     CREATE TABLE days_new PARTITION OF days FOR VALUES IN (-1); INSERT INTO days VALUES (-1, 1); INSERT INTO repeats VALUES (9, NULL), (9, NULL)`)
-      if (kind !== 'clickhouse')
-        await source.sql(
-          `ALTER TABLE t RENAME a TO "a b"; ALTER TABLE t ADD d date DEFAULT '2020-02-29', ADD e int[] DEFAULT '{1,2}'`,
-        )
+      await source.sql(`ALTER TABLE keyless ADD extra text; INSERT INTO keyless VALUES (1, 'x'), (1, 'x')`)
+      if (kind !== 'clickhouse') await source.sql('ALTER TABLE t RENAME a TO "a b"')
+      await source.sql(`ALTER TABLE t ADD d date DEFAULT '2020-02-29', ADD e int[] DEFAULT '{1,2}', ADD f numeric(5,2) DEFAULT -1.5,
+        ADD g boolean DEFAULT false, ADD h text DEFAULT '', ADD i bigint DEFAULT 9007199254740993; UPDATE t SET d = NULL, i = NULL WHERE id = 3`)
       lines.length = 0
       await replicate(options)
       await source.sql('DELETE FROM repeats WHERE ctid = (SELECT max(ctid) FROM repeats WHERE n = 9)')
       if (/postgres|duckdb/.test(kind)) await source.sql('ALTER TABLE t RENAME TO u')
       await replicate(options)
       expect(lines.filter((line) => /copied|copying/i.test(line))).toEqual([])
+      await expectEqual(source.client, target)
+
+      await source.sql('ALTER TABLE parts ALTER n TYPE bigint USING n + 1; DELETE FROM keyless WHERE n = 1')
+      await replicate(options)
       await expectEqual(source.client, target)
 
       const verify = async () => {

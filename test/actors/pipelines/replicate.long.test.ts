@@ -35,6 +35,39 @@ describe.skipIf(postgresBin() === undefined)('replicate', () => {
     await removeReplica(options)
   })
 
+  test.for(['postgres', 'parquet', 'clickhouse'])(
+    'a copy in %s joins the stream under writes, and neither loses nor repeats a row',
+    async (kind, { skip }) => {
+      await using clickhouse = kind === 'clickhouse' ? await servers.clickhouse() : undefined
+      const source = await database(`busy_${kind}`)
+      const target = {
+        postgres: (await database(`joined_${kind}`)).url,
+        parquet: project().path('a'),
+        clickhouse: clickhouse?.connection['url'] as string,
+      }[kind]!
+      skip(target === undefined, 'the server cannot be installed')
+      const options = { source: source.url, target, once: true }
+      await source.sql(`CREATE TABLE keyed (id serial PRIMARY KEY); CREATE TABLE polled (id serial);
+      CREATE TABLE copied (id serial); ALTER TABLE copied REPLICA IDENTITY FULL`)
+      await replicate(options)
+      for (let round = 0; round < rounds; round++) {
+        const lines: string[] = []
+        const done = new AbortController()
+        const write = async () => {
+          while (!done.signal.aborted)
+            await source.sql(`INSERT INTO keyed DEFAULT VALUES; INSERT INTO polled DEFAULT VALUES;
+            INSERT INTO copied DEFAULT VALUES; SELECT pg_sleep(0.003)`)
+        }
+        const copying = replicate({ ...options, resync: ['copied'], onProgress: (line) => lines.push(line) })
+        await Promise.all([write(), copying.finally(() => done.abort())])
+        expect(lines.filter((line) => /again|Warning|polled/.test(line))).toEqual([])
+        expect(await replicate(options)).toMatchObject({ rowsCopied: 0 })
+        await expectEqual(source.client, target)
+      }
+      await removeReplica(options)
+    },
+  )
+
   test('every target equals the source after random changes to rows and tables, and kills', async () => {
     const { path } = project()
     const source = await database('source')
