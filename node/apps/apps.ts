@@ -92,6 +92,9 @@ export class Apps {
     return this.runner.added
   }
 
+  /** Throws to refuse an erasure that could not be completed. @internal */
+  beforeErasure: ((path: string) => Promise<void>) | undefined = undefined
+
   /** Runs the apps' `erase` hooks. Returns whether any had a copy. @internal */
   async eraseCopies(path: string, isSubtree: boolean): Promise<boolean> {
     const hooks: Promise<boolean | undefined>[] = []

@@ -56,7 +56,10 @@ export interface CommandNode extends ThreadContext {
   readonly entityManager: EntityManager
   readonly queries: LazyQueries
   readonly projections: Projections
-  readonly apps: { eraseCopies(path: string, isSubtree: boolean): Promise<boolean> }
+  readonly apps: {
+    readonly beforeErasure: ((path: string) => Promise<void>) | undefined
+    eraseCopies(path: string, isSubtree: boolean): Promise<boolean>
+  }
   find(path: string): Ref | undefined
   load(file: string): Promise<string[]>
   auditAll(): Promise<NodeAudit>

@@ -135,6 +135,20 @@ export class Archive {
     return erasures
   }
 
+  /** The paths that were erased since a cut began, newest first. */
+  async erasedSince({ erasures }: Cut): Promise<string[]> {
+    const erased: string[] = []
+    for (let number = await this.erasureCount(); number > erasures; number--)
+      erased.push(String(await this.get(`erasures/${number}`)))
+    return erased
+  }
+
+  /** Throws unless the location can be read and written. */
+  async probe(): Promise<void> {
+    await this.latest()
+    await this.put('probe', 'probe')
+  }
+
   /** Keeps what restores `expiredMs` and every later time. A cut uses only its predecessor's data and newer data. */
   async prune(): Promise<void> {
     const latest = await this.latest()

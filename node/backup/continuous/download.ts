@@ -18,6 +18,8 @@ export interface DownloadOptions {
   readonly clock: Clock
   /** Leaves out the other nodes, if the cut has this one. */
   readonly node?: string | undefined
+  /** Leaves the logs as they were shipped. */
+  readonly keepsErased?: boolean
   readonly signal?: AbortSignal | undefined
 }
 
@@ -31,12 +33,10 @@ export interface Download extends Contents, AsyncDisposable {
 /** Takes the last cut up to `atMs`. @throws {Fault} `backup-damaged` `record-unknown` `disk-failed` */
 export async function download(
   archive: Archive,
-  { atMs, clock, node, signal }: DownloadOptions,
+  { atMs, clock, node, signal, keepsErased }: DownloadOptions,
 ): Promise<Download> {
   const cut = await archive.cutAt(atMs)
-  const erased: string[] = []
-  for (let number = await archive.erasureCount(); number > cut.erasures; number--)
-    erased.push(String(await archive.get(`erasures/${number}`)))
+  const erased = keepsErased === true ? [] : await archive.erasedSince(cut)
   await using cleanup = new AsyncDisposableStack()
   const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'troupe-restore-'))).path
   const own = cut.files.filter((file) => file.node === node)

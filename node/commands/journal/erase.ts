@@ -57,6 +57,7 @@ export const erase: Command<EraseInput, Erased> = defineCommand({
   view: async () => (await import('../views/journal/erase.ts')).erase,
   async run(input, context) {
     if (!isPath(input.actor)) throw nothingStored(input.actor)
+    if (!input.status) await context.node.apps.beforeErasure?.(input.actor)
     if (!input.children || input.status) return await eraseOne(input, context)
     const { levels, kept } = await (
       await import('../workflows/child-runs.ts')

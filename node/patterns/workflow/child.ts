@@ -4,11 +4,30 @@ import { Fault } from '../../../runtime/fault.ts'
 import { finalStatus } from './result.ts'
 import { persistently } from './step-ask.ts'
 import type { Definition, Ref } from '../../../runtime/actor.ts'
+import type { History } from './history.ts'
 import type { AttemptFacts, StepRequest } from './step-request.ts'
 import type { RunDetails, StepContext, WorkflowStatus } from './types.ts'
 
 /** The metadata of a child's `start` that names the call that made it: the parent's path, its run id and the step. */
 export const parentMetadata = 'workflow.parent'
+/** The paths of the parent's own ancestors, by which an erasure finds a run after its parent is deleted. */
+export const ancestorsMetadata = 'workflow.ancestors'
+const ancestorsCharacters = 2_000
+
+/** The parent first. A very deep run knows its nearest ancestors and the top one. */
+export function ancestorsOf({ metadata }: History): string[] {
+  const parent = metadata?.[parentMetadata]?.split(' ', 1) ?? []
+  return [...parent, ...(metadata?.[ancestorsMetadata]?.split(' ') ?? [])]
+}
+
+function originOf({ path, history, step }: AttemptFacts): Record<string, string> {
+  const ancestors = ancestorsOf(history)
+  while (ancestors.join(' ').length > ancestorsCharacters) ancestors.splice(-2, 1)
+  return {
+    [parentMetadata]: `${path} ${history.runId} ${step.key}`,
+    ...(ancestors.length > 0 && { [ancestorsMetadata]: ancestors.join(' ') }),
+  }
+}
 
 interface ChildCall {
   readonly workflow: Pick<Definition, 'name'>
@@ -38,12 +57,9 @@ async function runChild(
 ): Promise<unknown> {
   const { entity, signal, log, attempt } = context
   const { stopped, path, history, step } = facts
-  const parent = `${path} ${history.runId} ${step.key}`
+  const metadata = originOf(facts)
   const ask = <T>(ref: Ref, message: string, payload?: unknown): Promise<T> =>
-    persistently(
-      { ref, log, stopped },
-      () => ref.ask(message, payload, { metadata: { [parentMetadata]: parent } }) as Promise<T>,
-    )
+    persistently({ ref, log, stopped }, () => ref.ask(message, payload, { metadata }) as Promise<T>)
   const start = (ref: Ref): Promise<RunDetails> => ask(ref, 'start', input).then(() => ask(ref, 'details'))
   const own = (): Ref => entity(workflow as never, `${key}~${history.runId}`)
   const exists = (ref: Ref): Promise<boolean> =>

@@ -2,7 +2,7 @@
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
 import { isOutage, stepAsk } from './step-ask.ts'
-import { parentMetadata } from './child.ts'
+import { ancestorsMetadata, parentMetadata } from './child.ts'
 import { slotLeaseMs } from '../queue.ts'
 import { withMetadata } from '../../../runtime/work/tasks.ts'
 import { withOwner } from '../../../runtime/context.ts'
@@ -313,7 +313,7 @@ export class StepRunner {
     const task = (signal: AbortSignal): Promise<unknown> =>
       keepingSlot(self, slots, { signal, dueMs }, () => body(signal))
     // Whoever woke the run, it acts as the caller that started it.
-    const { [parentMetadata]: _, ...metadata } = history.metadata ?? {}
+    const { [parentMetadata]: _, [ancestorsMetadata]: __, ...metadata } = history.metadata ?? {}
     self.task(
       (signal) =>
         withOwner({ ...this.#owner, round: number }, () =>

@@ -27,6 +27,7 @@ import type { ServiceOptions } from '../service-options.ts'
 
 const cutEveryMs = 10_000
 const lastCutMs = 5_000
+const probeMs = 10_000
 const pruneEveryMs = 3_600_000
 const keepMsDefault = 14 * 86_400_000
 
@@ -59,6 +60,7 @@ export async function startBackup(
   if (to.startsWith('s3://')) await loadSigner()
   const passphrase = await passphraseFrom({ passphraseFile }, new SystemDisk(), new SystemPathGuard())
   const backup = new ContinuousBackup(node, app, objectStore(to, app.signal), { passphrase, keepMs })
+  node.apps.beforeErasure = (path) => backup.checkErasable(path)
   app.every(cutEveryMs, 'back up', () => backup.cut())
   app.every(pruneEveryMs, 'delete expired backups', async () => {
     if (backup.coordinator === node.name) await (await backup.archive()).prune()
@@ -118,6 +120,8 @@ export class ContinuousBackup {
       }))
       return shipping.run(async () => shipper.ship(await this.archive(), sources, request))
     })
+    peers.provide('backup-cut', () => this.cut())
+    peers.provide('backup-probe', () => erasing.run(async () => (await this.archive()).probe()))
     peers.provide('backup-erasure', (path: string) =>
       erasing.run(async () => {
         const archive = await this.archive()
@@ -155,9 +159,46 @@ export class ContinuousBackup {
     )
   }
 
-  /** Every restore to an earlier time repeats the erasure. */
+  /** @throws {Fault} `backup-failed` */
+  async checkErasable(path: string): Promise<void> {
+    try {
+      await this.#app.clock.withTimeout(probeMs, () => this.#onCoordinator('backup-probe'))
+    } catch (cause) {
+      throw new Fault(
+        'backup-failed',
+        `Cannot erase "${path}" while the backup is unavailable: ${(cause as Error).message}`,
+        {
+          hint: 'Nothing was changed, because a restore would bring the data back. Repeat the command when the backup works.',
+          cause,
+        },
+      )
+    }
+  }
+
+  /** Every restore to an earlier time repeats the erasure. @throws {Fault} `erase-incomplete` */
   async recordErasure(path: string): Promise<void> {
-    await this.#app.peers.run(this.coordinator, 'backup-erasure', path, this.#app.signal)
+    try {
+      await this.#onCoordinator('backup-erasure', path)
+    } catch (cause) {
+      throw new Fault(
+        'erase-incomplete',
+        `Cannot record the erasure of "${path}" in the backup: ${(cause as Error).message}`,
+        {
+          hint: 'The actor is erased, but a restore would bring it back. Erase it again when the backup works.',
+          cause,
+        },
+      )
+    }
+  }
+
+  /** Has the coordinator take a cut. @returns its time */
+  async cutNow(): Promise<number> {
+    await this.#onCoordinator('backup-cut')
+    return (await (await this.archive()).latest()).atMs
+  }
+
+  async #onCoordinator(method: string, input?: string): Promise<void> {
+    await this.#app.peers.run(this.coordinator, method, input, this.#app.signal)
   }
 
   async cut(): Promise<void> {

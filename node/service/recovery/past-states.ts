@@ -1,18 +1,17 @@
 // Rebuilds the states that entities had at a time: from the journal, or else from the continuous backup.
 import { rebuildState } from '../../../runtime/durable/state/replay.ts'
 import { download } from '../../backup/continuous/download.ts'
+import { PastRecords } from '../../backup/continuous/past-records.ts'
 import { journalAccess } from '../../commands/journal/journal-access.ts'
-import { openSystemJournal } from '../../journal/system-journal.ts'
 import { ChangeMonitor } from '../../live/change-monitor.ts'
 import { RecordClient } from '../../live/record-client.ts'
-import { readCommitted } from '../../projections/committed-records.ts'
-import type { Journal, JournalRecord } from '../../../runtime/contracts/journal.ts'
+import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { StoredActor } from '../../../runtime/durable/state/replay.ts'
 import type { RecordPage, RecordRequest } from '../../projections/committed-records.ts'
 import type { Recovery } from './recovery.ts'
 
-/** How much older than the requested time a state from the backup may be for `revert`. */
-export const revertCutAgeMsMax = 60_000
+/** A cut gets its time only after the nodes have resumed, so one that is less late may lack a write. */
+const cutMarginMs = 2_000
 
 type Read = (request: RecordRequest) => Promise<RecordPage | undefined>
 
@@ -25,82 +24,92 @@ export interface Moment {
 export interface PastState {
   readonly state: unknown
   readonly seq: number
-  /** The time of the cut, if the state is from the backup. */
-  readonly asOf?: string
 }
 
 interface OpenCut {
-  readonly at: string
+  /** The last cut up to the time. */
+  readonly previousMs: number
   readonly erased: readonly string[]
-  readonly journals: readonly Journal[]
+  readonly records: PastRecords
 }
 
 export class PastStates implements AsyncDisposable {
   readonly #recovery: Recovery
+  readonly #path: string
   readonly #moment: Moment
   readonly #live: Read
   readonly #cleanup = new AsyncDisposableStack()
   #cut: Promise<OpenCut | undefined> | undefined
 
-  constructor(recovery: Recovery, moment: Moment) {
+  /** @param path an entity, or an entity type */
+  constructor(recovery: Recovery, path: string, moment: Moment) {
     const records = new RecordClient(recovery.node, new ChangeMonitor(recovery.node))
     this.#recovery = recovery
+    this.#path = path
     this.#moment = moment
     this.#live = (request) => records.read(request)
   }
 
   current(actor: StoredActor): Promise<PastState | undefined> {
-    return this.#rebuild(actor, this.#live, {})
+    return this.#rebuild(actor, {})
   }
 
   /** Undefined if that state is no longer kept. */
   async earlier(actor: StoredActor): Promise<PastState | undefined> {
-    const kept = await this.#rebuild(actor, this.#live, this.#moment)
+    const kept = await this.#rebuild(actor, this.#moment)
     if (kept !== undefined) return kept
     const cut = await (this.#cut ??= this.#openCut())
     if (cut === undefined || cut.erased.includes(actor.id)) return undefined
-    const copies = cut.journals.map(async (journal) => {
-      const read: Read = async (request) => (await readCommitted(journal, undefined, [request]))?.[0]
-      const last = (await read({ path: actor.id, from: 'last' }))?.records.at(-1)
-      const { epoch = 0, seq = 0 } = last?.body.byteLength === 0 ? {} : (last ?? {})
-      return { read, epoch, seq }
-    })
-    const [newest] = (await Promise.all(copies)).toSorted((a, b) => b.epoch - a.epoch || b.seq - a.seq)
-    const past = newest && (await this.#rebuild(actor, newest.read, {}))
-    return past && { ...past, asOf: cut.at }
+    const records = await cut.records.of(actor.id)
+    return records && (await this.#replay(actor, async () => records))
+  }
+
+  /** The last time before the requested one of which the backup has all states, unless the actor is erased. */
+  async nearestTime(id: string): Promise<string | undefined> {
+    const cut = await this.#cut
+    if (cut === undefined || cut.erased.includes(id) || cut.previousMs === this.#moment.atMs) return undefined
+    return new Date(cut.previousMs).toISOString()
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.#cleanup.disposeAsync()
   }
 
-  async #rebuild(actor: StoredActor, read: Read, moment: Moment): Promise<PastState | undefined> {
-    const recent = await recordsUpTo(read, { path: actor.id, from: 'snapshot' }, moment)
+  async #rebuild(actor: StoredActor, moment: Moment): Promise<PastState | undefined> {
+    const recent = await recordsUpTo(this.#live, { path: actor.id, from: 'snapshot' }, moment)
     const all = (): Promise<JournalRecord[] | undefined> =>
-      recordsUpTo(read, { path: actor.id, from: 0 }, moment)
+      recordsUpTo(this.#live, { path: actor.id, from: 0 }, moment)
     const records = recent ?? (await all())
     if (records === undefined) return undefined
+    const past = await this.#replay(
+      actor,
+      async (from) => (from === 'start' ? await all() : undefined) ?? records,
+    )
+    return past.seq === (moment.seq ?? past.seq) ? past : undefined
+  }
+
+  #replay(actor: StoredActor, read: (from: string) => Promise<JournalRecord[]>): Promise<PastState> {
     const { codec } = journalAccess(this.#recovery.node, 'revert')
-    const { state, seq } = await rebuildState(actor, codec, async (from, take) => {
-      for (const record of (from === 'start' ? await all() : undefined) ?? records) take(record)
+    return rebuildState(actor, codec, async (from, take) => {
+      for (const record of await read(from)) take(record)
     })
-    return seq === (moment.seq ?? seq) ? { state, seq } : undefined
   }
 
   async #openCut(): Promise<OpenCut | undefined> {
     const { atMs } = this.#moment
-    if (atMs === undefined || this.#recovery.backup === undefined) return undefined
-    const archive = await this.#recovery.backup.archive()
-    if (!(await archive.cutTimes()).some((time) => time <= atMs && time >= atMs - revertCutAgeMsMax))
-      return undefined
-    const { clock } = this.#recovery.node.runtime.host
-    const cut = this.#cleanup.use(await download(archive, { atMs, clock }))
-    const journals: Journal[] = []
-    for (const [name, folder] of cut.journals)
-      journals.push(
-        this.#cleanup.adopt(await openSystemJournal(folder, { name, clock }), (open) => open.close()),
-      )
-    return { ...cut, journals }
+    const { backup, node } = this.#recovery
+    if (atMs === undefined || backup === undefined) return undefined
+    const archive = await backup.archive()
+    const times = await archive.cutTimes()
+    const previousMs = times.findLast((time) => time <= atMs)
+    if (previousMs === undefined) return undefined
+    const cutMs = times.find((time) => time === atMs || time >= atMs + cutMarginMs) ?? (await backup.cutNow())
+    if (cutMs < atMs) return undefined
+    const { clock } = node.runtime.host
+    const { journals } = this.#cleanup.use(await download(archive, { atMs: cutMs, clock, keepsErased: true }))
+    const records = this.#cleanup.use(new PastRecords(this.#path, previousMs === atMs ? Infinity : atMs))
+    for (const [name, folder] of journals) await records.add(name, folder, clock)
+    return { previousMs, records, erased: await archive.erasedSince(await archive.cut(previousMs)) }
   }
 }
 

@@ -25,7 +25,6 @@ const differencesListed = 20
 interface Outcome {
   readonly path: string
   readonly differences: readonly string[]
-  readonly asOf?: string | undefined
   readonly problem?: string
 }
 
@@ -49,7 +48,11 @@ export const revert: AppCommand = defineCommand({
     requireRevertible(node, actor)
     const moment: Moment =
       isOne && /^\d+$/.test(at) ? { seq: Number(at) } : { atMs: timeOf('at', at, app.clock.wall()).getTime() }
-    await using states = new (await import('./past-states.ts')).PastStates(recovery, moment)
+    if ((moment.atMs ?? 0) > app.clock.wall())
+      throw new Fault('argument-invalid', `Cannot revert to ${at}: it is in the future`, {
+        hint: 'Check the time and its zone.',
+      })
+    await using states = new (await import('./past-states.ts')).PastStates(recovery, actor, moment)
     const paths = isOne ? [actor] : await storedEntities(node, app, actor)
     const result = {
       isDryRun: dryRun,
@@ -78,8 +81,8 @@ export const revert: AppCommand = defineCommand({
   },
   render: ({ isDryRun, matched, changed, failed, entities }) =>
     [
-      ...entities.flatMap(({ path, differences, asOf, problem }) => [
-        problem ?? (asOf === undefined ? path : `${path} (from the backup of ${asOf})`),
+      ...entities.flatMap(({ path, differences, problem }) => [
+        problem ?? path,
         ...differences.map((line) => `  ${line}`),
       ]),
       `${isDryRun ? 'Would revert' : 'Reverted'} ${changed} of ${matched} entities; ${failed} cannot be reverted.`,
@@ -127,9 +130,11 @@ async function revertOne(node: Node, states: PastStates, path: string, isDryRun:
   const actor = replayTarget(node, path, undefined, `revert "${path}"`)
   const [past, now] = [await states.earlier(actor), await states.current(actor)]
   if (past === undefined || now?.seq === 0) {
+    const nearest = await states.nearestTime(path)
+    const offer = nearest === undefined ? '' : `; the backup has that of ${nearest}`
     throw new Fault(
       'record-unknown',
-      `Cannot revert "${path}": ${now?.seq === 0 ? 'it has no records' : 'that state is no longer kept'}`,
+      `Cannot revert "${path}": ${now?.seq === 0 ? 'it has no records' : `that state is no longer kept${offer}`}`,
       {
         hint: 'Without events, only the last state is stored. "troupe serve --backup" keeps earlier ones, unless they are erased.',
       },
@@ -140,7 +145,7 @@ async function revertOne(node: Node, states: PastStates, path: string, isDryRun:
     const request = { state: { version: actor.definition.version, data: past.state }, to: { seq: past.seq } }
     await lookupRef(node.runtime.host, path).ask(revertName, request, { timeoutMs: 30_000 })
   }
-  return { path, differences, asOf: past.asOf }
+  return { path, differences }
 }
 
 function* differencesOf(field: string, now: unknown, then: unknown): Generator<string> {

@@ -7,7 +7,7 @@ import { restoreTask } from '../../../node/commands/offline/backup-tasks.ts'
 import { SystemClock } from '../../../node/platform/system-clock.ts'
 import { eventually } from '../../support/readiness.ts'
 import { serveInProcess } from '../../support/serve.ts'
-import { account, app, leaf, plan, tally, tree } from './bank-app.ts'
+import { account, app, branch, leaf, plan, tally, tree } from './bank-app.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import type { Recovery } from '../../../node/service/recovery/recovery.ts'
 
@@ -176,6 +176,25 @@ test('reverts a saved state from the backup, but not an erased one', async () =>
   expect(await call('revert', { actor: 'account', at })).toMatchObject({ changed: 0, failed: 1 })
 })
 
+test('reverts a saved state to any time between two cuts, or names a time that is kept', async () => {
+  const { call, save, ada, node } = (await setUp()).first
+  await save('at the cut')
+  await ada.ask('note', 'compacted')
+  const gone = await now()
+  await ada.ask('note', 'replaced')
+  await node.journalUpkeep!.compact({ erases: true })
+  const times = new Map<string, string>()
+  const refusal = await call('revert', { actor: ada.path, at: gone }).catch((error) => error.message)
+  times.set('at the cut', /no longer kept; the backup has that of (\S+Z)/.exec(refusal)![1]!)
+  expect(await ada.ask('get')).toMatchObject({ note: 'replaced' })
+  for (const note of ['one', 'two', 'three']) times.set(note, await ada.ask('note', note).then(now))
+  for (const [note, at] of times) {
+    await call('revert', { actor: 'account', at })
+    expect(await ada.ask('get')).toMatchObject({ note })
+  }
+  await expect(call('revert', { actor: 'account', at: '2999-01-01' })).rejects.toThrow('in the future')
+})
+
 test('a restore completes a transaction whose decider was erased after the cut', async () => {
   const { folder, first, serve, restore } = await setUp()
   const [ada, bob, cyd] = ['ada', 'bob', 'cyd'].map((key) => first.node.entity(account, key))
@@ -223,6 +242,19 @@ test('erases a run with the runs that it started', async () => {
   expect(await node.entity(leaf, 'shared').ask('status')).toMatchObject({ result: 'public' })
 })
 
+test.each(['child', 'run', 'child and run'])('erases the descendants of a deleted %s', async (deleted) => {
+  const { node, call, data } = (await setUp()).first
+  const run = node.entity(tree, 't')
+  await node.entity(leaf, 'shared').ask('start', 'public')
+  await run.ask('start', 'a private input')
+  await eventually(async () => expect(await run.ask('status')).toMatchObject({ status: 'completed' }))
+  if (deleted.includes('child')) await node.entity(branch, 'own').ask('delete')
+  if (deleted.includes('run')) await run.ask('delete')
+  const { children } = await call('erase', { actor: run.path, children: true })
+  expect(children.toSorted()).toEqual(['branch/own', node.entity(leaf, 'own leaf').path])
+  expect(holding(join(data, 'journal'), 'a private input')).toEqual([])
+})
+
 test('erases the children from before continueAsNew', async () => {
   const { node, call, data } = (await setUp()).first
   for (const key of ['own', 'other']) {
@@ -242,7 +274,9 @@ test('a restored service runs the erase hooks once, and a stop ships the last wr
   await copyOf(first).ask('note', 'account/ada')
   const at = await first.save('early')
   fs.renameSync(bucket, `${bucket}.away`)
-  await expect(first.call('erase', { actor: 'account/ada' })).rejects.toThrow('backup')
+  await expect(first.call('erase', { actor: 'account/ada' })).rejects.toThrow('the backup is unavailable')
+  expect(await first.ada.ask('get')).toMatchObject({ note: 'early' })
+  expect(await copyOf(first).ask('get')).toMatchObject({ note: 'account/ada' })
   fs.renameSync(`${bucket}.away`, bucket)
   await first.call('erase', { actor: 'account/ada' })
   await first.stop()
