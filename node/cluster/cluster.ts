@@ -129,7 +129,11 @@ export class Cluster {
     )
     this.#voters = new VoterManager({ clock, facts, council: () => councilClient.council })
     this.#watchChanges(deps)
-    this.mirrors = openMirrors(this, { ...deps, isEntity: (path) => this.#entityTypes.isEntity(path) })
+    this.mirrors = openMirrors(this, {
+      ...deps,
+      rejoin: (why) => this.#lifecycle.expel(why),
+      isEntity: (path) => this.#entityTypes.isEntity(path),
+    })
   }
 
   #watchChanges({ book, transport, clock, coordinator, runtime }: ClusterDeps): void {

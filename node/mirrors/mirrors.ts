@@ -6,6 +6,7 @@ import {
   firstRecordVersion,
   isResponse,
 } from './replication-protocol.ts'
+import { DamagedCopies } from './failover/damaged-copies.ts'
 import { fetchRetryMs, RecordFetcher } from './failover/record-fetcher.ts'
 import { JournalRegistration } from './in-sync/journal-registration.ts'
 import { listActors } from './list-records.ts'
@@ -21,6 +22,7 @@ import { sendRecords } from './failover/send-records.ts'
 import { transferRecords } from './transfer-records.ts'
 import { UpdateQueue } from './in-sync/update-queue.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
+import { Fault } from '../../runtime/fault.ts'
 import { holdersOf, shardKey } from '../../runtime/cluster/state/replica-set.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import type { Append, Claim, JournalRecord } from '../../runtime/contracts/journal.ts'
@@ -52,6 +54,7 @@ export class Mirrors implements Mirroring {
   malformed = 0
   readonly #context: ReplicationContext
   readonly #registration: JournalRegistration
+  readonly #damaged: DamagedCopies
   readonly #monitor: MirrorMonitor
   readonly #writes: PendingWrites
   /** The claim epochs of the actors that are running here. */
@@ -93,6 +96,7 @@ export class Mirrors implements Mirroring {
     this.server = this.#createServer()
     this.upgrade = new RollingUpgrade(shared)
     this.#registration = new JournalRegistration(shared)
+    this.#damaged = new DamagedCopies(shared)
     this.#monitor = new MirrorMonitor({ ...shared, latenessChanged: () => this.sets.reviewAll() })
   }
 
@@ -102,6 +106,19 @@ export class Mirrors implements Mirroring {
     this.pool.closeAll()
     this.#running.clear()
     await this.#registration.register()
+    await this.#damaged.discard()
+  }
+
+  /** See `DamagedCopies.replace`. */
+  replaceDamaged(ids: readonly string[]): Promise<boolean> {
+    return this.#damaged.replace(ids, () => {
+      this.#registration.distrust()
+      this.#context.rejoin?.(
+        new Fault('journal-damaged', `Cannot read the local records of ${ids.length} actors`, {
+          hint: 'Check the disk. The node rejoins and gets them from its peers.',
+        }),
+      )
+    })
   }
 
   /** Whether a durable entity of a local shard can be activated without waiting for records. */
@@ -236,6 +253,7 @@ export class Mirrors implements Mirroring {
 
   close(): void {
     this.#isClosed = true
+    this.#damaged.close()
     this.#monitor.close()
     this.#registration.close()
     this.pool.closeAll()
@@ -249,6 +267,7 @@ export class Mirrors implements Mirroring {
       journal,
       setAside,
       keyOf: (peer, id) => {
+        if (this.#damaged.pending.has(id)) return undefined
         const key = ownership.keyOf(id) ?? ''
         const isFetched = this.fetcher.sourceOf(key) === peer && ownership.ofKey(key) !== undefined
         return isFetched || ownership.ofKey(key, peer) !== undefined ? key : undefined

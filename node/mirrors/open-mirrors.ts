@@ -1,5 +1,6 @@
 // Connects a node's mirrors to its journal, the council and its peers.
 import { Erasures } from './erasure/erasures.ts'
+import { isReadable } from './failover/damaged-copies.ts'
 import { rpcMethod } from '../rpc/rpc-table.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { mirrorsMax } from '../../runtime/cluster/state/member.ts'
@@ -36,7 +37,7 @@ export interface MirrorContext {
 /** @returns undefined on a node without a journal @throws {Fault} `mirrors-invalid` */
 export function openMirrors(
   context: MirrorContext,
-  deps: ClusterDeps & Pick<MirrorsDeps, 'isEntity'>,
+  deps: ClusterDeps & Pick<MirrorsDeps, 'isEntity' | 'rejoin'>,
 ): Mirrors | undefined {
   const { clock, runtime, storage, mirrors: count = mirrorsDefault } = deps
   const { councilClient } = context
@@ -64,6 +65,7 @@ export function openMirrors(
   const mirrors = new Mirrors({
     ...local,
     count,
+    rejoin: deps.rejoin,
     isRestored: deps.isRestored,
     async propose(command) {
       // An owner whose disk fails is about to leave. It must not drop the replicas that will take over.
@@ -91,10 +93,7 @@ export function openMirrors(
   )
   context.onClosed(async () => mirrors.close())
   journal.mirroring = mirrors
-  context.peerRpc.extraMethods.set(
-    'stored-actors',
-    rpcMethod('trusted', parseKeys, (keys) => mirrors.storedActors(keys)),
-  )
+  addMethods(context, mirrors, journal)
   mirrors.erasures = openErasures(context, {
     ...local,
     journal,
@@ -112,6 +111,21 @@ export function openMirrors(
     bequeath: (keys, member) => mirrors.sendTo(member, keys),
   }
   return mirrors
+}
+
+function addMethods({ peerRpc }: MirrorContext, mirrors: Mirrors, { own }: MirroredJournal): void {
+  peerRpc.extraMethods.set(
+    'stored-actors',
+    rpcMethod('trusted', parseKeys, (keys) => mirrors.storedActors(keys)),
+  )
+  peerRpc.extraMethods.set(
+    'is-readable',
+    rpcMethod(
+      'trusted',
+      (id) => parseKeys([id])?.[0],
+      (id) => isReadable(own, id),
+    ),
+  )
 }
 
 function openErasures(context: MirrorContext, deps: ErasuresDeps): Erasures {

@@ -2,6 +2,7 @@
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Command } from '../../runtime/cluster/commands/command.ts'
 import type { CommandResult } from '../../runtime/cluster/commands/result.ts'
+import type { Fault } from '../../runtime/fault.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
 import type { Ownership, OwnershipDeps } from './ownership.ts'
 
@@ -23,6 +24,8 @@ export interface MirrorsDeps extends OwnershipDeps {
   catchUp(run: () => void): void
   /** Durably saves the local records of an actor outside the journal. */
   setAside(id: string): Promise<void>
+  /** Gives up this node's actors, and joins as a new member. */
+  readonly rejoin?: ((why: Fault) => void) | undefined
   warn(message: string): void
 }
 

@@ -1,5 +1,6 @@
 // Stores replicated records in the local journal, accepting them only from the actor's owner in the cluster state.
 import { checkFrame, frameHeadAt, readRecords } from '../journal/log/frame.ts'
+import { closingEpoch } from './replication-protocol.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type {
   ReplicationResponse,
@@ -40,6 +41,10 @@ export class ReplicationServer {
 
   constructor(deps: ReplicationServerDeps) {
     this.#deps = deps
+  }
+
+  get openCount(): number {
+    return this.#open.values().reduce((sum, { size }) => sum + size, 0)
   }
 
   /** Must be called in arrival order. @returns undefined for a malformed request */
@@ -100,8 +105,9 @@ export class ReplicationServer {
 
   async #begin(from: number, { id, epoch }: OpenReplica): Promise<ReplicaStatus> {
     const { keyOf, isRunning } = this.#deps
+    if (epoch === closingEpoch) this.#close(from, id)
     const key = keyOf(from, id)
-    if (key === undefined) return refusal(0)
+    if (key === undefined || epoch === closingEpoch) return refusal(0)
     if (isRunning(id)) return newerThanAny
     this.#close(from, id)
     try {

@@ -1,6 +1,7 @@
 // Replicates this node's records to one peer, in order per actor.
 import { ReplicaProgress } from './replica-progress.ts'
 import { ReplicationClient } from './replication-client.ts'
+import { closingEpoch } from './replication-protocol.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Append } from '../../runtime/contracts/journal.ts'
 import type { ReplicationResponse } from './replication-protocol.ts'
@@ -94,10 +95,12 @@ export class Replicator {
     return this.#copies.get(id)?.abandon(fault) === true
   }
 
-  /** Drops an idle actor's progress; its next record reopens the replica. */
+  /** Drops an idle actor's progress and closes its replica, which its next record reopens. */
   forget(id: string): void {
     const copy = this.#copies.get(id)
-    if (copy?.isIdle === true) copy.end()
+    if (copy?.isIdle !== true) return
+    copy.end()
+    this.client.open({ id, epoch: closingEpoch }).catch(() => undefined)
   }
 
   /** Stops replicating an actor whose records the peer no longer needs. */

@@ -57,7 +57,7 @@ export class EntityIndex {
   readonly #mutex = new Mutex()
   #table: IndexTable | undefined = undefined
   #updates = new Map<string, IndexUpdate>()
-  /** The sequence numbers of the last updates that were stored, which need no mark. */
+  /** The sequence numbers of the last updates that were stored, which need no mark, until the marks pass them. */
   readonly #stored = new Map<string, number>()
   /** Records before this position are marked. */
   #position = 0
@@ -176,6 +176,8 @@ export class EntityIndex {
     await table.mark(
       changes.filter(([id, seq]) => seq > (this.#stored.get(id) ?? 0) && this.#keyOf(id) !== undefined),
     )
+    for (const [id, seq] of changes) if (seq >= (this.#stored.get(id) ?? Infinity)) this.#stored.delete(id)
+    if (next >= this.#deps.durability.journal.tip) this.#stored.clear()
     await table.savePosition(next, clock.wall())
     this.#position = next
     return next >= position

@@ -41,7 +41,8 @@ export interface Progress {
 
 /**
  * `seq` is the record that the fields are from, and `wanted` the last one seen in the journal. While that is higher,
- * `dirty` is a position before which the row lacks nothing; otherwise it is 0.
+ * `dirty` is a position before which the row lacks nothing; otherwise it is 0. A deleted entity keeps a row without
+ * `data`, which stops a late update and is in none of the indexes that queries read.
  */
 export function tableSchema({ prefix, columnTypes }: IndexDatabase, name: string): string[] {
   return [
@@ -49,6 +50,7 @@ export function tableSchema({ prefix, columnTypes }: IndexDatabase, name: string
       seq bigint not null default 0, wanted bigint not null default 0, dirty bigint not null default 0, problem text,
       data bytea, ${fieldColumns.map((column) => `${column} ${columnTypes.key}`).join(', ')})`,
     `create index if not exists ${name}_dirty on ${prefix}${name} (shard, dirty) where dirty <> 0`,
+    `create index if not exists ${name}_live on ${prefix}${name} (id) where data is not null`,
   ]
 }
 
@@ -77,7 +79,7 @@ export class IndexTable {
     for (const { name, place } of rows) {
       if (createsIndexes)
         await database.all(
-          `create index if not exists ${this.#name}_f${place} on ${this.#table} (f${place}, id)`,
+          `create index if not exists ${this.#name}_f${place} on ${this.#table} (f${place}, id) where data is not null`,
         )
       this.fields.set(name, place)
     }
@@ -254,7 +256,7 @@ export class IndexTable {
     const ends = await Promise.all(
       ['asc', 'desc'].map((order) =>
         this.#database.all<{ value: Uint8Array }>(
-          `select ${column} as value from ${this.#table} where ${column} > $1 order by ${column} ${order} limit 1`,
+          `select ${column} as value from ${this.#table} where data is not null and ${column} > $1 order by ${column} ${order} limit 1`,
           [missingKey],
         ),
       ),

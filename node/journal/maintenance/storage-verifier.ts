@@ -4,6 +4,7 @@ import { Findings } from './findings.ts'
 import { checkCancelled } from './compactor.ts'
 import { isIndexDamage } from '../recovery.ts'
 import { advance, isSuperseded, newHead } from '../index/head.ts'
+import { troubleOf } from '../log/log-faults.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 import type { Checkpointer } from '../index/checkpointer.ts'
 import type { IndexLock } from '../index/index-lock.ts'
@@ -87,7 +88,7 @@ export class StorageVerifier {
     let from = 1
     while (from <= upTo) {
       checkCancelled(signal, 'verify the journal')
-      const page = await this.#deps.log.read(from, recordsAtOnce)
+      const page = await this.#pageAt(from)
       for (const { file, offset, bytes: lost, fromPosition, toPosition } of page.holes) {
         if (lost === 0 || this.#findings.list.some((one) => one.file === file && one.offset === offset))
           continue
@@ -103,6 +104,21 @@ export class StorageVerifier {
       if (page.next <= from) return
       from = page.next
       progress?.(Math.round((bytes * Math.min(from - 1, upTo)) / Math.max(upTo, 1)), bytes)
+    }
+  }
+
+  /** Skips a missing file, which `log.check` has marked. */
+  async #pageAt(from: number, countMax: number = recordsAtOnce): ReturnType<Log['read']> {
+    const { log } = this.#deps
+    try {
+      return await log.read(from, countMax)
+    } catch (error) {
+      if (troubleOf(error) !== 'missing') throw error
+      // The page may have begun in an earlier file.
+      if (countMax > 1) return await this.#pageAt(from, countMax >> 1)
+      const missing = log.segments.find(({ isDamaged, endPosition }) => isDamaged && endPosition > from)
+      if (missing === undefined) throw error
+      return { records: [], holes: [], next: missing.endPosition }
     }
   }
 

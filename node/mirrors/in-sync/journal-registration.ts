@@ -40,6 +40,13 @@ export class JournalRegistration {
     await this.#registration.done
   }
 
+  /** Makes the next membership begin with unverified copies. */
+  distrust(): void {
+    this.#alarm?.cancel()
+    this.#alarm = undefined
+    this.#opened ??= { position: this.#context.journal.tip, condition: 'suspect' }
+  }
+
   close(): void {
     this.#unsubscribe()
     this.#alarm?.cancel()

@@ -28,7 +28,7 @@ export async function startRecovery(
   })
   return {
     node,
-    scrubber: scrubbing && new Scrubber(app, scrubbing),
+    scrubber: scrubbing && new Scrubber(app, scrubbing, node.cluster?.mirrors),
     backup: backup && (await (await import('./continuous-backup.ts')).startBackup(node, app, backup)),
   }
 }

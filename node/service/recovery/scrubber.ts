@@ -2,6 +2,7 @@
 import type { AppContext } from '../../apps/app-context.ts'
 import type { AppMetric } from '../../apps/app.ts'
 import type { Scrubbing } from '../../journal/maintenance/maintenance.ts'
+import type { Mirrors } from '../../mirrors/mirrors.ts'
 
 /** Bytes of the log that the background scrub reads in a second. */
 export const scrubBytesPerSecondMax = 1_048_576
@@ -16,22 +17,30 @@ export class Scrubber {
   #repaired = 0
   /** The files that the last repair left damaged. They are tried again after the next pass. */
   #unrepaired: readonly string[] = []
+  /** The actors that the last repair had no local copy of, until the peers are asked. */
+  #lacking: readonly string[] = []
 
-  constructor(app: AppContext, journal: Scrubbing) {
+  constructor(app: AppContext, journal: Scrubbing, mirrors: Mirrors | undefined) {
     this.#app = app
     this.#journal = journal
     journal.onRepair = ({ repaired, actors }) => {
       this.#repaired += repaired.length
       this.#unrepaired = journal.damaged()
+      this.#lacking = actors
       for (const file of repaired) app.log.warn(`The journal file ${file} was damaged and has been repaired`)
       if (this.#unrepaired.length > 0)
         app.log.error(
-          `Cannot repair ${this.#unrepaired.join(', ')}: there is no good copy of ${actors.length} actors`,
+          `Cannot repair ${this.#unrepaired.join(', ')}: this node has no good copy of ${actors.length} actors`,
           { actors: actors.slice(0, actorsListed) },
         )
     }
     app.every(passEveryMs, 'scrub the journal', () => this.pass())
     app.every(2_000, 'repair the journal', async () => {
+      if (this.#lacking.length > 0) {
+        if ((await mirrors?.replaceDamaged(this.#lacking)) === true && !app.signal.aborted)
+          await journal.repair()
+        this.#lacking = []
+      }
       if (journal.damaged().every((file) => this.#unrepaired.includes(file))) return
       this.#unrepaired = journal.damaged()
       await journal.repair()

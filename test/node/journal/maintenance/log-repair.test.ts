@@ -76,6 +76,9 @@ test.each(Array.from({ length: 40 }, (_, seed) => seed))(
     if (seed % 3 === 0) await place.disk.remove(file)
     else place.disk.flip(file, random.integer(place.disk.contents(file).length * 8))
     await journal.scrubbing.check()
+    expect((await journal.verify({})).findings).toContainEqual(
+      expect.objectContaining({ file: file.slice(-20) }),
+    )
     expect(await journal.scrubbing.repair()).toEqual({ repaired: [file.slice(-20)], actors: [] })
     expect((await journal.verify({})).findings).toEqual([])
     await journal.close()
