@@ -56,7 +56,9 @@ class Run {
     const active = await closedLoop(this.#system, 64, fresh, { ms: 15_000, count: keyCount })
     const spread: Operation = (connection) => deposits.add(connection, `k${(turn++ * 7_919) % active}`)
     this.#add('active keys', active, 'keys')
-    await closedLoop(this.#system, 64, spread, { ms: 6_000, count: 30_000 })
+    // Each node compiles its own code, and learns its own route to each key.
+    const { nodes = 1 } = this.#system
+    await closedLoop(this.#system, 64, spread, { ms: 6_000 * nodes, count: 30_000 * nodes })
     await this.#row('active keys', 64, spread)
     if (this.#system.watch !== undefined) {
       for (const count of [200, 2_000]) {
