@@ -25,11 +25,14 @@ test('syncs each event at once, and a flood in the background', async () => {
     vi.restoreAllMocks()
     syncBuiltinESMExports()
   })
-  const file = new EventFile(join(temporaryFolder(), 'events'), 0)
+  const path = join(temporaryFolder(), 'events')
+  const file = new EventFile(path, 0)
   const kept = []
   for (let count = 1; count <= 100; count++) {
     kept.push(file.keep('{}', Promise.resolve()))
     expect(disk.syncedBytes).toBe(3 * Math.min(count, 4))
+    // What is written survives a killed process.
+    expect(fs.statSync(path).size).toBe(3 * count)
   }
   file.close()
   await Promise.all(kept)
