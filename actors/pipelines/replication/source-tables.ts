@@ -133,15 +133,26 @@ const select = `SELECT c.oid AS id, relname AS name, relkind = 'p' AS "isPartiti
 
 interface Member {
   readonly id: number
-  /** Changes with the publication's settings. */
+  /** Changes with the publication's settings, and whenever the table may have left it and returned. */
   readonly version: string
   readonly isWhole: boolean
 }
 
-/** The tables of an administrator's publication. PostgreSQL 14 has no columns for row filters and column lists. */
+/**
+ * The tables of an administrator's publication. PostgreSQL 14 has no catalog of row filters, column lists and schemas.
+ * A table that is not listed by name leaves with its schema, by moving to another, or by becoming unlogged, of which a
+ * new file is the only trace.
+ */
 async function membersOf(client: Client, publication: string): Promise<Member[]> {
   const { rows } = await client.query<Member>(
-    `SELECT coalesce(pg_partition_root(t.relid)::oid, t.relid) AS id, p.xmin::text AS version,
+    `SELECT coalesce(pg_partition_root(t.relid)::oid, t.relid) AS id,
+       concat_ws(' ', p.xmin, (
+         SELECT concat_ws(' ', relfilenode, home.xmin, (
+           SELECT min(objid) FROM pg_depend listed JOIN pg_depend own USING (classid, objid)
+           WHERE classid = to_regclass('pg_publication_namespace') AND listed.refobjid = relnamespace AND own.refobjid = p.oid))
+         FROM pg_class c LEFT JOIN pg_depend home
+           ON home.classid = c.tableoid AND home.objid = c.oid AND home.refclassid = 'pg_namespace'::regclass
+         WHERE c.oid = t.relid AND r.oid IS NULL)) AS version,
        pubinsert AND pubupdate AND pubdelete AND pubtruncate AND coalesce(pg_partition_root(t.relid), t.relid) = t.relid
          AND coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NULL AS "isWhole"
      FROM pg_publication p CROSS JOIN pg_get_publication_tables($1::text) t

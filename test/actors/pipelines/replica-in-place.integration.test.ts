@@ -174,6 +174,24 @@ describe.skipIf(postgresBin() === undefined)('a replica in PostgreSQL', () => {
     expect(await source.sql('SELECT pubname FROM pg_publication')).toEqual([{ pubname: 'given' }])
   })
 
+  test('copies a table that has left the publication of its schema and returned', async () => {
+    const { follow } = await pair()
+    await follow('CREATE SCHEMA away; CREATE PUBLICATION given FOR TABLES IN SCHEMA public', {
+      publication: 'given',
+    })
+    for (const change of [
+      'ALTER PUBLICATION given DROP TABLES IN SCHEMA public; INSERT INTO b VALUES (3); ALTER PUBLICATION given ADD TABLES IN SCHEMA public',
+      'ALTER TABLE b SET UNLOGGED; INSERT INTO b VALUES (4); ALTER TABLE b SET LOGGED',
+      'ALTER TABLE b SET SCHEMA away; INSERT INTO away.b VALUES (5); ALTER TABLE away.b SET SCHEMA public',
+    ])
+      expect(await follow(change)).toBeGreaterThan(0)
+    expect(
+      await follow(
+        'ALTER PUBLICATION given ADD TABLES IN SCHEMA away; ALTER TABLE b ADD note text; INSERT INTO b VALUES (6)',
+      ),
+    ).toBe(0)
+  })
+
   test('continues from a state of format 1', async () => {
     const { copy, follow } = await pair()
     await follow()
