@@ -54,6 +54,7 @@ export class SharedValue {
   #version: number | undefined
   /** The value, if it does not depend on the viewer. */
   #common: Shown | undefined
+  #hasBeenRead = false
   #isDirty = false
   #isRunning = false
 
@@ -87,6 +88,7 @@ export class SharedValue {
       const [joining, startMs] = [[...this.#joining], this.#clock.now()]
       try {
         await this.#publish(await this.#source.read(), joining)
+        this.#hasBeenRead = true
         if (outageSinceMs !== undefined) for (const watcher of joining) warned.delete(watcher)
         outageSinceMs = undefined
         const { intervalMs } = this.#source
@@ -97,7 +99,9 @@ export class SharedValue {
         outageSinceMs ??= startMs
         const fault = Fault.wrap(error, 'view-failed', 'Cannot read a watched value')
         const watchers = [...this.#current.keys(), ...this.#joining]
-        if (permanent.test(fault.code)) for (const watcher of watchers) this.#fail(watcher, fault)
+        // A query that was valid is refused because of the data, which may change again.
+        const mayPass = this.#hasBeenRead && fault.code === 'query-invalid'
+        if (permanent.test(fault.code) && !mayPass) for (const watcher of watchers) this.#fail(watcher, fault)
         else if (this.#clock.now() - outageSinceMs >= staleMs)
           for (const watcher of watchers.filter((one) => !warned.has(one))) {
             warned.add(watcher)

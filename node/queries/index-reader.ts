@@ -2,8 +2,7 @@
 import { isCaughtUp } from './entity-index.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { queryInvalid } from './query-plan.ts'
-import { missingKey, typeOfKey } from './sort-key.ts'
+import { missingKey } from './sort-key.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import type { Backlog, EntityIndex, EntityIndexDeps } from './entity-index.ts'
 import type { FoundRow, IndexTable } from './index-table.ts'
@@ -19,6 +18,8 @@ export interface Matches {
   readonly total: number
   /** The names of the fields that its index has seen. */
   readonly fields: readonly string[]
+  /** By condition, the `typesOf` its field. Empty where a match shows that the condition fits. */
+  readonly types?: readonly (readonly string[])[]
   /** Null if it is complete. */
   readonly backlog: Backlog | null
 }
@@ -68,14 +69,13 @@ export class IndexReader {
       plan.count ? table.count(plan, shards) : 0,
     ])
     const isEmpty = found.length === 0 && total === 0
-    await checkTypes(
-      table,
-      plan.conditions.filter(({ operator }) => isEmpty || operator === '<>'),
-    )
+    const types: string[][] = []
+    for (const { field, operator } of plan.conditions)
+      types.push(isEmpty || operator === '<>' ? await table.typesOf(field) : [])
     if (found.slice(0, plan.limit).reduce((bytes, { data }) => bytes + data.byteLength, 0) > queryBytesMax)
       throw queryTooLarge(this.index.definition.name, `its fields take more than ${queryBytesMax} bytes`)
     const rows = plan.orderBy === null ? found.map(({ id, data }) => ({ id, data, sort: missingKey })) : found
-    return { rows, total, fields, backlog }
+    return { rows, total, fields, types, backlog }
   }
 
   async #catchUp(
@@ -108,22 +108,4 @@ export function queryTooLarge(type: string, problem: string): Fault {
       hint: 'Give a lower limit, and pass "next" as "after" for the following page.',
     },
   )
-}
-
-/** Refuses a comparison that could match nothing, or everything, whatever the values are. */
-async function checkTypes(table: IndexTable, conditions: QueryPlan['conditions']): Promise<void> {
-  for (const { field, operator, keys } of conditions) {
-    const given = keys[0] && typeOfKey(keys[0])
-    const held = given && (await table.typeOf(field))
-    if (held === undefined) continue
-    if (held === 'list' && operator !== 'contains')
-      throw queryInvalid(`"${field}" holds lists; write { contains: … }`)
-    if (held !== 'list' && operator === 'contains')
-      throw queryInvalid(`"contains" needs a list, and "${field}" holds ${held}s`)
-    // JSON has no dates, so a date is easily compared with its text or its number.
-    if (held === 'date' && operator.startsWith('>') && (given === 'string' || given === 'number'))
-      throw queryInvalid(
-        `"${field}" holds dates and is compared with a ${given}; in JSON, write {"$date":"…"}`,
-      )
-  }
 }

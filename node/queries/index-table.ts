@@ -250,8 +250,8 @@ export class IndexTable {
     )
   }
 
-  /** The type of all of a field's values, if they have only one. */
-  async typeOf(field: string): Promise<string | undefined> {
+  /** The types of a field's least and greatest value. If they are equal, it has no other. */
+  async typesOf(field: string): Promise<string[]> {
     const column = this.#column(field)
     const ends = await Promise.all(
       ['asc', 'desc'].map((order) =>
@@ -261,8 +261,7 @@ export class IndexTable {
         ),
       ),
     )
-    const [least, greatest] = ends.map(([row]) => row && typeOfKey(row.value))
-    return least === greatest ? least : undefined
+    return ends.flat().map(({ value }) => typeOfKey(value) ?? 'other')
   }
 
   async count(plan: QueryPlan, shards: readonly number[]): Promise<number> {

@@ -5,6 +5,7 @@ import { decodeKey } from '../../runtime/entity-key.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { queryTooLarge } from './index-reader.ts'
+import { typeOfKey } from './sort-key.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/query.ts'
@@ -51,6 +52,7 @@ export async function runQuery(
   const isCurrent = parts.every(({ backlog }) => isCaughtUp(backlog))
   if (!isCurrent && !plan.allowIncomplete) throw incomplete(type, parts)
   if (isCurrent) checkFields(type, plan, parts)
+  checkTypes(plan, parts)
   const order = (a: Place, b: Place): number =>
     (plan.descending ? -1 : 1) * (Buffer.compare(a.sort, b.sort) || Number(a.id > b.id) - Number(a.id < b.id))
   let found = parts.flatMap(({ rows }) => rows)
@@ -138,6 +140,26 @@ function checkFields(type: string, { conditions, orderBy }: QueryPlan, parts: re
   )
   if (unknown !== undefined && known.size > 0)
     throw queryInvalid(`the index of "${type}" has no field "${unknown}"; it has ${[...known].join(', ')}`)
+}
+
+/** Refuses a comparison that could match nothing, or everything, whatever the values are. */
+function checkTypes({ conditions }: QueryPlan, parts: readonly Matches[]): void {
+  const isEmpty = parts.every(({ rows, total }) => rows.length === 0 && total === 0)
+  for (const [index, { field, operator, keys }] of conditions.entries()) {
+    const given = keys[0] && typeOfKey(keys[0])
+    if (given === undefined || (!isEmpty && operator !== '<>')) continue
+    const [held = 'other', ...further] = new Set(parts.flatMap(({ types }) => types?.[index] ?? []))
+    if (held === 'other' || further.length > 0) continue
+    if (held === 'list' && operator !== 'contains')
+      throw queryInvalid(`"${field}" holds lists; write { contains: … }`)
+    if (held !== 'list' && operator === 'contains')
+      throw queryInvalid(`"contains" needs a list, and "${field}" holds ${held}s`)
+    // JSON has no dates, so a date is easily compared with its text or its number.
+    if (held === 'date' && operator.startsWith('>') && (given === 'string' || given === 'number'))
+      throw queryInvalid(
+        `"${field}" holds dates and is compared with a ${given}; in JSON, write {"$date":"…"}`,
+      )
+  }
 }
 
 function incomplete(type: string, parts: readonly Matches[]): Fault {

@@ -60,3 +60,29 @@ test('a write wakes every query that it affects, and no query for another value'
   )
   controller.abort()
 })
+
+test('a live query waits while its field has a type that it refuses', async () => {
+  await using node = await startTestNode()
+  node.entities(row)
+  const controller = new AbortController()
+  const query = { where: { tags: { contains: 2 } } }
+  const frames = []
+  const offer = (members) => frames.push(JSON.parse(`{${members}}`)) > 0
+  const send = (frame) => void frames.push(frame)
+  void new LiveGateway(node)
+    .serve(
+      'watch-query',
+      { type: 'row', query },
+      { id: 1, caller: system, controller, offer, send, recheck() {} },
+    )
+    .catch(() => {})
+  const frameAfter = async (tags) => {
+    await node.entity(row, 'a').ask('set', { tags })
+    await node.advance(3_000)
+    return frames.at(-1)
+  }
+  await frameAfter([2])
+  expect(await frameAfter('two')).toMatchObject({ type: 'stale', error: { code: 'query-invalid' } })
+  expect((await frameAfter([2, 3])).patch).toEqual(['set', await node.query(row, query)])
+  controller.abort()
+})
