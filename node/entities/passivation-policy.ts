@@ -1,5 +1,5 @@
 // Decides whether and when an entity can be passivated.
-import { traced } from '../../runtime/cell-flags.ts'
+import { enlisted, traced } from '../../runtime/cell-flags.ts'
 import type { Cell } from '../../runtime/cell.ts'
 
 /**
@@ -59,8 +59,9 @@ export function passivationInputOf(cell: Cell, isQuiet: (cell: Cell) => boolean)
   const { flags, host, mailbox, signals } = cell
   const rare = cell.extrasIfAny
   return {
-    // Every flag except `traced` indicates activity.
-    isBusy: (flags & ~traced) !== 0 || host.current?.to === cell || host.supervision.isActing(cell),
+    // Every other flag indicates activity.
+    isBusy:
+      (flags & ~(traced | enlisted)) !== 0 || host.current?.to === cell || host.supervision.isActing(cell),
     hasMail: !mailbox.isEmpty || signals !== undefined || (rare?.offers?.size ?? 0) > 0,
     children: cell.childCount,
     timers: rare?.timers?.size ?? 0,

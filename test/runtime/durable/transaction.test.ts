@@ -337,3 +337,11 @@ test.each([
   expect([await moved, await at.balances()]).toEqual([6, [6, 14]])
   expect(told.toSorted()).toEqual(['plain', 'timer', `${task} for eve`].toSorted())
 })
+
+test('its entities passivate afterwards', async () => {
+  await using at = await bank()
+  await at.node.transact(at.pair, move(4))
+  await at.node.advance(1_800_000)
+  expect(at.pair.filter(({ path }) => at.node.runtime.cellAt(path)).length).toBe(0)
+  expect(await at.balances()).toEqual([6, 14])
+})
