@@ -4,9 +4,9 @@ import { Fault } from '../../../runtime/fault.ts'
 import { finalStatus } from './result.ts'
 import { persistently } from './step-ask.ts'
 import type { Definition, Ref } from '../../../runtime/actor.ts'
-import type { History } from './history.ts'
+import type { History, StepRecord, WaitingParent } from './history.ts'
 import type { AttemptFacts, StepRequest } from './step-request.ts'
-import type { RunDetails, StepContext, WorkflowStatus } from './types.ts'
+import type { RunDetails, StepContext } from './types.ts'
 
 /** The metadata of a child's `start` that names the call that made it: the parent's path, its run id and the step. */
 export const parentMetadata = 'workflow.parent'
@@ -27,6 +27,18 @@ function originOf({ path, history, step }: AttemptFacts): Record<string, string>
     [parentMetadata]: `${path} ${history.runId} ${step.key}`,
     ...(ancestors.length > 0 && { [ancestorsMetadata]: ancestors.join(' ') }),
   }
+}
+
+/** Parents to which one run reports its end. Further ones stay in memory and keep asking. */
+export const reportedParentsMax = 8
+/** A child that is erased reports nothing, so its parent asks at this interval. */
+const childCheckMs = 3_600_000
+
+export type ChildReport = WaitingParent & Pick<History, 'result' | 'fault'>
+
+/** When a step that is left to its child needs a task again. */
+export function childDueMs({ atMs = 0, dueMs = Infinity }: StepRecord): number {
+  return Math.min(atMs + childCheckMs, dueMs)
 }
 
 interface ChildCall {
@@ -50,12 +62,12 @@ export function childStep(call: ChildCall, options?: object): Omit<StepRequest, 
   }
 }
 
-async function runChild(
+async function startChild(
   { workflow, key, input }: ChildCall,
   context: StepContext,
   facts: AttemptFacts,
-): Promise<unknown> {
-  const { entity, signal, log, attempt } = context
+): Promise<Ref> {
+  const { entity, log, attempt } = context
   const { stopped, path, history, step } = facts
   const metadata = originOf(facts)
   const ask = <T>(ref: Ref, message: string, payload?: unknown): Promise<T> =>
@@ -78,14 +90,30 @@ async function runChild(
   if (details.generation === 0 && payloadDigest(details.input) !== payloadDigest(input))
     throw childConflict(child.path, 'it has already run with another input')
   if (details.status === 'failed' && step.attemptsBefore !== undefined) await ask(child, 'retry')
-  const end = (until: AbortSignal): Promise<WorkflowStatus> =>
-    persistently({ ref: child, log, stopped }, () => finalStatus(child, Infinity, until))
-  const { result, fault } = await end(signal).catch(async (error: unknown) => {
-    // A move or a stop also aborts the signal, and the child then continues.
-    if (!Fault.is(signal.reason) || signal.reason.code !== 'workflow-cancelled') throw error
-    await ask(child, 'cancel', signal.reason.message)
-    return await end(stopped)
-  })
+  return child
+}
+
+/** Polls once, and then has the child report its end, so that both runs can passivate. */
+async function runChild(call: ChildCall, context: StepContext, facts: AttemptFacts): Promise<unknown> {
+  const { signal, log, node } = context
+  const { stopped, path, history, step } = facts
+  const ref = step.child === undefined ? await startChild(call, context, facts) : context.lookup(step.child)
+  const insist = <T>(request: () => Promise<T>): Promise<T> => persistently({ ref, log, stopped }, request)
+  const willReport = async (): Promise<boolean> => {
+    const parent = { path, runId: history.runId, key: step.key, attempts: step.attempts }
+    if (node.formatLevel < 4 || (await ref.ask('reportTo', parent)) !== true) return false
+    facts.leaveTo(ref.path)
+    return true
+  }
+  const { result, fault } = await insist(() => finalStatus(ref, Infinity, signal, willReport)).catch(
+    async (error: unknown) => {
+      // A move or a stop also aborts the signal, and the child then continues.
+      const reason: unknown = signal.reason
+      if (!Fault.is(reason) || reason.code !== 'workflow-cancelled') throw error
+      await insist(() => ref.ask('cancel', reason.message, { metadata: originOf(facts) }))
+      return await insist(() => finalStatus(ref, Infinity, stopped))
+    },
+  )
   if (fault !== undefined) throw Fault.from(fault)
   return result
 }

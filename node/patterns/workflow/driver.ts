@@ -1,4 +1,5 @@
 // Moves a run forward as far as it can go: replays its function, advances its steps, and compensates after a failure.
+import { childDueMs } from './child.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { rejectionLine } from '../../../runtime/lifecycle/actor-owner.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
@@ -98,8 +99,14 @@ export class RunDriver {
       if (this.log.isFull) await this.#commit(0)
   }
 
-  /** The timer commits with the events, so no crash leaves an active run without one. */
+  /** The timer and the reports to parents commit with the events, so no crash loses them. */
   async #commit(delayMs: number): Promise<void> {
+    const { parents = [], result, fault } = this.log.history
+    if (parents.length > 0 && hasEnded(this.log.history)) {
+      for (const parent of parents)
+        this.#self.lookup(parent.path).tell('childEnded', { ...parent, result, fault }, { reliable: true })
+      this.log.record('parentsChanged', [])
+    }
     if (delayMs === Infinity) this.#self.cancel('advance')
     else this.#self.after(delayMs, 'advance', undefined, { durable: true })
     await this.log.commit()
@@ -277,11 +284,15 @@ export class RunDriver {
     let delayMs = awaitsFix ? brokenRetryMs : Infinity
     if (this.steps.tickets.awaitsAnswer(this.log.history)) delayMs = requestRepeatMs
     if (this.log.history.isQueued === true) return delayMs
-    for (const { key, status, dueMs = Infinity } of steps.values()) {
+    for (const step of steps.values()) {
+      const { key, status, dueMs = Infinity } = step
       if (this.steps.isRunning(key) && status === 'running')
         delayMs = Math.min(delayMs, dueMs - nowMs, workflowResumeMsMax)
       else if (status === 'running' && divergence === undefined)
-        delayMs = Math.min(delayMs, this.steps.lingersMs(key) ?? Infinity)
+        delayMs = Math.min(
+          delayMs,
+          step.child === undefined ? (this.steps.lingersMs(key) ?? Infinity) : childDueMs(step) - nowMs,
+        )
       else if (
         status === 'waiting' &&
         divergence === undefined &&

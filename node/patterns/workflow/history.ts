@@ -28,6 +28,8 @@ export interface StepRecord extends WorkflowStep {
   readonly key: string
   /** The entity or child that it calls. A replay gives its result only to a call of the same one. */
   readonly target?: string | undefined
+  /** The path of a child that will report its end, so that the running step needs no task. */
+  readonly child?: string | undefined
   /** What `flow.ask` sent, if its compensation sends the same. Later code may compute another value. */
   readonly sent?: { readonly payload: unknown } | undefined
   /** Attempts that met an outage of the cluster, which do not count against the retry policy. */
@@ -41,6 +43,12 @@ export interface StepRecord extends WorkflowStep {
   readonly blocked?: 'unrecorded' | { readonly codeId: string } | undefined
   /** An operator's answer for a step that failed with an unknown outcome. */
   readonly hadEffect?: boolean
+}
+
+/** The attempt of a parent's step. */
+export interface WaitingParent extends Pick<StepRecord, 'key' | 'attempts'> {
+  readonly path: string
+  readonly runId: string
 }
 
 export interface Loan {
@@ -79,6 +87,8 @@ export interface History {
   readonly signalIds: Set<string>
   /** Those from before the last `continueAsNew`. */
   formerSignalIds?: ReadonlySet<string>
+  /** Those that it must tell of its end. */
+  parents?: readonly WaitingParent[]
   generation?: number
   startedMs?: number | undefined
   endedMs?: number | undefined
@@ -104,6 +114,7 @@ export interface HistoryEvents {
   stepForgotten: string
   divergenceChanged: FaultRecord | undefined
   pauseChanged: FaultRecord | undefined
+  parentsChanged: readonly WaitingParent[]
   patched: string
   /** Reopens a failed run, with the steps that failed it. */
   retried: {
@@ -218,6 +229,9 @@ export const historyEvents: Events<History, HistoryEvents> = {
   pauseChanged(history, fault) {
     history.pause = fault
   },
+  parentsChanged(history, parents) {
+    history.parents = parents
+  },
   patched(history, name) {
     history.patches ??= new Set()
     history.patches.add(name)
@@ -278,6 +292,8 @@ function withTimes(step: StepRecord, previous: StepRecord | undefined): StepReco
   const { atMs, status, attempts, fault } = step
   if (atMs === undefined) return step
   let tries = previous?.tries ?? []
+  if (status === 'running' && step.child !== undefined)
+    return { ...step, startedMs: previous?.startedMs, tries }
   const last = tries.at(-1)
   if (previous?.status === 'running' && last !== undefined) {
     const isInterrupted = status === 'running' || (status === 'waiting' && fault === undefined)

@@ -27,10 +27,12 @@ export async function workflowResult<
   return result as never
 }
 
+/** @param givesUp asked after each poll; true ends the wait with the current status */
 export async function finalStatus(
   run: Ref,
   timeoutMs: number,
   signal: AskOptions['signal'],
+  givesUp?: () => Promise<boolean>,
 ): Promise<WorkflowStatus> {
   const { clock } = localRef(run).host
   const deadlineMs = clock.now() + timeoutMs
@@ -41,7 +43,8 @@ export async function finalStatus(
         timeoutMs: Math.min(askMs, Math.ceil(leftMs)),
         signal,
       })) as WorkflowStatus
-      if (['completed', 'failed', 'cancelled'].includes(current.status)) return current
+      if (['completed', 'failed', 'cancelled'].includes(current.status) || (await givesUp?.()) === true)
+        return current
       continue
     } catch (error) {
       if (signal?.aborted === true || !isTransientFault(error)) throw error

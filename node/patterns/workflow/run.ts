@@ -3,6 +3,7 @@ import { countFailure } from '../../../runtime/diagnostics/accounting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
+import { reportedParentsMax } from './child.ts'
 import { uncertainStep } from './compensation.ts'
 import { RunDriver } from './driver.ts'
 import {
@@ -17,9 +18,11 @@ import {
 import { hasEnded, isActive, newHistory, signalIdOf } from './history.ts'
 import { reopened, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
+import type { Durable } from '../../../runtime/durable/durable.ts'
+import type { ChildReport } from './child.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { WorkflowCode } from './driver.ts'
-import type { History, WorkflowSelf } from './history.ts'
+import type { History, WaitingParent, WorkflowSelf } from './history.ts'
 import type { RunCondition } from './summary.ts'
 import type { AttemptResult } from './step-runner.ts'
 import type { RunDetails, WorkflowSignal, WorkflowStatus } from './types.ts'
@@ -213,6 +216,23 @@ export class WorkflowRun {
     return id
   }
 
+  /** Returns whether the run will tell this parent of its end. */
+  async reportTo(parent: WaitingParent): Promise<boolean> {
+    const { state } = this.#self
+    const others = state.parents?.filter(({ path, key }) => path !== parent.path || key !== parent.key) ?? []
+    if (!isActive(state) || others.length >= reportedParentsMax) return false
+    await this.advance(() => this.#driver.log.record('parentsChanged', [...others, parent]))
+    return true
+  }
+
+  async childEnded(report: ChildReport): Promise<void> {
+    if (!isActive(this.#self.state)) return
+    await this.advance(async () => {
+      await this.#driver.catchUp()
+      this.#driver.steps.childEnded(report)
+    })
+  }
+
   answerPolls(): void {
     if (this.#pollers.length > 0) this.#self.cancel('answerPolls')
     for (const id of this.#pollers.splice(0)) this.#self.reply(id, this.status())
@@ -226,7 +246,7 @@ export class WorkflowRun {
   async delete(): Promise<void> {
     const self = this.#self
     this.#checkKnown()
-    if (isActive(self.state)) throw runActive(self.path)
+    if (isActive(self.state) || this.#owesReport) throw runActive(self.path)
     await self.forget()
     self.state = newHistory(self.state.id)
     this.#driver = new RunDriver(self, this.#code)
@@ -244,7 +264,9 @@ export class WorkflowRun {
 
   /** The durable timer has fired. */
   async wake(): Promise<void> {
-    if (this.#self.now() >= this.#driver.expiresMs) await this.delete()
+    const hasExpired = this.#self.now() >= this.#driver.expiresMs
+    if (hasExpired && this.#owesReport) this.#self.after(pollMs, 'advance', undefined, { durable: true })
+    else if (hasExpired) await this.delete()
     else if (this.#self.state.status !== 'new') await this.advance()
   }
 
@@ -286,6 +308,12 @@ export class WorkflowRun {
     this.answerPolls()
     for (const id of this.#waiters.splice(0)) this.#self.reply(id, this.status())
     if (!hadEnded && cell !== undefined) host.passivateSoon(cell)
+  }
+
+  /** Deleting the run would drop its reliable messages. */
+  get #owesReport(): boolean {
+    const durable = localRef(this.#self.ref).cell?.extras.durable as Durable | undefined
+    return (durable?.duties.unackedCount ?? 0) > 0
   }
 
   async #change(change: () => unknown): Promise<WorkflowStatus> {

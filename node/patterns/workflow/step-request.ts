@@ -9,6 +9,8 @@ export interface AttemptFacts {
   readonly step: StepRecord
   /** Aborts on a timeout, a move or a stop, but not when the run is cancelled. */
   readonly stopped: AbortSignal
+  /** Keeps the step open when its function returns, until this child reports its end. */
+  leaveTo(child: string): void
 }
 
 export interface StepRequest extends Pick<StepRecord, 'key' | 'name' | 'kind' | 'target' | 'sent'> {

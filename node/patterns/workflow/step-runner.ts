@@ -2,7 +2,7 @@
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
 import { isOutage, stepAsk } from './step-ask.ts'
-import { ancestorsMetadata, parentMetadata } from './child.ts'
+import { ancestorsMetadata, childDueMs, parentMetadata } from './child.ts'
 import { slotLeaseMs } from '../queue.ts'
 import { withMetadata } from '../../../runtime/work/tasks.ts'
 import { withOwner } from '../../../runtime/context.ts'
@@ -11,6 +11,7 @@ import { retryDelayMs } from '../retry.ts'
 import { isBug, stepUnrecorded, workflowBroken } from './faults.ts'
 import { keepingSlot } from './slot-keeper.ts'
 import { Tickets } from './tickets.ts'
+import type { ChildReport } from './child.ts'
 import type { StepContext } from './types.ts'
 import type { Owner } from '../../../runtime/context.ts'
 import type { StepRequest } from './step-request.ts'
@@ -35,6 +36,8 @@ interface Attempt {
   isKeyed?: boolean
   /** One of its asks has succeeded, so a later Fault does not refuse the whole step. */
   hasEffect?: boolean
+  /** See `AttemptFacts.leaveTo`. */
+  child?: string
   result?: AttemptResult
 }
 
@@ -90,6 +93,18 @@ export class StepRunner {
     }
   }
 
+  /** Ignores the report for an attempt that has ended otherwise. */
+  childEnded({ runId, key, attempts, result, fault }: ChildReport): void {
+    const { history } = this.#log
+    const step = history.steps.get(key)
+    if (history.runId !== runId || step?.status !== 'running' || step.attempts !== attempts) return
+    const ended = { ...step, dueMs: undefined, ticket: undefined }
+    this.#end(
+      step,
+      fault === undefined ? this.#completed(ended, result) : { ...ended, status: 'failed', fault },
+    )
+  }
+
   isRunning(key: string): boolean {
     return this.#attempts.has(key)
   }
@@ -105,8 +120,12 @@ export class StepRunner {
     const children = pending.filter(
       (one) => (one.isChild === true || hasCompensation(one)) && steps.get(one.key)?.status === 'running',
     )
-    for (const { key } of children)
-      this.#log.afterCommit(() => this.#attempts.get(key)?.controller.abort(parentEnded(this.#self.path)))
+    for (const request of children) {
+      this.#rejoinChild(request)
+      this.#log.afterCommit(() =>
+        this.#attempts.get(request.key)?.controller.abort(parentEnded(this.#self.path)),
+      )
+    }
     return children
   }
 
@@ -126,17 +145,16 @@ export class StepRunner {
       const { request, result, isStarted } = attempt
       const step = this.#log.history.steps.get(key)
       if (!isStarted || step?.status !== 'running' || (result === undefined && !this.#isDue(step))) continue
+      if (result !== undefined && attempt.child !== undefined) {
+        this.#log.record('stepChanged', { ...step, child: attempt.child })
+        return this.#attempts.delete(key)
+      }
       const ended = { ...step, dueMs: undefined, ticket: undefined }
       const fault = result === undefined ? stepTimeout(request) : result.fault
-      this.#log.record(
-        'stepChanged',
+      this.#end(
+        step,
         fault === undefined ? this.#completed(ended, result?.value) : this.#failed(attempt, ended, fault),
       )
-      this.#log.afterCommit(() => {
-        if (step.ticket !== undefined) this.tickets.finished(step.ticket)
-        this.#self.cancel(key)
-        if (this.#attempts.get(key) === attempt) this.#attempts.delete(key)
-      })
       return true
     }
     return false
@@ -148,6 +166,11 @@ export class StepRunner {
     for (const request of requests) {
       const { key, name, kind, run } = request
       const step = this.#log.history.steps.get(key)
+      if (step?.status === 'running' && step.child !== undefined) {
+        if (this.#log.history.abort?.isCancelled === true || childDueMs(step) <= this.#self.now())
+          this.#rejoinChild(request)
+        continue
+      }
       const isInterrupted =
         step?.status === 'running' && !this.#attempts.has(key) && (this.lingersMs(key) ?? 0) <= 0
       if (step !== undefined && !isInterrupted && !this.#isAdmitted(step)) continue
@@ -190,6 +213,27 @@ export class StepRunner {
   /** Whether the step was blocked by a bug in other code than what runs now. */
   mayBeFixed({ blocked }: StepRecord): boolean {
     return typeof blocked === 'object' && blocked.codeId !== this.#codeId
+  }
+
+  #end({ key, ticket }: StepRecord, ended: StepRecord): void {
+    const attempt = this.#attempts.get(key)
+    this.#log.record('stepChanged', ended)
+    this.#log.afterCommit(() => {
+      if (ticket !== undefined) this.tickets.finished(ticket)
+      this.#self.cancel(key)
+      if (this.#attempts.get(key) === attempt) this.#attempts.delete(key)
+    })
+  }
+
+  /** Continues an attempt that was left to its child, to cancel the child or to check on it. */
+  #rejoinChild(request: StepRequest): void {
+    const step = this.#log.history.steps.get(request.key)
+    if (step?.child === undefined || this.#attempts.has(step.key)) return
+    const attempt = { request, controller: new AbortController(), isStarted: false }
+    this.#attempts.set(step.key, attempt)
+    this.#log.afterCommit(() => {
+      if (this.#self.state.steps.get(step.key)?.status === 'running') this.#start(attempt, step.attempts)
+    })
   }
 
   #completed(step: StepRecord, value: unknown): StepRecord {
@@ -299,7 +343,13 @@ export class StepRunner {
         ask: stepAsk(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
       }
       try {
-        return await run?.(context, { path, history, step, stopped })
+        return await run?.(context, {
+          path,
+          history,
+          step,
+          stopped,
+          leaveTo: (child) => (attempt.child = child),
+        })
       } catch (error) {
         // Only a Fault of the step's own is a refusal. A dropped connection or an abort leaves the outcome open.
         const isRefusal = Fault.is(error) && error !== controller.signal.reason && attempt.hasEffect !== true

@@ -5,8 +5,9 @@ import { historyEvents, isActive, newHistory } from './history.ts'
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
 import { indexWith, runDetails, runFields } from './summary.ts'
 import { WorkflowRun } from './run.ts'
+import type { ChildReport } from './child.ts'
 import type { Definition, Viewer } from '../../../runtime/actor.ts'
-import type { History, WorkflowSelf } from './history.ts'
+import type { History, WaitingParent, WorkflowSelf } from './history.ts'
 import type { FilteredAction } from './run.ts'
 import type { WorkflowBody } from './replayer.ts'
 import type { AttemptResult } from './step-runner.ts'
@@ -69,7 +70,16 @@ export function defineWorkflow<
         history.runId === '' ? null : view(runDetails(history) as never, viewer),
     }),
     ...(accepts && { accepts }),
-    internal: ['queued', 'admitted', 'actIf', 'attemptEnded', 'lingering', 'answerPolls'],
+    internal: [
+      'queued',
+      'admitted',
+      'actIf',
+      'attemptEnded',
+      'lingering',
+      'answerPolls',
+      'reportTo',
+      'childEnded',
+    ],
     recovered(self) {
       // This may be the code that a paused run waits for.
       if (isActive(self.state) && self.state.divergence !== undefined) self.ref.tell('advance')
@@ -84,6 +94,8 @@ export function defineWorkflow<
       status: (self) => runOf(self).status(),
       ended: (self, how: unknown) => runOf(self).ended(how === 'poll'),
       answerPolls: (self) => runOf(self).answerPolls(),
+      reportTo: async (self, parent: WaitingParent) => await runOf(self).reportTo(parent),
+      childEnded: async (self, report: ChildReport) => await runOf(self).childEnded(report),
       details: (self) => runOf(self).details(),
       delete: async (self) => await runOf(self).delete(),
       actIf: async (self, action: FilteredAction) => await runOf(self).actIf(action),
