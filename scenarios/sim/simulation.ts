@@ -1,4 +1,5 @@
 // One simulated cluster run on virtual time: inject faults, heal them, and check recovery.
+import { Bug } from '../../runtime/invariant.ts'
 import { crc32 } from 'node:zlib'
 import { runFinalAudit } from './final-audit.ts'
 import { ReplicaChecker } from './replica-checker.ts'
@@ -229,6 +230,11 @@ class Simulation implements Arena {
     this.recorder.followViews(node.label, node.cluster)
     this.recorder.followHomes(node.label, node.cluster)
     this.#nemesis.supervise(node)
+    // The restart would hide a broken invariant.
+    void node.cluster.failed.then((fault) => {
+      for (let cause: unknown = fault; cause instanceof Error; cause = cause.cause)
+        if (cause instanceof Bug) this.flaw(`${node.label} failed: ${cause.message}`)
+    })
     this.#story.prepare?.(node)
   }
 

@@ -4,14 +4,16 @@ import { rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { copyTree, plant } from './planting.ts'
 import { checkInnocent, medianSeeds, sampleOf, tableOf } from './sim-search.ts'
-import { simMutants } from './sim-mutants.ts'
+import { likelySeeds, simMutants } from './sim-mutants.ts'
 import type { FailedRun, Search } from './sim-search.ts'
 import type { Mutant } from './mutant.ts'
 
 /** Timeout per mutant; a hang counts as detection. */
 const mutantMsMax = 600_000
+/** Seeds that have passed without a mutant. */
+const innocentSeeds = new Set<number>()
 
-const usage = `npm run mutants:sim -- [--seeds N] [NAME …]  plants each bug, or those named, and runs up to N seeds (default 200) until one fails
+const usage = `npm run mutants:sim -- [--seeds N] [NAME …]  plants each bug, or those named, and runs its likely seed and up to N others (default 200) until one fails
 
   --every N   one of N bugs alone
   --offset N  beginning with this one (default 0): each number gives the next sample
@@ -39,10 +41,15 @@ function runSeeds(folder: string, from: number, count: number): FailedRun | unde
 /** Reports each result as it arrives. */
 function search(folder: string, mutant: Mutant, seeds: number): Search {
   const takeOut = plant(folder, mutant)
-  const caught = runSeeds(folder, 1, seeds)
+  const likely = likelySeeds[mutant.name]
+  const caught =
+    (likely === undefined ? undefined : runSeeds(folder, likely, 1)) ?? runSeeds(folder, 1, seeds)
   takeOut()
-  if (caught !== undefined) checkInnocent(caught, (from, count) => runSeeds(folder, from, count))
-  const text = caught === undefined ? 'MISSED' : `${caught.seed} seeds`.padStart(9)
+  if (caught !== undefined && !innocentSeeds.has(caught.seed)) {
+    checkInnocent(caught, (from, count) => runSeeds(folder, from, count))
+    innocentSeeds.add(caught.seed)
+  }
+  const text = caught === undefined ? 'MISSED' : `seed ${caught.seed}`.padStart(9)
   const flaw = caught === undefined ? '' : `: ${caught.flaw.split('\n')[0]?.slice(0, 160)}`
   console.log(`${text}  ${mutant.name}${flaw}`)
   return { name: mutant.name, caught }

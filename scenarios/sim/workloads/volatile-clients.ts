@@ -113,7 +113,11 @@ export class VolatileClients {
     recorder.add(by.label, { type: 'moving', root: root.path })
     // This ask measures the pause caused by the move.
     void this.ask(arena, by, root)
-    await moving
+    try {
+      await moving
+    } finally {
+      checkTimers(arena, root.path)
+    }
   }
 
   /** @param then an actor that the receiver asks in turn */
@@ -179,5 +183,15 @@ async function ignoreFaults(arena: Arena, run: () => Promise<unknown>): Promise<
     await run()
   } catch (fault) {
     if (!Fault.is(fault)) arena.flaw(`a client threw ${fault instanceof Error ? fault.stack : String(fault)}`)
+  }
+}
+
+/** An idle actor's timers must all be scheduled, whether its move has happened or not. */
+function checkTimers(arena: Arena, path: string): void {
+  for (const [node, { host }] of arena.recorder.runtimes) {
+    const cell = host.registry.get(path)
+    if (cell?.flags !== 0 || !cell.mailbox.isEmpty) continue
+    for (const [key, { heapIndex }] of cell.extrasIfAny?.timers ?? [])
+      if (heapIndex < 0) arena.flaw(`the timer ${key} of "${path}" on ${node} stands still after a move`)
   }
 }
