@@ -138,7 +138,12 @@ const optionNames: readonly string[] = [
   'store',
 ] satisfies (keyof NodeOptions)[]
 
-function checkOptions(options: object): void {
+function checkOptions(options: NodeOptions): void {
+  for (const key of ['journal', 'data'] as const)
+    if (typeof (options[key] ?? '') !== 'string')
+      throw new Fault('argument-invalid', `Cannot start a node: "${key}" is not a string`, {
+        hint: 'Give the path of a folder.',
+      })
   for (const key of Object.keys(options)) {
     if (optionNames.includes(key)) continue
     throw new Fault('option-unknown', `Cannot start a node: there is no option "${key}"`, {
