@@ -73,6 +73,7 @@ export class Mirrors implements Mirroring {
       ownerOf: (id) => ownership.ofActor(id)?.lastEpoch,
       isInSync: (id) => this.sets.has(ownership.keyOf(id) ?? '', peer),
       beforeReset: (id) => this.sets.exclude(peer, id),
+      damaged: (id) => void this.replaceDamaged([id]),
       acceptsFirst: () =>
         !this.upgrade.isActive && (deps.facts().member(peer)?.speaks ?? 0) >= firstRecordVersion,
     }))

@@ -30,6 +30,8 @@ export interface ReplicaProgressDeps {
   keepsNewer?(id: string): boolean
   /** Whether the peer must save its records before a reset. @param isDiverged false if they are too old to compare */
   setsAside?(isDiverged: boolean): boolean
+  /** Called when local records that the peer needs cannot be read. */
+  damaged?(id: string): void
   setFailing(id: string, isFailing: boolean): void
   /** Called once when replication of the actor ends. */
   ended(id: string): void
@@ -238,6 +240,7 @@ export class ReplicaProgress {
     } catch (error) {
       this.#isCatchingUp = false
       this.#owner = 0
+      if (Fault.is(error) && error.code === 'journal-damaged') this.#deps.damaged?.(this.id)
       if (this.#deps.ownerOf(this.id) === undefined) this.#giveUp(error)
       else this.#scheduleCatchUp(copyRetryMs)
     }

@@ -1,4 +1,5 @@
 // Stores replicated records in the local journal, accepting them only from the actor's owner in the cluster state.
+import { isReadable } from './failover/damaged-copies.ts'
 import { checkFrame, frameHeadAt, readRecords } from '../journal/log/frame.ts'
 import { closingEpoch } from './replication-protocol.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -111,7 +112,7 @@ export class ReplicationServer {
     if (isRunning(id)) return newerThanAny
     this.#close(from, id)
     try {
-      const found = await this.#follow(id, epoch)
+      const found = await this.#follow(from, id, epoch)
       if (keyOf(from, id) !== key) return refusal(0)
       const open = this.#open.get(from) ?? new Map<string, { key: string; epoch: number }>()
       if (open.size >= copiesOpenedMax) this.#close(from, open.keys().next().value ?? '')
@@ -125,10 +126,13 @@ export class ReplicationServer {
   }
 
   /** @returns the last local record; with epoch 0 if the replica is damaged, which forces a full resync */
-  async #follow(id: string, epoch: number): Promise<Pick<ReplicaStatus, 'seq' | 'epoch'>> {
+  async #follow(from: number, id: string, epoch: number): Promise<Pick<ReplicaStatus, 'seq' | 'epoch'>> {
     const { journal } = this.#deps
     try {
       const seq = await journal.follow(id, epoch)
+      // A claim reads from the last snapshot on, but a later owner must be able to pass on the earlier records too.
+      const isSuspect = seq > 0 && journal.mayLack === true && this.#deps.unitOf(from, id) !== undefined
+      if (isSuspect && !(await isReadable(journal, id))) return { seq, epoch: 0 }
       const [last] = seq === 0 ? [] : await journal.read(id, seq, 1)
       return { seq, epoch: last?.epoch ?? 0 }
     } catch (error) {

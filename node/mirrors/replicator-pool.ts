@@ -7,7 +7,7 @@ import { replicaSetsVersion } from '../../runtime/cluster/state/replica-set.ts'
 
 type ReplicatorOptions = Pick<
   ReplicaProgressDeps,
-  'ownerOf' | 'beforeReset' | 'isInSync' | 'keepsNewer' | 'acceptsFirst'
+  'ownerOf' | 'beforeReset' | 'isInSync' | 'keepsNewer' | 'acceptsFirst' | 'damaged'
 >
 
 export class ReplicatorPool {
