@@ -41,6 +41,7 @@ export default defineConfig({
       include: ['{runtime,supervisors,transports,node,actors,scenarios}/**/*.ts'],
       exclude: ['**/{web,assets}/**'],
       reporter: ['text-summary', 'html'],
+      reportOnFailure: true,
       thresholds: { lines: 75 },
     },
     reporters: report === undefined ? ['default'] : ['default', ['json', { outputFile: report }]],

@@ -378,4 +378,19 @@ export const regressions: readonly Regression[] = [
       tell work a 1 tell work a 1 kill a
     `,
   },
+  {
+    name: 'a watch of a root that was being spawned in a lost thread hears of the loss',
+    world: {
+      seed: 0,
+      delaysMs: [0],
+      restarts: ['permanent', 'permanent', 'transient', 'permanent'],
+      slots: [0, 0, 0, 0],
+    },
+    steps: `
+      stop c
+      lose 1
+      spawn c
+      watch c
+    `,
+  },
 ]

@@ -55,6 +55,7 @@ export class ThreadSimulation {
       failpoint: (thread, step, top) => this.#reached(thread, step, top),
     })
     this.stage.open(this.node)
+    this.#followHomes()
     for (const path of paths) this.#refs.set(path, refAt(this.node.runtime.host, path) as unknown as Ref)
     for (const [index, path] of roots.entries()) await this.#spawn(path, this.#program.slots[index] ?? 0)
     for (const step of steps) {
@@ -81,11 +82,23 @@ export class ThreadSimulation {
 
   #look(): void {
     this.stage.checkSingle(paths)
-    for (const { top, thread } of this.node.coordinator?.directory.homes.entries() ?? []) {
-      const homes = this.#homes.get(top)
-      if (homes === undefined) this.#homes.set(top, new Set([thread]))
-      else homes.add(thread)
+    for (const { top, thread } of this.node.coordinator?.directory.homes.entries() ?? [])
+      this.#noteHome(top, thread)
+  }
+
+  /** A home in a thread that has just died is gone again before the step ends. */
+  #followHomes(): void {
+    const homes = this.node.coordinator?.directory.homes
+    if (homes === undefined) throw new Error('the node has no threads')
+    const { begun } = homes
+    homes.begun = (entry) => {
+      this.#noteHome(entry.top, entry.thread)
+      begun(entry)
     }
+  }
+
+  #noteHome(top: string, thread: number): void {
+    this.#homes.set(top, (this.#homes.get(top) ?? new Set<number>()).add(thread))
   }
 
   /** Spawns a root in a slot unless it exists. */
