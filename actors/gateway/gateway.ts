@@ -156,7 +156,8 @@ export class Gateway {
     const { inputBound } = measureRequest(body)
     if (key.redact || this.#host.config.redact) body = (await this.#redact(body, key.tenant)).body
     const targets = orderTargets(route, complexityOf(body, inputBound), { input: inputBound, output: 0 })
-    return countTokens({ api, body, beta, signal: controller.signal }, targets)
+    const ownership = this.responses.ownership(key.tenant, true)
+    return countTokens({ api, body, beta, ownership, signal: controller.signal }, targets)
   }
 
   /** Ends the requests in progress, and charges what they have used. */
@@ -224,6 +225,7 @@ export class Gateway {
         keyName: key.name,
         hasBudget: bill.hasBudget,
         redaction: redaction?.isEmpty ? undefined : redaction,
+        ownership: this.responses.ownership(key.tenant),
         onHeaders: (headers) => request.onHeaders?.(headers),
       }
       const text = await callWithFallback(

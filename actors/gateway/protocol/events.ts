@@ -23,9 +23,9 @@ export const hasStopReason = (event: StreamEvent): boolean =>
 export const endsPart = ({ type }: StreamEvent): boolean =>
   type === 'content_block_stop' || type?.endsWith('.done') === true
 
-/** Matches every event that has usage or an error, or that ends a part or a stream. A false match only costs a parse. */
+/** Matches every event that has usage, an error or a new id, or that ends a part or a stream. A false match only costs a parse. */
 const significant =
-  /"usage"\s*:\s*\{|"error"|_reason"\s*:\s*"|"choices"\s*:\s*\[\s*\]|"response"\s*:|_stop"|\.done"|\[DONE\]/g
+  /"usage"\s*:\s*\{|"error"|_reason"\s*:\s*"|"choices"\s*:\s*\[\s*\]|"(?:response|item|audio|container|file_id)"\s*:|_stop"|\.done"|\[DONE\]/g
 const deltaText =
   /"(?:content|reasoning_content|arguments|text|thinking|partial_json|delta)"\s*:\s*"([^"\\]*(?:\\.[^"\\]*)*)"/g
 

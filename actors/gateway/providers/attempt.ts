@@ -27,6 +27,7 @@ import type { ProviderHeaders, ProviderResponse } from './provider.ts'
 import type { AppClock } from 'troupe'
 import type { Redaction } from '../protocol/redact.ts'
 import type { Api, Json, RequestBody, StreamEvent, Tokens } from '../protocol/types.ts'
+import type { Ownership } from '../responses/response-store.ts'
 import type { Mode, ProviderRequest } from './provider-request.ts'
 import type { Target } from './routing.ts'
 import type { Service } from './service.ts'
@@ -62,6 +63,7 @@ export interface Call extends Allowance {
   readonly beta: string | undefined
   readonly signal: AbortSignal
   readonly redaction: Redaction | undefined
+  readonly ownership: Ownership | undefined
   /** Receives a stream's frames. A returned promise applies backpressure. */
   write(text: string): Promise<unknown> | undefined
   onHeaders(headers: ProviderHeaders): void
@@ -128,6 +130,11 @@ export class Attempt {
     return input === undefined || (output === undefined && this.#call.api !== 'embeddings')
   }
 
+  /** Throws `model-response-unknown` if the request uses an object of another tenant. */
+  async checkOwnership(): Promise<void> {
+    await this.#call.ownership?.check(this.#request)
+  }
+
   /** Returns the response body, or the last frames of a stream. */
   async run(): Promise<string> {
     const { signal } = this.#call
@@ -189,6 +196,7 @@ export class Attempt {
     this.#outputBytes = text.length
     this.#observe(body)
     if (this.#isCutByBudget) throw budgetEnded(this.#call.limit.tokens)
+    await this.#call.ownership?.record(this.#request, [body])
     if (redaction && api !== 'embeddings') body = redaction.restore(body)
     for (const translation of translations)
       body = translation.response(body, this.tokens, request, this.#call.clock.wall())
@@ -345,6 +353,7 @@ export class Attempt {
         this.#cancel()
         continue
       }
+      await this.#call.ownership?.record(this.#request, events)
       // The opening events wait for the first content, so that another target can still take over.
       if (hasBegun && unsent !== '') {
         this.hasOutput = true

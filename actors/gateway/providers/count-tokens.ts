@@ -9,10 +9,10 @@ import { readBody } from './provider.ts'
 import type { Call } from './attempt.ts'
 import type { Target } from './routing.ts'
 
-export type CountCall = Pick<Call, 'api' | 'body' | 'beta' | 'signal'>
+export type CountCall = Pick<Call, 'api' | 'body' | 'beta' | 'signal' | 'ownership'>
 
 export async function countTokens(
-  { api, body, beta, signal }: CountCall,
+  { api, body, beta, signal, ownership }: CountCall,
   targets: readonly Target[],
 ): Promise<{ text: string; isEstimate: boolean }> {
   let failure: unknown
@@ -24,6 +24,7 @@ export async function countTokens(
         const input_tokens = Math.ceil(measureRequest(body).inputBound / 3)
         return { text: JSON.stringify({ ...head, input_tokens }), isEstimate: true }
       }
+      await ownership?.check(request)
       const path = request.api === 'messages' ? 'messagesCount' : 'responsesCount'
       const response = await target.provider.post(path, request.body, signal, beta)
       const text = await readBody(response)
@@ -33,6 +34,7 @@ export async function countTokens(
     } catch (error) {
       signal.throwIfAborted()
       if (Fault.is(error) && error.details?.['blame'] === 'request') throw error
+      if (Fault.is(error) && error.code === 'model-response-unknown') throw error
       const isRefusal = Fault.is(error) && error.code.startsWith('model-request-')
       failure = isRefusal ? error : badResponse(error instanceof Error ? error.message : 'it is malformed')
     }

@@ -63,6 +63,7 @@ export async function callWithFallback(
         if (usable.size === 0) throw refusal ?? error
         continue
       }
+      await attempt.checkOwnership()
       if (!target.breaker.tryAcquire(call.keyName)) continue
       hasTried = true
       target.health.requests++
@@ -77,7 +78,7 @@ export async function callWithFallback(
         const fault = Fault.is(error)
           ? error
           : badResponse((error as { code?: string }).code ?? 'it is malformed')
-        if (fault.code === 'gateway-budget-exceeded') throw fault
+        if (fault.code === 'gateway-budget-exceeded' || fault.code === 'gateway-unavailable') throw fault
         recordFailure(target, fault, call.keyName)
         if (attempt.hasOutput || fault.details?.['blame'] === 'request') throw fault
         if (attempt.isBilled && fault.details?.['isTimeout']) slow.add(target)

@@ -1,14 +1,18 @@
 // Keeps the conversations of the Responses API in the cluster, so that any node and any provider can continue them.
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
+import { invalidRequest } from '../protocol/errors.ts'
 import { ownItemId } from '../protocol/foreign-history.ts'
 import { parseJson } from '../protocol/json.ts'
 import { itemsOf } from '../protocol/responses-to-chat.ts'
+import { objectsCreated, objectsUsed } from './provider-objects.ts'
 import { linkAt, storedResponse } from './stored-response.ts'
 import type { Node } from 'troupe'
 import type { KeyClient } from '../keys/key-client.ts'
 import type { Json, RequestBody, ResponseItem } from '../protocol/types.ts'
+import type { ProviderRequest } from '../providers/provider-request.ts'
 import type { Route } from '../providers/routing.ts'
+import type { ObjectName } from './provider-objects.ts'
 import type { Stored } from './stored-response.ts'
 
 /** How long the gateway keeps a response of the Responses API. */
@@ -17,6 +21,10 @@ const responseTtlMsDefault = 30 * 86_400_000
 const linkLength = 2_000_000
 /** Not a valid tenant. It marks the providers' ids that belong to some tenant. */
 const anyTenant = ':any'
+/** Ids of a provider's items, files and other objects in one gateway request. */
+const providerObjectsMax = 10_000
+/** For the marks of objects that a provider can keep until they are deleted. */
+const centuryMs = 36_500 * 86_400_000
 const retried = { retry: true } as const
 
 function notFound(id: string, status: number, providerCode: string): Fault {
@@ -32,6 +40,14 @@ interface Expanded {
   readonly body: RequestBody
   readonly inherited: number
   readonly previousId?: string
+}
+
+/** Keeps one request to the objects that its tenant may use in the provider's account. */
+export interface Ownership {
+  /** Takes the translated request, because translation unpacks parts that can have ids. */
+  check(request: ProviderRequest): Promise<void>
+  /** Must end before the client sees the answers, because an object without a mark is open to every tenant. */
+  record(request: ProviderRequest, answers: readonly (Json | string)[]): Promise<void>
 }
 
 export class ResponseStore {
@@ -86,13 +102,12 @@ export class ResponseStore {
     // Only the provider has the start of a conversation that began there, so its tenant continues it there.
     const isOutside = Boolean(body['previous_response_id'])
     const id = String(response['id'])
-    if (!isOwn(id)) {
-      const mark = {
-        stored: { version: 1, input: '[]', response: JSON.stringify(isOutside ? tenant : null) } as const,
-        ttlMs: this.#markTtlMs,
-      }
-      await this.#entity(id, anyTenant).ask('save', mark, retried)
-    }
+    if (!isOwn(id))
+      await this.#entity(id, anyTenant).ask(
+        'save',
+        markOf(isOutside ? tenant : null, this.#markTtlMs),
+        retried,
+      )
     if (isOutside) return
     const version = this.#node.formatLevel < 4 ? 1 : 2
     const isLinked = version === 2 && previousId !== undefined && (await this.#load(previousId, tenant))
@@ -107,6 +122,57 @@ export class ResponseStore {
       await link.ask('save', { stored, ttlMs: this.#ttlMs }, retried)
       previous = link.path
     }
+  }
+
+  /** `isReadOnly` is for a request that adds nothing to its conversation or container. */
+  ownership(tenant: string, isReadOnly = false): Ownership | undefined {
+    if (this.#ttlMs === 0) return undefined
+    const known = new Set<ObjectName>()
+    return {
+      check: async (request) => {
+        const names = new Set(objectsUsed(request))
+        if (names.size > providerObjectsMax)
+          throw invalidRequest(`it has over ${providerObjectsMax} ids of items, files and other objects`)
+        for (const name of names.difference(known)) {
+          const isWritten = !isReadOnly && /^(conversation|container) /.test(name)
+          if (!(await this.#mayUse(name, tenant, isWritten ? centuryMs : undefined)))
+            throw notFound(name, 404, name.replace(/ .*/s, '_not_found'))
+          known.add(name)
+        }
+      },
+      record: async (request, answers) => {
+        const names = answers.flatMap((one) =>
+          typeof one === 'string' ? [] : [...objectsCreated(request, one)],
+        )
+        try {
+          for (const name of new Set(names).difference(known)) {
+            const expires = /^(item|audio) /.test(name) && !request.body['conversation']
+            const ttlMs = expires ? this.#markTtlMs : centuryMs
+            // A compatible server can give the same item id to several tenants.
+            if (!(await this.#mayUse(name, tenant, ttlMs)) && name.startsWith('item '))
+              await this.#entity(name, `:also ${tenant}`).ask('save', markOf(tenant, ttlMs), retried)
+            known.add(name)
+          }
+        } catch (cause) {
+          throw new Fault('gateway-unavailable', 'Cannot store which tenant owns the answer', {
+            hint: 'Discard any partial output and retry.',
+            cause,
+          })
+        }
+      },
+    }
+  }
+
+  /** With `claimMs`, an object without an owner becomes the tenant's for that long. */
+  async #mayUse(name: ObjectName, tenant: string, claimMs: number | undefined): Promise<boolean> {
+    const entity = this.#entity(name, ':object')
+    let mark = await entity.ask('get', undefined, retried)
+    if (!mark && claimMs) {
+      await entity.ask('save', { ...markOf(tenant, claimMs), keepsFirst: true }, retried)
+      mark = await entity.ask('get', undefined, retried)
+    }
+    if (!mark || mark.response === JSON.stringify(tenant)) return true
+    return (await this.#load(name, `:also ${tenant}`)) !== undefined
   }
 
   async get(id: string, tenant: string): Promise<unknown> {
@@ -154,6 +220,10 @@ export class ResponseStore {
   #entity(id: string, tenant: string) {
     return this.#node.entity(storedResponse, hash('sha256', `${tenant} ${id}`))
   }
+}
+
+function markOf(owner: string | null, ttlMs: number): { stored: Stored; ttlMs: number } {
+  return { stored: { version: 1, input: '[]', response: JSON.stringify(owner) }, ttlMs }
 }
 
 function outputOf(stored: { response: string } | undefined): ResponseItem[] {

@@ -14,6 +14,12 @@ export interface Stored {
   readonly isDeleted?: boolean
 }
 
+interface Saved {
+  readonly stored: Stored
+  readonly ttlMs: number
+  readonly keepsFirst?: boolean
+}
+
 export const storedResponse = defineActor('gateway-response', {
   state: (): { stored?: Stored | undefined; holders?: Set<string> } => ({}),
   events: {
@@ -29,7 +35,8 @@ export const storedResponse = defineActor('gateway-response', {
   internal: true,
   on: {
     /** A link never changes, so a provider that repeats an id cannot make a cycle. */
-    async save(self, { stored, ttlMs }: { stored: Stored; ttlMs: number }): Promise<void> {
+    async save(self, { stored, ttlMs, keepsFirst }: Saved): Promise<void> {
+      if (keepsFirst && self.state.stored) return
       if (self.state.holders?.size || stored.previous === self.path) return
       self.after(ttlMs, 'delete', undefined, { durable: true })
       await self.persist('changed', { stored })

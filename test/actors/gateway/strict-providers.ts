@@ -73,6 +73,7 @@ function chatReply({
   isCut,
   reason,
   extra,
+  audio,
   usage = { prompt_tokens: 10, completion_tokens: 5 },
 }) {
   const tool_calls = calls.map((json, index) => ({
@@ -85,6 +86,7 @@ function chatReply({
   const deltas = [
     { role: 'assistant' },
     ...pieces(text).map((content) => ({ content })),
+    ...(audio ? [{ audio }] : []),
     ...tool_calls.flatMap((call, index) => [
       { tool_calls: [{ ...call, index, function: { name, arguments: '' } }] },
       ...pieces(calls[index]).map((part) => ({ tool_calls: [{ index, function: { arguments: part } }] })),
@@ -94,6 +96,7 @@ function chatReply({
   const message = {
     role: 'assistant',
     content: text === '' ? null : text,
+    audio,
     ...(calls.length > 0 && { tool_calls }),
   }
   const chunks = [
@@ -107,17 +110,27 @@ function chatReply({
   }
 }
 
-function messagesReply({ name, text, calls, isCut, usage = { input_tokens: 10, output_tokens: 5 } }) {
+function messagesReply({
+  name,
+  text,
+  calls,
+  isCut,
+  parts = [],
+  extra,
+  usage = { input_tokens: 10, output_tokens: 5 },
+}) {
   const content = [
     ...(calls.length > 0 ? [{ type: 'thinking', thinking: 'Hm.', signature: 'signed' }] : []),
     ...(text ? [{ type: 'text', text }] : []),
     ...calls.map((json, index) => ({ type: 'tool_use', id: `toolu_${index}`, name, input: json })),
+    ...parts,
   ]
   const stop_reason = isCut ? 'max_tokens' : calls.length > 0 ? 'tool_use' : 'end_turn'
-  const head = { id: 'm', type: 'message', role: 'assistant', model: 'm', usage }
+  const head = { id: 'm', type: 'message', role: 'assistant', model: 'm', usage, ...extra }
   const blocks = content.flatMap((block, index) => {
     const [start, ...deltas] = {
       text: () => [{ text: '' }, ...pieces(text).map((part) => ({ type: 'text_delta', text: part }))],
+      bash_code_execution_tool_result: () => [{}],
       thinking: () => [
         { thinking: '', signature: '' },
         { type: 'thinking_delta', thinking: 'Hm.' },
@@ -135,9 +148,13 @@ function messagesReply({ name, text, calls, isCut, usage = { input_tokens: 10, o
     ]
   })
   const events = [
-    { type: 'message_start', message: { ...head, content: [] } },
+    { type: 'message_start', message: { ...head, container: undefined, content: [] } },
     ...blocks,
-    { type: 'message_delta', delta: { stop_reason }, usage: { output_tokens: usage.output_tokens } },
+    {
+      type: 'message_delta',
+      delta: { stop_reason, container: head.container },
+      usage: { output_tokens: usage.output_tokens },
+    },
     { type: 'message_stop' },
   ]
   const body = JSON.stringify({ ...head, content, stop_reason })
@@ -147,7 +164,7 @@ function messagesReply({ name, text, calls, isCut, usage = { input_tokens: 10, o
   }
 }
 
-function responsesReply({ name, text, calls, usage = { input_tokens: 10, output_tokens: 5 } }) {
+function responsesReply({ name, text, calls, parts = [], usage = { input_tokens: 10, output_tokens: 5 } }) {
   const part = { type: 'output_text', text, annotations: [] }
   const output = [
     ...(text
@@ -161,6 +178,7 @@ function responsesReply({ name, text, calls, usage = { input_tokens: 10, output_
       name,
       arguments: json,
     })),
+    ...parts,
   ]
   const response = {
     id: `resp_${crypto.randomUUID()}`,
@@ -182,7 +200,7 @@ function responsesReply({ name, text, calls, usage = { input_tokens: 10, output_
           ]
         : [
             { type: 'response.output_item.added', ...at, item: { ...item, arguments: '' } },
-            ...pieces(item.arguments).map((delta) => ({
+            ...pieces(item.arguments ?? '').map((delta) => ({
               type: 'response.function_call_arguments.delta',
               ...at,
               delta,
@@ -209,8 +227,9 @@ const apis = {
 }
 
 /**
- * `script(body, text, response)` returns `{ text, calls, name, isCut, usage, hold }`, for chat also `{ reason, extra }`, or nothing
- * if it responds itself. The frame that contains `hold.at` waits for the promise `hold.until`.
+ * `script(body, text, response)` returns `{ text, calls, name, isCut, usage, hold }`, or nothing if it responds itself.
+ * Chat also takes `{ reason, extra, audio }`, Messages `{ parts, extra }` and Responses `{ parts }`.
+ * The frame that contains `hold.at` waits for the promise `hold.until`.
  */
 export async function startStrictProvider(script) {
   const server = createServer(async (request, response) => {
