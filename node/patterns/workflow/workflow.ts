@@ -1,10 +1,12 @@
 // Defines durable workflows as entity types.
 import { defineActor } from '../../../runtime/definition.ts'
+import { isThenable } from '../../../runtime/thenable.ts'
 import { workflowInvalid } from './faults.ts'
 import { historyEvents, isActive, newHistory } from './history.ts'
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
 import { indexWith, runDetails, runFields } from './summary.ts'
 import { WorkflowRun } from './run.ts'
+import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ChildReport } from './child.ts'
 import type { Definition, Viewer } from '../../../runtime/actor.ts'
 import type { History, WaitingParent, WorkflowSelf } from './history.ts'
@@ -69,7 +71,7 @@ export function defineWorkflow<
       view: (history: History, viewer: Viewer) =>
         history.runId === '' ? null : view(runDetails(history) as never, viewer),
     }),
-    ...(accepts && { accepts }),
+    ...(accepts && { accepts: { ...accepts, ...(accepts.signal && { signal: keepingId(accepts.signal) }) } }),
     internal: [
       'queued',
       'admitted',
@@ -110,6 +112,21 @@ export function defineWorkflow<
   bodies.set(definition, code.body)
   // The public protocol has the author's types and omits the internal messages.
   return definition as never
+}
+
+/** Many schemas drop the keys that they do not name, and a signal without its `id` would be delivered twice. */
+function keepingId({ '~standard': standard }: StandardSchemaV1): StandardSchemaV1 {
+  type Result = StandardSchemaV1.Result<unknown>
+  const validate = (given: unknown): Result | Promise<Result> => {
+    const { id } = Object(given) as WorkflowSignal
+    const withId = (result: Result): Result =>
+      result.issues === undefined && id !== undefined
+        ? { value: { id, ...(result.value as object) } }
+        : result
+    const result = standard.validate(given)
+    return isThenable(result) ? Promise.resolve(result).then(withId) : withId(result)
+  }
+  return { '~standard': { ...standard, validate } }
 }
 
 /** Undefined unless the definition is a workflow. */

@@ -210,3 +210,25 @@ test.each(['is caught', 'loses a race', 'is half refused'])(
     expect(await node.entity(wallet, 'shop').ask('credit', 0)).toBe(0)
   },
 )
+
+const paid = z.object({ name: z.literal('paid'), payload: z.number() })
+
+test.each([
+  ['a schema', paid],
+  ['an async schema', paid.refine(async () => true)],
+])('a repeated signal is ignored although %s does not name its id', async (_, signal) => {
+  const body = async (flow) => [await flow.waitFor('paid'), await flow.waitFor('paid')]
+  const order = defineWorkflow('order', body, { accepts: { signal } })
+  const access = { order: { role: 'public', messages: ['start', 'signal', 'ended'] } }
+  await using service = await serveInProcess({
+    apps: [defineApp({ name: 'shop', entities: [order], access })],
+  })
+  const run = service.client('').entity('order', 'one')
+  const pay = (payload, id) => run.ask('signal', { name: 'paid', payload, id }, { retry: true })
+  await run.ask('start', undefined, { retry: true })
+  await expect(pay('5', 'a')).rejects.toMatchObject({ code: 'payload-refused' })
+  await pay(5, 'a')
+  await pay(5, 'a')
+  await pay(7, 'b')
+  expect(await run.result()).toEqual([5, 7])
+})
