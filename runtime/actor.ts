@@ -99,7 +99,7 @@ export interface AskOptions extends DeadlineOptions, MessageOptions {
    * A permanent fault is thrown at once, and `service-unavailable`
    * when the time is over.
    */
-  readonly retry?: true | RetryOptions | undefined
+  readonly retry?: boolean | RetryOptions | undefined
   /** The key that `retry` makes, here or in a client. @internal */
   readonly retryKey?: string | undefined
   /** Runs as the reply is given, before a later message can change the state in it. May throw a Fault. @internal */

@@ -27,7 +27,7 @@ class UndeclaredRef extends LocalRef {
         const isMistake = Fault.is(error) && error.code === 'actor-unknown' && !isKnown(this.#node, this.path)
         throw isMistake ? this.#undeclared(name) : error
       })
-    return retry === undefined ? attempt() : retryOn(this.host.clock, attempt, retry === true ? {} : retry)
+    return retry ? retryOn(this.host.clock, attempt, retry === true ? {} : retry) : attempt()
   }
 
   #undeclared(message: string): Fault {

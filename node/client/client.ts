@@ -39,7 +39,7 @@ export interface MessageOptions {
    * Repeats an ask through lost connections and failovers, for 30 s by default. An entity of `defineEntity` handles it
    * once; for another actor, the message must be idempotent or have an `idempotencyKey`.
    */
-  readonly retry?: true | Pick<RetryOptions, 'forMs'>
+  readonly retry?: boolean | Pick<RetryOptions, 'forMs'>
 }
 
 type Arguments<F> = F extends (...payload: infer P) => unknown

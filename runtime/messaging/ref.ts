@@ -249,7 +249,7 @@ export class LocalRef implements Ref {
     cause: Envelope | undefined,
     options: AskOptions | undefined,
   ): Promise<unknown> {
-    if (options?.retry !== undefined) {
+    if (options?.retry) {
       const { random } = this.#host
       const { retry, ...rest } = options
       const once = { ...rest, retryKey: rest.retryKey ?? randomId(random) + randomId(random) }

@@ -74,3 +74,11 @@ test.each([0, 1])('names the missing journal at once, with %i worker threads', a
   for (const key of ['a', 'b'])
     await expect(relay.ask('get', key, { timeoutMs: 20_000 })).rejects.toMatchObject(fault)
 })
+
+test('does not retry with retry: false', async () => {
+  await using node = await startNode()
+  const { calls, definition } = failing('node-lost', 1)
+  const reply = (await node.spawn(definition)).ask('get', undefined, { retry: false })
+  await expect(reply).rejects.toMatchObject({ code: 'node-lost' })
+  expect(calls.count).toBe(1)
+})
