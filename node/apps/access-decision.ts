@@ -58,11 +58,21 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
       resource: path,
       ...(message && { input: { actor: path, message: message.name, payload: message.payload } }),
     },
-    role === undefined && candidates.length > 0
-      ? `is refused by the app's rule for "${escapeText(path, 100)}"`
-      : undefined,
+    role === undefined ? refusalOf(node, attempt, candidates) : undefined,
   )
   return allowing
+}
+
+/** Only an operator is told of the missing role, which nobody should grant to an app's user. */
+function refusalOf(
+  node: AppNode,
+  { caller, operation, path, message }: ClientAttempt,
+  rules: readonly Rule[],
+): string | undefined {
+  const actor = escapeText(path, 100)
+  if (rules.length > 0) return `is refused by the app's rule for "${actor}"`
+  if (node.apps.access.hasRole(caller, 'view')) return undefined
+  return `has no access rule for "${escapeText(message?.name ?? operation, 100)}" of "${actor}"`
 }
 
 /** The first rule for the type whose role the caller has applies. @throws {Fault} as `decide` */

@@ -16,6 +16,7 @@ import { loadConfiguration } from '../service/configuration.ts'
 import { program } from '../service/program.ts'
 import { runningService } from '../service/service-file.ts'
 import { serviceOptionsOf, settingTable } from '../service/settings.ts'
+import { noteProjectFile } from './unknown-command.ts'
 import type { AnySignature } from '../commands/signature.ts'
 import type { Token } from '../console/parser/tokens.ts'
 import type { DevSession, Started } from '../dev/protocol.ts'
@@ -54,6 +55,7 @@ export async function runDev(args: readonly Token[], signal: AbortSignal): Promi
   const configFiles = [flags.config ?? env['TROUPE_CONFIG'] ?? ''].filter((file) => file !== '')
   const watcher = new FileWatcher()
   for (const file of [...configFiles, 'package.json', 'package-lock.json']) watcher.add(resolve(file))
+  noteProjectFile(flags['config'])
   const { settings } = await loadConfiguration(flags, env)
   const { data, http = {}, adminToken } = serviceOptionsOf(settings, env)
   await checkUnused(data)

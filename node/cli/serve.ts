@@ -15,6 +15,7 @@ import { serviceFailure, stopFailed } from '../service/service-failure.ts'
 import { startService } from '../service/start-service.ts'
 import { count, option } from '../commands/parameters.ts'
 import { checkNodeCount, serveNodes } from './serve-nodes.ts'
+import { noteProjectFile } from './unknown-command.ts'
 import type { AnySignature } from '../commands/signature.ts'
 import type { Token } from '../console/parser/tokens.ts'
 import type { Service, ServiceOptions } from '../service/service-options.ts'
@@ -42,6 +43,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     return 0
   }
   const { color: _color, noColor: _noColor, nodes: nodeCount, ...flags } = values
+  noteProjectFile(flags['config'])
   const { settings, ...appConfig } = await loadConfiguration(flags, env)
   checkNodeCount(nodeCount as number | undefined, settings)
   if (typeof nodeCount === 'number')

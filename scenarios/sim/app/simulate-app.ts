@@ -132,12 +132,11 @@ function report(drawn: Plan, least: Outcome, isCutShort: boolean): string {
     {},
     file,
   )
-  // A failure of the workload has a time. One of a check is best explained by the first fault.
+  // A failure of the workload has a time. One of a check is best explained by the first fault, or else by the end.
   const failedAt = timeline.findIndex((line) => line.endsWith('the workload fails'))
-  const start = Math.max(
-    0,
-    failedAt < 0 ? timeline.findIndex((line) => line.includes(' FAULT ')) - 5 : failedAt + 1 - shownLinesMax,
-  )
+  const faultAt = timeline.findIndex((line) => line.includes(' FAULT '))
+  const end = failedAt < 0 ? timeline.length : failedAt + 1
+  const start = Math.max(0, failedAt < 0 && faultAt >= 0 ? faultAt - 5 : end - shownLinesMax)
   const shown = timeline.slice(start, start + shownLinesMax)
   return [
     `${String(failed)}\n  timeline (${shown.length} of the history's ${timeline.length} lines):`,

@@ -74,3 +74,11 @@ test.each([
   using folder = scratch()
   expect(JSON.parse((await folder.run(`${line} --json`)).out)).toMatchObject({ command, status: 'error' })
 })
+
+test("a service says when it does not read the project's configuration", async () => {
+  using folder = scratch()
+  writeFileSync(join(folder.path, 'troupe.yaml'), 'apps: []\n')
+  const line = 'serve --app ledgr --http 127.0.0.1:0'
+  expect((await folder.run(line)).err).toContain('troupe.yaml is not read')
+  expect((await folder.run(`${line} --config troupe.yaml`)).err).not.toContain('is not read')
+})

@@ -206,3 +206,16 @@ test("a command's asks carry its caller, and what it leaves behind does not", as
   later.resolve()
   expect(await leftBehind).toBeUndefined()
 })
+
+test('a user is told of the missing rule, and an operator of the missing role', async () => {
+  await using node = await startTestNode({ apps: [defineApp({ name: 'chat', entities: [roomOf('room')] })] })
+  const say = (roles) =>
+    decide(node, {
+      caller: { id: 'ada', kind: 'user', roles },
+      operation: 'message',
+      path: 'room/a',
+      message: { name: 'say', action: 'ask' },
+    })
+  await expect(say([])).rejects.toThrow('has no access rule for "say" of "room/a"')
+  await expect(say(['view'])).rejects.toThrow('does not have the role "operate"')
+})

@@ -122,3 +122,20 @@ test.each(['runs', 'steps'])('checks the rate at which a queue starts %s', async
   queueLimits.set(queue, { rate: { count: 3, perMs: 2_000 } })
   await expect(simulateApp(jobs, options)).rejects.toThrow('paced/all exceeded its rate')
 })
+
+test('a check that fails without a fault shows the end of the timeline', async () => {
+  const echo = defineEntity('echo', { state: () => ({}), on: { say: (_, text: string) => text } })
+  const access = { echo: { role: 'user', messages: ['say'] } }
+  const failing = simulateApp(defineApp({ name: 'echoes', entities: [echo], access }), {
+    seeds: 1,
+    shrinkMs: 500_000,
+    async workload({ as }) {
+      const ref = as('ada').entity('echo', 'one')
+      for (let word = 1; word <= 50; word++) await ref.ask('say', `word${word}`, { retry: true })
+    },
+    check() {
+      throw new Error('always')
+    },
+  })
+  await expect(failing).rejects.toThrow('word50')
+})
