@@ -25,6 +25,7 @@ const anyTenant = ':any'
 const providerObjectsMax = 10_000
 /** For the marks of objects that a provider can keep until they are deleted. */
 const centuryMs = 36_500 * 86_400_000
+const lookupsAtOnce = 64
 const retried = { retry: true } as const
 
 function notFound(id: string, status: number, providerCode: string): Fault {
@@ -133,12 +134,14 @@ export class ResponseStore {
         const names = new Set(objectsUsed(request))
         if (names.size > providerObjectsMax)
           throw invalidRequest(`it has over ${providerObjectsMax} ids of items, files and other objects`)
-        for (const name of names.difference(known)) {
+        const checkOne = async (name: ObjectName): Promise<void> => {
           const isWritten = !isReadOnly && /^(conversation|container) /.test(name)
           if (!(await this.#mayUse(name, tenant, isWritten ? centuryMs : undefined)))
             throw notFound(name, 404, name.replace(/ .*/s, '_not_found'))
           known.add(name)
         }
+        const unchecked = [...names.difference(known)]
+        while (unchecked.length > 0) await Promise.all(unchecked.splice(0, lookupsAtOnce).map(checkOne))
       },
       record: async (request, answers) => {
         const names = answers.flatMap((one) =>
