@@ -39,7 +39,11 @@ export const chaosRun: Command = defineCommand<RunInput, RunSummary>({
   risk: 'high',
   role: 'admin',
   parameters: {
-    plan: { ...text('smoke, default, long, or a plan file'), isRequired: false, fallback: 'default' },
+    plan: {
+      ...text('smoke, default, restarts, outages, rollback, long, or a plan file'),
+      isRequired: false,
+      fallback: 'default',
+    },
     seed: option(text('seed for the fault schedule')),
     lasts: option(duration('how long to keep injecting faults', { min: 0, max: chaosMsMax })),
     nodes: option(count('number of nodes', { min: 1, max: chaosNodesMax })),
