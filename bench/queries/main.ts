@@ -119,7 +119,7 @@ async function query(journal: string, report: Report): Promise<void> {
       String,
     )
     const select = database.prepare(
-      `select id, data from ${table} where f${equal} = ? order by f${order}, id limit ${ordersEach}`,
+      `select id, data from ${table} where data is not null and f${equal} = ? order by f${order}, id limit ${ordersEach}`,
     )
     const stringOf = database.prepare(`select f${equal} as value from ${table} where id = ?`)
     const values = Array.from(
