@@ -4,7 +4,55 @@ import { Fault } from './fault.ts'
 /** The oldest level that this release can write, that of 0.2.0. */
 export const oldestFormatLevel = 3
 /** The level of this release. A lone node and a new cluster have it, and `cluster finalize` raises a cluster to it. */
-export const newestFormatLevel = 4
+export const newestFormatLevel = 5
+
+/**
+ * The format level from which each feature of Troupe may store its data. Level 4 came with release 0.3.0, and level 5
+ * with 0.4.0. Compare `node.formatLevel` with an entry, or pass the entry to `requireFormatLevel`.
+ */
+export const formatLevels = {
+  // Cluster
+  finalizeCommand: 4,
+
+  // Durable actors
+  revert: 4,
+  transactions: 4,
+
+  // Workflows and queries
+  workflowParentReports: 4,
+  queryContains: 4,
+
+  // Academy
+  academyClassCourses: 4,
+  academyLessonExamples: 4,
+  academyRemoteGrader: 4,
+
+  // Agents
+  agentFiles: 4,
+  agentArchivedTurns: 4,
+  agentRepeatedApprovals: 4,
+
+  // Gateway
+  gatewayUserBudgets: 4,
+  gatewayLinkedResponses: 4,
+  gatewayTenantCheck: 4,
+  gatewayToolPrices: 4,
+
+  // Graph
+  graphStableFileIds: 4,
+
+  // Identity
+  identityProviderAccounts: 4,
+  identityPages: 4,
+
+  // Ledger
+  ledgerOutboxEvents: 4,
+
+  // Pipelines
+  pipelineConnectorOptions: 4,
+  pipelineAuditPosition: 4,
+  pipelineSupervisedReplicas: 4,
+} as const
 
 /**
  * Refuses a feature whose data the previous release could not read, while the cluster may still return to it.

@@ -1,7 +1,7 @@
 // Opens the parts of one device from its folder: graph, sync and chat.
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { Fault } from 'troupe'
+import { Fault, formatLevels } from 'troupe'
 import { openSearchIndex } from 'troupe/search'
 import { ChunkStore } from './attachments/chunk-store.ts'
 import { BackgroundTask } from './background-task.ts'
@@ -104,7 +104,7 @@ export async function startDevice(
   const graph = new Graph(log, roster, new GraphIndex(database, search, prefixes), {
     warn,
     chunks: new ChunkStore(join(folder, 'chunks-1')),
-    formatLevel: () => source?.formatLevel() ?? 4,
+    formatLevel: () => source?.formatLevel() ?? formatLevels.graphStableFileIds,
   })
   await graph.load()
   const transfers = opening.adopt(graph.attachments.transfers, (started) => started.stop())

@@ -1,7 +1,7 @@
 // Finds and writes accounts, and links what the OpenID provider says of a person to one.
 // Below format level 4, the provider's users are stored as in version 0.2.0: only as their bans and logins.
 import { isDeepStrictEqual } from 'node:util'
-import { Fault } from 'troupe'
+import { Fault, formatLevels } from 'troupe'
 import { isBanned, oidcPrefix, quote, userKey } from './records.ts'
 import type { Person } from './external/claims.ts'
 import type { Change, Records, TokenRecord, UserRecord } from './records.ts'
@@ -62,7 +62,7 @@ export function attributesOf({ generation = 0, subjects, profile }: UserRecord):
 /** The changes that store an account. There are none if it is stored as it is. */
 export function accountChanges(records: Records, user: UserRecord, formatLevel: number): Change[] {
   const { name, createdAt, ban, membership } = user
-  if (formatLevel >= 4 || records.users.has(userKey(name))) {
+  if (formatLevel >= formatLevels.identityProviderAccounts || records.users.has(userKey(name))) {
     if (isSameJson(records.users.get(userKey(name)), user)) return []
     const bans = namesOf(user).filter((one) => records.oidcBans.has(one))
     return [['users', userKey(name), user], ...bans.map((one): Change => ['oidcBans', one])]
@@ -91,7 +91,7 @@ export function linkedAccount(
   const known = accountsOf(records, person)
   const stored = known.find(({ name }) => records.users.has(name))
   const blank = { name: person.id, roles: [], createdAt: nowMs }
-  if (formatLevel < 4 && stored === undefined)
+  if (formatLevel < formatLevels.identityProviderAccounts && stored === undefined)
     return described(accountOf(records, person.id) ?? blank, person)
   const free = person.subjects.filter(
     (one) => !records.users.has(one) && records.users.having(one).length === 0,

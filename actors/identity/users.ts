@@ -1,5 +1,5 @@
 // User accounts: creation, login, roles and bans. The commands that call these methods do the authorization.
-import { Fault, requireFormatLevel } from 'troupe'
+import { Fault, formatLevels, requireFormatLevel } from 'troupe'
 import { accountChanges, accountOf, findUser, impliedAccounts, namesOf, tokensOf } from './accounts.ts'
 import { idOf } from './external/claims.ts'
 import { LoginThrottle, perMinute, sourceOf, takeAttempt } from './login-throttle.ts'
@@ -181,7 +181,8 @@ export class Users {
     const until = durationMs === undefined ? undefined : this.#app.clock.wall() + durationMs
     const ban = { reason, until }
     const isSubject = name.startsWith(oidcPrefix) && idOf(name.slice(oidcPrefix.length)) !== undefined
-    if (!isSubject || this.#app.node.formatLevel >= 4) return this.#edit(name, () => ({ ban }))
+    if (!isSubject || this.#app.node.formatLevel >= formatLevels.identityProviderAccounts)
+      return this.#edit(name, () => ({ ban }))
     // Below level 4, someone who has used only bearer tokens is unknown, and must still be bannable.
     await this.#replica.requireUpgraded('ban a user of the OpenID provider')
     return this.#edit(name, () => ({ ban }), { name, roles: [], createdAt: this.#app.clock.wall() })
@@ -207,7 +208,11 @@ export class Users {
 
   #requireRecord(name: string, verb: string): void {
     if (name.startsWith(oidcPrefix))
-      requireFormatLevel(this.#app.node, 4, `${verb} a user of the OpenID provider`)
+      requireFormatLevel(
+        this.#app.node,
+        formatLevels.identityProviderAccounts,
+        `${verb} a user of the OpenID provider`,
+      )
   }
 
   async #create(request: NewUser, { mayReuseName }: { mayReuseName: boolean }): Promise<UserRecord> {

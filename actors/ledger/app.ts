@@ -1,6 +1,6 @@
 // Declares the ledger app, which records the audit events of every trusted node.
 import { hash } from 'node:crypto'
-import { defineApp, param } from 'troupe'
+import { defineApp, formatLevels, param } from 'troupe'
 import { commands } from './commands.ts'
 import { serializeEntry } from './entry.ts'
 import { Ledger } from './ledger.ts'
@@ -42,7 +42,7 @@ export const app: App = defineApp({
   async audit(event, { state, node }) {
     if (!state.isWritable) return
     const json = serializeEvent(event)
-    if (node.formatLevel >= 4) await state.outbox.recordEvent(json, event.at)
+    if (node.formatLevel >= formatLevels.ledgerOutboxEvents) await state.outbox.recordEvent(json, event.at)
     else if (event.details?.['attempt'] !== undefined) await state.outbox.record(json)
     else await state.writer.write(json)
   },

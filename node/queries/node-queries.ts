@@ -1,5 +1,5 @@
 // Connects queries to a node's journal and cluster.
-import { requireFormatLevel } from '../../runtime/format-level.ts'
+import { formatLevels, requireFormatLevel } from '../../runtime/format-level.ts'
 import { allShards, Indexes } from './indexes.ts'
 import { BodyCodec } from '../journal/commit-codec.ts'
 import { escapeText } from '../../runtime/escape.ts'
@@ -89,7 +89,11 @@ export class NodeQueries {
     const cluster = this.#deps.cluster()
     this.#definitionOf(type)
     if (plan.conditions.some(({ operator }) => operator === 'contains'))
-      requireFormatLevel({ formatLevel: this.#deps.host.formatLevel() }, 4, 'query with "contains"')
+      requireFormatLevel(
+        { formatLevel: this.#deps.host.formatLevel() },
+        formatLevels.queryContains,
+        'query with "contains"',
+      )
     if (cluster === undefined || this.#deps.host.durability?.journal.isShared === true)
       return [await this.#readLocal({ type, plan, shards: allShards })]
     // An outdated view of the cluster would ask a former owner, which may not know that it has been replaced.

@@ -1,5 +1,5 @@
 // Commands with which a teacher runs a class.
-import { param, requireFormatLevel } from 'troupe'
+import { formatLevels, param, requireFormatLevel } from 'troupe'
 import { identity } from 'troupe/identity'
 import { fail } from '../text.ts'
 import {
@@ -77,7 +77,7 @@ export const classOperations: readonly Operation[] = [
     run: ({ name }, { coordinator, world, user, transact }) =>
       transact(() => {
         const row = createClass(world, user.id, name)
-        if (coordinator.node.formatLevel >= 4) openSupply(world, row)
+        if (coordinator.node.formatLevel >= formatLevels.academyClassCourses) openSupply(world, row)
         return summarize(world, row)
       }),
     render: ({ name, code }) => `The join code of ${name} is ${code}.`,
@@ -158,7 +158,7 @@ export const classOperations: readonly Operation[] = [
     parameters: { ...parameters, lessons: param.words('lesson IDs in order, or none, or default') },
     run: ({ name, lessons }, { coordinator, world, user, transact }) =>
       transact(() => {
-        requireFormatLevel(coordinator.node, 4, 'use class courses')
+        requireFormatLevel(coordinator.node, formatLevels.academyClassCourses, 'use class courses')
         const row = ownClass(world, user, name)
         const catalogue = catalogueOf(world, row.teacher)
         const course =

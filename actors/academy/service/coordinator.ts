@@ -1,4 +1,5 @@
 // The one authority over the world. It runs on the trusted node that hosts the store, and is rebuilt after a failover.
+import { formatLevels } from 'troupe'
 import { graderPath } from '../course/grader.ts'
 import { Database } from '../store/database.ts'
 import { store, storePath } from '../store/store.ts'
@@ -150,7 +151,10 @@ export class Coordinator implements DriverContext {
 
   /** During an upgrade, the grader may be on a node whose release cannot play this one's scenes. */
   async #fetchGrader({ node, cluster }: AppContext): Promise<void> {
-    if (node.formatLevel < 4 && (cluster.homeOf(graderPath)?.member?.name ?? node.name) !== node.name)
+    if (
+      node.formatLevel < formatLevels.academyRemoteGrader &&
+      (cluster.homeOf(graderPath)?.member?.name ?? node.name) !== node.name
+    )
       await node.move({ path: graderPath }, { node: node.name })
   }
 

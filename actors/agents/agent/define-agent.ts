@@ -1,6 +1,6 @@
 // Defines durable agents. Each model or tool call runs as a background task, and is persisted before the next starts.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault, defineActor, requireFormatLevel } from 'troupe'
+import { Fault, defineActor, formatLevels, requireFormatLevel } from 'troupe'
 import { knownPrompt, pageOf, sizeOf, turnsToArchive } from './archive.ts'
 import { checkTexts, invalid, readDecision, readMessage } from './input.ts'
 import { agentEvents, agentTasksMax, fingerprint, isUnfinished } from './state.ts'
@@ -158,12 +158,15 @@ export function defineAgent<C = undefined, const N extends string = string>(
       },
       async send(self, message: AgentMessage) {
         const { id, text: prompt, files } = readMessage(message)
-        if (files.length > 0) requireFormatLevel(self.node, 4, 'send files to an agent')
+        if (files.length > 0) requireFormatLevel(self.node, formatLevels.agentFiles, 'send files to an agent')
         const known = knownPrompt(self.state, id)
         if (known && known !== fingerprint(prompt))
           throw invalid(`the id "${id}" belongs to another message`, 'Give each message a new id.')
         if (known === undefined) {
-          const old = self.node.formatLevel < 4 ? [] : turnsToArchive(self.state, turnsOf(self.state))
+          const old =
+            self.node.formatLevel < formatLevels.agentArchivedTurns
+              ? []
+              : turnsToArchive(self.state, turnsOf(self.state))
           if (old.length > 0) await self.persist('archived', old)
           if (sizeOf(turnsOf(self.state)) > conversationLengthMax)
             throw invalid(

@@ -1,6 +1,6 @@
 // Performs the next step of a task, which follows from its transcript: a pending tool call, or else a model call.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault } from 'troupe'
+import { Fault, formatLevels } from 'troupe'
 import { chat } from 'troupe/gateway'
 import { contextLengthDefault, fitContext, lengthOf } from './context.ts'
 import { parseExactly, validatorOf } from './json-schema.ts'
@@ -65,7 +65,7 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
   if (typeof output === 'object')
     return { ...resultOf(output.text), ...(output.files.length > 0 && { files: output.files }) }
   // After a rollback, 0.2.0 would act on the first approval whatever the second one says.
-  if (output === 'uncertain' && context.self.node.formatLevel < 4)
+  if (output === 'uncertain' && context.self.node.formatLevel < formatLevels.agentRepeatedApprovals)
     return resultOf(`Error: the call was interrupted. ${unknownEffect}`)
   const { name: tool, arguments: json } = call.function
   const [id, problem] =

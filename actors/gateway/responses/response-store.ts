@@ -1,6 +1,6 @@
 // Keeps the conversations of the Responses API in the cluster, so that any node and any provider can continue them.
 import { hash } from 'node:crypto'
-import { Fault } from 'troupe'
+import { Fault, formatLevels } from 'troupe'
 import { invalidRequest } from '../protocol/errors.ts'
 import { ownItemId } from '../protocol/foreign-history.ts'
 import { parseJson } from '../protocol/json.ts'
@@ -110,7 +110,7 @@ export class ResponseStore {
         retried,
       )
     if (isOutside) return
-    const version = this.#node.formatLevel < 4 ? 1 : 2
+    const version = this.#node.formatLevel < formatLevels.gatewayLinkedResponses ? 1 : 2
     const isLinked = version === 2 && previousId !== undefined && (await this.#load(previousId, tenant))
     let previous = isLinked ? this.#entity(previousId, tenant).path : undefined
     let rest = JSON.stringify(itemsOf(body).slice(isLinked ? inherited : 0))
@@ -202,7 +202,9 @@ export class ResponseStore {
   async #isWithheld(id: string, tenant: string): Promise<boolean> {
     const mark = await this.#load(id, anyTenant)
     if (mark) return mark.response !== JSON.stringify(tenant)
-    return this.#node.formatLevel < 4 || !(await this.#keys.isOnlyTenant(tenant))
+    return (
+      this.#node.formatLevel < formatLevels.gatewayTenantCheck || !(await this.#keys.isOnlyTenant(tenant))
+    )
   }
 
   async #conversation(id: string, tenant: string): Promise<ResponseItem[] | undefined> {

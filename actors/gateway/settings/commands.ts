@@ -1,5 +1,5 @@
 // Commands that change the cluster's providers, models and prices without a restart.
-import { Fault, defineCommand, param, requireFormatLevel } from 'troupe'
+import { Fault, defineCommand, formatLevels, param, requireFormatLevel } from 'troupe'
 import { invalidConfig } from '../providers/provider.ts'
 import { priceNameOf } from '../providers/routing.ts'
 import { readPriceList } from './price-list.ts'
@@ -54,7 +54,11 @@ function commandsFor(noun: 'provider' | 'model', example: string) {
         if (issue) throw invalidConfig(`${[noun, ...(path ?? [])].join('.')}: ${issue.message}`)
         if (noun === 'provider') checkHasNoKey(input.config as ProviderConfig)
         else if ((input.config as ModelConfig).targets.some(({ price }) => price?.tools))
-          requireFormatLevel(context.app.node, 4, 'store the prices of server tools')
+          requireFormatLevel(
+            context.app.node,
+            formatLevels.gatewayToolPrices,
+            'store the prices of server tools',
+          )
         await store(context, input.name, input.config)
         return { set: input.name }
       },

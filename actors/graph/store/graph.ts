@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { pack, unpack } from 'msgpackr'
-import { Fault } from 'troupe'
+import { Fault, formatLevels } from 'troupe'
 import { Attachments } from '../attachments/attachments.ts'
 import { place } from '../files/node-file.ts'
 import { decrypt, encrypt } from '../keys/crypto.ts'
@@ -86,7 +86,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
 
   /** Format 2 is written while a cluster may roll back. @internal */
   get format(): DocumentFormat {
-    return this.#formatLevel() < 4 ? '2' : '3'
+    return this.#formatLevel() < formatLevels.graphStableFileIds ? '2' : '3'
   }
 
   get version(): number {

@@ -1,7 +1,7 @@
 // The durable actor that orders changes to identity records. It holds the newest, and moves the others to pages.
 // Operators can read any actor's state, so records are encrypted.
 import { hash, randomBytes } from 'node:crypto'
-import { Fault, appSettings, defineActor } from 'troupe'
+import { Fault, appSettings, defineActor, formatLevels } from 'troupe'
 import { localKey, readKeyText, writeKeyText } from '../cluster-key.ts'
 import { unsigned } from '../compatibility.ts'
 import { applyChanges, checkRoom, page, pageOf, sizeOf } from './page.ts'
@@ -104,7 +104,7 @@ export const store = defineActor('identity-store', {
       }))
       if (version !== state.version) return state.recent.some(({ mac }) => mac === id)
       try {
-        while (self.node.formatLevel >= 4 && self.state.bytes > ownBytesKept)
+        while (self.node.formatLevel >= formatLevels.identityPages && self.state.bytes > ownBytesKept)
           await self.persist('moved', await copyToPage(self))
       } catch (error) {
         // A full page must not block the deletions that make room in it.

@@ -1,7 +1,7 @@
 // Operations on one pipeline, shared by the server's commands and the local CLI. Requests are retried during a failover.
 import { hash, randomUUID } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
-import { Fault, requireFormatLevel, withRetry } from 'troupe'
+import { Fault, formatLevels, requireFormatLevel, withRetry } from 'troupe'
 import { isBuiltIn } from '../connectors/catalog.ts'
 import { messageOf } from '../data/libraries.ts'
 import { criticalPath, dependenciesOf, taskOrder } from '../definition/graph.ts'
@@ -92,13 +92,17 @@ export async function savePipeline(
   for (const { read, write } of Object.values(pipeline.tasks)) {
     const endpoint = read ?? write ?? {}
     const option = Object.keys(endpoint).find((each) => level4Options.has(each))
-    if (option === undefined || node.formatLevel >= 4) continue
+    if (option === undefined || node.formatLevel >= formatLevels.pipelineConnectorOptions) continue
     const { connector } =
       endpoint.connection === undefined
         ? endpoint
         : await environment.connection(endpoint.connection, pipeline.connections)
     if (connector === undefined || isBuiltIn(connector))
-      requireFormatLevel(node, 4, `save a pipeline with the option "${option}"`)
+      requireFormatLevel(
+        node,
+        formatLevels.pipelineConnectorOptions,
+        `save a pipeline with the option "${option}"`,
+      )
   }
   await askCatalog(node, (ref) => ref.ask('addPipeline', { project, name }))
   const version = await client.ask((ref) => ref.ask('save', { pipeline, incremental, text, ...details }))

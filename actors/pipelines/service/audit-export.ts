@@ -1,5 +1,6 @@
 // Exports audit events by following the ledger from a stored position, so that a crash neither loses nor repeats one.
 import { randomUUID } from 'node:crypto'
+import { formatLevels } from 'troupe'
 import { ledger } from 'troupe/ledger'
 import { exportActor, exportKey } from '../orchestration/export-actor.ts'
 import type { AppContext, AuditEvent } from 'troupe'
@@ -17,7 +18,8 @@ const queuesOf = ({ node, config: { exports = [] } }: Context) =>
     .map((target) => node.entity(exportActor, exportKey(target)))
 
 /** Version 0.2.0 cannot read a position, and an untrusted node has no ledger. */
-const followsLedger = ({ node, cluster }: Context): boolean => node.formatLevel >= 4 && cluster.isTrusted
+const followsLedger = ({ node, cluster }: Context): boolean =>
+  node.formatLevel >= formatLevels.pipelineAuditPosition && cluster.isTrusted
 
 export async function queueAuditEvent(event: AuditEvent, app: Context): Promise<void> {
   if (followsLedger(app)) return

@@ -1,5 +1,5 @@
 // Commands for the replicas that the service runs.
-import { param, requireFormatLevel, withRetry } from 'troupe'
+import { formatLevels, param, requireFormatLevel, withRetry } from 'troupe'
 import { checkName } from '../execution/environment.ts'
 import { catalogActor } from '../orchestration/catalog-actor.ts'
 import { replicaActor } from '../orchestration/replica-actor.ts'
@@ -15,7 +15,7 @@ const replicaName = param.text('replica name')
 const dayMs = 86_400_000
 
 function replicaOf(node: Node, project: string, name: string): RefOf<typeof replicaActor> {
-  requireFormatLevel(node, 4, 'run a replica in the service')
+  requireFormatLevel(node, formatLevels.pipelineSupervisedReplicas, 'run a replica in the service')
   return node.entity(replicaActor, `${project}.${checkName('replica', name)}`)
 }
 

@@ -1,7 +1,7 @@
 // cluster finalize: raises the format level once every node runs this release.
 import { fenceFor } from '../../../runtime/cluster/state/cluster-version.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { newestFormatLevel, oldestFormatLevel } from '../../../runtime/format-level.ts'
+import { formatLevels, newestFormatLevel, oldestFormatLevel } from '../../../runtime/format-level.ts'
 import { voterIdOf } from '../../cluster/consensus/voter-id.ts'
 import { defineCommand } from '../define.ts'
 import { voterName } from './status.ts'
@@ -39,7 +39,8 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
     }
     // Also when the level has risen already, since an earlier attempt may have been interrupted here.
     for (const member of members)
-      if (member.speaks === oldestFormatLevel) await proposals.order(fenceFor(member, newestFormatLevel))
+      if (member.speaks < formatLevels.finalizeCommand)
+        await proposals.order(fenceFor(member, newestFormatLevel))
     // The reply tells the operator that the new features work, on whichever node. One that is lost learns it later.
     await Promise.allSettled(members.map((member) => supportedLevel(cluster, member)))
     return { previousLevel, formatLevel: newestFormatLevel }

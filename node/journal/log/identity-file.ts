@@ -9,8 +9,8 @@ import type { LogIdentity } from './segment-header.ts'
 const identityBytesMax = 65_536
 const name = 'identity.json'
 const firstFormat = 1
-/** The same files, with records of format level 4. Release 0.2.0 refuses it. */
-const newestFormat = 2
+/** Formats 2 and 3 are the same files, with records of format levels 4 and 5. Earlier releases refuse them. */
+const newestFormat = 3
 
 /**
  * Checks that the folder belongs to this node, and creates the file for a new journal.
@@ -48,7 +48,8 @@ export async function readIdentity(disk: DurableDisk, folder: string): Promise<L
   const { format, cluster, node } = parsed(file, text)
   if (typeof format === 'number' && format > newestFormat) throw newer(file, format, newestFormat)
   if (
-    (format !== firstFormat && format !== newestFormat) ||
+    !Number.isInteger(format) ||
+    Number(format) < firstFormat ||
     typeof cluster !== 'string' ||
     typeof node !== 'string'
   )

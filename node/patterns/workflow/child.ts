@@ -1,6 +1,7 @@
 // Runs a child workflow as a step of its parent.
 import { payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
 import { finalStatus } from './result.ts'
 import { persistently } from './step-ask.ts'
 import type { Definition, Ref } from '../../../runtime/actor.ts'
@@ -101,7 +102,8 @@ async function runChild(call: ChildCall, context: StepContext, facts: AttemptFac
   const insist = <T>(request: () => Promise<T>): Promise<T> => persistently({ ref, log, stopped }, request)
   const willReport = async (): Promise<boolean> => {
     const parent = { path, runId: history.runId, key: step.key, attempts: step.attempts }
-    if (node.formatLevel < 4 || (await ref.ask('reportTo', parent)) !== true) return false
+    if (node.formatLevel < formatLevels.workflowParentReports || (await ref.ask('reportTo', parent)) !== true)
+      return false
     facts.leaveTo(ref.path)
     return true
   }

@@ -1,6 +1,6 @@
 // Gives a durable actor an earlier state. Its timers, keys and message numbers stay as they are.
 import { Fault } from '../../fault.ts'
-import { requireFormatLevel } from '../../format-level.ts'
+import { formatLevels, requireFormatLevel } from '../../format-level.ts'
 import { revertedEvent } from '../system-messages.ts'
 import { copyData } from './copy-data.ts'
 import { currentState } from './replay.ts'
@@ -23,7 +23,7 @@ export async function revert(
 ): Promise<() => 'taken'> {
   const { host, definition, path: id, args } = cell
   try {
-    requireFormatLevel({ formatLevel: host.formatLevel() }, 4, `revert "${id}"`)
+    requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.revert, `revert "${id}"`)
     const { state, to } = copyData(payload) as RevertRequest
     const earlier = currentState({ definition, id, fresh: () => definition.spec.state?.(...args) }, state)
     await durable.settle(false)

@@ -2,7 +2,7 @@
 import { contextMessage, contextOwner, inheritedMetadata, outOfContext } from '../../context.ts'
 import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
-import { requireFormatLevel } from '../../format-level.ts'
+import { formatLevels, requireFormatLevel } from '../../format-level.ts'
 import { mergeMetadata, taskName } from '../../messaging/call-message.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
 import { isRef, keepsKeys } from '../../messaging/ref.ts'
@@ -34,7 +34,7 @@ async function transact(
     )
   const metadata = mergeMetadata(inheritedMetadata(cause), options.metadata)
   const refs = checked(entities, body, options)
-  requireFormatLevel({ formatLevel: host.formatLevel() }, 4, 'run a transaction')
+  requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.transactions, 'run a transaction')
   const { retry, idempotencyKey } = options
   const key = idempotencyKey ?? (retry && randomId(host.random) + randomId(host.random))
   const once = key
