@@ -19,7 +19,9 @@ export interface Durability {
 
 /** The durable part of an actor as plain data, for a move. */
 export interface CapturedDurable extends Claim {
+  /** Infinity after an actor's `forget`. */
   readonly snapshotSeq: number
+  /** NaN if it is not known. */
   readonly wakeMs: number
   readonly duties: Commit
   /** Whether any event or state is stored; undefined if that is not known. */
@@ -59,6 +61,8 @@ export interface ReliableOutbox {
   send(to: string, name: string, payload: unknown): void
   /** Processes an acknowledgement; false if malformed. */
   take(payload: unknown): boolean
+  /** An actor's `forget` resets the sequence numbers, so later sends need a new sender id. */
+  renew(): void
   /** Stages the received acknowledgements. */
   write(): void
 }
@@ -139,7 +143,7 @@ export interface DurableContext {
    */
   settle(hasFailed: boolean): Promise<void>
   /** Completes a handler that runs ahead, in place of `settle`. */
-  endHandler(): void
+  endCommitting(): void
   /** Snapshots the durable state in the background if at least `recordsMin` (default 1) records are new. */
   snapshot(recordsMin?: number): void
   /** Releases the claim. Writes in flight may still become durable and be recovered. */

@@ -86,6 +86,7 @@ export function forgetAll(cell: Cell): Promise<void> {
       },
     )
   }
+  durable.outbox.renew()
   const forgotten = durable.forget()
   // Restage the current message's mark so that it is not redelivered.
   const inHand = cell.host.current?.to === cell ? cell.host.current : cell.current

@@ -31,7 +31,7 @@ export async function recoverActor(cell: Cell): Promise<void> {
   }
   cell.state = state
   cell.extras.durable = durable
-  durable.noteInitialState()
+  durable.stored.noteInitial()
   const hasWrites = (): boolean =>
     (spec.recovered ?? spec.started) !== undefined ||
     durable.duties.timers.values().some(({ catchUp }) => catchUp === 'skip')

@@ -261,7 +261,7 @@ function runsAhead(cell: Cell, envelope: Envelope, result: unknown): boolean {
       return false
     }
   }
-  durable.endHandler()
+  durable.endCommitting()
   cell.handled++
   cell.host.operations.handled(cell, envelope, cell.host.latencies?.end(cell, 'returned'))
   return true

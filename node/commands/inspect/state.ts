@@ -72,7 +72,7 @@ export const state: Command<StateInput, StateResult> = defineCommand({
 async function committedState(cell: Cell): Promise<unknown> {
   const durable = cell.extras.durable as Durable
   const { codec, journal } = durable.durability
-  const actor = { definition: cell.definition, id: cell.path, fresh: () => durable.initialState }
+  const actor = { definition: cell.definition, id: cell.path, fresh: () => durable.stored.initialState() }
   await cell.closedGate?.opened()
   return (await rebuildState(actor, codec, journalSource(journal, cell.path))).state
 }

@@ -1,21 +1,25 @@
 // Makes each message of an entity all or nothing: collects its changes, and appends them as one record or undoes them.
 import { checkNotDeferred } from '../../work/replies.ts'
-import { committing } from '../../cell-flags.ts'
 import { inContextOf } from '../../context.ts'
 import { Fault } from '../../fault.ts'
 import { invariant } from '../../invariant.ts'
 import { copyData } from '../state/copy-data.ts'
-import { appliedTo, journalSource, rebuildState } from '../state/replay.ts'
+import { appliedTo } from '../state/replay.ts'
 import { OpenMessage } from './open-message.ts'
+import { isTransactionTimer } from '../transaction/protocol.ts'
+import { WriteAhead } from '../writes/write-ahead.ts'
+import type { StoredState } from '../state/stored-state.ts'
+import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
+import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
 import type { VolatileEffect } from './volatile-effect.ts'
 import type { Cell } from '../../cell.ts'
-import type { Commit, JournalEvent } from '../../contracts/commit.ts'
+import type { JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope, Outcome } from '../../messaging/envelope.ts'
-import type { AtomicContext, Durability } from '../durable-context.ts'
+import type { AtomicContext, Staged } from '../durable-context.ts'
 import type { Gate, OutputGate } from '../output-gate.ts'
 
 /** A message's change of the state, which has been made in memory. */
-export interface StateChange {
+interface StateChange {
   readonly events?: readonly JournalEvent[] | undefined
   /** A commit with nothing but the new state, encoded. */
   readonly saved?: Uint8Array | undefined
@@ -23,33 +27,30 @@ export interface StateChange {
   readonly forgets?: boolean
 }
 
-/** The part of `Durable` that this uses. */
-export interface AtomicWriter {
-  readonly durability: Durability
-  readonly seq: number
-  readonly storedState: NonNullable<Commit['state']>
-  /** The state before the first event. */
-  readonly initialState: unknown
-  /** Appends the change with what is staged, unless both are empty. @throws {Fault} nothing was appended */
-  appendChange(change: StateChange): void
-  /** The same as a commit, which is not appended. */
-  encodeChange(change: StateChange): Uint8Array
-}
-
-export class Atomic implements AtomicContext {
+export class Atomic implements AtomicContext, WriteMode {
   readonly gate: OutputGate
   open: OpenMessage | undefined = undefined
   readonly #cell: Cell
-  readonly #writer: AtomicWriter
+  readonly #log: CommitLog
+  readonly #stored: StoredState
   /** Without events: the committed state, encoded. It shows a change, and undoes one. */
   #committed: Uint8Array | undefined = undefined
   /** A frozen copy of the committed state, for code that runs beside the handler. */
   #view: { readonly state: unknown } | undefined = undefined
 
-  constructor(cell: Cell, writer: AtomicWriter, gate: OutputGate) {
+  constructor(cell: Cell, stored: StoredState, gate: OutputGate) {
     this.#cell = cell
-    this.#writer = writer
+    this.#log = stored.log
+    this.#stored = stored
     this.gate = gate
+  }
+
+  get mayRunAhead(): boolean {
+    return !this.gate.isFull
+  }
+
+  get needsSettling(): boolean {
+    return this.open !== undefined
   }
 
   get mayRead(): boolean {
@@ -78,7 +79,7 @@ export class Atomic implements AtomicContext {
     invariant(this.open === undefined, 'An entity began a message before the last one had ended')
     const open = new OpenMessage(this, envelope)
     this.open = open
-    this.#cell.flags |= committing
+    this.#log.owner.beginCommitting()
     try {
       if (this.#cell.definition.keepsState) this.#committed ??= new Uint8Array(this.#encode())
     } catch (error) {
@@ -107,7 +108,7 @@ export class Atomic implements AtomicContext {
   }
 
   /** @throws {Fault} `event-failed` `events-invalid` `payload-unencodable`, or the Fault that an event function throws */
-  persist(events: readonly JournalEvent[]): void {
+  persist(events: readonly JournalEvent[]): Promise<void> {
     const cell = this.#cell
     const open = this.#opened
     if (open.forgets)
@@ -121,7 +122,7 @@ export class Atomic implements AtomicContext {
         // The record and the state get a copy each, since later events and the sender may change the payload.
         open.events.push([name, copyData(payload), version])
         const of = { definition: cell.definition, id: cell.path }
-        const next = appliedTo(cell.state, of, this.#writer.seq + 1, [name, copyData(payload), version])
+        const next = appliedTo(cell.state, of, this.#log.seq + 1, [name, copyData(payload), version])
         if (next !== cell.state && !mayReplace(cell.state, next))
           throw new Fault(
             'event-failed',
@@ -137,9 +138,30 @@ export class Atomic implements AtomicContext {
       open.failure ??= { error }
       throw error
     }
+    return Promise.resolve()
   }
 
-  forget(): void {
+  beforeStaging(): void {
+    if (this.open !== undefined) this.open.hasStaged = true
+  }
+
+  save(): Promise<void> {
+    return new Promise((resolve, reject) =>
+      this.write(this.#stored.whole(this.#log.owner.takeStaged()), (fault) =>
+        fault ? reject(fault) : resolve(),
+      ),
+    )
+  }
+
+  forget(): Promise<void> {
+    const { staging, owner } = this.#log
+    for (const { key } of staging.dutiesAfter(staging.now)?.timers ?? [])
+      if (!isTransactionTimer({ key })) (owner.stage().timers ??= []).push({ key })
+    this.forgetState()
+    return Promise.resolve()
+  }
+
+  forgetState(): void {
     const cell = this.#cell
     const open = this.#opened
     this.#beforeEvents()
@@ -159,7 +181,11 @@ export class Atomic implements AtomicContext {
     if (open?.failure !== undefined) throw open.failure.error
     const saved = open && this.#changedState()
     if (open === undefined || (saved === undefined && !open.hasEffects)) return undefined
-    return { body: this.#writer.encodeChange({ events: open.events, saved }), forgets: open.forgets }
+    const { id, staging, owner } = this.#log
+    const { commit, body } = this.#recordOf({ events: open.events, saved }, staging.now)
+    const encoded =
+      body ?? new Uint8Array(owner.durability.codec.encode(commit, `prepare a transaction in "${id}"`))
+    return { body: encoded, forgets: open.forgets }
   }
 
   commit(result: unknown): Outcome {
@@ -176,7 +202,7 @@ export class Atomic implements AtomicContext {
         checkNotDeferred(this.#cell, envelope)
         receipt.stageReply?.(reply)
       }
-      this.#writer.appendChange({ events, saved, forgets })
+      this.#appendChange({ events, saved, forgets })
       this.#committed = saved ?? open.emptyState ?? this.#committed
       if (forgets || (saved ?? events) !== undefined) this.#view = undefined
     } catch (error) {
@@ -188,14 +214,80 @@ export class Atomic implements AtomicContext {
     return { reply }
   }
 
+  async settle(hasFailed: boolean): Promise<void> {
+    const log = this.#log
+    let outcome: Outcome | undefined
+    try {
+      // Acknowledgements, and the mark of a message that failed for good, are staged outside a handler.
+      if (!hasFailed && this.open === undefined) this.#appendChange({})
+      else if (!hasFailed) outcome = this.commit(undefined)
+    } catch (error) {
+      outcome = { error }
+    }
+    // Code of the handler that is still running must not stage anything for the next message.
+    this.open?.close('undone')
+    log.staging.clear()
+    // A refusal also depends on the messages before it.
+    if (!log.isDrained) await log.whenDrained()
+    try {
+      if (this.open !== undefined && !log.isReleased && log.fatalFault === undefined) await this.#undo()
+    } catch (error) {
+      log.fail(Fault.wrap(error, 'journal-failed', `Cannot undo a message of "${log.id}"`))
+    }
+    log.owner.endCommitting()
+    if (log.fatalFault !== undefined) throw log.fatalFault
+    if (outcome !== undefined && 'error' in outcome) throw outcome.error
+  }
+
+  write(record: NewRecord, done?: WriteDone): void {
+    new WriteAhead(this.#stored, this.gate, record, done).noteState(
+      this.#stored.indexFields(this.#cell.state),
+    )
+  }
+
+  /** Appends a record that has nothing of the open message. @throws {Fault} nothing was appended */
+  appendAside(timers: NonNullable<Staged['timers']>): void {
+    if (this.#log.fatalFault !== undefined) throw this.#log.fatalFault
+    const write = new WriteAhead(this.#stored, this.gate, {
+      kind: 'commit',
+      commit: { timers },
+      staged: { timers },
+    })
+    if (this.open === undefined) write.noteState(this.#stored.indexFields(this.#cell.state))
+  }
+
+  /** Appends the change with what is staged, unless both are empty. @throws {Fault} nothing was appended */
+  #appendChange(change: StateChange): void {
+    const { events, saved, forgets = false } = change
+    const [log, stored] = [this.#log, this.#stored]
+    if (log.fatalFault !== undefined) throw log.fatalFault
+    if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
+    const staged = log.owner.takeStaged()
+    if (!forgets && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged)))
+      return this.write(this.#recordOf(change, staged))
+    // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
+    const duties = log.staging.dutiesAfter(staged) ?? {}
+    const hasDuties = Object.keys(duties).length > 0
+    const hasState = saved !== undefined || (!forgets && log.willHaveData !== false)
+    const commit = hasState ? { state: stored.current(), ...duties } : duties
+    const kind = hasState || hasDuties ? 'whole' : 'end'
+    this.write({ kind, commit, staged, body: hasDuties ? undefined : saved })
+    stored.snapshotSeq = log.appendedSeq
+    if (forgets) stored.noteInitial()
+  }
+
+  #recordOf({ events, saved }: StateChange, staged: Staged | undefined): NewRecord {
+    if (events !== undefined) return this.#stored.withEvents(events, staged)
+    const commit = { ...(saved && { state: this.#stored.current() }), ...staged }
+    return { kind: 'commit', commit, staged, body: staged === undefined ? saved : undefined }
+  }
+
   /** Returns to the committed state. Call when no record is in flight. @throws {Fault} those of `rebuildState` */
-  async undo(): Promise<void> {
+  async #undo(): Promise<void> {
     const cell = this.#cell
-    const { definition, path: id, incarnation } = cell
-    const { journal, codec } = this.#writer.durability
+    const { definition, incarnation } = cell
     if (this.#hasAppliedEvents) {
-      const actor = { definition, id, fresh: () => this.#writer.initialState }
-      const { state } = await rebuildState(actor, codec, journalSource(journal, id))
+      const { state } = await this.#stored.reread()
       if (cell.incarnation === incarnation) cell.state = state
     } else if (this.#committed !== undefined) cell.state = this.#decode(this.#committed)
     else if (definition.keepsState) cell.state = definition.spec.state?.(...cell.args)
@@ -236,10 +328,10 @@ export class Atomic implements AtomicContext {
   }
 
   #encode(): Uint8Array {
-    const { durability, storedState } = this.#writer
+    const { durability } = this.#log.owner
     const { host, path, state } = this.#cell
     try {
-      return durability.codec.encode({ state: storedState }, `store the state of "${path}"`)
+      return durability.codec.encode({ state: this.#stored.current() }, `store the state of "${path}"`)
     } catch (error) {
       const problem =
         Fault.is(error) && error.code === 'payload-unencodable' && host.findPayloadProblem(state)
@@ -257,7 +349,7 @@ export class Atomic implements AtomicContext {
 
   /** Decoded byte arrays may share the memory of their source. */
   #decode(bytes: Uint8Array): unknown {
-    return this.#writer.durability.codec.decode(new Uint8Array(bytes)).state?.data
+    return this.#log.owner.durability.codec.decode(new Uint8Array(bytes)).state?.data
   }
 
   /** Effects are validated when the handler requests them, so only a limit that they reach together fails here. */

@@ -70,7 +70,6 @@ export class Outbox implements ReliableOutbox {
     if (this.#durable.duties.sender !== this.#sender) draft.sender = this.#sender
   }
 
-  /** `forget` resets the sequence numbers, so later sends need a new sender id. */
   renew(): void {
     this.#sender = undefined
   }

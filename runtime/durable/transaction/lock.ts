@@ -159,7 +159,7 @@ export class Lock {
     const { id, decider, holder, metadata } = this.request
     const effects = this.#atomic.open?.described
     const prepared = { id, decider, holder, ...change, ...(effects && { effects, metadata }) }
-    this.#durable.appendAside([this.#timer(preparedTimer, preparedTimer, prepared)])
+    this.#atomic.appendAside([this.#timer(preparedTimer, preparedTimer, prepared)])
     this.#owner.prepared = prepared
     return true
   }
@@ -199,7 +199,7 @@ export class Lock {
   }
 
   async #abort(refusal: Fault | undefined): Promise<void> {
-    if (this.#owner.prepared !== undefined) this.#durable.appendAside([{ key: preparedTimer }])
+    if (this.#owner.prepared !== undefined) this.#atomic.appendAside([{ key: preparedTimer }])
     this.#owner.prepared = undefined
     await this.#undo(refusal)
   }
@@ -219,7 +219,7 @@ export class Lock {
     this.#isEnding = true
     this.#owner.lock = undefined
     this.#cell.host.timers.remove(this.#nextCheck)
-    this.#durable.endHandler()
+    this.#durable.endCommitting()
     this.#released.resolve(() => 'taken')
   }
 

@@ -71,14 +71,14 @@ export class Participant implements TransactionParticipant, LockOwner {
   async #answer(step: StepMessage, envelope: Envelope): Promise<unknown> {
     const { durable, lock } = this
     const key = `${decidedTimer} ${step.id}`
-    if (step.type === 'finish') return durable.appendAside([{ key }])
+    if (step.type === 'finish') return durable.atomic?.appendAside([{ key }])
     if (step.type === 'flush') return await this.#flush()
     if (lock?.request.id === step.id) return await lock.take(step, envelope)
     if (step.type === 'abort' && step.refusal === undefined) return undefined
     if (step.type !== 'verdict' && step.type !== 'commit')
       throw transactionAborted(`"${this.cell.path}" has given up its lock`)
     // Only a successful write proves that no other node has taken over, and that the records before it will last.
-    durable.appendAside([])
+    durable.atomic?.appendAside([])
     await durable.gate?.opened()
     return durable.duties.timers.has(key) ? 'commit' : 'abort'
   }

@@ -18,7 +18,7 @@ export function redoChange(cell: Cell, durable: Durable, { body, forgets, effect
     sent = [],
     replies,
   } = durable.durability.codec.decode(new Uint8Array(body))
-  if (forgets) durable.atomic?.forget()
+  if (forgets) durable.atomic?.forgetState()
   ;(durable.stage().timers ??= []).push(...timers)
   if (replies !== undefined) durable.stage().replies = [...replies]
   for (const { to, name, payload } of sent) durable.outbox.send(to, name, payload)
@@ -28,9 +28,9 @@ export function redoChange(cell: Cell, durable: Durable, { body, forgets, effect
     // A downgrade has turned the events into their result.
     if (events === undefined && !definition.keepsState) return durable.replaceState(data)
     cell.state = data
-    durable.noteInitialState()
+    durable.stored.noteInitial()
   }
-  if (events !== undefined) durable.atomic?.persist(events)
+  if (events !== undefined) void durable.atomic?.persist(events)
 }
 
 function redoEffect(cell: Cell, effect: VolatileEffect): void {

@@ -1,8 +1,8 @@
 // Tracks delivery-state changes that are staged or in flight to the journal.
-import type { Commit, ReliableMessage } from '../contracts/commit.ts'
-import type { DeliveryState } from './delivery-state.ts'
-import type { Outbox } from './reliable/outbox.ts'
-import type { Staged } from './durable-context.ts'
+import type { Commit, ReliableMessage } from '../../contracts/commit.ts'
+import type { DeliveryState } from '../delivery-state.ts'
+import type { Outbox } from '../reliable/outbox.ts'
+import type { Staged } from '../durable-context.ts'
 
 export class Staging {
   /** Changes staged by the running handler. */

@@ -1,0 +1,166 @@
+// Decides in which form an actor's state is stored: the initial state, whole states, snapshots and index fields.
+import { Fault } from '../../fault.ts'
+import { oldestFormatLevel } from '../../format-level.ts'
+import { copyData } from './copy-data.ts'
+import { indexFieldsOf } from './index-fields.ts'
+import { journalSource, rebuildState } from './replay.ts'
+import { fieldsOf, removedFields } from './state-fields.ts'
+import type { Cell } from '../../cell.ts'
+import type { Commit, JournalEvent } from '../../contracts/commit.ts'
+import type { IndexFields } from '../../contracts/query.ts'
+import type { Staged } from '../durable-context.ts'
+import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
+import type { Replay } from './replay.ts'
+
+/** An entity without events repeats its timers and keys in a `whole` record only after this many records, or bytes of state. */
+const betweenWholes = { records: 64, bytes: 262_144 }
+
+/** Null if the entity is left out of its index; undefined if the index has to find the fields by a replay. */
+export type NotedFields = IndexFields | null | undefined
+
+export class StoredState {
+  readonly log: CommitLog
+  /**
+   * The last snapshot or whole record. After an actor's `forget`, its state in memory still reflects the deleted events,
+   * so that incarnation must neither snapshot nor index it.
+   */
+  snapshotSeq: number | 'forgotten'
+  readonly #cell: Cell
+  /** A copy of what the factory returned, until it is stored with the first events. */
+  #initial: { readonly state: unknown } | undefined = undefined
+  #initialFields: readonly string[] | undefined = undefined
+
+  constructor(cell: Cell, log: CommitLog, snapshotSeq: number) {
+    this.#cell = cell
+    this.log = log
+    this.snapshotSeq = snapshotSeq === Infinity ? 'forgotten' : snapshotSeq
+  }
+
+  /** The state in memory, as a record holds it. */
+  current(): NonNullable<Commit['state']> {
+    const { definition, args, state } = this.#cell
+    this.#initialFields ??= fieldsOf(definition.spec.state?.(...args))
+    return { version: definition.version, data: state, removed: removedFields(state, this.#initialFields) }
+  }
+
+  /** Call while the state is as the factory returned it, which may differ from call to call. */
+  noteInitial(): void {
+    const { definition, state } = this.#cell
+    if (this.log.willHaveData === false && !definition.keepsState && definition.spec.checksEvents !== true)
+      this.#initial = { state: copyData(state) }
+  }
+
+  /** Reads the state from the journal again. @throws {Fault} those of `rebuildState` */
+  reread(): Promise<Replay> {
+    const { id, owner } = this.log
+    const actor = { definition: this.#cell.definition, id, fresh: () => this.initialState() }
+    return rebuildState(actor, owner.durability.codec, journalSource(owner.durability.journal, id))
+  }
+
+  /** The state with the full delivery state after `staged`. */
+  whole(staged: Staged | undefined): NewRecord {
+    return {
+      kind: 'whole',
+      commit: { state: this.current(), ...this.log.staging.dutiesAfter(staged) },
+      staged,
+    }
+  }
+
+  /** The first events are stored with the state that they apply to, so that a later factory cannot change it. */
+  withEvents(events: readonly JournalEvent[], staged: Staged | undefined): NewRecord {
+    const record = { kind: 'commit', commit: { events, ...staged }, staged } as const
+    const { host, definition } = this.#cell
+    if (this.log.willHaveData !== false || definition.spec.checksEvents === true) return record
+    if (host.formatLevel() <= oldestFormatLevel) return record
+    const data = this.#initial?.state ?? this.initialState()
+    // An actor whose state cannot be stored works without snapshots too.
+    if (data === undefined || host.findPayloadProblem(data) !== undefined) return record
+    return { ...record, commit: { ...record.commit, state: { version: definition.version, data } } }
+  }
+
+  /** Whether the next record of an entity without events should replace all earlier ones. */
+  isWholeDue(saved: Uint8Array | undefined, staged: Staged | undefined): boolean {
+    const { owner, staging, appendedSeq } = this.log
+    // Version 0.2.0 expects a saved state in the last record.
+    if (this.#cell.host.formatLevel() <= oldestFormatLevel) return true
+    if (owner.duties.isEmpty && staged === undefined && staging.ahead.length === 0) return true
+    const records = this.#recordsSinceSnapshot(appendedSeq + 1)
+    return records >= betweenWholes.records || records * (saved?.byteLength ?? 0) >= betweenWholes.bytes
+  }
+
+  /** Writes a snapshot if at least `recordsMin` records are new, and the state in memory is the durable one. */
+  snapshot(recordsMin: number): void {
+    const { seq, owner } = this.log
+    if (this.#isSnapshotDue(seq, recordsMin) && owner.gate?.isClosed !== true)
+      this.#captureSnapshot(seq, owner.duties.capture())?.()
+  }
+
+  /** Encodes a snapshot if one is due at this record. @returns a function to call once the record is durable */
+  captureDueSnapshot(seq: number): (() => void) | undefined {
+    if (!this.#isSnapshotDue(seq, this.#cell.definition.snapshotEvery)) return undefined
+    return this.#captureSnapshot(seq, this.log.staging.dutiesAfter(undefined))
+  }
+
+  indexFields(state: unknown): NotedFields {
+    const { definition } = this.#cell
+    try {
+      return definition.spec.index === undefined ? undefined : indexFieldsOf(definition, state)
+    } catch {
+      // The index meets the same error in its replay, and reports it.
+      return undefined
+    }
+  }
+
+  /** The log has advanced to a record. Passing on its fields saves the index a replay. */
+  recordApplied(kind: NewRecord['kind'], fields: NotedFields): void {
+    const { id, seq, hasData, willHaveData, owner } = this.log
+    const { spec, version } = this.#cell.definition
+    if (hasData === true && willHaveData === true) this.#initial = undefined
+    if (spec.index === undefined) return
+    const isStoredState = kind !== 'commit' || (hasData === true && this.snapshotSeq !== 'forgotten')
+    if (hasData === false) owner.durability.indexer?.update([id, seq, null], version)
+    else if (isStoredState && fields !== undefined)
+      owner.durability.indexer?.update([id, seq, fields], version)
+  }
+
+  initialState(): unknown {
+    const { definition, args } = this.#cell
+    return this.#initial === undefined ? definition.spec.state?.(...args) : copyData(this.#initial.state)
+  }
+
+  #recordsSinceSnapshot(seq: number): number {
+    return this.snapshotSeq === 'forgotten' ? 0 : seq - this.snapshotSeq
+  }
+
+  #isSnapshotDue(seq: number, recordsMin: number): boolean {
+    return !this.#cell.definition.keepsState && this.#recordsSinceSnapshot(seq) >= recordsMin
+  }
+
+  #captureSnapshot(seq: number, duties: Commit | undefined): (() => void) | undefined {
+    const { log, snapshotSeq } = this
+    const { isAtomic, spec } = this.#cell.definition
+    if (log.isReleased || log.fatalFault !== undefined || snapshotSeq === 'forgotten') return undefined
+    // A snapshot would bring an entity into being that has only stored keys.
+    if (isAtomic && log.willHaveData === false) return undefined
+    log.willHaveData = log.hasData = true
+    // Retain the previous snapshot and later events as a fallback if this one is damaged.
+    const keepFrom = spec.snapshots?.deletesEvents === true ? snapshotSeq : undefined
+    this.snapshotSeq = seq
+    try {
+      const encoded = log.encode(seq, { state: this.current(), ...duties })
+      const body = seq === log.seq ? encoded : Uint8Array.from(encoded)
+      return () => {
+        if (this.snapshotSeq !== 'forgotten')
+          log.appendSnapshot({ seq, body, keepFrom }, (fault) => fault && this.#snapshotFailed(fault))
+      }
+    } catch (error) {
+      this.#snapshotFailed(error)
+      return undefined
+    }
+  }
+
+  #snapshotFailed(error: unknown): void {
+    const fault = Fault.wrap(error, 'snapshot-failed', `Cannot write a snapshot of "${this.log.id}"`)
+    this.#cell.host.events.emit('snapshot-failed', this.#cell, fault)
+  }
+}
