@@ -126,7 +126,7 @@ export async function startDevice(
 
   graph.on('changed', () => embedding.request())
   replicator.on('received', () => {
-    graph.applyReceived()
+    graph.applyAfterAttachments()
     if (log.pending('mail').length > 0) chat.inbox.request()
   })
   embedding.request()

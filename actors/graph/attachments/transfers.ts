@@ -1,5 +1,5 @@
 // Fetches missing attachments, copies them to relays and the journal, and frees those that nothing uses.
-// One chunk is in flight at a time, so notes on the same connection do not wait for an attachment.
+// One chunk is in flight at a time, so an attachment does not block its connection.
 import { createHash } from 'node:crypto'
 import { EventEmitter } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -45,6 +45,10 @@ export class Transfers extends EventEmitter<{ arrived: [] }> {
     super()
     this.#attachments = attachments
     this.#index = index
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped.signal.aborted
   }
 
   start(onError: (error: unknown) => void): void {
@@ -98,10 +102,14 @@ export class Transfers extends EventEmitter<{ arrived: [] }> {
   async fetch(hash: string): Promise<boolean> {
     const size = hash === emptyHash ? 0 : (this.#attachments.manifestsOf(hash)[0]?.size ?? 1)
     if (this.#attachments.has({ hash, size })) return true
-    const download =
-      this.#downloads.get(hash) ?? this.#downloadFromAny(hash).finally(() => this.#downloads.delete(hash))
-    this.#downloads.set(hash, download)
-    return download
+    return this.#downloadOnce(hash, this.#attachments.manifestsOf(hash))
+  }
+
+  /** Like `fetch`, for a manifest that is not in the index yet. */
+  async fetchAnnounced(manifest: Manifest): Promise<boolean> {
+    this.#stopped.signal.throwIfAborted()
+    if (this.#attachments.chunks.has(chunkOf(manifest).name)) return true
+    return this.#downloadOnce(manifest.hash, [manifest])
   }
 
   /** One round, the smallest attachments first. Resolves to false if something must be retried. */
@@ -139,8 +147,16 @@ export class Transfers extends EventEmitter<{ arrived: [] }> {
     return nowMs > usedAtMs + graphBinMsMax ? 'expired' : 'binned'
   }
 
-  async #downloadFromAny(hash: string): Promise<boolean> {
-    for (const manifest of this.#attachments.manifestsOf(hash)) {
+  #downloadOnce(hash: string, manifests: readonly Manifest[]): Promise<boolean> {
+    const download =
+      this.#downloads.get(hash) ??
+      this.#downloadFromAny(manifests).finally(() => this.#downloads.delete(hash))
+    this.#downloads.set(hash, download)
+    return download
+  }
+
+  async #downloadFromAny(manifests: readonly Manifest[]): Promise<boolean> {
+    for (const manifest of manifests) {
       for (const remote of this.#remotes.keys()) {
         if (!(await this.#download(manifest, remote))) continue
         this.emit('arrived')

@@ -17,6 +17,7 @@ import {
 } from '../files/source-file.ts'
 import { randomId } from '../keys/crypto.ts'
 import { isStorageError } from '../store/database.ts'
+import { folderAuthor } from '../store/graph.ts'
 import { mergeEdit } from '../store/merge-nodes.ts'
 import { emptyState, modifiedField, replaceContent, rivalsOf, setField } from '../store/node-state.ts'
 import { graphTextLengthMax } from '../store/operations.ts'
@@ -34,7 +35,7 @@ import type { LargeFiles } from './large-files.ts'
 import type { FoundFile, Survey } from './survey.ts'
 import type { SyncedFile, SyncedFiles } from './synced-files.ts'
 
-export const author = 'folder'
+export const author: string = folderAuthor
 const batchFiles = 100
 const batchBytes = 1_000_000
 

@@ -204,7 +204,7 @@ export class GraphJournal {
 
   #applyReceived({ roster, graph, chat }: Device): void {
     this.mergeRosters(roster)
-    graph.applyReceived()
+    graph.applyAfterAttachments()
     chat.inbox.request()
   }
 

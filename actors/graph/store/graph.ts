@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { pack, unpack } from 'msgpackr'
 import { Fault, formatLevels } from 'troupe'
+import { ArrivalGate } from '../attachments/arrival-gate.ts'
 import { Attachments } from '../attachments/attachments.ts'
 import { place } from '../files/node-file.ts'
 import { decrypt, encrypt } from '../keys/crypto.ts'
@@ -18,6 +19,7 @@ import { parseOperations } from './operations.ts'
 import { QueryEngine } from './query-engine.ts'
 import { Transaction } from './transaction.ts'
 import type { SearchHit, SearchOptions } from 'troupe/search'
+import type { Announcement } from '../attachments/arrival-gate.ts'
 import type { AttachmentEntry } from '../attachments/attachments.ts'
 import type { ChunkStore } from '../attachments/chunk-store.ts'
 import type { DocumentFormat } from './node-document.ts'
@@ -33,6 +35,8 @@ const graphUpdateBytesMax = 16_777_216
 /** The largest table that a graph imports, and the largest attachment that it takes from memory. */
 export const graphFileBytesMax = 268_435_456
 const indexingSliceMs = 50
+/** The author of the changes that are read from a linked folder. */
+export const folderAuthor = 'folder'
 
 interface Payload extends AttachmentEntry {
   readonly atMs: number
@@ -59,6 +63,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   /** @internal */
   readonly attachments: Attachments
   readonly #formatLevel: () => number
+  readonly #gate: ArrivalGate
   readonly #log: FeedLog
   readonly #roster: Roster
   readonly #queries: QueryEngine
@@ -81,6 +86,11 @@ export class Graph extends EventEmitter<{ changed: [] }> {
         this.#catchUp()
         this.#commit({ atMs: Date.now(), author, updates: [], ...entry }, this.format)
       },
+    })
+    this.#gate = new ArrivalGate(this.attachments.transfers, {
+      missingAt: (position) => this.#missingAttachment(log.at(position)),
+      resume: () => this.applyAfterAttachments(),
+      onError: (error) => warn(`Cannot fetch an attachment: ${messageOf(error)}`),
     })
   }
 
@@ -252,11 +262,34 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     this.#catchUp()
   }
 
-  #assignVersions(): void {
+  /** Like `applyReceived`, but an entry waits for the attachments that were stored before it. @internal */
+  applyAfterAttachments(): void {
+    this.#assignVersions(this.#gate.admit(this.#pendingPositions()))
+    this.#catchUp()
+  }
+
+  #missingAttachment(entry: Entry): Announcement | undefined {
+    try {
+      const { manifest, author } = this.#decode(entry)
+      if (manifest === undefined || manifest.size > graphFileBytesMax || this.hasFile(manifest))
+        return undefined
+      return this.#roster.accepts(entry) ? { manifest, isFromFolder: author === folderAuthor } : undefined
+    } catch {
+      // An unreadable entry is reported when it is applied.
+      return undefined
+    }
+  }
+
+  #pendingPositions(): number[] {
+    return Object.keys(this.#roster.state.keys)
+      .flatMap((keyId) => this.#log.pending(keyId))
+      .toSorted((a, b) => a - b)
+  }
+
+  #assignVersions(positions: readonly number[] = this.#pendingPositions()): void {
     const log = this.#log
     log.atomically(() => {
-      const positions = Object.keys(this.#roster.state.keys).flatMap((keyId) => log.pending(keyId))
-      for (const position of positions.toSorted((a, b) => a - b)) {
+      for (const position of positions) {
         const entry = log.at(position)
         if (!this.#roster.accepts(entry)) continue
         log.markProcessed(entry)

@@ -26,7 +26,6 @@ test('pairs once per code, merges both graphs with attachments, and stops at a r
   await expect(c.sync.pair(code)).rejects.toEqual(fault('pairing-denied'))
   await pair(b, c)
   await eventually(() => [a, b, c].map(({ graph }) => graph.edges().length)).toEqual([1, 1, 1])
-  await eventually(() => c.graph.hasFile(file)).toBe(true)
   expect(c.graph.readFile(file.hash).equals(bytes)).toBe(true)
   a.sync.remove('c')
   await eventually(() => statusOf(b, 'c')).toBe('removed')
@@ -163,4 +162,16 @@ test('a relay carries an attachment between devices that are not online together
   b.graph.update([{ op: 'delete', id: 'note' }])
   await b.graph.attachments.transfers.run(Infinity)
   expect(relay.graph.attachments.chunks.bytes).toBe(0)
+})
+
+test('an attachment can be read in the turn in which its node appears, and changes keep their order', async () => {
+  const [a, b] = [await open('a'), await open('b')]
+  await pair(a, b)
+  const file = a.graph.storeFile(randomBytes(700_000))
+  a.put('note', '', { attachments: { file } })
+  a.put('later', '')
+  const seen = new Set<boolean>()
+  b.graph.on('changed', () => b.graph.index.size > 0 && seen.add(b.graph.hasFile(file)))
+  await eventually(() => b.graph.list().map(({ id }) => id)).toEqual(['later', 'note'])
+  expect([...seen]).toEqual([true])
 })
