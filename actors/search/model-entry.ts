@@ -1,11 +1,10 @@
 // The thread that runs a local embedding model. It answers each text, in order, with a vector or an error.
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import type { MessagePort } from 'node:worker_threads'
 import type { FeatureExtractionPipeline } from '@huggingface/transformers'
 import type { LocalModel, ModelResponse } from './model-thread.ts'
 
-const { model, dtype, pooling, cacheDir } = workerData as LocalModel
-const port = parentPort as MessagePort
+const { model, dtype, pooling, cacheDir, port } = workerData as LocalModel & { port: MessagePort }
 let extract: FeatureExtractionPipeline | undefined
 let queue = Promise.resolve()
 

@@ -1,6 +1,7 @@
 // Runs a local embedding model in a thread of its own, because inference blocks the thread that does it.
-import { Worker } from 'node:worker_threads'
+import { MessageChannel, Worker } from 'node:worker_threads'
 import { Fault } from 'troupe'
+import type { MessagePort } from 'node:worker_threads'
 
 export interface LocalModel {
   readonly model: string
@@ -13,15 +14,18 @@ export type ModelResponse = { vector: number[] } | { problem: string; isMissing?
 
 const entry = new URL(`./model-entry.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url)
 /** Embedders with the same settings share a thread, which does not keep the process alive while it is idle. */
-const threads = new Map<string, { worker: Worker; waiting: ((response: ModelResponse) => void)[] }>()
+const threads = new Map<
+  string,
+  { worker: Worker; port: MessagePort; waiting: ((response: ModelResponse) => void)[] }
+>()
 
 /** Rejects with `embedder-unavailable`. */
 export async function embedLocally(model: LocalModel, text: string): Promise<number[]> {
-  const { worker, waiting } = threads.get(JSON.stringify(model)) ?? start(model)
+  const { worker, port, waiting } = threads.get(JSON.stringify(model)) ?? start(model)
   const response = await new Promise<ModelResponse>((resolve) => {
     waiting.push(resolve)
     worker.ref()
-    worker.postMessage(text, [])
+    port.postMessage(text, [])
   })
   if ('vector' in response) return response.vector
   throw new Fault('embedder-unavailable', `Cannot load the model "${model.model}": ${response.problem}`, {
@@ -34,18 +38,25 @@ export async function embedLocally(model: LocalModel, text: string): Promise<num
 function start(model: LocalModel): NonNullable<ReturnType<typeof threads.get>> {
   // A worker inherits `--input-type`, which Node.js refuses for an entry file but not for an import.
   const source = new URL(`data:text/javascript,${encodeURIComponent(`import ${JSON.stringify(entry.href)}`)}`)
-  const worker = new Worker(source, { name: 'troupe-embeddings', workerData: model })
+  // Under `--watch`, Node.js posts its own messages to `parentPort`, so the thread gets a private channel.
+  const { port1: port, port2: workerPort } = new MessageChannel()
+  const worker = new Worker(source, {
+    name: 'troupe-embeddings',
+    workerData: { ...model, port: workerPort },
+    transferList: [workerPort],
+  })
   const waiting: ((response: ModelResponse) => void)[] = []
   let problem = 'its thread has ended'
-  worker.on('message', (response: ModelResponse) => {
+  port.on('message', (response: ModelResponse) => {
     waiting.shift()?.(response)
     if (waiting.length === 0) worker.unref()
   })
+  port.unref()
   worker.on('error', (error) => (problem = String(error)))
   worker.on('exit', () => {
     threads.delete(JSON.stringify(model))
     for (const resolve of waiting.splice(0)) resolve({ problem })
   })
-  threads.set(JSON.stringify(model), { worker, waiting })
-  return { worker, waiting }
+  threads.set(JSON.stringify(model), { worker, port, waiting })
+  return { worker, port, waiting }
 }

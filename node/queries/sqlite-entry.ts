@@ -1,19 +1,21 @@
 // The thread that runs SQLite, so that a slow query cannot block the main thread.
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { SqliteFile } from './sqlite-file.ts'
+import type { MessagePort } from 'node:worker_threads'
 import type { SqliteRequest } from './sqlite-file.ts'
 
-const file = new SqliteFile(workerData as string)
+const { path, port } = workerData as { path: string; port: MessagePort }
+const file = new SqliteFile(path)
 
-parentPort?.on('message', (request: SqliteRequest | null) => {
+port.on('message', (request: SqliteRequest | null) => {
   if (request === null) {
     file.close()
-    parentPort?.close()
+    port.close()
     return
   }
   try {
-    parentPort?.postMessage({ rows: file.run(request) }, [])
+    port.postMessage({ rows: file.run(request) }, [])
   } catch (error) {
-    parentPort?.postMessage({ error: String(error) }, [])
+    port.postMessage({ error: String(error) }, [])
   }
 })

@@ -5,6 +5,8 @@ import type { StatementSync } from 'node:sqlite'
 import type { SqlValue } from './index-database.ts'
 
 const statementsMax = 256
+/** A file with another `user_version` is rebuilt. Version 0 may have wrong rows if it was written under `node --watch`. */
+const fileVersion = 1
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const damageCodes: ReadonlySet<number> = new Set([11, 26])
 /** Rows written, at least, before the planner's statistics are renewed. */
@@ -41,8 +43,7 @@ export class SqliteFile {
     } catch (error) {
       // Closing also rolls back.
       this.close()
-      if (damageCodes.has(((error as { errcode?: number }).errcode ?? 0) & 0xff))
-        for (const suffix of ['', '-wal', '-shm']) rmSync(this.#path + suffix, { force: true })
+      if (damageCodes.has(((error as { errcode?: number }).errcode ?? 0) & 0xff)) this.#delete()
       throw error
     }
   }
@@ -53,7 +54,23 @@ export class SqliteFile {
     this.#database = undefined
   }
 
+  #delete(): void {
+    this.close()
+    for (const suffix of ['-wal', '-shm', '']) rmSync(this.#path + suffix, { force: true })
+  }
+
   #open(): DatabaseSync {
+    let database = this.#connect()
+    if (database.prepare('pragma user_version').get()?.['user_version'] === fileVersion) return database
+    if (database.prepare('select 1 from sqlite_schema').get() !== undefined) {
+      this.#delete()
+      database = this.#connect()
+    }
+    database.exec(`pragma user_version = ${fileVersion}`)
+    return database
+  }
+
+  #connect(): DatabaseSync {
     const database = (this.#database = new DatabaseSync(this.#path))
     // A crash may lose the last transactions, which the journal restores. Erased values must not stay in free space.
     database.exec(`pragma locking_mode = exclusive; pragma journal_mode = wal; pragma synchronous = normal;

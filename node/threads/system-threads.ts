@@ -1,4 +1,5 @@
 // Implements `Threads` with Node.js workers.
+import { startWithChannel } from '../platform/worker-channel.ts'
 import { starvedMs, withOwnHeapLimit, workerHeapMiB } from '../platform/worker-limits.ts'
 import { enableCompileCache, flushCompileCache, getCompileCacheDir } from 'node:module'
 import { availableParallelism } from 'node:os'
@@ -18,6 +19,7 @@ import {
   memoryFullFault,
   terminatedFault,
 } from './recovery/thread-faults.ts'
+import type { MessagePort } from 'node:worker_threads'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type {
@@ -102,6 +104,7 @@ class SystemThread implements Thread, MonitoredHeap {
   readonly mibMax: number
   readonly #clock: Clock
   readonly #worker: Worker
+  readonly #port: MessagePort
   /** The worker writes its turn count and its kernel thread id. */
   readonly #turns = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT))
   /** The first failure; later ones are consequences. */
@@ -116,13 +119,17 @@ class SystemThread implements Thread, MonitoredHeap {
     this.#clock = clock
     this.wire = openThreadWire(own, clock, { spinMs })
     const { originMs } = new SystemClock()
-    const start: ThreadStart = { request, end: theirs, spinMs, originMs, turns: this.#turns, body }
-    this.#worker = withOwnHeapLimit(() => startWorker(start))
+    const start = { request, end: theirs, spinMs, originMs, turns: this.#turns, body }
     let culprit: string | undefined
-    this.#worker.on('message', (posted: ThreadCollection | ThreadCulprit) => {
-      if ('culprit' in posted) culprit = posted.culprit
-      else watch.collected(this, posted.leftMiB, posted.hasEntities)
-    })
+    const channel = startWithChannel(
+      (port) => withOwnHeapLimit(() => startWorker({ ...start, port })),
+      (posted: ThreadCollection | ThreadCulprit) => {
+        if ('culprit' in posted) culprit = posted.culprit
+        else watch.collected(this, posted.leftMiB, posted.hasEntities)
+      },
+    )
+    this.#worker = channel.worker
+    this.#port = channel.port
     this.#worker.on('error', (thrown: unknown) => {
       this.#why ??= isMemoryFull(thrown)
         ? memoryFullFault(this.id, this.mibMax)
@@ -176,7 +183,7 @@ class SystemThread implements Thread, MonitoredHeap {
   }
 
   collect(share: number): void {
-    this.#worker.postMessage({ share } satisfies ThreadCollectionRequest, [])
+    this.#port.postMessage({ share } satisfies ThreadCollectionRequest, [])
   }
 
   full(limitMiB: number): void {
@@ -186,7 +193,7 @@ class SystemThread implements Thread, MonitoredHeap {
 
   #give(id: number, end: ThreadWireEnd): void {
     const connection: ThreadConnection = { id, end }
-    if (!this.#isGone) this.#worker.postMessage(connection, [end.port])
+    if (!this.#isGone) this.#port.postMessage(connection, [end.port])
     // The worker has exited: close the wire so that the peer notices.
     else openThreadWire(end, this.#clock, { spinMs: 0 }).cut()
   }
@@ -199,7 +206,7 @@ function startWorker(start: ThreadStart): Worker {
     name: `troupe-${start.request.id}`,
     env: cachedEnvironment(),
     workerData: start,
-    transferList: [start.end.port],
+    transferList: [start.port, start.end.port],
     resourceLimits: {
       maxOldGenerationSizeMb: start.request.heapMiBMax + headroomMiB,
       maxYoungGenerationSizeMb: youngMiBMax,

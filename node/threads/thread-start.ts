@@ -5,6 +5,8 @@ import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
 /** Given to the worker at its start. */
 export interface ThreadStart {
   readonly request: ThreadRequest
+  /** The private channel for the messages below. */
+  readonly port: ThreadWireEnd['port']
   /** The worker's end of the wire to the main thread. */
   readonly end: ThreadWireEnd
   /** How long its wires spin before sleeping. */

@@ -1,8 +1,8 @@
 // Bootstraps a worker from its startup data.
 import { kernelThreadId } from '../platform/worker-limits.ts'
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { trackTurns } from '../../runtime/context.ts'
-import { Bug, invariant } from '../../runtime/invariant.ts'
+import { Bug } from '../../runtime/invariant.ts'
 import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
 import { openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import { resolveOwnName } from '../modules/module-hooks.ts'
@@ -63,8 +63,7 @@ class WorkerContext implements ThreadInside {
     this.wire = openThreadWire(start.end, clock, { spinMs: start.spinMs })
     this.#start = start
     this.#clock = clock
-    const port = parentPort
-    invariant(port !== null, 'The entry of a thread was run outside of a worker')
+    const { port } = start
     // Listening keeps the worker alive: it lives until the node ends it.
     port.on('message', (posted: ThreadConnection | ThreadCollectionRequest) => {
       if ('end' in posted) this.#connected(posted)
@@ -79,7 +78,7 @@ class WorkerContext implements ThreadInside {
     // An uncaught exception and `process.exit` both get here in the context of the code that caused them.
     process.once('exit', () => {
       const culprit = running()
-      if (culprit !== undefined) parentPort?.postMessage({ culprit } satisfies ThreadCulprit, [])
+      if (culprit !== undefined) this.#start.port.postMessage({ culprit } satisfies ThreadCulprit, [])
     })
   }
 

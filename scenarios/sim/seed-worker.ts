@@ -1,13 +1,14 @@
 // Entry point of a worker thread that runs seeds sequentially.
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import { runSeed } from './seed-run.ts'
+import type { MessagePort } from 'node:worker_threads'
 import type { SeedOptions } from './seed-run.ts'
 
-parentPort?.on('message', (seed: number) => void play(seed))
+const { options, port } = workerData as { options: SeedOptions; port: MessagePort }
+
+port.on('message', (seed: number) => void play(seed))
 
 async function play(seed: number): Promise<void> {
-  const found = await runSeed(seed, workerData as SeedOptions)
-  // Worker ports have no target origin.
-  // oxlint-disable-next-line unicorn/require-post-message-target-origin
-  parentPort?.postMessage(found)
+  const found = await runSeed(seed, options)
+  port.postMessage(found, [])
 }

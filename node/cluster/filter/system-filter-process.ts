@@ -8,6 +8,8 @@ const entry = new URL(`./filter-entry${import.meta.url.endsWith('.ts') ? '.ts' :
 
 export function startFilterProcess(device: string): FilterBackend {
   const child = fork(entry, [device], {
+    // Under `node --watch`, this variable would make Node.js send messages of its own between the responses.
+    env: { ...process.env, WATCH_REPORT_DEPENDENCIES: undefined },
     execArgv: ['--no-warnings'],
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   })

@@ -117,7 +117,9 @@ export class LocalProcess {
     const child = this.#child
     // The child may exit with writes pending.
     child.stdin.on('error', () => undefined)
-    child.on('message', () => {
+    child.on('message', (message) => {
+      // Under `node --watch`, Node.js sends messages of its own.
+      if (message !== 'up') return
       this.#startTimeout.cancel()
       this.#isUp = true
       this.#stderrLines.length = 0
