@@ -1,5 +1,6 @@
 // Options for starting a node and spawning roots, and the node's injectable dependencies.
 import type { ClusterPlace, SpawnOptions } from '../runtime/actor.ts'
+import type { Compatibility } from '../runtime/compatibility.ts'
 import type { IndexDatabase } from './queries/index-database.ts'
 import type { Journal } from '../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from './journal/maintenance/maintenance.ts'
@@ -33,6 +34,11 @@ export interface NodeOptions {
    * false.
    */
   readonly strict?: boolean
+  /**
+   * `0.2` gives workflows and queries the behaviour of release 0.2.0. The value is stored with the data. Default:
+   * `TROUPE_COMPATIBILITY`, or else the stored value, which starts as `0.2` for data of 0.2.0 and as `current` otherwise.
+   */
+  readonly compatibility?: Compatibility
   /** Time every handler for `admin.latencies()`, at two clock reads per message. Default false; true in a service. */
   readonly latencies?: boolean
   /**
@@ -82,6 +88,8 @@ export interface NodeContracts {
   readonly journal?: Journal
   /** Maintenance operations on the journal. */
   readonly journalUpkeep?: JournalMaintenance
+  /** The compatibility that is stored with the journal. */
+  readonly journalCompatibility?: Compatibility
   /** Where a shared journal's indexes are. */
   readonly indexDatabase?: IndexDatabase
   /** See `AppSettings.clusterKey`. */

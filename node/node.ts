@@ -1,5 +1,6 @@
 // One Troupe process: owns the definitions and the runtime, and exposes the public node API.
 import { transactOn } from '../runtime/durable/transaction/transact.ts'
+import { NodeCompatibility } from './node-compatibility.ts'
 import { anyInput, rpcMethod } from './rpc/rpc-table.ts'
 import { Apps } from './apps/apps.ts'
 import { Definitions } from './modules/definitions.ts'
@@ -76,6 +77,8 @@ export class Node implements AsyncDisposable {
   /** @internal */
   readonly runtime: Runtime
   /** @internal */
+  readonly compatibility: NodeCompatibility
+  /** @internal */
   readonly definitions: Definitions = new Definitions()
   /** Actor operations for the console and inspector. @internal */
   readonly operator: Operator = new Operator()
@@ -123,6 +126,11 @@ export class Node implements AsyncDisposable {
       durability: this.#durability(contracts.journal),
       ...contracts,
     })
+    this.compatibility = new NodeCompatibility(
+      this.runtime.host,
+      options.compatibility,
+      contracts.journalCompatibility,
+    )
     this.#services = new MainServices(this)
     this.runtime.host.services = this.#services
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)

@@ -3,9 +3,11 @@ import { join } from 'node:path'
 import { outsideOfActors } from '../runtime/context.ts'
 import { Fault } from '../runtime/fault.ts'
 import { Node } from './node.ts'
+import { chosenCompatibility } from './platform/compatibility-option.ts'
 import { SystemClock } from './platform/system-clock.ts'
 import { SystemRandom } from './platform/system-random.ts'
 import { monitorMainHeap, systemHeapMonitor } from './threads/system-heap.ts'
+import type { Compatibility } from '../runtime/compatibility.ts'
 import type { HeapMonitor } from './threads/heap-monitor.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
 import type { NodeContracts, NodeOptions } from './node-options.ts'
@@ -59,6 +61,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
       const { attachCluster } = await import('./enter-cluster.ts')
       await attachCluster(node, clock, store.openCluster)
     }
+    await node.compatibility.open(node.cluster)
     await node.apps.start()
   } catch (fault) {
     await node.stop()
@@ -69,14 +72,14 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
 
 /** An untrusted node of a PostgreSQL cluster uses the store's journal: a second one would give actors two histories. */
 async function openJournal(
-  { journal, data, cluster }: NodeOptions,
+  { journal, data, cluster, compatibility }: NodeOptions,
   node: { readonly name: string; readonly clock: Clock },
 ): Promise<Partial<NodeContracts>> {
   if (cluster === undefined || !(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) {
     const folder = journal ?? (data === undefined ? undefined : join(data, 'journal'))
     return folder === undefined
       ? {}
-      : await systemJournal(folder, { ...node, isAlone: cluster === undefined })
+      : await systemJournal(folder, { ...node, compatibility, isAlone: cluster === undefined })
   }
   if (journal !== undefined)
     throw new Fault('store-invalid', 'Cannot use a journal on an untrusted node of a PostgreSQL cluster', {
@@ -110,12 +113,14 @@ export async function systemJournal(
     readonly name: string
     readonly clock: Clock
     readonly isAlone: boolean
+    readonly compatibility?: Compatibility | undefined
     readonly progress?: (done: number, all: number) => void
   },
-): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep'>> {
-  const { openSystemJournal } = await import('./journal/system-journal.ts')
-  const journal = await openSystemJournal(folder, node)
-  return { journal, journalUpkeep: journal }
+): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'journalCompatibility'>> {
+  const chosen = chosenCompatibility(node.compatibility)
+  const { openNodeJournal } = await import('./journal/system-journal.ts')
+  const { journal, compatibility } = await openNodeJournal(folder, { ...node, compatibility: chosen })
+  return { journal, journalUpkeep: journal, journalCompatibility: compatibility }
 }
 
 const optionNames: readonly string[] = [
@@ -127,6 +132,7 @@ const optionNames: readonly string[] = [
   'data',
   'log',
   'strict',
+  'compatibility',
   'latencies',
   'threads',
   'threadStallMs',

@@ -105,6 +105,8 @@ export class Runtime {
       isStrict: deps.isStrict ?? false,
       durability: deps.durability,
       formatLevel: () => newestFormatLevel,
+      compatibility: () => 'current',
+      storedCompatibility: () => 'current',
       findPayloadProblem: (payload) => findPayloadProblem(payload, isRef),
       activator: undefined,
       rootExitListeners: [],

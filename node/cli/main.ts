@@ -283,7 +283,7 @@ async function threadsOf(
 async function journalOf(
   { journal, cluster, name = 'local' }: ProgramInput,
   clock: SystemClock,
-): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep'>> {
+): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'journalCompatibility'>> {
   if (journal === undefined) return {}
   const { systemJournal } = await import('../start-node.ts')
   return await systemJournal(journal, { name, clock, isAlone: cluster === undefined })

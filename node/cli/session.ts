@@ -134,6 +134,7 @@ export class Session {
   async #work(): Promise<ExitCode> {
     await this.#load()
     await this.#enterCluster()
+    await this.#node.compatibility.open(this.#node.cluster)
     await this.#node.apps.start()
     this.#deps.ready?.()
     return await this.#runLines()

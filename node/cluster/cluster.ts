@@ -241,7 +241,7 @@ export class Cluster {
     return this.#claims.takeovers.count
   }
 
-  /** Gives all threads the cluster's current format level. @returns the highest that this release supports @internal */
+  /** Gives all threads the cluster's format level and compatibility. @returns the highest level that this release supports @internal */
   async refreshFormatLevel(): Promise<number> {
     await this.councilClient.council.read()
     this.#threads.leaseChanged(this.#lifecycle)

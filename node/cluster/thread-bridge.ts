@@ -1,4 +1,5 @@
 // Connects this node's threads to the cluster services, and passes on membership and lease changes.
+import { clusterCompatibility } from '../../runtime/cluster/state/compatibility-setting.ts'
 import { RemoteChildren } from './roots/remote-children.ts'
 import type { ClusterResolver } from './roots/cluster-resolver.ts'
 import type { ClusterDeps } from './cluster-deps.ts'
@@ -26,6 +27,7 @@ export class ThreadBridge {
     coordinator.directory.homes.ended = (entry) => guide.released(entry)
     coordinator.isSenderAuthorized = (...args) => peerRpc.authorization.maySendAs(...args)
     runtime.host.formatLevel = () => services.facts().language
+    runtime.host.storedCompatibility = () => clusterCompatibility(services.facts())
     runtime.host.remoteSpawner = new RemoteChildren({ ...this.#deps, ...services, host: runtime.host })
   }
 

@@ -1,39 +1,51 @@
 // Opens a journal on the real file system with a LevelDB index.
 import { openJournal } from './open-journal.ts'
 import { openLevelTable } from './index/level-table.ts'
-import { raiseFormat } from './log/identity-file.ts'
+import { raiseFormat, readCompatibility } from './log/identity-file.ts'
 import { resolve } from 'node:path'
 import { SystemDurableDisk } from '../platform/system-durable-disk.ts'
+import type { Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { DiskJournal } from './disk-journal.ts'
 
 /** Cluster name stored by a standalone node. */
 export const noCluster = 'alone'
 
+interface JournalOwner {
+  readonly name: string
+  readonly clock: Clock
+  readonly progress?: ((done: number, all: number) => void) | undefined
+}
+
 /** @throws {Fault} those of `openJournal` */
-export async function openSystemJournal(
-  folder: string,
-  node: {
-    readonly name: string
-    readonly clock: Clock
-    /** A node without a cluster writes the newest formats, and has no council that stops an earlier release. */
-    readonly isAlone?: boolean
-    readonly progress?: ((done: number, all: number) => void) | undefined
-  },
-): Promise<DiskJournal> {
-  const disk = new SystemDurableDisk()
-  const identity = { cluster: noCluster, node: node.name }
-  const journal = await openJournal({
-    disk,
+export async function openSystemJournal(folder: string, node: JournalOwner): Promise<DiskJournal> {
+  return await openJournal({
+    disk: new SystemDurableDisk(),
     table: openLevelTable,
     folder: resolve(folder),
-    identity,
+    identity: { cluster: noCluster, node: node.name },
     clock: node.clock,
     progress: node.progress,
   })
+}
+
+/** Opens the journal for a node that will run actors on it. @throws {Fault} those of `openJournal` */
+export async function openNodeJournal(
+  folder: string,
+  node: JournalOwner & {
+    /** A node without a cluster writes the newest formats, and has no council that stops an earlier release. */
+    readonly isAlone: boolean
+    /** Replaces the stored value. */
+    readonly compatibility: Compatibility | undefined
+  },
+): Promise<{ readonly journal: DiskJournal; readonly compatibility: Compatibility }> {
+  const disk = new SystemDurableDisk()
+  const journal = await openSystemJournal(folder, node)
   try {
-    if (node.isAlone === true) await raiseFormat(disk, resolve(folder), identity)
-    return journal
+    const compatibility = node.compatibility ?? (await readCompatibility(disk, resolve(folder)))
+    if (node.isAlone)
+      await raiseFormat(disk, resolve(folder), { cluster: noCluster, node: node.name }, compatibility)
+    return { journal, compatibility }
   } catch (fault) {
     await journal.close()
     throw fault

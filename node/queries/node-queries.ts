@@ -1,4 +1,5 @@
 // Connects queries to a node's journal and cluster.
+import { behaviourOf } from '../../runtime/compatibility.ts'
 import { formatLevels, requireFormatLevel } from '../../runtime/format-level.ts'
 import { allShards, Indexes } from './indexes.ts'
 import { BodyCodec } from '../journal/commit-codec.ts'
@@ -63,7 +64,14 @@ export class NodeQueries {
   }
 
   async query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
-    const source = { clock: this.#deps.host.clock, codec: this.#codec, read: this.#read.bind(this) }
+    const { host } = this.#deps
+    const { failsIncompleteQuery } = behaviourOf(host)
+    const source = {
+      clock: host.clock,
+      failsIncompleteQuery,
+      codec: this.#codec,
+      read: this.#read.bind(this),
+    }
     return await runQuery(source, type, query, access)
   }
 

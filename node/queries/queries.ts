@@ -20,6 +20,8 @@ const attemptMsMax = 5_000
 export interface QuerySource {
   readonly clock: Clock
   readonly codec: CommitCodec
+  /** For a query that does not set `allowIncomplete`: whether an entity that cannot be indexed fails it. */
+  readonly failsIncompleteQuery?: boolean
   /** Returns the matches of every shard once. */
   read(type: string, plan: QueryPlan): Promise<readonly Matches[]>
 }
@@ -50,7 +52,8 @@ export async function runQuery(
   const parts = await readParts(source, type, mayShow === undefined ? plan : candidates)
   const isComplete = parts.every(({ backlog }) => backlog === null)
   const isCurrent = parts.every(({ backlog }) => isCaughtUp(backlog))
-  if (!isCurrent && !plan.allowIncomplete) throw incomplete(type, parts)
+  const mayBeIncomplete = query.allowIncomplete ?? (isCurrent && source.failsIncompleteQuery !== true)
+  if (!isComplete && !mayBeIncomplete) throw incomplete(type, parts)
   if (isCurrent) checkFields(type, plan, parts)
   checkTypes(plan, parts)
   const order = (a: Place, b: Place): number =>

@@ -46,6 +46,12 @@ export const settingTable = {
   logLevel: param.option(
     param.choice('default TROUPE_LOG, or info', ['debug', 'info', 'warn', 'error', 'silent']),
   ),
+  compatibility: param.option(
+    param.choice('"0.2" keeps the behaviour of release 0.2.0; default as stored with the data', [
+      '0.2',
+      'current',
+    ]),
+  ),
   strict: param.flag('freeze payloads and check that they are serializable'),
   noStrict: param.flag('override --strict'),
   noLatencies: param.flag('do not time handlers for the latency histograms'),
@@ -144,6 +150,7 @@ export function serviceOptionsOf(
       requestsPerSecondMax,
     },
     ...(settings.logLevel !== undefined && { log: { level: settings.logLevel } }),
+    ...(settings.compatibility !== undefined && { compatibility: settings.compatibility }),
     ...(nodeName !== undefined && { name: nodeName }),
     ...(settings.journal !== undefined && { journal: settings.journal }),
     ...(threadStall !== undefined && { threadStallMs: threadStall }),

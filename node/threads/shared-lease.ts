@@ -1,4 +1,5 @@
 // The node's lease expiry in shared memory. The main thread writes it; workers check it before each turn.
+import type { Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Runnable, Scheduler } from '../../runtime/scheduling/scheduler.ts'
 
@@ -9,6 +10,7 @@ const state = 0
 const until = 1
 const wallOffset = 2
 const level = 3
+const compatibility = 4
 const states = { never: 0, until: 1 } as const
 
 /**
@@ -20,7 +22,7 @@ export class SharedLease {
   readonly words: Int32Array
 
   /** @param words an existing shared array; a new lease starts revoked */
-  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(4 * Int32Array.BYTES_PER_ELEMENT))) {
+  constructor(words: Int32Array = new Int32Array(new SharedArrayBuffer(5 * Int32Array.BYTES_PER_ELEMENT))) {
     this.words = words
   }
 
@@ -45,6 +47,14 @@ export class SharedLease {
 
   set formatLevel(value: number) {
     Atomics.store(this.words, level, value)
+  }
+
+  get compatibility(): Compatibility {
+    return Atomics.load(this.words, compatibility) === 1 ? '0.2' : 'current'
+  }
+
+  set compatibility(value: Compatibility) {
+    Atomics.store(this.words, compatibility, value === '0.2' ? 1 : 0)
   }
 
   /** @param nowMs by the main thread's clock */

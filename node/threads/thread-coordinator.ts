@@ -307,6 +307,7 @@ export class ThreadCoordinator {
   /** Extends the workers' lease, on the main thread's clock; -Infinity revokes it. The main thread enforces its own. */
   mayActUntil(untilMs: number, wallOffsetMs: number): void {
     this.#lease.formatLevel = this.#deps.runtime.host.formatLevel()
+    this.#lease.compatibility = this.#deps.runtime.host.compatibility()
     this.#lease.extend(untilMs, wallOffsetMs)
   }
 

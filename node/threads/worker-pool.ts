@@ -155,6 +155,7 @@ export class WorkerPool {
       name,
       strict,
       latencies,
+      compatibility: this.#host.compatibility(),
       logLevel: this.#options.logLevel,
       journal,
       decisions,

@@ -43,7 +43,10 @@ export interface Query<F = IndexFields> {
   readonly staleMs?: number | undefined
   /** How long to wait for an index that is being built; default 5,000. */
   readonly timeoutMs?: number | undefined
-  /** Answers from an incomplete index after `timeoutMs`, with `isComplete: false`, instead of failing. */
+  /**
+   * True answers from an incomplete index after `timeoutMs`, with `isComplete: false`, instead of failing. False also
+   * fails if an entity cannot be indexed, which by default is left out.
+   */
   readonly allowIncomplete?: boolean | undefined
 }
 

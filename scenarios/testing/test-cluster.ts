@@ -17,6 +17,7 @@ import { ThreadClock } from './thread-clock.ts'
 import { preload } from './preload.ts'
 import type { App } from '../../node/apps/app.ts'
 import type { ClusterDeps } from '../../node/cluster/cluster-deps.ts'
+import type { Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { CrashDisk } from './disk/crash-disk.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
@@ -79,6 +80,8 @@ export interface ClusterNodeOptions {
   readonly apps?: readonly App[]
   /** The configuration of each loaded app, by its name. */
   readonly config?: Readonly<Record<string, unknown>>
+  /** Like the node option. */
+  readonly compatibility?: Compatibility
   /** Default `trusted`; the first node is `initial`. */
   readonly kind?: NodeKind
   /** Seed node names. Default: all other nodes started so far. */
@@ -335,7 +338,8 @@ export class TestCluster implements AsyncDisposable {
     const { hasJournal = true } = options
     const contracts = { clock, random, shuffle, threads, ...(hasJournal ? { journal } : {}) }
     preload()
-    const node = new Node(settings, contracts)
+    const { compatibility } = options
+    const node = new Node({ ...settings, ...(compatibility && { compatibility }) }, contracts)
     node.definitions.acceptsCopies = true
     node.definitions.adopt(await this.load(load))
     for (const app of options.apps ?? []) await node.definitions.addApp(app)
@@ -391,6 +395,7 @@ export class TestCluster implements AsyncDisposable {
     })
     store?.attach(cluster)
     node.enter(cluster, liveServerOf)
+    await node.compatibility.open(cluster)
     serveAdminCommands(node, cluster)
     if (hasApps) await node.apps.start()
     const started = { name, label, node, clock, cluster, threads }

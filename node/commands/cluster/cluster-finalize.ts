@@ -1,5 +1,9 @@
 // cluster finalize: raises the format level once every node runs this release.
 import { fenceFor } from '../../../runtime/cluster/state/cluster-version.ts'
+import {
+  clusterCompatibility,
+  setCompatibility,
+} from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { formatLevels, newestFormatLevel, oldestFormatLevel } from '../../../runtime/format-level.ts'
 import { voterIdOf } from '../../cluster/consensus/voter-id.ts'
@@ -35,6 +39,8 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
     const members = [...cluster.facts.members()]
     if (previousLevel < newestFormatLevel) {
       await checkReleases(cluster, members)
+      // Until now the level may have implied the compatibility.
+      if (clusterCompatibility(cluster.facts) === '0.2') await proposals.order(setCompatibility('0.2'))
       await proposals.order({ type: 'finalize', level: newestFormatLevel, lastMember })
     }
     // Also when the level has risen already, since an earlier attempt may have been interrupted here.

@@ -49,7 +49,14 @@ export const query: Command<QueryInput, QueryResult<Record<string, unknown>>> = 
   ],
   view: async () => (await import('../views/inspect/query.ts')).query,
   async run({ type, where = {}, timeout: timeoutMs, ...options }, { node }) {
-    const result = await node.queries.query(type, { ...options, where: parseWhere(where), timeoutMs })
+    // An absent flag is not an explicit `false`.
+    const allowIncomplete = options.allowIncomplete ? true : undefined
+    const result = await node.queries.query(type, {
+      ...options,
+      allowIncomplete,
+      where: parseWhere(where),
+      timeoutMs,
+    })
     const rows = result.rows.map(({ key, fields }) => ({ key, fields: shownFields(fields) }))
     return { ...result, rows }
   },

@@ -1,7 +1,9 @@
 // `identity.json` records a journal's node, cluster and format, so that no other node writes to it.
+import { isCompatibility } from '../../../runtime/compatibility.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { damaged, foreign, newer, troubleOf } from './log-faults.ts'
 import { writeAll } from './write-all.ts'
+import type { Compatibility } from '../../../runtime/compatibility.ts'
 import type { DurableDisk } from '../../../runtime/contracts/disk.ts'
 import type { LogIdentity } from './segment-header.ts'
 
@@ -30,14 +32,31 @@ export async function checkIdentity(
     return
   }
   if (hasSegments) throw damaged(`${folder}/${name}`, 'is missing beside segments')
-  await writeIdentity(disk, folder, own, firstFormat)
+  await writeIdentity(disk, folder, own, { format: firstFormat, compatibility: 'current' })
 }
 
-/** Keeps earlier releases out of a journal that this process has open. @throws {Fault} `disk-failed` */
-export async function raiseFormat(disk: DurableDisk, folder: string, own: LogIdentity): Promise<void> {
+/** Keeps earlier releases out of a journal that this process has open, and stores its compatibility. @throws {Fault} `disk-failed` */
+export async function raiseFormat(
+  disk: DurableDisk,
+  folder: string,
+  own: LogIdentity,
+  compatibility: Compatibility,
+): Promise<void> {
+  const stored = await readFields(disk, folder)
+  if (stored['format'] !== newestFormat || stored['compatibility'] !== compatibility)
+    await writeIdentity(disk, folder, own, { format: newestFormat, compatibility })
+}
+
+/** Releases before 0.4.0 stored none, but 0.3.0 raised the format of a node without a cluster. */
+export async function readCompatibility(disk: DurableDisk, folder: string): Promise<Compatibility> {
+  const { format, compatibility } = await readFields(disk, folder)
+  if (isCompatibility(compatibility)) return compatibility
+  return format === firstFormat ? '0.2' : 'current'
+}
+
+async function readFields(disk: DurableDisk, folder: string): Promise<Readonly<Record<string, unknown>>> {
   const file = `${folder}/${name}`
-  const { format } = parsed(file, (await readText(disk, file)) ?? '')
-  if (format !== newestFormat) await writeIdentity(disk, folder, own, newestFormat)
+  return parsed(file, (await readText(disk, file)) ?? '')
 }
 
 /** @returns undefined if there is none @throws {Fault} `journal-newer` `journal-damaged` `disk-failed` */
@@ -89,13 +108,13 @@ async function writeIdentity(
   disk: DurableDisk,
   folder: string,
   own: LogIdentity,
-  format: number,
+  { format, compatibility }: { readonly format: number; readonly compatibility: Compatibility },
 ): Promise<void> {
   const beside = `${folder}/${name}.new`
   if ((await disk.names(folder)).includes(`${name}.new`)) await disk.remove(beside)
   const file = await disk.open(beside, 'create')
   try {
-    const text = JSON.stringify({ format, cluster: own.cluster, node: own.node })
+    const text = JSON.stringify({ format, cluster: own.cluster, node: own.node, compatibility })
     await writeAll(file, Buffer.from(`${text}\n`), 0)
     await file.sync()
   } finally {

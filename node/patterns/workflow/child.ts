@@ -86,7 +86,8 @@ async function startChild(
   if (isOfEarlierRun(details, key, facts)) details = await start((child = own()))
   const { parent: first = { path, step: step.key } } = details
   // Several parents may share a child on purpose, but not under a key made from `flow.id`.
-  if (first.path === path ? first.step !== step.key : key.includes(history.id))
+  const isRepeated = first.path === path ? first.step !== step.key : key.includes(history.id)
+  if (isRepeated && !facts.behaviour.sharesRepeatedChild)
     throw childConflict(child.path, `another call of "${first.path}" has started it`)
   if (details.generation === 0 && payloadDigest(details.input) !== payloadDigest(input))
     throw childConflict(child.path, 'it has already run with another input')

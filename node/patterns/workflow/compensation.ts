@@ -2,6 +2,7 @@
 import { hasCompensation } from './step-request.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isOpen } from './history.ts'
+import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { Execution } from './execution.ts'
 import type { StepRequest } from './step-request.ts'
 import type { History, HistoryEvents, StepRecord } from './history.ts'
@@ -14,16 +15,21 @@ export function needsNoResult(execution: Execution, { key, blocked, kind }: Step
 }
 
 /** A step of a run that is aborted, or whose function has returned, that may or may not need its compensation. A child has settled that itself. */
-export function uncertainStep({ steps, abort }: History, execution: Execution): StepRecord | undefined {
+export function uncertainStep(
+  { steps, abort }: History,
+  execution: Execution,
+  behaviour: Behaviour,
+): StepRecord | undefined {
   const { requests, outcome } = execution
   if (abort === undefined && (outcome === undefined || 'error' in outcome)) return undefined
+  if (abort === undefined && behaviour.completesWithUncertainStep) return undefined
   const retried = abort === undefined ? execution.unstarted : []
   return steps.values().find((step) => {
     if (
       step.status === 'completed' ||
       step.status === 'running' ||
       step.hadEffect !== undefined ||
-      !mayHaveEffect(step)
+      !mayHaveEffect(step, behaviour)
     )
       return false
     const request = requests.get(step.key)
@@ -37,10 +43,10 @@ export function uncertainStep({ steps, abort }: History, execution: Execution): 
 }
 
 /** An attempt that started may have had its effect, unless it was refused. One without a fault was interrupted. */
-function mayHaveEffect({ attempts, fault }: StepRecord): boolean {
-  return (
-    attempts > 0 && (fault === undefined || fault.outcome === 'unknown' || fault.code === 'workflow-broken')
-  )
+function mayHaveEffect({ attempts, fault }: StepRecord, { stepErrorIsRefusal }: Behaviour): boolean {
+  if (attempts === 0) return false
+  if (fault === undefined || fault.outcome === 'unknown') return true
+  return fault.code === 'workflow-broken' && !stepErrorIsRefusal
 }
 
 /** The unfinished compensation of the step that took effect last. A run that completes undoes what its function has not seen. */

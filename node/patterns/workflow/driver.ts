@@ -1,4 +1,5 @@
 // Moves a run forward as far as it can go: replays its function, advances its steps, and compensates after a failure.
+import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { childDueMs } from './child.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { rejectionLine } from '../../../runtime/lifecycle/actor-owner.ts'
@@ -206,7 +207,7 @@ export class RunDriver {
         path,
         'its function awaits something other than a step, sleep or signal',
       ).toJSON()
-    const uncertain = uncertainStep(this.log.history, execution)
+    const uncertain = uncertainStep(this.log.history, execution, behaviourOf(localRef(this.#self.ref).host))
     if (uncertain !== undefined) return stepUncertain(uncertain).toJSON()
     const candidates = abort === undefined ? pending.map(({ key }) => steps.get(key)) : [...steps.values()]
     return candidates.find(

@@ -176,6 +176,8 @@ function checkStep({ kind, name, run, options, anyOf = [name] }: Omit<StepReques
   for (const one of anyOf) checkWorkflowName(`the name of a ${kind}`, one)
   if (kind === 'step' && typeof run !== 'function')
     throw workflowInvalid(`the step "${name}" has no function`)
+  if (options.isRefusal !== undefined && typeof options.isRefusal !== 'function')
+    throw workflowInvalid(`isRefusal of "${name}" is not a function`)
   checkQueued(name, options)
   checkRetry(name, options.retry)
   checkRetry(name, options.compensationRetry)

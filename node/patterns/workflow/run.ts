@@ -1,4 +1,5 @@
 // Handles the messages of one workflow run.
+import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { countFailure } from '../../../runtime/diagnostics/accounting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
@@ -172,7 +173,10 @@ export class WorkflowRun {
     return await this.#change(async () => {
       const execution = await replayer.replay()
       const code = log.history.divergence?.code
-      const uncertain = code === 'step-uncertain' ? uncertainStep(log.history, execution) : undefined
+      const uncertain =
+        code === 'step-uncertain'
+          ? uncertainStep(log.history, execution, behaviourOf(localRef(this.#self.ref).host))
+          : undefined
       const missing = code === 'workflow-diverged' ? replayer.missingStep(execution) : undefined
       if (uncertain !== undefined)
         log.record('stepSettled', { key: uncertain.key, hadEffect, result: log.copy(result) })

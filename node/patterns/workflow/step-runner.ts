@@ -1,4 +1,6 @@
 // Runs the individual steps of a workflow: attempts, retries, timeouts and sleeps.
+import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { localRef } from '../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
 import { isOutage, stepAsk } from './step-ask.ts'
@@ -11,6 +13,7 @@ import { retryDelayMs } from '../retry.ts'
 import { isBug, stepUnrecorded, workflowBroken } from './faults.ts'
 import { keepingSlot } from './slot-keeper.ts'
 import { Tickets } from './tickets.ts'
+import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { ChildReport } from './child.ts'
 import type { StepContext } from './types.ts'
 import type { Owner } from '../../../runtime/context.ts'
@@ -36,6 +39,8 @@ interface Attempt {
   isKeyed?: boolean
   /** One of its asks has succeeded, so a later Fault does not refuse the whole step. */
   hasEffect?: boolean
+  /** The step's `isRefusal` has accepted its error, which is therefore no bug, whatever its class. */
+  hasDeclaredRefusal?: boolean
   /** See `AttemptFacts.leaveTo`. */
   child?: string
   result?: AttemptResult
@@ -244,7 +249,7 @@ export class StepRunner {
     }
   }
 
-  #failed({ request, isKeyed }: Attempt, step: StepRecord, fault: Fault): StepRecord {
+  #failed({ request, isKeyed, hasDeclaredRefusal }: Attempt, step: StepRecord, fault: Fault): StepRecord {
     const self = this.#self
     const { retry } = request.options
     if (effectCodes.has(fault.code)) return unrecorded(step, fault)
@@ -269,7 +274,7 @@ export class StepRunner {
     }
     const delayMs = retryDelayMs(retry, attempts - attemptsBefore - outages, fault)
     if (delayMs !== undefined) return { ...failed, status: 'waiting', dueMs: self.now() + delayMs }
-    if (fault.code !== 'step-failed' || !isBug(fault.cause)) return failed
+    if (fault.code !== 'step-failed' || hasDeclaredRefusal === true || !isBug(fault.cause)) return failed
     const broken = workflowBroken(self.path, `the ${step.kind} "${step.name}"`, fault.cause)
     return { ...step, status: 'waiting', fault: broken.toJSON(), blocked: { codeId: this.#codeId } }
   }
@@ -321,6 +326,7 @@ export class StepRunner {
     const { path, node, log, state: history } = self
     const step = history.steps.get(key) as StepRecord
     const { ticket, dueMs } = step
+    const behaviour = behaviourOf(localRef(self.ref).host)
     const idempotencyKey = process
       .getBuiltinModule('node:crypto')
       .hash('sha256', `${path} ${runId} ${key}`, 'base64url')
@@ -347,13 +353,14 @@ export class StepRunner {
           path,
           history,
           step,
+          behaviour,
           stopped,
           leaveTo: (child) => (attempt.child = child),
         })
       } catch (error) {
-        // Only a Fault of the step's own is a refusal. A dropped connection or an abort leaves the outcome open.
-        const isRefusal = Fault.is(error) && error !== controller.signal.reason && attempt.hasEffect !== true
-        throw isRefusal ? error : inDoubt(stepFault(error, name))
+        attempt.hasDeclaredRefusal = isDeclaredRefusal(request, error)
+        const failure = stepFault(error, name)
+        throw isRefusal(attempt, error, behaviour) ? failure : inDoubt(failure)
       }
     }
     const slots = {
@@ -404,6 +411,23 @@ function unrecorded(step: StepRecord, cause: Fault): StepRecord {
     status: 'waiting',
     fault: stepUnrecorded(step.name, cause).toJSON(),
     blocked: 'unrecorded',
+  }
+}
+
+/** Whether an error says that the attempt had no effect. A dropped connection or an abort leaves the outcome open. */
+function isRefusal(attempt: Attempt, error: unknown, { stepErrorIsRefusal }: Behaviour): boolean {
+  const { signal } = attempt.controller
+  if (attempt.hasEffect === true || (signal.aborted && error === signal.reason)) return false
+  // Libraries report an abort with errors of their own.
+  return Fault.is(error) || attempt.hasDeclaredRefusal === true || (stepErrorIsRefusal && !signal.aborted)
+}
+
+/** Only `true` counts, so that the promise of an async function does not declare every error a refusal. */
+function isDeclaredRefusal({ options }: StepRequest, error: unknown): boolean {
+  try {
+    return options.isRefusal?.(error) === true
+  } catch {
+    return false
   }
 }
 

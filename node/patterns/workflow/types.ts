@@ -86,6 +86,11 @@ export interface StepOptions<T = unknown> extends Partial<QueuedAs> {
   readonly retry?: RetryPolicy
   /** Limits each attempt of the step and its compensation, which then fails with `step-timeout`. Default none. */
   readonly timeoutMs?: number
+  /**
+   * Selects the errors which mean that the step had no effect, such as a payment library's "card declined". They count
+   * like a thrown `Fault`, and the workflow gets them as `step-failed`. If this function throws, the outcome stays unknown.
+   */
+  isRefusal?(error: unknown): boolean
   /** Undoes the completed step if the workflow later fails or is cancelled. */
   compensate?(result: T, context: StepContext): unknown
   /** Default: ten attempts. */

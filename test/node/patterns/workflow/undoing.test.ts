@@ -106,3 +106,30 @@ test('code without a patch that the run has taken pauses it', async () => {
   const { send } = await patched.deploy((flow) => flow.waitFor('go'))
   expect((await send('signal', { name: 'go' })).fault?.code).toBe('workflow-diverged')
 })
+
+test.each([
+  [
+    'a declared refusal',
+    Object.assign(new Error('No'), { card: { isDeclined: true } }),
+    'failed',
+    ['release'],
+  ],
+  [
+    'a refusal that looks like a bug',
+    Object.assign(new TypeError('No'), { card: { isDeclined: true } }),
+    'failed',
+    ['release'],
+  ],
+  ['another error', Object.assign(new Error('Reset'), { card: { isDeclined: false } }), 'paused', []],
+  ['an error on which isRefusal throws', new Error('Reset'), 'paused', []],
+])('a step with isRefusal ends with %s', async (_, error, status, undone) => {
+  const calls: string[] = []
+  const { send } = await openRun(async (flow) => {
+    await flow.step('reserve', () => 1, { compensate: () => calls.push('release') })
+    await flow.step('charge', () => Promise.reject(error), {
+      isRefusal: (thrown: any) => thrown.card.isDeclined,
+      compensate: () => calls.push('refund'),
+    })
+  })
+  expect([(await send('start', undefined, 10_000)).status, calls]).toEqual([status, undone])
+})
