@@ -40,6 +40,7 @@ export const formatLevels = {
 
   // Graph
   graphStableFileIds: 4,
+  graphPropertyMerge: 5,
 
   // Identity
   identityProviderAccounts: 4,

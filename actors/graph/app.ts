@@ -36,6 +36,9 @@ export const app: App = defineApp({
     ignore: param.option(
       param.json<string[]>('glob patterns of the paths that the linked folder leaves out'),
     ),
+    stamps: param.option(
+      param.json<string[]>('the properties whose later time wins a merge; default updated and modified'),
+    ),
     relayBytes: param.option(
       param.count('the storage quota as a relay', { min: 0, max: Number.MAX_SAFE_INTEGER }),
     ),

@@ -16,6 +16,7 @@ import { FeedLog } from './store/feed-log.ts'
 import { GraphIndex } from './store/graph-index.ts'
 import { Graph } from './store/graph.ts'
 import { IndexFile, removeIndex } from './store/index-file.ts'
+import { checkStamps } from './store/stamps.ts'
 import { parsePeer } from './sync/protocol.ts'
 import { Replicator } from './sync/replicator.ts'
 import { Sync } from './sync/sync.ts'
@@ -35,6 +36,8 @@ export interface DeviceOptions extends SyncOptions {
   readonly attachments?: 'all' | 'on-demand' | undefined
   /** Glob patterns of the paths that the linked folder neither reads nor writes. */
   readonly ignore?: readonly string[] | undefined
+  /** The properties that hold the time of a save. In a merge, the later value wins. Default `updated` and `modified`. */
+  readonly stamps?: readonly string[] | undefined
   /** Receives background failures. Default `process.emitWarning`. */
   readonly warn?: (message: string) => void
 }
@@ -82,6 +85,7 @@ export async function startDevice(
 ): Promise<Device> {
   const { name, embedder, warn = (message: string) => process.emitWarning(message) } = options
   const isIgnored = ignoring(options.ignore ?? [])
+  const stamps = checkStamps(options.stamps)
   await using opening = new AsyncDisposableStack()
   const log = opening.adopt(openLog(folder, master), (opened) => opened.close())
   // An index that outlived its log may number the versions differently.
@@ -104,7 +108,8 @@ export async function startDevice(
   const graph = new Graph(log, roster, new GraphIndex(database, search, prefixes), {
     warn,
     chunks: new ChunkStore(join(folder, 'chunks-1')),
-    formatLevel: () => source?.formatLevel() ?? formatLevels.graphStableFileIds,
+    formatLevel: () => source?.formatLevel() ?? formatLevels.graphPropertyMerge,
+    stamps,
   })
   await graph.load()
   const transfers = opening.adopt(graph.attachments.transfers, (started) => started.stop())

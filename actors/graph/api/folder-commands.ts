@@ -1,5 +1,5 @@
 // Commands for the linked folder. Paths on the node need the admin role.
-import { defineCommand, param } from 'troupe'
+import { Fault, defineCommand, param } from 'troupe'
 import { noPassphraseWarning } from '../keys/warnings.ts'
 import { deviceOf, owner, serviceOf } from './command-parts.ts'
 import type { AppCommand } from 'troupe'
@@ -22,6 +22,7 @@ function render({
   path,
   files,
   pausedBecause,
+  pending,
   problems,
   warnings,
   skipped,
@@ -40,8 +41,15 @@ function render({
       : []),
     pausedBecause === undefined
       ? `${count} in step in ${path}`
-      : `${path} is paused: ${pausedBecause}. No note was deleted, and it resumes when the cause is gone.\n` +
-        'For files that you removed, run "graph folder sync --missing delete", or "--missing restore" to get them back.',
+      : `${path} is paused: ${pausedBecause}. No note was deleted or changed, and it resumes when the cause is gone.`,
+    ...(pending === undefined
+      ? []
+      : [
+          'Keeping the folder as it is would make these changes on all devices:',
+          ...pending.map(({ file, change }) => `  ${change.padEnd(6)}  ${file}`),
+          'To make them, run "graph folder sync --keep folder".',
+          'To bring the folder up to date instead, run "graph folder sync --keep graph".',
+        ]),
   ].join('\n')
 }
 
@@ -76,12 +84,31 @@ export const folderCommands: readonly AppCommand[] = [
   }),
   defineCommand({
     name: 'graph folder sync',
-    summary: 'Sync the linked folder now, and say what to do about many missing files.',
+    summary: 'Sync the linked folder now, and choose how to end a pause.',
     role: 'admin',
     parameters: {
-      missing: param.option(param.choice('delete their notes, or write them again', ['delete', 'restore'])),
+      keep: param.option(
+        param.choice('take the folder as it is, or bring it up to date from the graph', ['folder', 'graph']),
+      ),
+      missing: param.option(
+        param.choice('keep the graph, and delete the notes of missing files or write the files again', [
+          'delete',
+          'restore',
+        ]),
+      ),
     },
-    run: async ({ missing }, context) => report(await deviceOf(context).folder.sync(missing), context),
+    async run({ keep, missing }, context) {
+      if (keep === 'folder' && missing === 'restore')
+        throw new Fault(
+          'argument-invalid',
+          'Cannot both keep the folder as it is and restore its missing files',
+          {
+            hint: 'Give either --keep or --missing.',
+          },
+        )
+      const choice = keep === 'folder' ? 'accept' : (missing ?? (keep && 'restore'))
+      return report(await deviceOf(context).folder.sync(choice), context)
+    },
     render,
     exitCode,
   }),

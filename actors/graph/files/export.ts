@@ -7,7 +7,7 @@ import { contentOf, differences, getField, modifiedField } from '../store/node-s
 import { messageOf } from '../validation.ts'
 import { csvHeader, writeCsvRow } from './csv.ts'
 import { jsonFormat } from './json.ts'
-import { isSkipped } from './listing.ts'
+import { isSkipped, whyForbidden } from './listing.ts'
 import { writeMarkdown } from './markdown.ts'
 import { isPortablePath, place, sourceOf, substituteName } from './node-file.ts'
 import { patchMarkdown } from './patch-markdown.ts'
@@ -97,7 +97,12 @@ export class Exporter {
     const state = place(this.#graph.index.stateAt(node.id), node.id)
     const source = sourceOf(state)
     const isNote = source.put === undefined
-    if ((isNote && state.file === undefined) || isSkipped(source.file)) return false
+    if (
+      (isNote && state.file === undefined) ||
+      isSkipped(source.file) ||
+      whyForbidden(source.file) !== undefined
+    )
+      return false
     if (!isNote && !(await this.#graph.fetchFile(contentHash(source)))) return false
     const bytes = isNote
       ? patchMarkdown({ ...contentOf(putOf(source).id, state), edges: node.edges }, source)

@@ -22,11 +22,23 @@ const skippedName =
 
 export const isLogseqFolder = (root: string): boolean => existsSync(join(root, 'logseq/config.edn'))
 
-/** Also true for every path that could leave the folder, which matters because paths come from other devices. */
+/**
+ * The same on every system. Paths come from other devices, so a writer checks this and `whyForbidden`, which together
+ * exclude every path that could leave the folder.
+ */
 export function isSkipped(file: string): boolean {
   if (/^logseq\/(bak|version-files)(\/|$)/.test(file) || file.includes('\0')) return true
-  if (process.platform === 'win32' && /[\\:]/.test(file)) return true
   return file.split('/').some((name) => name === '' || skippedName.test(name))
+}
+
+/** Why this system cannot have a file with the path. Windows would read some of these as a device or another file. */
+export function whyForbidden(file: string): string | undefined {
+  if (process.platform !== 'win32') return undefined
+  const [sign] = /[<>:"\\|?*]|[^ -\uffff]/.exec(file) ?? []
+  if (sign !== undefined) return `Windows forbids ${sign < ' ' ? 'control characters' : sign} in a name`
+  if (/[. ](\/|$)/.test(file)) return 'Windows forbids a name that ends with a dot or a space'
+  const [, device] = /(?:^|\/)(con|prn|aux|nul|(?:com|lpt)[1-9¹²³]) *(?:[./]|$)/i.exec(file) ?? []
+  return device && `Windows forbids the name ${device}`
 }
 
 /** `enter` is called with each folder before it is read. */

@@ -8,6 +8,7 @@ import { withoutConflictMark } from '../files/node-file.ts'
 import { messageOf } from '../validation.ts'
 import { Disk, isTemporary, originOf, signatureOf, stampOf } from './disk.ts'
 import { LargeFiles, largeFileBytes } from './large-files.ts'
+import { findMassChange } from './mass-change.ts'
 import { FolderReader, attempt, author } from './reader.ts'
 import { Survey } from './survey.ts'
 import { SyncedFiles } from './synced-files.ts'
@@ -18,6 +19,7 @@ import type { Attachment } from '../model.ts'
 import type { FileProblem, Listing } from '../files/listing.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Graph } from '../store/graph.ts'
+import type { PendingChange } from './mass-change.ts'
 import type { FolderParts } from './reader.ts'
 import type { FoundFile } from './survey.ts'
 import type { SyncedFile } from './synced-files.ts'
@@ -28,8 +30,8 @@ const graphFolderQuietMsMin = 75
 const graphFolderMissingMsMin = 1_000
 /** The interval at which a linked folder is scanned for changes that the system has not reported. */
 const graphFolderScanMsMax = 60_000
-/** A linked folder pauses if this many files, and more than half of them, disappear at once. */
-const graphFolderDeletionsMax = 10
+/** A copy over the folder counts as finished when it has reached no further file for this long. */
+const copyGapMs = 500
 const copyingMs = 10_000
 const retryMs = 3_000
 const lastPassMs = 2_000
@@ -45,6 +47,8 @@ export interface FolderStatus {
   readonly files: number
   /** Why nothing is read or written. */
   readonly pausedBecause: string | undefined
+  /** Present while a pause waits for your choice: what `sync('accept')` would change on all devices. */
+  readonly pending?: readonly PendingChange[]
   /** The files that are not in step. They are retried. */
   readonly problems: readonly FileProblem[]
   /** Conflict copies, files that are fetched on demand, and those read in an unusual way since the device started. */
@@ -53,8 +57,11 @@ export interface FolderStatus {
   readonly skipped: readonly string[]
 }
 
-/** What to do with the notes of missing files, after a pause. */
-export type MissingChoice = 'delete' | 'restore'
+/**
+ * Ends a pause. `accept` takes the folder as it is. `restore` brings old files up to date and writes missing ones again.
+ * `delete` also brings old files up to date, but deletes the notes of missing ones.
+ */
+export type PauseChoice = 'accept' | 'delete' | 'restore'
 
 const listed = (map: Map<string, string>): FileProblem[] =>
   [...map].map(([file, problem]) => ({ file, problem }))
@@ -73,10 +80,10 @@ export class FolderSync {
   #missing = { files: '', sinceMs: 0 }
   /** By signature: large files, and those of a pass that did not commit, so that they are hashed once. */
   readonly #measured = new Map<string, Attachment>()
-  #pausedBecause: string | undefined
+  #paused: { cause: string; changes: readonly PendingChange[] | undefined } | undefined
   #timer: { handle: NodeJS.Timeout; atMs: number } | undefined
   #hasFailed = false
-  #copyingSinceMs: number | undefined
+  #copying: { sinceMs: number; files: number; grewAtMs: number } | undefined
 
   constructor(graph: Graph, log: FeedLog, root: string, { warn, isIgnored }: FolderOptions) {
     const { signal } = this.#stopped
@@ -126,7 +133,8 @@ export class FolderSync {
     return {
       path: disk.root,
       files: synced.byFile.size,
-      pausedBecause: this.#pausedBecause,
+      pausedBecause: this.#paused?.cause,
+      ...(this.#paused?.changes && { pending: this.#paused.changes }),
       problems: [...this.#listing.problems, ...listed(problems), ...unwritten],
       warnings: [
         ...polling,
@@ -139,7 +147,7 @@ export class FolderSync {
   }
 
   /** Scans the folder, and waits for the files that are being saved, and briefly for attachments. */
-  async settle(choice?: MissingChoice): Promise<FolderStatus> {
+  async settle(choice?: PauseChoice): Promise<FolderStatus> {
     await Promise.race([
       this.#parts.graph.attachments.transfers.run(),
       sleep(lastPassMs, undefined, { ref: false }),
@@ -181,7 +189,7 @@ export class FolderSync {
   }
 
   /** Returns when to look again at files that may still be changing. */
-  #run(mustScan: boolean, choice?: MissingChoice): Promise<number | undefined> {
+  #run(mustScan: boolean, choice?: PauseChoice): Promise<number | undefined> {
     return this.#mutex.run(async () => {
       const { signal } = this.#stopped
       let waitMs: number | undefined
@@ -193,16 +201,16 @@ export class FolderSync {
         this.#hasFailed = true
         this.#pause(signal.aborted ? 'the graph was closed' : messageOf(error))
       }
-      const isPolling = (this.#pausedBecause ?? this.#watcher.problem) !== undefined
+      const isPolling = (this.#paused ?? this.#watcher.problem) !== undefined
       const scanInMs = this.#scanned.atMs + graphFolderScanMsMax - performance.now()
       this.#schedule(waitMs ?? (isPolling ? retryMs : scanInMs))
       return waitMs
     })
   }
 
-  async #pass(choice: MissingChoice | undefined): Promise<number | undefined> {
+  async #pass(choice: PauseChoice | undefined): Promise<number | undefined> {
     if (this.#hasFailed) this.#reload()
-    const { disk, synced, graph, log } = this.#parts
+    const { disk, synced, log } = this.#parts
     this.#parts.large.startPass()
     const identity = disk.pin()
     if (identity === undefined) return this.#pause('the folder is missing')
@@ -221,31 +229,25 @@ export class FolderSync {
       startedMs,
     )
     disk.verify()
-    const survey = new Survey(this.#parts, files, missing, isReplaced)
-    // A copy is judged as a whole, by a later scan that finds all files at rest. Some file may never come to rest.
-    const isAtRest =
-      savingMs === undefined && (this.#copyingSinceMs !== undefined || this.#pausedBecause !== undefined)
-    if (
-      !isAtRest &&
-      (survey.hasSignsOfCopy || survey.isRestored) &&
-      performance.now() < (this.#copyingSinceMs ??= performance.now()) + copyingMs
-    ) {
-      this.#changed.add('.')
-      return savingMs ?? graphFolderQuietMsMin
-    }
-    this.#copyingSinceMs = undefined
+    let survey = new Survey(this.#parts, files, missing, false)
+    const missingMs = choice === undefined ? this.#timeUntilDeleted([...survey.gone], mustScan) : 0
+    const copyMs = this.#timeUntilCopied(survey, isReplaced, savingMs)
+    if (copyMs > 0) return this.#scanAgainIn(copyMs)
+    const mass = findMassChange(this.#parts, survey, {
+      isReplaced,
+      isEmpty: this.#listing.files.length === 0,
+    })
+    if (mass !== undefined && choice === undefined)
+      return missingMs > 0 ? this.#scanAgainIn(missingMs) : this.#pause(mass.cause, mass.changes)
+    // A file that is being saved was not counted, so the cause of a pause may only seem to be gone.
+    if (this.#paused?.changes !== undefined && choice === undefined && savingMs !== undefined)
+      return this.#scanAgainIn(savingMs)
+    if (mass?.mayBeBackup === true && choice !== 'accept')
+      survey = new Survey(this.#parts, files, missing, true)
+    this.#paused = undefined
+    this.#copying = undefined
 
     const gone = [...survey.gone]
-    const missingMs = choice === undefined ? this.#timeUntilDeleted(gone, mustScan) : 0
-    const lost = gone.filter(({ document }) => graph.index.documents.get(document)?.live === 1).length
-    if (choice === undefined && (this.#looksUnmounted(lost) || (survey.isRestored && lost > 0))) {
-      const cause = survey.isRestored && files.length > 0 ? ', and it looks like a restored copy' : ''
-      if (missingMs === 0)
-        return this.#pause(`${lost} of its ${synced.byFile.size} files have disappeared${cause}`)
-      this.#changed.add('.')
-      return missingMs
-    }
-    this.#pausedBecause = undefined
     const reader = new FolderReader(this.#parts, survey)
     if (survey.isRestored) synced.identity = ''
     // A file that another was moved over is not in the middle of a save.
@@ -258,6 +260,7 @@ export class FolderSync {
       if (size < largeFileBytes) this.#measured.delete(signature)
     if (savingMs === undefined) synced.identity = identity
     await this.#writer.write()
+    this.#parts.large.dropUnclaimed()
     return savingMs ?? (missingMs > 0 ? missingMs : undefined)
   }
 
@@ -354,10 +357,23 @@ export class FolderSync {
     return files === '' ? 0 : Math.max(0, this.#missing.sinceMs + graphFolderMissingMsMin - performance.now())
   }
 
-  #looksUnmounted(lost: number): boolean {
-    const { size } = this.#parts.synced.byFile
-    if (lost > 0 && this.#listing.files.length === 0) return true
-    return (lost === size && lost > 1) || (lost >= graphFolderDeletionsMax && lost > size / 2)
+  /** A copy is judged as a whole, when it reaches no further files. The wait is limited, since a file may never rest. */
+  #timeUntilCopied(
+    { reverted, rewritten }: Survey,
+    isReplaced: boolean,
+    savingMs: number | undefined,
+  ): number {
+    const [files, nowMs] = [reverted.size + rewritten.size, performance.now()]
+    if (files === 0 && !isReplaced) return 0
+    const copying = (this.#copying ??= { sinceMs: nowMs, files, grewAtMs: nowMs })
+    if (files > copying.files) Object.assign(copying, { files, grewAtMs: nowMs })
+    const restMs = nowMs < copying.sinceMs + copyingMs ? (savingMs ?? 0) : 0
+    return Math.max(restMs, copying.grewAtMs + copyGapMs - nowMs)
+  }
+
+  #scanAgainIn(delayMs: number): number {
+    this.#changed.add('.')
+    return delayMs
   }
 
   /** A failed transaction may have left the records in memory ahead of the stored ones. */
@@ -368,12 +384,12 @@ export class FolderSync {
     this.#hasFailed = false
   }
 
-  #pause(reason: string): undefined {
-    if (reason !== this.#pausedBecause && !this.#stopped.signal.aborted)
+  #pause(reason: string, changes?: readonly PendingChange[]): undefined {
+    if (reason !== this.#paused?.cause && !this.#stopped.signal.aborted)
       this.#warn(
         `The linked folder ${this.#parts.disk.root} is paused: ${reason}. See "graph folder status".`,
       )
-    this.#pausedBecause = reason
+    this.#paused = { cause: reason, changes }
     this.#changed.add('.')
     return undefined
   }

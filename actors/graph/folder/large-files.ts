@@ -34,11 +34,14 @@ export class LargeFiles {
     return job.result as Promise<T>
   }
 
-  /** Drops the results that a whole pass did not ask for. */
   startPass(): void {
+    this.#pass++
+  }
+
+  /** Drops the results that a whole pass did not ask for. A pass that ends early must not call it. */
+  dropUnclaimed(): void {
     for (const [key, { endedInPass = Infinity }] of this.#jobs)
       if (endedInPass < this.#pass) this.#jobs.delete(key)
-    this.#pass++
   }
 
   async ended(): Promise<void> {

@@ -8,7 +8,7 @@ import { FolderSync } from './folder-sync.ts'
 import { SyncedFiles } from './synced-files.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Graph } from '../store/graph.ts'
-import type { FolderOptions, FolderStatus, MissingChoice } from './folder-sync.ts'
+import type { FolderOptions, FolderStatus, PauseChoice } from './folder-sync.ts'
 
 const rootRecord = 'linked-root'
 
@@ -48,13 +48,16 @@ export class LinkedFolder {
     return this.sync()
   }
 
-  /** Brings both sides up to date now. `missing` ends a pause for missing files. Rejects with `graph-folder-unknown`. */
-  async sync(missing?: MissingChoice): Promise<FolderStatus> {
-    if (![undefined, 'delete', 'restore'].includes(missing))
-      throw new Fault('argument-invalid', 'Cannot sync the folder: the choice for missing files is unknown', {
-        hint: "Call sync(), sync('restore') or sync('delete').",
+  /**
+   * Brings both sides up to date now. A choice ends a pause: `accept` keeps the folder as it is, `restore` keeps the
+   * graph, and `delete` keeps the graph without the notes of missing files. Rejects with `graph-folder-unknown`.
+   */
+  async sync(choice?: PauseChoice): Promise<FolderStatus> {
+    if (![undefined, 'accept', 'delete', 'restore'].includes(choice))
+      throw new Fault('argument-invalid', 'Cannot sync the folder: the choice is unknown', {
+        hint: "Call sync(), sync('accept'), sync('restore') or sync('delete').",
       })
-    return this.#require().settle(missing)
+    return this.#require().settle(choice)
   }
 
   /** Ends the link, and keeps both the files and the notes. Returns the path. */

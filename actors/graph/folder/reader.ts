@@ -248,7 +248,9 @@ export class FolderReader {
     const { documents } = graph.index
     const [{ found, source }, id] = [read, this.#chooseId(read)]
     const row = documents.named(id)
-    if (row !== undefined && !synced.byDocument.has(row.name) && (found.size > 0 || this.#isLinking)) {
+    const isSameKind =
+      row !== undefined && isMarkdown(fileOf(documents.state(row.name)).file) === isMarkdown(found.file)
+    if (isSameKind && !synced.byDocument.has(row.name) && (found.size > 0 || this.#isLinking)) {
       const state = transaction.document(row.name)
       const isCopy = state.exists
         ? findVersion(documents, row.name, found.hash) !== undefined

@@ -14,16 +14,14 @@ import {
 } from '../files/node-file.ts'
 import { attachmentSource, idOf, stateOf } from '../files/source-file.ts'
 import { conflictsOf } from '../store/conflicts.ts'
-import { contentOf, copyState, decideField, differences, getField, rivalsOf } from '../store/node-state.ts'
+import { contentOf, copyState, decideField, getField, rivalsOf } from '../store/node-state.ts'
 import { author, create } from './reader.ts'
-import { findVersion } from './survey.ts'
 import type { DocumentRow } from '../store/document-index.ts'
 import type { Graph } from '../store/graph.ts'
 import type { NodeState } from '../store/node-state.ts'
 
-export function addSideFiles(graph: Graph, { name, id, wanted, key }: DocumentRow): void {
+export function addSideFiles(graph: Graph, { name, id, key }: DocumentRow): void {
   const { documents, database } = graph.index
-  if (id !== wanted) deleteDuplicates(graph, wanted)
   const attached = database.value<number>('SELECT count(*) FROM uses WHERE document = ?', key) ?? 0
   const isContested =
     database.get('SELECT 1 FROM nodes JOIN conflicts ON node = key WHERE id = ?', id) !== undefined
@@ -90,24 +88,4 @@ function attachedFiles(state: NodeState): NodeState[] {
     )
     return name === attachment ? [] : stateOf(attachmentSource({ file: path }, stored))
   })
-}
-
-/** Of documents with one ID, deletes those that were never more than a copy of another's file. */
-function deleteDuplicates(graph: Graph, id: string): void {
-  const { documents } = graph.index
-  for (const { name } of documents.wanting(id).toReversed()) {
-    const state = documents.state(name)
-    const first = documents.state(name, documents.history(name, { limit: -1 }).at(-1)?.version)
-    const isUntouched =
-      first.id === id &&
-      fileHash(first) === fileHash(state) &&
-      differences(stateOf(sourceOf(state)), state).length === 0
-    if (
-      isUntouched &&
-      documents
-        .wanting(id)
-        .some((other) => other.name !== name && findVersion(documents, other.name, fileHash(state)))
-    )
-      graph.transact((transaction) => (transaction.document(name).exists = false), author)
-  }
 }

@@ -1,4 +1,4 @@
-// Decides which document each changed file continues, and whether the folder is a restored copy. It changes nothing.
+// Decides which document each changed file continues. It changes nothing.
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { fileHash } from '../files/node-file.ts'
@@ -15,8 +15,6 @@ import type { FileVersion, SyncedFile } from './synced-files.ts'
 
 /** How many versions of a note are compared with a file that the link has not seen. */
 const searchedVersions = 200
-/** This many files that are written again with the same content show that a copy is put over the folder. */
-const rewrittenFiles = 10
 
 export interface FoundFile extends Attachment {
   readonly file: string
@@ -36,9 +34,12 @@ export function findVersion(
 }
 
 export class Survey {
+  /** The user has said that the folder is a restored copy, whose older files are not edits. */
   readonly isRestored: boolean
-  /** Whether some files look as if a copy were being put over the folder. */
-  hasSignsOfCopy: boolean = false
+  /** The files that have returned to an earlier content. */
+  readonly reverted: Set<FoundFile> = new Set()
+  /** The files that were written again with the same content. */
+  readonly rewritten: Set<FoundFile> = new Set()
   /** The record that a file continues, which has another path after a move. */
   readonly previous: Map<FoundFile, SyncedFile> = new Map()
   /** The files of a restored folder that are older versions. */
@@ -54,14 +55,15 @@ export class Survey {
     parts: FolderParts,
     found: readonly FoundFile[],
     missing: readonly SyncedFile[],
-    isReplaced: boolean,
+    isRestored: boolean,
   ) {
     const { synced } = parts
     this.#parts = parts
     this.added = new Set(found)
     this.gone = new Set([...missing, ...found.flatMap(({ file }) => synced.byFile.get(file) ?? [])])
     this.#pair((each) => [this.#renamedFrom(each)])
-    this.isRestored = isReplaced || this.#looksRestored()
+    this.isRestored = isRestored
+    for (const each of this.added) this.#classify(each)
     this.#pair((each) => [this.#unchanged(each)])
     if (this.isRestored) this.#findOutdated()
     this.#pair(({ file }) => [synced.byFile.get(file)])
@@ -120,31 +122,28 @@ export class Survey {
     )
   }
 
-  /** A copy that is put into the same folder brings back old contents with old times, or writes files again unchanged. */
-  #looksRestored(): boolean {
-    const { synced } = this.#parts
-    let [rewritten, reverted] = [0, 0]
-    for (const found of this.added) {
-      const { file, hash, info } = found
-      const earlier = synced.earlier(file, hash)
-      const known = synced.byFile.get(file) ?? synced.byDocument.get(earlier?.document ?? '')
-      const isOlder =
-        known !== undefined &&
-        this.gone.has(known) &&
-        known.hash !== hash &&
-        info.mtimeMs < (known.mtimeMs ?? 0)
-      if (isOlder && this.#earlier(found) !== undefined) return true
-      if (known?.file === file && known.hash === hash)
-        rewritten += Number(
-          known.mtimeMs !== undefined && (known.origin !== originOf(info) || known.mtimeMs !== info.mtimeMs),
-        )
-      else if (earlier !== undefined) reverted++
-    }
-    this.hasSignsOfCopy = rewritten + reverted > 0
-    return (
-      rewritten >= rewrittenFiles ||
-      (rewritten > 0 && rewritten + reverted > Math.max(1, synced.byFile.size / 2))
+  #classify(found: FoundFile): void {
+    const { file, hash, size, info } = found
+    const known = this.#unchanged(found)
+    if (known === undefined) {
+      if (size > 0 && this.#hadContent(file, hash)) this.reverted.add(found)
+    } else if (
+      known.mtimeMs !== undefined &&
+      (known.origin !== originOf(info) || known.mtimeMs !== info.mtimeMs)
     )
+      this.rewritten.add(found)
+  }
+
+  /** A backup of another device may have versions that this folder never held. */
+  #hadContent(file: string, hash: string): boolean {
+    const { synced, graph } = this.#parts
+    const { documents } = graph.index
+    const known = synced.byFile.get(file)
+    const isPast =
+      synced.earlier(file, hash) !== undefined ||
+      (known !== undefined && documents.hadContent(known.document, hash))
+    // The same change may have arrived from another device meanwhile.
+    return isPast && (known === undefined || fileHash(documents.state(known.document)) !== hash)
   }
 
   #findOutdated(): void {

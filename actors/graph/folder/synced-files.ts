@@ -33,6 +33,7 @@ export interface SyncedFile extends FileVersion {
 
 export interface StagedFile {
   readonly record: SyncedFile
+  /** The path from which the file is renamed into place. */
   readonly temporary: string
 }
 

@@ -5,18 +5,19 @@ import { bytesOf, contentHash } from '../files/source-file.ts'
 import { isStorageError } from '../store/database.ts'
 import { getField, modifiedField } from '../store/node-state.ts'
 import { messageOf } from '../validation.ts'
-import { originOf } from './disk.ts'
+import { changedMeanwhile, nameTaken, originOf, renameAdvice } from './disk.ts'
 import { largeFileBytes } from './large-files.ts'
+import { FileMover } from './mover.ts'
+import { settleSameName } from './same-name.ts'
 import { addSideFiles } from './side-files.ts'
 import type { Stats } from 'node:fs'
 import type { FileProblem } from '../files/listing.ts'
 import type { FileSource } from '../files/source-file.ts'
 import type { Attachment } from '../model.ts'
 import type { FolderParts } from './reader.ts'
-import type { StagedFile } from './synced-files.ts'
+import type { StagedFile, SyncedFile } from './synced-files.ts'
 
 const batchFiles = 32
-const changedMeanwhile = 'it has changes that were not read yet'
 
 interface Target {
   readonly document: string
@@ -42,8 +43,9 @@ export class FolderWriter {
   }
 
   async write(): Promise<void> {
-    const { graph, synced, signal } = this.#parts
+    const { graph, synced, log, signal, isIgnored } = this.#parts
     const { documents } = graph.index
+    for (const { wanted } of documents.changedAfter(this.#cursor)) settleSameName(graph, wanted)
     for (const row of documents.changedAfter(this.#cursor)) if (row.live === 1) addSideFiles(graph, row)
     const due = new Set([
       ...documents.changedAfter(this.#cursor).map(({ name }) => name),
@@ -53,14 +55,24 @@ export class FolderWriter {
     ])
     this.#cursor = graph.version
     // Removals go first, because they may free a name.
-    const unwritten: string[] = []
+    const outdated: string[] = []
+    const paths = new Map<string, string>()
     for (const document of due) {
       this.failed.delete(document)
       this.absent.delete(document)
       if (this.#isCurrent(document)) continue
       await nextTurn(undefined, { signal })
-      if (await this.#vacate(document)) unwritten.push(document)
+      outdated.push(document)
+      const known = synced.byDocument.get(document)
+      if (known === undefined) continue
+      const path = this.#targetOf(document)?.source.file
+      if (isIgnored(known.file)) {
+        if (path !== undefined) log.atomically(() => synced.remove(known))
+      } else if (path === undefined) await this.#remove(known)
+      else paths.set(document, path)
     }
+    await new FileMover(this.#parts, paths, (...failure) => this.#fail(...failure)).run()
+    const unwritten = outdated.filter((document) => !this.failed.has(document))
     while (unwritten.length > 0) {
       await nextTurn(undefined, { signal })
       const targets = unwritten.splice(0, batchFiles).flatMap((document) => this.#targetOf(document) ?? [])
@@ -108,26 +120,16 @@ export class FolderWriter {
     return false
   }
 
-  /** Removes the file if the document no longer has its path. False if the document must wait. */
-  async #vacate(document: string): Promise<boolean> {
-    const { synced, disk, log, isIgnored } = this.#parts
-    const known = synced.byDocument.get(document)
-    if (known === undefined) return true
-    const target = this.#targetOf(document)
-    if (target?.source.file === known.file) return true
-    if (target === undefined ? isIgnored(known.file) : !this.#isAvailable(target)) return false
+  async #remove(known: SyncedFile): Promise<void> {
+    const { synced, disk, log } = this.#parts
     try {
-      if (!isIgnored(known.file)) {
-        const info = await disk.confirm(known)
-        if (info === undefined || !disk.isUnchanged(known.file, info)) throw new Error(changedMeanwhile)
-        disk.remove(known.file)
-        disk.flush()
-      }
+      const info = await disk.confirm(known)
+      if (info === undefined || !disk.isUnchanged(known.file, info)) throw new Error(changedMeanwhile)
+      disk.remove(known.file)
+      disk.flush()
       log.atomically(() => synced.remove(known))
-      return true
     } catch (error) {
-      this.#fail(document, known.file, error)
-      return false
+      this.#fail(known.document, known.file, error)
     }
   }
 
@@ -169,7 +171,7 @@ export class FolderWriter {
       throw new Error('another node has the same path; rename one of them')
     const replaced = known && (await disk.confirm(known))
     if (known !== undefined && replaced === undefined) throw new Error(changedMeanwhile)
-    // Editors and backup tools notice a change by its later time, and so does the check for restored copies.
+    // Editors and backup tools notice a change by its later time.
     const mtimeMs = Math.max(Math.min(modifiedMs, Date.now()), (replaced?.mtimeMs ?? 0) + 2)
     const content = source.content === undefined ? graph.attachments.read(hash) : [bytesOf(source)]
     const temporary = await disk.stage(file, content, mtimeMs, signal)
@@ -199,12 +201,7 @@ export class FolderWriter {
     } of writes) {
       try {
         if (disk.isUnchanged(file, replaced)) disk.replace(file, temporary)
-        else
-          throw new Error(
-            replaced
-              ? changedMeanwhile
-              : 'another file has this name, or one that differs only in case or Unicode form',
-          )
+        else throw new Error(replaced ? changedMeanwhile : nameTaken)
       } catch (error) {
         this.#fail(document, file, error)
       }
@@ -216,6 +213,10 @@ export class FolderWriter {
 
   #fail(document: string, file: string, error: unknown): void {
     if (isStorageError(error)) throw error
-    this.failed.set(document, { file, problem: `cannot write it: ${messageOf(error)}` })
+    const { code = '' } = error as NodeJS.ErrnoException
+    const cause = ['ENAMETOOLONG', 'EINVAL', 'EILSEQ'].includes(code)
+      ? `the file system forbids its name (${code}); ${renameAdvice}`
+      : messageOf(error)
+    this.failed.set(document, { file, problem: `cannot write it: ${cause}` })
   }
 }

@@ -1,25 +1,54 @@
-// Merges the text of a file. Only the body of a note can hold conflict markers; anything else keeps both versions.
-import { parseAllDocuments } from 'yaml'
-import { terminated, textConflicts } from './conflict-markers.ts'
+// Merges the text of a file. Only the prose of a note can hold conflict markers; anything else keeps both versions.
+import { replaceConflicts, terminated } from './conflict-markers.ts'
 import { mergeText } from './merge-text.ts'
+import { mergeProperties } from './properties.ts'
+import { breaksBlock, hasMarkers, isJson, isPluginNote, isYaml } from './structured.ts'
 import type { Region } from './merge-text.ts'
-
-type Sides = readonly [base: string, ours: string, theirs: string]
-/** The merged text, or the two versions. */
-type Merged = [text: string, rival?: string]
+import type { Merged, Sides, Stamps } from './properties.ts'
 
 export function splitMatter(text: string): { matter: string; body: string } {
   const [matter = ''] = /^\n*---[ \t]*\n(?:[^\n]*\n)*?(?:---|\.\.\.)[ \t]*(?:\n|$)/.exec(text) ?? []
   return { matter, body: text.slice(matter.length) }
 }
 
-export function mergeNote(sides: Sides): Merged {
+/** Without `stamps`, the result is that of release 0.3.0, which the authors of such edits have seen. */
+export function mergeNote(sides: Sides, stamps: Stamps | undefined): Merged {
   const [base, ours, theirs] = [splitMatter(sides[0]), splitMatter(sides[1]), splitMatter(sides[2])]
-  const body = mergeText(base.body, ours.body, theirs.body)
+  const bodySides = [base.body, ours.body, theirs.body] as const
+  const bodies: Merged =
+    stamps === undefined
+      ? [mergeText(...bodySides)]
+      : mergeBody(bodySides, isPluginNote(ours.matter + theirs.matter))
   const original = base.matter || (ours.matter && theirs.matter && '---\n---\n')
-  const isValid = (text: string): boolean => splitMatter(text).body === '' && isYaml(text)
-  const matters = mergeChecked([original, ours.matter, theirs.matter], isValid, mergeAppendedItems)
-  return matters.map((matter = '') => (body === '' ? matter : terminated(matter) + body)) as Merged
+  const matters = mergeMatter([original, ours.matter, theirs.matter], stamps)
+  const [text, rival] = [joinNote(matters[0], bodies[0]), joinNote(matters.at(-1), bodies.at(-1))]
+  return text === rival ? [text] : [text, rival]
+}
+
+const joinNote = (matter = '', body = ''): string => (body === '' ? matter : terminated(matter) + body)
+const isMatter = (text = ''): boolean => splitMatter(text).body === '' && isYaml(text)
+
+function mergeMatter(sides: Sides, stamps: Stamps | undefined): Merged {
+  if (stamps !== undefined && new Set(sides).size === sides.length) {
+    const merged = mergeProperties(sides, stamps, (lines) => mergeChecked(lines, isYaml, mergeAppendedItems))
+    if (merged?.every(isMatter) === true) return merged
+  }
+  return mergeChecked(sides, isMatter, mergeAppendedItems)
+}
+
+/** `isData` means that a program reads the whole body. */
+function mergeBody([base, ours, theirs]: Sides, isData: boolean): Merged {
+  const merged = mergeText(base, ours, theirs)
+  if (merged === ours || merged === theirs) return [merged]
+  const isBroken = (text = ''): boolean => breaksBlock(text, [ours, theirs])
+  if (isData) return hasMarkers(merged) || isBroken(merged) ? [ours, theirs] : [merged]
+  if (!isBroken(merged)) return [merged]
+  // Both versions get the edits that do not conflict, unless that would decide an earlier conflict.
+  const versions: Merged = [
+    replaceConflicts(merged, (found) => found[0]),
+    replaceConflicts(merged, (found) => found.at(-1)),
+  ]
+  return versions.some(isBroken) || [ours, theirs].some(hasMarkers) ? [ours, theirs] : versions
 }
 
 export function mergeOtherText(file: string, sides: Sides): Merged {
@@ -35,7 +64,7 @@ function mergeChecked(
 ): Merged {
   const merged = mergeText(base, ours, theirs, settle)
   if (merged === ours || merged === theirs) return [merged]
-  const isBroken = textConflicts(merged).length > 0 || ([ours, theirs].some(isValid) && !isValid(merged))
+  const isBroken = hasMarkers(merged) || ([ours, theirs].some(isValid) && !isValid(merged))
   return isBroken ? [ours, theirs] : [merged]
 }
 
@@ -48,23 +77,4 @@ function mergeAppendedItems({ base, ours, theirs }: Region): string | undefined 
   )
   if (![mine, other].every((added = '') => /^,[^\n"'[{]+$/.test(added))) return undefined
   return [start, ...new Set(`${mine}${other}`.split(',').slice(1))].join() + end
-}
-
-function isYaml(text: string): boolean {
-  return parseAllDocuments(text, { logLevel: 'silent' }).every(({ errors }) => errors.length === 0)
-}
-
-const countKeys = (json: string): number =>
-  json
-    .replace(/\\./g, '')
-    .replace(/"[^"]*"/g, '')
-    .split(':').length
-
-/** A repeated key would hide one of its values. */
-function isJson(text: string): boolean {
-  try {
-    return countKeys(JSON.stringify(JSON.parse(text.replace(/^\ufeff/, '')))) === countKeys(text)
-  } catch {
-    return false
-  }
 }

@@ -5,7 +5,10 @@ import { setContent, textOf } from '../files/node-file.ts'
 import { replaceConflicts, textConflicts } from '../merge/conflict-markers.ts'
 import { splitMatter } from '../merge/merge-file.ts'
 import { mergeText } from '../merge/merge-text.ts'
-import { decideField, getField, isHiddenField, rivalsOf } from './node-state.ts'
+import { laterStamp } from '../merge/properties.ts'
+import { bodyRivalPrefix, decideField, getField, isHiddenField, rivalsOf } from './node-state.ts'
+import { stampsOf } from './stamps.ts'
+import type { Stamps } from '../merge/properties.ts'
 import type { Conflict } from '../model.ts'
 import type { NodeState } from './node-state.ts'
 
@@ -23,12 +26,20 @@ export function mergeStates(base: NodeState, ours: NodeState, theirs: NodeState)
     let values = [...new Set([...mine, ...other])]
     if (mine.join() === original.join()) values = other
     else if (other.join() === original.join()) values = mine
-    else if (key.startsWith('property:')) values = mergeAdditions(original, mine, other) ?? values
+    else if (key.startsWith('property:'))
+      values =
+        mergeStamp(key, values, stampsOf(ours, theirs)) ?? mergeAdditions(original, mine, other) ?? values
     const value = values.find((json) => json !== 'null')
     if (value !== undefined) merged.fields.set(key, value)
     if (values.length > 1 && !isHiddenField(key)) merged.fields.set(prefix + key, `[${values.join()}]`)
   }
   return merged
+}
+
+function mergeStamp(key: string, values: string[], stamps: Stamps | undefined): string[] | undefined {
+  if (values.length !== 2 || stamps?.names.has(key.slice('property:'.length)) !== true) return undefined
+  const later = laterStamp(values[0] ?? '', values[1] ?? '', stamps)
+  return later === undefined ? undefined : [later]
 }
 
 const isTexts = (list: unknown): list is string[] =>
@@ -83,6 +94,7 @@ function fileConflict(state: NodeState): Conflict[] {
   const [{ file }, rivals] = [state, rivalsOf(state)]
   if (file === undefined || rivals.length === 0) return []
   const versions = [textOf(file), ...rivals.map(([, content]) => content)]
-  if (file.attachment !== undefined) return [{ field: 'content', versions }]
+  if (file.attachment !== undefined || rivals.some(([key]) => key.startsWith(bodyRivalPrefix)))
+    return [{ field: 'content', versions }]
   return [{ field: 'front matter', versions: versions.map((text) => splitMatter(text).matter) }]
 }

@@ -90,6 +90,12 @@ export class DocumentIndex {
     )
   }
 
+  /** Whether any version of a text file had this content. */
+  hadContent(name: string, digest: string): boolean {
+    const sql = 'SELECT 1 FROM contents JOIN documents ON key = document WHERE hash = ? AND name = ?'
+    return this.#database.get(sql, digest, name) !== undefined
+  }
+
   /** Newest first. */
   history(name: string, { limit = 100, offset = 0 }: Paging = {}, at: number = latest): Revision[] {
     return this.#database.all(

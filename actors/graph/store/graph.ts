@@ -56,6 +56,7 @@ interface GraphParts {
   readonly warn: (message: string) => void
   readonly chunks: ChunkStore
   readonly formatLevel: () => number
+  readonly stamps: readonly string[]
 }
 
 export class Graph extends EventEmitter<{ changed: [] }> {
@@ -63,6 +64,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   /** @internal */
   readonly attachments: Attachments
   readonly #formatLevel: () => number
+  readonly #stamps: readonly string[]
   readonly #gate: ArrivalGate
   readonly #log: FeedLog
   readonly #roster: Roster
@@ -70,13 +72,19 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   readonly #warn: (message: string) => void
   readonly #writer = randomWriter()
 
-  constructor(log: FeedLog, roster: Roster, index: GraphIndex, { warn, chunks, formatLevel }: GraphParts) {
+  constructor(
+    log: FeedLog,
+    roster: Roster,
+    index: GraphIndex,
+    { warn, chunks, formatLevel, stamps }: GraphParts,
+  ) {
     super()
     this.setMaxListeners(0)
     this.index = index
     this.#log = log
     this.#roster = roster
     this.#warn = warn
+    this.#stamps = stamps
     this.#queries = new QueryEngine(index.database)
     this.#formatLevel = formatLevel
     this.attachments = new Attachments(index, chunks, {
@@ -209,7 +217,8 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     alongside?: (version: number) => void,
   ): UpdateResult {
     this.#catchUp()
-    using transaction = new Transaction(this.index, this.format)
+    const stamps = this.#formatLevel() < formatLevels.graphPropertyMerge ? undefined : this.#stamps
+    using transaction = new Transaction(this.index, this.format, stamps)
     work(transaction)
     const [atMs, { format }] = [Date.now(), transaction]
     const updates = transaction.finish(this.#writer, atMs)

@@ -1,9 +1,10 @@
 // Three-way merge of whole nodes. A file merges as text, and what is derived from it follows.
 import { hash } from 'node:crypto'
 import { deriveFields, fileHash, fileOf, setContent, textOf, withoutDerived } from '../files/node-file.ts'
-import { mergeNote, mergeOtherText } from '../merge/merge-file.ts'
+import { mergeNote, mergeOtherText, splitMatter } from '../merge/merge-file.ts'
 import { mergeStates } from './conflicts.ts'
-import { getField, modifiedField, rivalPrefix, setField } from './node-state.ts'
+import { bodyRivalPrefix, getField, modifiedField, rivalPrefix, setField } from './node-state.ts'
+import { stampsOf } from './stamps.ts'
 import type { NodeFile, NodeState } from './node-state.ts'
 
 type FileState = NodeState & { file: NodeFile }
@@ -41,8 +42,8 @@ function mergeFiles(base: FileState, ours: FileState, theirs: FileState): NodeSt
     if (side.fields.has(field)) setField(merged, field, getField(side, field))
     return deriveFields({ ...merged, file: { ...side.file, file } })
   }
-  const keep = (rival: string): void =>
-    setField(merged, rivalPrefix + hash('sha256', rival).slice(0, 16), rival)
+  const keep = (rival: string, prefix: string = rivalPrefix): void =>
+    setField(merged, prefix + hash('sha256', rival).slice(0, 16), rival)
   const [original, mine, other] = [base, ours, theirs].map(fileHash)
   if (mine === original || mine === other) return take(theirs)
   if (other === original) return take(ours)
@@ -50,9 +51,14 @@ function mergeFiles(base: FileState, ours: FileState, theirs: FileState): NodeSt
   const isText = ours.file.content !== undefined && theirs.file.content !== undefined
   if (isText && ours.file.attachment === theirs.file.attachment) {
     const sides = [textOf(base.file), textOf(ours.file), textOf(theirs.file)] as const
-    const [text, rival] = ours.file.attachment === undefined ? mergeNote(sides) : mergeOtherText(file, sides)
+    const isNote = ours.file.attachment === undefined
+    const [text, rival] = isNote ? mergeNote(sides, stampsOf(ours, theirs)) : mergeOtherText(file, sides)
     setContent(merged, { ...(hasReturns(ours) === hasReturns(base) ? theirs : ours).file, file }, text)
-    if (rival !== undefined) keep(rival)
+    if (rival !== undefined)
+      keep(
+        rival,
+        isNote && splitMatter(rival).body !== splitMatter(text).body ? bodyRivalPrefix : rivalPrefix,
+      )
     return merged
   }
   // Two binary contents are a conflict of the attachment's field.

@@ -39,6 +39,8 @@ export const copyState = (state: NodeState): NodeState => ({ ...state, fields: n
 export const modifiedField = 'saved:time'
 /** Starts the fields with other contents of the file, which could not be merged. */
 export const rivalPrefix = 'saved:rival:'
+/** Starts those of them in which a note's body differs, and not only its front matter. */
+export const bodyRivalPrefix = 'saved:rival:body:'
 
 /** Records of imports (`source`, `import:…`), moves, undos and saves, which are not part of the node's content. */
 export const isHiddenField = (key: string): boolean => /^(source$|import:|moved:|undone:|saved:)/.test(key)

@@ -17,6 +17,7 @@ import {
   replaceContent,
   setField,
 } from './node-state.ts'
+import { recordStamps } from './stamps.ts'
 import type { DocumentFormat } from './node-document.ts'
 import type { Operation, PutOperation } from '../model.ts'
 import type { GraphIndex, NodeUpdate } from './graph-index.ts'
@@ -37,8 +38,10 @@ export class Transaction {
   readonly #named = new Map<string, string | undefined>()
   /** In format 2, a document's name is the ID of its node. */
   readonly #isFormat2: boolean
+  readonly #stamps: readonly string[] | undefined
 
-  constructor(index: GraphIndex, format: DocumentFormat) {
+  constructor(index: GraphIndex, format: DocumentFormat, stamps?: readonly string[]) {
+    this.#stamps = stamps
     this.#index = index
     this.#isFormat2 = format === '2'
   }
@@ -150,6 +153,7 @@ export class Transaction {
         return []
       if (isRewritten && timeOf(state) <= timeOf(before)) setField(state, modifiedField, atMs)
       if (state.exists) state.fields.delete('moved:to')
+      recordStamps(state, this.#stamps)
       return { id: name, state, delta: document.write(state, writer, format) }
     })
   }
@@ -208,6 +212,7 @@ export class Transaction {
     const document = new NodeDocument(this.#index.documents.updates(name), name)
     const before = document.read()
     const draft = { document, before, state: copyState(before) }
+    recordStamps(draft.state, this.#stamps)
     this.#drafts.set(name, draft)
     return draft
   }

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
 import { driveThreeFolders } from './three-folders.ts'
+import { hasTools } from './tools.ts'
 
 const seed = Number(process.env['TEST_SEED'] ?? 1)
 
-test.each([seed])(
+test.skipIf(!hasTools).each([seed])(
   'folders that are in step are equal and have every edit in its own note (seed %i)',
   async (each) => {
     expect(await driveThreeFolders(each, 60)).toBeGreaterThan(0)

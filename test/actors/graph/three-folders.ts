@@ -5,6 +5,7 @@ import fc from 'fast-check'
 import { expect } from 'vitest'
 import { move, read, write } from './linked.ts'
 import { deliver, filesIn, folderWith, open, trio } from './support.ts'
+import { tools } from './tools.ts'
 import type { Device } from 'troupe/graph'
 
 const kinds = [
@@ -26,6 +27,7 @@ const kinds = [
   'send',
   'send',
 ] as const
+const toolNames = Object.keys(tools) as (keyof typeof tools)[]
 const wordsIn = (text: string) => text.match(/w\d+w/g) ?? []
 const noteOf = (text: string) => [...new Set(text.match(/note\d+/g))].join()
 const template = (file: string, note: number) =>
@@ -103,7 +105,9 @@ export async function driveThreeFolders(seed: number, steps: number) {
       typed.set(word, noteOf(text))
       const line = name.endsWith('.md') ? `${word}\n` : `"${word}",\n`
       const anchor = choice % 5 < 2 ? /^"?Agenda/m : /^"?Decisions/m
-      write(
+      const isPlain = kind !== 'edit' || choice % 7 >= toolNames.length
+      const save = isPlain ? write : tools[toolNames[choice % 7]!]
+      save(
         folder,
         name,
         kind === 'property' ? text.replace('state:', `state: ${word}`) : text.replace(anchor, `${line}$&`),
@@ -150,6 +154,32 @@ export async function driveThreeFolders(seed: number, steps: number) {
       if (kind === 'send') deliver(device, other)
     }
     if (index % 20 === 19) await check()
+  }
+
+  // In each round, every file has at most one writer, so the folders must end with exactly the bytes last written.
+  const expected = filesIn(places[0]!.root)
+  const earlier = { ...expected }
+  const names = Object.keys(expected).toSorted().slice(0, toolNames.length)
+  for (const [round, choice] of fc.sample(fc.noBias(fc.nat(999)), { seed, numRuns: steps / 20 }).entries()) {
+    for (const [index, file] of names.entries()) {
+      const [tool, side] = [toolNames[(seed + round + index) % toolNames.length]!, (choice + index) % 3]
+      const goesBack = round > 0 && (choice >> index) % 2 === 0
+      const text = goesBack ? earlier[file]! : earlier[file]!.replace('Agenda', `Topics${round}`)
+      trace.push(`${tool} on ${side}: ${file}${goesBack ? ', back to its earlier content' : ''}`)
+      tools[tool](places[side]!.root, file, (expected[file] = text))
+    }
+    const accept = async ({ folder }: Device) => {
+      const { pending } = await folder.sync()
+      if (pending === undefined) return
+      expect(
+        pending.map(({ change }) => change),
+        trace.join('\n'),
+      ).toContain('revert')
+      await folder.sync('accept')
+    }
+    await Promise.all(places.map(({ device }) => accept(device)))
+    await check()
+    expect(filesIn(places[0]!.root), trace.join('\n')).toEqual(expected)
   }
   return typed.size
 }

@@ -74,13 +74,15 @@ test('edits and history follow files that swap their names, and a stale save fol
 test.each([true, false])(
   'a copy over the same folder reverts nothing (times kept: %s), but an undo in an editor counts',
   async (preserveTimestamps) => {
-    const { left, right, converge } = await linkedPair({ 'a.md': 'a\n', 'b.md': 'b\n', 'c.md': 'c\n' })
+    const { a, left, right, converge } = await linkedPair({ 'a.md': 'a\n', 'b.md': 'b\n', 'c.md': 'c\n' })
     const backup = folderWith()
     fs.cpSync(left, backup, { recursive: true, preserveTimestamps })
     write(right, 'a.md', 'a\nwork\n')
     move(right, 'b.md', 'moved.md')
     const expected = await converge()
     fs.cpSync(backup, left, { recursive: true, preserveTimestamps })
+    expect((await a.folder.sync()).pausedBecause).toBe('2 of its files have returned to earlier contents')
+    await a.folder.sync('restore')
     expect(await converge()).toEqual(expected)
     write(left, 'a.md', 'a\n')
     expect(await converge()).toEqual({ ...expected, 'a.md': 'a\n' })

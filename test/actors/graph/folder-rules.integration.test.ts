@@ -1,0 +1,133 @@
+// An uncontested edit stays in its file, and only what conflicts is a conflict.
+import * as fs from 'node:fs'
+import { join } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { edit, linkedPair, move, read, write } from './linked.ts'
+import { deliver, filesIn, folderWith, open } from './support.ts'
+import { hasTools, run } from './tools.ts'
+
+const notes = (count: number, text: string) =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`n${index}.md`, `${text} ${index}\n`]))
+
+test.skipIf(!hasTools)(
+  'a search and replace, and one note from a backup, are edits without a pause',
+  async () => {
+    const files = { ...notes(14, 'Text'), ...notes(3, 'Meier') }
+    const { left, converge } = await linkedPair(files)
+    const backup = folderWith()
+    run(left, 'cp', '-p', 'n0.md', backup)
+    run(left, 'sed', '-i', 's/Meier/Meyer/', ...Object.keys(files))
+    const replaced = { ...files, ...notes(3, 'Meyer') }
+    expect(await converge()).toEqual(replaced)
+    run(left, 'cp', '-p', join(backup, 'n0.md'), '.')
+    expect(await converge()).toEqual({ ...replaced, ...notes(1, 'Meier') })
+  },
+)
+
+test.skipIf(!hasTools).each(['accept', 'restore'] as const)(
+  'an old backup changes nothing until the choice %s',
+  async (choice) => {
+    const old = notes(12, 'Old')
+    const { a, left, right, converge } = await linkedPair(old)
+    const backup = folderWith()
+    run(left, 'rsync', '-a', './', backup)
+    for (const [file, text] of Object.entries({ ...notes(4, 'Newer'), 'z.md': 'z' })) write(right, file, text)
+    const newer = await converge()
+    const { version } = a.graph
+    run(left, 'rsync', '-a', '--delete', `${backup}/`, './')
+    expect((await a.folder.sync()).pending).toEqual([
+      ...Object.keys(notes(4, '')).map((file) => ({ file, change: 'revert' })),
+      { file: 'z.md', change: 'delete' },
+    ])
+    expect([a.graph.version, filesIn(left)]).toEqual([version, old])
+    await a.folder.sync(choice)
+    expect(await converge()).toEqual(choice === 'accept' ? old : newer)
+  },
+)
+
+test('new notes with one name merge if one is empty or both began alike', async () => {
+  const { a, b, left, right, converge } = await linkedPair({})
+  const written = notes(6, 'Written')
+  for (const [file, text] of Object.entries(written)) {
+    write(left, file, text)
+    write(right, file, '')
+  }
+  const day = (hour: number, work = '', home = '') =>
+    `---\nupdated: 2026-03-10T${hour}:00\n---\n## Work\n${work}\n## Home\n${home}`
+  write(left, 'day.md', day(10))
+  write(right, 'day.md', day(11))
+  write(left, 'photo.jpg', '\0pixels')
+  write(right, 'photo.jpg.md', 'In May')
+  const scan = () => Promise.all([a.folder.sync(), b.folder.sync()])
+  await scan()
+  edit(left, 'day.md', 'Work\n', 'Work\n- invoice\n')
+  edit(right, 'day.md', 'Home\n', 'Home\n- buy milk\n')
+  await scan()
+  // One device merges the notes while the other goes on writing.
+  deliver(b, a)
+  edit(right, 'day.md', 'milk', 'tea')
+  expect(await converge()).toEqual({
+    ...written,
+    'day.md': day(11, '- invoice\n', '- buy tea\n'),
+    'photo.jpg': '\0pixels',
+    'photo.jpg.md': 'In May',
+  })
+  expect(b.graph.get('photo.jpg').type).toBe('file')
+})
+
+test('a rename keeps the inode, mode and time, also in a swap and when a file becomes a folder', async () => {
+  const renames = { 'old/a.md': 'new/a.md', 'x.md': 'y.md', 'y.md': 'x.md', f: 'f/f', 'g/g': 'g' }
+  const { left, right, converge } = await linkedPair(
+    Object.fromEntries(Object.keys(renames).map((file) => [file, `I am ${file}`])),
+  )
+  fs.chmodSync(join(right, 'old'), 0o700)
+  fs.chmodSync(join(right, 'old/a.md'), 0o600)
+  const identify = (file: string) => {
+    const { ino, mode, mtimeMs, birthtimeMs } = fs.statSync(join(right, file))
+    return { ino, mode, mtimeMs, birthtimeMs, text: read(right, file) }
+  }
+  const [before, { mode }] = [Object.keys(renames).map(identify), fs.statSync(join(right, 'old'))]
+  Object.keys(renames).forEach((file, index) => move(left, file, `.${index}`))
+  fs.rmdirSync(join(left, 'g'))
+  Object.values(renames).forEach((file, index) => move(left, `.${index}`, file))
+  await converge()
+  expect(Object.values(renames).map(identify)).toEqual(before)
+  expect(fs.statSync(join(right, 'new')).mode).toBe(mode)
+})
+
+test.skipIf(process.platform === 'win32')(
+  'a name that Windows forbids is reported there, and its note is never deleted',
+  async () => {
+    const { a, b, left, right } = await linkedPair({ 'Plan.md': 'plan', 'Keep.md': 'keep' })
+    const names = ['Why?.md', '10:30.md', 'say "a".md', 'con.md', 'dot./a.md', 'a\\b.md']
+    for (const name of names) write(left, name, name)
+    move(left, 'Plan.md', 'Plan?.md')
+    await a.folder.sync()
+    const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('win32')
+    onTestFinished(() => platform.mockRestore())
+    deliver(a, b)
+    const { problems } = await b.folder.sync()
+    expect(problems.map(({ file }) => file).toSorted()).toEqual([...names, 'Plan?.md'].toSorted())
+    for (const { problem } of problems) expect(problem).toMatch(/Windows forbids .*; rename it/)
+    expect(filesIn(right)).toEqual({ 'Plan.md': 'plan', 'Keep.md': 'keep' })
+    fs.rmSync(join(right, 'Plan.md'))
+    await b.folder.sync('accept')
+    expect(b.graph.index.size).toBe(names.length + 2)
+  },
+)
+
+test('a folder is written where the creation time follows every change', async () => {
+  Object.defineProperty(fs.Stats.prototype, 'birthtimeMs', {
+    configurable: true,
+    get() {
+      return this.ctimeMs
+    },
+    set() {},
+  })
+  onTestFinished(() => void Reflect.deleteProperty(fs.Stats.prototype, 'birthtimeMs'))
+  const [root, device] = [folderWith({ 'a.md': 'a' }), await open()]
+  await device.folder.add(root)
+  device.put('b', 'b')
+  expect(await device.folder.sync()).toMatchObject({ pausedBecause: undefined, problems: [] })
+  expect(filesIn(root)).toEqual({ 'a.md': 'a', 'b.md': 'b' })
+})
