@@ -111,8 +111,14 @@ function runtimeAdvice(source: string, what: string, lineText: string): string |
     return 'NaN means "not a number": the calculation used a missing value, or one that is not a number.'
   if (what.includes('is read-only')) return 'A const cannot change. Declare it with let.'
   if (what.includes('stack overflow')) return 'A function calls itself without end.'
+  const [, uncalled, member] = /(?<![.\w])(look|inventory)\.(\w+)/.exec(maskText(source)) ?? []
+  const isOwnVariable = new RegExp(String.raw`\b${uncalled}\s*=[^=]`).test(source)
+  if (what.startsWith('TypeError') && uncalled !== undefined && !isOwnVariable)
+    return `${uncalled} is a function, so call it with brackets: ${uncalled}().${member}.`
   if (/cannot read property .* of (undefined|null)/.test(what))
-    return 'The value before the dot does not exist yet. Give it a first value, as in memory.list ??= [].'
+    return /\bmemory\b/.test(lineText || source)
+      ? 'The value before the dot does not exist yet. Give it a first value, as in memory.list ??= [].'
+      : 'The value before the dot does not exist. Check its spelling, and print it with console.log.'
   if (!what.includes('not a function')) return undefined
   const [advice] = [...lineText.matchAll(/\.(\w+)\s*\(/g)].flatMap(([, method = '']) => {
     const similar = methodNames.includes(method) ? undefined : similarName(method, methodNames)

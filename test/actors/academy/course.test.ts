@@ -39,6 +39,11 @@ test.each([
   ['function onStart() {\n  sya("hi")\n}', /^avatar.js:2: .*Did you mean say\?/],
   ['console.log(hello)', /put it in quotes/],
   ['async function onStart() { await new Promise((r) => setTimeout(r, 5)) }', /Call after\(/],
+  ['function onStart() { look.items.includes("gem") }', /look is a function.* look\(\)\.items\.$/],
+  ['function onStart() { for (const item of look.items) take(item) }', /look\(\)\.items\.$/],
+  ['function onStart() {\n const all = look.items\n say(all[0]) }', /look\(\)\.items\.$/],
+  ['function onStart() { inventory.includes("gem") }', /inventory\(\)\.includes\.$/],
+  ['function onStart() { look().itmes.length }', /^(?!.*memory).*spelling/],
   ['let a = 1\nlet a = 2', /declared twice/],
   ['let n = 0\nwhile (n < 5) { n * 2 }', /^avatar.js:2: .*The loop on line 2/],
   [

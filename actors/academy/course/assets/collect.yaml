@@ -45,3 +45,6 @@ mistakes:
   - feedback: 'read them from look().items'
     code: |
       function onStart() { take('gem') }
+  - feedback: 'call it with brackets'
+    code: |
+      function onStart() { for (const item of look.items) take(item) }

@@ -55,6 +55,7 @@ scene: |
   room({ items: ['ore'] })
   restart()
   step(['take', 'ore'])
+  restart()
   step(['go', 'workshop'])
   step(['give', 'smith', 'ore'])
   step(['go', 'mine'])
@@ -78,3 +79,14 @@ mistakes:
     code: |
       function onStart() { every(3000) }
       function onTimer() { if (look().location === 'mine') take('ore'); else go('mine') }
+  - feedback: 'expected go("workshop")'
+    code: |
+      let hasOre = false
+      function onStart() { every(3000) }
+      function onTimer() {
+        const { location, items } = look()
+        if (hasOre && location === 'workshop') { give('smith', 'ore'); hasOre = false }
+        else if (hasOre) go('workshop')
+        else if (location !== 'mine') go('mine')
+        else if (items.includes('ore')) { take('ore'); hasOre = true }
+      }

@@ -23,7 +23,7 @@ text: |
 
   ## Your task
 
-  From the start, tell `watchdog` the text `alive` once a second. Stop when a message says `stop`.
+  From the start, tell `watchdog` the text `alive` once a second. Stop when a message says `stop`, and stay silent after a restart too.
 demo: |
   wait(4000); said('Zzz')
   send('onEnter', { name: 'scout' })
@@ -47,6 +47,8 @@ scene: |
   wait(1000); did(beat).when(({ timers }) => timers.length === 0, 'Stop only at "stop".')
   send('onMessage', { from: 'watchdog', text: 'stop' })
   wait(3000); did().when(({ timers }) => timers.length > 0, 'The timer still runs. Cancel it by the name that you gave it.')
+  restart()
+  wait(3000); did().or('The timer outlasted a restart, and a variable did not. Stop the timer with cancel.')
 solution: |
   function onStart() {
     every(1000, 'beat')
@@ -70,3 +72,9 @@ mistakes:
         let n = 0
         for (;;) n++
       }
+  - feedback: 'Stop the timer with cancel'
+    code: |
+      let stopped = false
+      function onStart() { every(1000, 'beat') }
+      function onTimer() { if (!stopped) tell('watchdog', 'alive') }
+      function onMessage({ text }) { if (text === 'stop') stopped = true }

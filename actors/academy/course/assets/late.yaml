@@ -61,3 +61,7 @@ mistakes:
   - feedback: 'as numbers, not as text'
     code: |
       function onMessage({ text }) { const [n, p] = text.split(' '); if (n > (memory.n ?? '')) { memory.n = n; memory.price = Number(p) } }
+  - feedback: 'variables began again'
+    code: |
+      let highest = 0
+      function onMessage({ text }) { const [n, p] = text.split(' ').map(Number); if (n > highest) { highest = n; memory.price = p } }

@@ -52,6 +52,8 @@ scene: |
   wait(2000); did(pay).when(({ actions }) => actions.length === 0, 'Only the answer "paid" confirms it.')
   send('onMessage', { from: 'bank', text: 'paid' })
   wait(6000); did().or('The bank has confirmed it, so send no more.')
+  restart()
+  wait(6000); did().or('The restart made your avatar forget the confirmation. Cancel the timer, or keep the answer in memory.')
 solution: |
   function onStart() {
     tell('bank', 'pay 5')
@@ -69,3 +71,9 @@ mistakes:
   - feedback: 'The first message was lost'
     code: |
       function onStart() { tell('bank', 'pay 5') }
+  - feedback: 'forget the confirmation'
+    code: |
+      let done = false
+      function onStart() { tell('bank', 'pay 5'); every(2000, 'again') }
+      function onTimer() { if (!done) tell('bank', 'pay 5') }
+      function onMessage({ from, text }) { if (from === 'bank' && text === 'paid') done = true }

@@ -47,3 +47,6 @@ mistakes:
   - feedback: 'Use tell(from'
     code: |
       function onMessage() { say('pong') }
+  - feedback: 'expected no action'
+    code: |
+      function onMessage({ from }) { tell(from, 'pong') }

@@ -61,3 +61,7 @@ mistakes:
       function onHear() {
         await sleep(5000)
       }
+  - feedback: '5 seconds are 5000'
+    code: |
+      function onHear({ text }) { if (text === 'remind me') after(500, 'reminder') }
+      function onTimer() { say('time is up') }

@@ -40,8 +40,9 @@ scene: |
   const journeys = ({ actions }) => actions.filter(([name]) => name === 'travel').length
   room({ node: 'oslo', rent: 5, nodes: [{ name: 'oslo', price: 5 }, { name: 'lima', price: 6 }] })
   start()
-  room({ nodes: [{ name: 'lima', price: 3 }, { name: cheap, price: 1 }, { name: 'oslo', price: 5 }] })
+  room({ nodes: [{ name: 'lima', price: 3 }, { name: cheap, price: 1 }, { name: 'perth', price: 2 }, { name: 'oslo', price: 5 }] })
   wait(60000); did(['travel', cheap]).ignoring('tell').when((seen) => journeys(seen) > 1, 'Find the cheapest node first, and travel once.')
+    .when(({ actions }) => actions.some(([, to]) => to === 'lima' || to === 'perth'), 'That node is cheaper, but not the cheapest. Compare each price with the best one so far.')
   room({ nodes: [{ name: 'lima', price: 1 }, { name: cheap, price: 1 }] })
   wait(60000); did().ignoring('tell').when(journeys, 'No node is cheaper now, so stay.')
 solution: |
@@ -61,3 +62,11 @@ mistakes:
     code: |
       function onStart() { every(60000) }
       function onTimer() { for (const n of look().nodes) if (n.price < look().rent) travel(n.name) }
+  - feedback: 'not the cheapest'
+    code: |
+      function onStart() { every(60000) }
+      function onTimer() { const best = look().nodes.find((n) => n.price < look().rent); if (best) travel(best.name) }
+  - feedback: 'not the cheapest'
+    code: |
+      function onStart() { every(60000) }
+      function onTimer() { const best = look().nodes.findLast((n) => n.price < look().rent); if (best) travel(best.name) }

@@ -72,3 +72,12 @@ mistakes:
         memory.balance = (memory.balance ?? 0) + Number(amount)
         tell(from, 'paid ' + id)
       }
+  - feedback: 'counted twice'
+    code: |
+      const seen = []
+      function onMessage({ from, text }) {
+        const [id, amount] = text.split(' ')
+        if (!seen.includes(id)) memory.balance = (memory.balance ?? 0) + Number(amount)
+        seen.push(id)
+        tell(from, 'paid ' + id)
+      }

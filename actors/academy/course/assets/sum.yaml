@@ -52,3 +52,7 @@ mistakes:
   - feedback: 'Convert with Number'
     code: |
       function onMessage({ from, text }) { memory.sum = (memory.sum ?? 0) + text; tell(from, memory.sum) }
+  - feedback: 'variables began again'
+    code: |
+      let sum = 0
+      function onMessage({ from, text }) { sum += Number(text); tell(from, sum) }

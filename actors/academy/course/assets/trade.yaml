@@ -45,3 +45,6 @@ mistakes:
   - feedback: 'exactly one answer'
     code: |
       function onOffer({ from, gives }) { if (gives === 'gem') accept(from); decline(from) }
+  - feedback: 'expected accept'
+    code: |
+      function onOffer({ from, wants }) { if (wants === 'gem') accept(from); else decline(from) }
