@@ -183,11 +183,16 @@ export class SearchIndex<Data = unknown> {
   }
 
   #matchText(phrases: readonly string[], options: SearchOptions, limit: number): Match[] {
-    return phrases.length === 0
-      ? []
-      : this.#best(options, limit, (count) =>
-          this.#tables.matchText(matchExpression(phrases, options), options.scope, count),
-        )
+    const [first] = phrases
+    if (first === undefined) return []
+    const isInitial = options.prefix === true && phrases.length === 1 && first.length === 1
+    return this.#best(
+      options,
+      limit,
+      (count) =>
+        (isInitial ? this.#tables.matchCommonInitial(first, options.scope, count) : undefined) ??
+        this.#tables.matchText(matchExpression(phrases, options), options.scope, count),
+    )
   }
 
   /** With a filter, all matches are ranked: SQLite reads a limit of -1 as none. */

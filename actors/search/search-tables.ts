@@ -1,11 +1,15 @@
 // The SQLite tables of a search index. Vectors are plain blobs, so only vector queries need the sqlite-vec extension.
 import { Fault } from 'troupe'
-import { tokenize } from './text.ts'
+import { indexedTokens, initialToken } from './text.ts'
 import { checkDimensions } from './vectors.ts'
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import type { SearchDocument } from './search-input.ts'
 
 const formatVersion = '1'
+/** Changes with the tokens that are indexed. Each release rebuilds a full-text table that has other tokens. */
+const tokensVersion = 2
+/** With more matches, a prefix of one character is not ranked by BM25, which must visit every match. */
+const rankedInitials = 500
 
 export interface Row {
   /** Changes with the title or text and is never reused, so a late embedding cannot attach to a newer version. */
@@ -28,15 +32,19 @@ export interface Match {
 export class SearchTables {
   readonly #database: DatabaseSync
   readonly #name: string
+  /** An index without stemming serves search as you type, so it also indexes the first character of each word. */
+  readonly #hasInitials: boolean
   readonly #statements = new Map<string, StatementSync>()
 
   constructor(database: DatabaseSync, name: string, stemming: boolean, model: string | undefined) {
     this.#database = database
     this.#name = name
+    this.#hasInitials = !stemming
     this.atomically(() => {
       this.#createTables()
       const tokenizer = stemming ? 'porter ascii' : 'ascii'
-      if (this.#replaceSetting('tokenizer', tokenizer) !== tokenizer) this.#rebuildText(tokenizer)
+      const setting = `${tokenizer} ${tokensVersion}`
+      if (this.#replaceSetting('tokenizer', setting) !== setting) this.#rebuildText(tokenizer)
       if (model !== undefined && this.#replaceSetting('model', model) !== model) {
         this.#run('DELETE FROM @vectors')
         this.#run('UPDATE @documents SET pending = 1')
@@ -114,6 +122,26 @@ export class SearchTables {
     )
   }
 
+  /** For a common first character: matches in titles, then the others, each newest first. Otherwise undefined. */
+  matchCommonInitial(initial: string, scope: string | undefined, limit: number): Match[] | undefined {
+    const [anywhere, inTitle] = [`"${initial}"*`, `"${initialToken(initial)}"`]
+    const probe = `SELECT 1 FROM @text WHERE @text MATCH ? LIMIT 1 OFFSET ${rankedInitials}`
+    if (!this.#hasInitials || this.#run(probe, anywhere).length === 0) return undefined
+    const newest = (expression: string, score: number, count: number): Match[] =>
+      this.#run(
+        `SELECT rowid AS key, ? AS score FROM @text WHERE @text MATCH ?
+         AND (? IS NULL OR ? = (SELECT scope FROM @documents WHERE @documents.key = @text.rowid))
+         ORDER BY rowid DESC LIMIT ?`,
+        score,
+        expression,
+        scope ?? null,
+        scope ?? null,
+        count,
+      )
+    const titles = newest(inTitle, 2, limit)
+    return titles.concat(newest(`${anywhere} NOT ${inTitle}`, 1, limit - titles.length))
+  }
+
   matchingIds(expression: string): string[] {
     const sql = 'SELECT id FROM @documents WHERE key IN (SELECT rowid FROM @text WHERE @text MATCH ?)'
     return this.#run<Row>(sql, expression).map(({ id }) => id)
@@ -157,9 +185,10 @@ export class SearchTables {
   }
 
   #rebuildText(tokenizer: string): void {
+    const prefix = this.#hasInitials ? ', prefix=1' : ''
     this.#run('DROP TABLE IF EXISTS @text')
     this.#run(
-      `CREATE VIRTUAL TABLE @text USING fts5(title, text, content='', contentless_delete=1, tokenize='${tokenizer}')`,
+      `CREATE VIRTUAL TABLE @text USING fts5(title, text, content='', contentless_delete=1, tokenize='${tokenizer}'${prefix})`,
     )
     for (const row of this.#prepare('SELECT * FROM @documents').iterate()) {
       const { key, title, text } = row as unknown as Row
@@ -168,7 +197,9 @@ export class SearchTables {
   }
 
   #indexText(key: number, title: string, text: string): void {
-    const columns = [title, text].map((column) => tokenize(column).join(' '))
+    const titleTokens = indexedTokens(title)
+    const initials = new Set(this.#hasInitials ? titleTokens.map(initialToken) : [])
+    const columns = [[...titleTokens, ...initials].join(' '), indexedTokens(text).join(' ')]
     this.#run('INSERT INTO @text (rowid, title, text) VALUES (?, ?, ?)', BigInt(key), ...columns)
   }
 

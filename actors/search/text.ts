@@ -36,6 +36,21 @@ export function tokenize(text: string): string[] {
   return folded.normalize('NFC').match(token) ?? []
 }
 
+/**
+ * Names that end in signs, such as C++ and F#. Their tokens have full-width signs, which SQLite does not take for
+ * separators, and which `tokenize` never returns.
+ */
+function signedNames(text: string): string[] {
+  const names = text.match(/(?<![a-z\d])(?:[a-z]+\+\+|[a-z]#)(?![a-z+#])/gi) ?? []
+  return names.map((name) => name.toLowerCase().replaceAll('+', '＋').replace('#', '＃'))
+}
+
+/** The names with signs come last, so that they do not interrupt phrases. */
+export const indexedTokens = (text: string): string[] => tokenize(text).concat(signedNames(text))
+
+/** Stands for all words of a title that start with the same character as this word. */
+export const initialToken = ([initial]: string): string => `＾${initial}`
+
 /** The query's words and quoted phrases, each as tokens joined by spaces. Nothing else in a query is syntax. */
 export function queryPhrases(query: string, { match }: SearchOptions): string[] {
   const parts = query.replace(/[“”„«»]/g, '"').match(/"[^"]*"|[^\s",;，、]+/g) ?? []
@@ -46,7 +61,11 @@ export function queryPhrases(query: string, { match }: SearchOptions): string[] 
       ({ segment }) => segment,
     )
   })
-  return [...new Set(words.map((word) => tokenize(word).join(' ')))].filter((phrase) => phrase !== '')
+  const phrases = words.flatMap((word) => {
+    const [names, tokens] = [signedNames(word), tokenize(word)]
+    return names.length === tokens.length ? names : names.concat(tokens.join(' '))
+  })
+  return [...new Set(phrases)].filter((phrase) => phrase !== '')
 }
 
 /** An FTS5 expression. Tokens contain no quotation marks, so they cannot end their string. */
@@ -62,7 +81,7 @@ export function snippet(text: string, phrases: readonly string[], start = 0): st
   let bestCount = 0
   const scanLength = Math.min(text.length, 100_000)
   for (let offset = 0; offset < scanLength && bestCount < phrases.length; offset += snippetLength / 2) {
-    const tokens = ` ${tokenize(text.slice(offset, offset + snippetLength)).join(' ')}`
+    const tokens = ` ${indexedTokens(text.slice(offset, offset + snippetLength)).join(' ')}`
     const count = phrases.filter((phrase) => tokens.includes(` ${phrase}`)).length
     if (count > bestCount) [bestCount, start] = [count, offset]
   }

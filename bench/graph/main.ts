@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { openDevice } from 'troupe/graph'
 import { QueryCompiler } from '../../actors/graph/store/query-compiler.ts'
 import { linkedFolder, repeatedImport } from './folder.ts'
+import { prefixSearch } from './search.ts'
 import { storage } from './storage.ts'
 import type { Graph, Operation, Query } from 'troupe/graph'
 import type { Report, Workloads } from '../standalone.ts'
@@ -72,6 +73,7 @@ function compareQueries(graph: Graph, report: Report): void {
 export const workloads: Workloads = {
   folder: linkedFolder,
   import: repeatedImport,
+  search: prefixSearch,
   storage,
 
   async size(report) {

@@ -111,3 +111,36 @@ test('keeps vectors current through edits, failures and a change of model', asyn
   const changed = await openSearchIndex({ database, embedder: { model: 'b', embed } })
   expect(await changed.embedPending()).toBe(2)
 })
+
+test.each([true, false])('tells C++ and C# from C (stemming: %s)', async (stemming) => {
+  using index = await openSearchIndex({ stemming })
+  const texts = { plus: 'Modern C++17 code', sharp: 'Über C#.', plain: 'Vitamin C code', other: 'cats' }
+  index.putAll(Object.entries(texts).map(([id, text]) => ({ id, text })))
+  const found = (query: string, prefix = false) =>
+    index
+      .searchText(query, { prefix })
+      .map(({ id }) => id)
+      .toSorted()
+      .join()
+  expect([found('C++'), found('c++', true), found('C#'), found('"modern C++"'), found('c')]).toEqual([
+    'plus',
+    'plus',
+    'sharp',
+    'plus',
+    'plain,plus,sharp',
+  ])
+})
+
+test('a common first letter finds every match, titles first and then the newest', async () => {
+  using index = await openSearchIndex({ stemming: false })
+  index.put({ id: 'title', title: 'Green apples', text: 'and pears', scope: 'fruit' })
+  const keys = Array.from({ length: 600 }, (_, number) => String(number))
+  index.putAll([...keys.map((id) => ({ id, text: `about ${id}` })), { id: 'none', text: 'banana' }])
+  const found = (options: object) => index.searchText('a', { prefix: true, ...options }).map(({ id }) => id)
+  expect(found({ limit: 1_000 })).toEqual(['title', ...keys.toReversed()])
+  expect([
+    found({ offset: 1, limit: 1 }),
+    found({ scope: 'fruit' }),
+    found({ filter: (id: string) => id === '3' }),
+  ]).toEqual([['599'], ['title'], ['3']])
+})
