@@ -208,16 +208,34 @@ export function toggleTask(
   return text
 }
 
+/** Links leave out a heading's punctuation, and may have hyphens for its spaces. */
+const lettersOf = (text: string): string => fold(text).replace(/[\p{P}\p{S}\s]/gu, '')
+
+/** The index of the block that `Heading`, `Heading#Subheading` or `^id` names, or -1. */
+export function findAnchor(blocks: readonly Tokens.Generic[], heading: string): number {
+  let found = -1
+  for (const name of fold(heading)
+    .split('#')
+    .map((part) => part.trim())) {
+    if (name.startsWith('^')) return blocks.findIndex(({ raw }) => fold(raw).split(/\s/).includes(name))
+    const after = found
+    const [exact = -1, loose = -1] = [fold, lettersOf].map((simplify) =>
+      blocks.findIndex(
+        (block, index) =>
+          index > after && block.type === 'heading' && simplify(String(block['text'])) === simplify(name),
+      ),
+    )
+    found = exact < 0 ? loose : exact
+  }
+  return found
+}
+
 /** The blocks under a heading, or the block that ends with `^id`. All blocks if there is no such part. */
 export function sectionOf(tokens: readonly Token[], heading: string): readonly Tokens.Generic[] {
-  const name = fold(heading.split('#').at(-1) ?? '').trim()
   const blocks = tokens as readonly Tokens.Generic[]
-  if (name.startsWith('^')) {
-    const block = blocks.find(({ raw }) => fold(raw).split(/\s/).includes(name))
-    return block === undefined ? blocks : [block]
-  }
-  const start = blocks.findIndex((block) => block.type === 'heading' && fold(String(block['text'])) === name)
+  const start = findAnchor(blocks, heading)
   if (start < 0) return blocks
+  if (blocks[start]?.type !== 'heading') return blocks.slice(start, start + 1)
   const endsIt = (block: Tokens.Generic, index: number): boolean =>
     index > start && block.type === 'heading' && block['depth'] <= blocks[start]?.['depth']
   const end = blocks.findIndex(endsIt)

@@ -93,6 +93,7 @@ function checkValue(place: ArgumentPlace, parameter: AnyParameter, value: unknow
       checkChoice(place, parameter, value)
       return
     default:
+      if (typeof value === 'number' && parameter.mayBeNumber === true) return
       if (typeof value !== 'string' || (value === '' && parameter.mayBeEmpty !== true))
         throw argumentInvalid(place, value, `a ${parameter.kind}`)
   }

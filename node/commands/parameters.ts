@@ -45,6 +45,8 @@ export interface AnyParameter {
   readonly isSecret?: boolean
   /** Accepts the empty text. */
   readonly mayBeEmpty?: boolean
+  /** Also accepts a number in place of the text, which the command receives as it is. @internal */
+  readonly mayBeNumber?: boolean
 }
 
 /** `T` is the parsed type. Durations are in milliseconds. */

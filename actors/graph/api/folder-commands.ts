@@ -48,7 +48,7 @@ function render({
           'Keeping the folder as it is would make these changes on all devices:',
           ...pending.map(({ file, change }) => `  ${change.padEnd(6)}  ${file}`),
           'To make them, run "graph folder sync --keep folder".',
-          'To bring the folder up to date instead, run "graph folder sync --keep graph".',
+          'To bring the folder up to date instead, run "graph folder sync --keep graph". An edit may then move to a conflict copy.',
         ]),
   ].join('\n')
 }

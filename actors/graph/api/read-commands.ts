@@ -4,11 +4,15 @@ import { defineCommand, param } from 'troupe'
 import { anyCount, deviceOf, nodeId, paging, reader } from './command-parts.ts'
 import { folderEntries, linkTargets, mentionsOf } from './navigation.ts'
 import { neighbourhood, noteView } from './note-view.ts'
+import { versionAt } from './version-at.ts'
 import type { AppCommand } from 'troupe'
 import type { Query } from '../store/query-compiler.ts'
 
 const ofType = param.option(param.text('only this type'))
-const atVersion = param.option(param.count('an earlier version', anyCount))
+const atVersion = param.option({
+  ...param.text('an earlier version, a date, or a time such as 2026-03-01T14:30Z'),
+  mayBeNumber: true,
+})
 
 export const readCommands: readonly AppCommand[] = [
   defineCommand({
@@ -54,7 +58,10 @@ export const readCommands: readonly AppCommand[] = [
     ...reader,
     http: { method: 'GET', path: '/nodes/:id' },
     parameters: { id: nodeId, at: atVersion },
-    run: ({ id, at }, context) => noteView(deviceOf(context).graph, id, at),
+    run({ id, at }, context) {
+      const { graph } = deviceOf(context)
+      return noteView(graph, id, at === undefined ? undefined : versionAt(graph, id, at))
+    },
     render(node) {
       const lists = {
         'unresolved conflicts': [...new Set(node.conflicts.map(({ field }) => field))],

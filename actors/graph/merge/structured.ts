@@ -4,6 +4,7 @@ import { textConflicts } from './conflict-markers.ts'
 
 interface Block {
   readonly language: string
+  readonly fence: string
   text: string
 }
 
@@ -27,7 +28,7 @@ export const hasMarkers = (text: string): boolean => textConflicts(text).length 
 
 function blocksOf(text: string): Block[] {
   const blocks: Block[] = []
-  let open: (Block & { fence: string }) | undefined
+  let open: Block | undefined
   for (const line of text.split('\n')) {
     const [, fence, info = ''] = /^[\s>-]*(`{3,}|~{3,}(?!~))([^`]*)$/.exec(line) ?? []
     if (open === undefined) {

@@ -49,12 +49,14 @@ export default function GraphPage(): ReactNode {
         <Notice tone="warn">Linked folder: {folderProblem}. Run: troupe graph folder status</Notice>
       )}
       {hasPassphrase === false && isAdmin && (
-        <Notice tone="warn">
-          {noPassphraseRisk}{' '}
-          <Link page="graph" params={{ tab: 'devices' }}>
-            Set a passphrase
-          </Link>
-        </Notice>
+        <div className="note-advice">
+          <Notice tone="warn">
+            {noPassphraseRisk}{' '}
+            <Link page="graph" params={{ tab: 'devices' }}>
+              Set a passphrase
+            </Link>
+          </Notice>
+        </div>
       )}
       <Loaded query={query}>
         {(status) =>

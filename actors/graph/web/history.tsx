@@ -1,9 +1,25 @@
 // The versions of a note, with their differences.
+import { diffWordsWithSpace } from 'diff'
 import { useState } from 'react'
-import { Button, Card, Dialog, Loaded, Row, Table, call, formatTime, useCommand } from 'troupe/inspector'
+import {
+  Button,
+  Card,
+  Dialog,
+  Loaded,
+  Row,
+  Stack,
+  Table,
+  call,
+  formatTime,
+  useCommand,
+} from 'troupe/inspector'
 import { useLive } from './parts.tsx'
 import type { ReactNode } from 'react'
 import type { Difference, Revision } from '../model.ts'
+
+/** After this time, a change is shown as a replacement of the whole text. */
+const diffTimeoutMs = 500
+const contextLines = 3
 
 export function History({ id }: { id: string }): ReactNode {
   const { data = [] } = useLive<(Revision & { deviceName: string })[]>('graph history', { id, limit: 500 })
@@ -50,25 +66,38 @@ function Differences({ id, version }: { id: string; version: number }): ReactNod
   return (
     <Loaded query={query}>
       {(rows) => (
-        <Table
-          label="Differences"
-          rows={rows}
-          empty="No visible change"
-          columns={[
-            { title: 'Field', cell: ({ field }) => field },
-            { title: 'Before', cell: ({ before }) => plain(before) },
-            { title: 'After', cell: ({ after }) => plain(after) },
-          ]}
-        />
+        <Stack>
+          {rows.length === 0 && 'No visible change'}
+          {rows.map(({ field, before, after }) => (
+            <div key={field}>
+              <strong>{field}</strong>
+              <div className="note-plain note-changes" dir="auto">
+                {markChanges(plain(before), plain(after))}
+              </div>
+            </div>
+          ))}
+        </Stack>
       )}
     </Loaded>
   )
 }
 
-function plain(value: unknown): ReactNode {
-  return (
-    <span className="note-plain">
-      {typeof value === 'string' || value === null ? value : JSON.stringify(value)}
-    </span>
-  )
+function markChanges(before: string, after: string): ReactNode {
+  const parts = diffWordsWithSpace(before, after, { timeout: diffTimeoutMs }) ?? [
+    { value: before, removed: true, added: false },
+    { value: after, removed: false, added: true },
+  ]
+  return parts.map(({ value, added, removed }, index) => {
+    if (added) return <ins key={index}>{value}</ins>
+    if (removed) return <del key={index}>{value}</del>
+    const lines = value.split('\n')
+    const hidden = lines.length - 2 * contextLines
+    return hidden > 1
+      ? lines.toSpliced(contextLines, hidden, `… ${hidden} unchanged lines …`).join('\n')
+      : value
+  })
+}
+
+function plain(value: unknown): string {
+  return typeof value === 'string' || value === null ? (value ?? '') : JSON.stringify(value)
 }

@@ -1,16 +1,28 @@
 // Renders a note with its links, embeds, tasks, footnotes and maths.
 import katex from 'katex'
 import footnotes from 'marked-footnote'
-import maths from 'marked-katex-extension'
-import { call, toast, useCommand, useSession } from 'troupe/inspector'
+import { useEffect, useRef } from 'react'
+import { call, toast, useCommand, useSession, useUrlState } from 'troupe/inspector'
 import { renderTokens } from '../../shared/web/markdown.tsx'
-import { findTasks, parseLocalLink, parseMarkdown, parseWikiLink, sectionOf, toggleTask } from '../markup.ts'
+import {
+  findAnchor,
+  findTasks,
+  parseLocalLink,
+  parseMarkdown,
+  parseWikiLink,
+  sectionOf,
+  toggleTask,
+} from '../markup.ts'
+import { maths } from '../maths.ts'
 import { replaceConflicts } from '../merge/conflict-markers.ts'
 import { NoteLink, useLive } from './parts.tsx'
-import type { MarkedExtension, Token, TokenizerExtension, Tokens } from 'marked'
+import type { Token, Tokens } from 'marked'
 import type { ReactNode } from 'react'
 import type { NoteView } from '../api/note-view.ts'
 import type { WikiLink } from '../markup.ts'
+
+/** A longer formula may have to be scrolled, so the keyboard can reach it. */
+const shortFormulaLength = 30
 
 /** A note, with what rendering it needs. */
 interface Shown extends NoteView {
@@ -33,27 +45,48 @@ export function Markdown({ note, embedding }: { note: NoteView; embedding?: Wiki
   const shown = { ...note, tasks: findTasks(tokens), isEditable, isEmbedded: embedding !== undefined }
   return (
     <div className="markdown note-text" dir="auto">
-      {renderAll(embedding?.heading === undefined ? tokens : sectionOf(tokens, embedding.heading), shown)}
+      {embedding === undefined ? (
+        <AnchoredBlocks tokens={tokens} note={shown} />
+      ) : (
+        renderAll(embedding.heading === undefined ? tokens : sectionOf(tokens, embedding.heading), shown)
+      )}
       {embedding?.heading === undefined && renderFootnotes(tokens[0], shown)}
     </div>
   )
 }
 
-/** The extension alone would read from the sign of a price to the end of a later formula. */
-const mathsWithoutPrices: MarkedExtension = {
-  extensions: (maths().extensions as TokenizerExtension[]).map((extension) => {
-    const { tokenizer } = extension
-    extension.tokenizer = function (source, tokens) {
-      const token = tokenizer.call(this, source, tokens)
-      return token?.['displayMode'] === false && /^\$ | \$$|.[^\\]\$./.test(token.raw) ? undefined : token
+/** Scrolls to the heading or block that the address names. */
+function AnchoredBlocks({ tokens, note }: { tokens: readonly Token[]; note: Shown }): ReactNode {
+  const [heading] = useUrlState('heading')
+  const anchor = useRef<HTMLDivElement>(null)
+  useEffect(() => {
+    const scroll = (): void => anchor.current?.scrollIntoView()
+    // A second click on a link does not change the address.
+    const scrollAgain = ({ target }: MouseEvent): void => {
+      if ((target as Element).closest('a')?.href === location.href) scroll()
     }
-    return extension
-  }),
+    const frame = requestAnimationFrame(scroll)
+    document.addEventListener('click', scrollAgain)
+    return () => {
+      cancelAnimationFrame(frame)
+      document.removeEventListener('click', scrollAgain)
+    }
+  }, [heading])
+  const index = heading === '' ? -1 : findAnchor(tokens, heading)
+  if (index < 0) return renderAll(tokens, note)
+  return (
+    <>
+      {renderAll(tokens.slice(0, index), note)}
+      <div ref={anchor} className="markdown note-anchor">
+        {renderAll(tokens.slice(index), note)}
+      </div>
+    </>
+  )
 }
 
 /** The footnote extension has state, so each text gets its own. */
 function parseNote(text: string): Token[] {
-  return parseMarkdown(text, [footnotes(), mathsWithoutPrices])
+  return parseMarkdown(text, [footnotes(), maths])
 }
 
 function renderAll(tokens: readonly Tokens.Generic[], note: Shown): ReactNode {
@@ -84,8 +117,7 @@ function render(token: Tokens.Generic, children: ReactNode, note: Shown): ReactN
       return <sup>{String(token['id'])}</sup>
     case 'highlight':
       return <mark>{children}</mark>
-    case 'inlineKatex':
-    case 'blockKatex': {
+    case 'maths': {
       // MathML needs no fonts or style sheet.
       const options = {
         output: 'mathml',
@@ -94,9 +126,21 @@ function render(token: Tokens.Generic, children: ReactNode, note: Shown): ReactN
         strict: false,
       } as const
       return (
-        <span ref={(element) => void (element && katex.render(String(token['text']), element, options))} />
+        <span
+          className="note-maths"
+          tabIndex={options.displayMode || raw.length > shortFormulaLength ? 0 : undefined}
+          ref={(element) => void (element && katex.render(String(token['text']), element, options))}
+        />
       )
     }
+    case 'table':
+      return (
+        <div className="note-table" tabIndex={0}>
+          {renderTokens([token], (inner, content) =>
+            inner === token ? undefined : render(inner, content, note),
+          )}
+        </div>
+      )
     case 'checkbox':
       return renderTask(token, note)
     case 'callout':
@@ -144,8 +188,8 @@ function renderLink(link: WikiLink, label: ReactNode, isEmbedded: boolean, note:
   if (id !== undefined && isEmbedded && /\.(png|jpe?g|gif|webp)$/i.test(id)) return <EmbeddedImage id={id} />
   if (id !== undefined && isEmbedded && !note.isEmbedded) return <EmbeddedNote id={id} link={link} />
   return (
-    <NoteLink id={id ?? (target || note.id)}>
-      {id === undefined ? <span className="muted">{label}</span> : label}
+    <NoteLink id={id ?? (target || note.id)} heading={link.heading}>
+      {id === undefined && target !== '' ? <span className="muted">{label}</span> : label}
     </NoteLink>
   )
 }
@@ -154,7 +198,9 @@ function EmbeddedNote({ id, link }: { id: string; link: WikiLink }): ReactNode {
   const note = useLive<NoteView>('graph get', { id }).data
   return (
     <span className="note-embed">
-      <NoteLink id={id}>{note?.title}</NoteLink>
+      <NoteLink id={id} heading={link.heading}>
+        {note?.title}
+      </NoteLink>
       {note && <Markdown note={note} embedding={link} />}
     </span>
   )

@@ -20,9 +20,17 @@ export function useLive<T>(name: string, input: object | null = {}): ReturnType<
   return query
 }
 
-export function NoteLink({ id, children }: { id: string; children?: ReactNode }): ReactNode {
+export function NoteLink({
+  id,
+  heading,
+  children,
+}: {
+  id: string
+  heading?: string | undefined
+  children?: ReactNode
+}): ReactNode {
   return (
-    <Link page="graph" params={{ note: id }}>
+    <Link page="graph" params={{ note: id, heading }}>
       {children ?? id}
     </Link>
   )

@@ -172,3 +172,57 @@ test.skipIf(!hasChromium)('edits as the user types, beside another writer', asyn
   await eventually(() => Object.keys(filesIn(root))).toContainEqual(expect.stringMatching(/^days\/20(?!20)/))
   expect(ui.errors).toEqual([])
 })
+
+test.skipIf(!hasChromium)(
+  'on a phone, a note comes first and fits, links reach headings, and history marks words',
+  async () => {
+    await using service = await serve('laptop')
+    const node = service.nodes[0]!
+    const id = `Areas/${'Unbroken'.repeat(8)}`
+    const wide = `Area ($h$):\n$$\n${'x^2 + '.repeat(40)}1\n$$\n\n$${'y + '.repeat(40)}1$\n\n${'| column '.repeat(14)}|\n${'| - '.repeat(14)}|\n\n\`\`\`\n${'code '.repeat(50)}\n\`\`\``
+    const filler = 'Filler\n\n'.repeat(40)
+    await node.call('graph put', {
+      id: 'Long',
+      text: `# Top\n\n${filler}## Step 2: *mix*\n\n[back](#top)\n\n${filler}`,
+    })
+    const put = (dose: number) =>
+      node.call('graph put', { id, text: `Take ${dose} mg. [[Long#Step 2 mix|steps]]\n\n${wide}` })
+    const { version } = await put(10)
+    await put(20)
+    expect((await node.call('graph get', { id, at: version })).text).toContain('10 mg')
+    expect((await runCli(['graph', 'get', id, '--at', '2999-01-01', '--data', node.data])).stdout).toContain(
+      '20 mg',
+    )
+
+    await using ui = await openInspector(node, '')
+    const { page } = ui
+    const review = async (name: string) => {
+      expect.soft(await ui.axe()).toEqual([])
+      if (process.env['SCREENSHOTS']) await ui.screenshot(join(process.env['SCREENSHOTS'], `${name}.png`))
+    }
+    await page.setViewportSize({ width: 390, height: 800 })
+    await ui.goto(`graph?note=${encodeURIComponent(id)}`)
+    await eventually(() => page.locator('math').count()).toBe(3)
+    await review('narrow')
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(390)
+    expect((await page.locator('.note-text').boundingBox())!.y).toBeLessThan(300)
+    await page.getByRole('button', { name: 'Changes' }).first().click()
+    expect([await page.locator('del').innerText(), await page.locator('ins').innerText()]).toEqual([
+      '10',
+      '20',
+    ])
+    await review('changes')
+    await page.keyboard.press('Escape')
+    for (const [link, name] of [
+      ['steps', 'Step 2: mix'],
+      ['back', 'Top'],
+      ['back', 'Top'],
+    ] as const) {
+      await page.getByRole('link', { name: link, ...exact }).click()
+      await eventually(async () =>
+        Math.abs((await page.getByRole('heading', { name }).boundingBox())!.y - 75),
+      ).toBeLessThan(75)
+    }
+    expect(ui.errors).toEqual([])
+  },
+)

@@ -1,6 +1,7 @@
 // An uncontested edit stays in its file, and only what conflicts is a conflict.
-import * as fs from 'node:fs'
-import { join } from 'node:path'
+import fs from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
+import { basename, dirname, join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { edit, linkedPair, move, read, write } from './linked.ts'
 import { deliver, filesIn, folderWith, open } from './support.ts'
@@ -131,3 +132,36 @@ test('a folder is written where the creation time follows every change', async (
   expect(await device.folder.sync()).toMatchObject({ pausedBecause: undefined, problems: [] })
   expect(filesIn(root)).toEqual({ 'a.md': 'a', 'b.md': 'b' })
 })
+
+test.skipIf(process.platform !== 'linux')(
+  'where names ignore case, a folder is respelled, but never merged with another',
+  async () => {
+    const { a, b, left, right, converge } = await linkedPair({
+      'Work/a.md': 'a',
+      'Work/b.md': 'b',
+      'c.md': 'c',
+    })
+    const actual = (path: string): string => {
+      if (!path.startsWith(`${right}/`)) return path
+      const [parent, name] = [actual(dirname(path)), basename(path)]
+      const names = fs.existsSync(parent) ? fs.readdirSync(parent) : []
+      return join(parent, names.find((each) => each.toLowerCase() === name.toLowerCase()) ?? name)
+    }
+    const { lstatSync } = fs
+    vi.spyOn(fs, 'lstatSync').mockImplementation((path, options) => lstatSync(actual(String(path)), options))
+    vi.spyOn(fs.realpathSync, 'native').mockImplementation((path) => actual(String(path)))
+    syncBuiltinESMExports()
+    onTestFinished(() => {
+      vi.restoreAllMocks()
+      syncBuiltinESMExports()
+    })
+    move(left, 'Work', 'work')
+    move(left, 'c.md', 'C.md')
+    expect(await converge()).toEqual({ 'work/a.md': 'a', 'work/b.md': 'b', 'C.md': 'c' })
+    a.put('WORK/d', 'd')
+    deliver(a, b)
+    expect((await b.folder.sync()).problems).toEqual([
+      { file: 'WORK/d.md', problem: expect.stringContaining('WORK beside work') },
+    ])
+  },
+)
