@@ -74,7 +74,9 @@ function mergeAlike(graph: Graph, id: string): void {
     const base =
       statesOf(documents, name)
         .take(merged === null ? 0 : Infinity)
-        .find((state) => fileHash(state) === merged) ?? commonBeginning(documents, id, kept, name)
+        .find((state) => fileHash(state) === merged) ??
+      commonBeginning(documents, id, kept, name) ??
+      emptyBeginning(documents, id, kept, name)
     if (base === undefined) continue
     graph.transact((transaction) => {
       const state = transaction.document(name)
@@ -103,4 +105,9 @@ function commonBeginning(documents: DocumentIndex, id: string, ...names: string[
   const base = copyState(mine)
   setContent(base, fileOf(mine), matter.join('\n') + one.body)
   return base
+}
+
+function emptyBeginning(documents: DocumentIndex, id: string, ...names: string[]): NodeState | undefined {
+  const firsts = names.map((name) => statesOf(documents, name).next().value)
+  return firsts.every((state) => state?.id === id && isBlank(state)) ? firsts[0] : undefined
 }

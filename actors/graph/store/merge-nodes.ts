@@ -1,7 +1,16 @@
 // Three-way merge of whole nodes. A file merges as text, and what is derived from it follows.
 import { hash } from 'node:crypto'
-import { deriveFields, fileHash, fileOf, setContent, textOf, withoutDerived } from '../files/node-file.ts'
+import {
+  deriveFields,
+  editFile,
+  fileHash,
+  fileOf,
+  setContent,
+  textOf,
+  withoutDerived,
+} from '../files/node-file.ts'
 import { mergeNote, mergeOtherText, splitMatter } from '../merge/merge-file.ts'
+import { breaksBlock, hasMarkers, isPluginNote } from '../merge/structured.ts'
 import { mergeStates } from './conflicts.ts'
 import { bodyRivalPrefix, getField, modifiedField, rivalPrefix, setField } from './node-state.ts'
 import { stampsOf } from './stamps.ts'
@@ -15,8 +24,18 @@ const hasReturns = ({ file }: FileState): boolean => file.content?.includes('\r'
 /** Of two different renames, that of `ours` applies. */
 export function mergeNodes(base: NodeState, ours: NodeState, theirs: NodeState): NodeState {
   if (ours.file === undefined && theirs.file === undefined)
-    return { ...mergeStates(base, ours, theirs), id: ours.id === base.id ? theirs.id : ours.id }
+    return { ...mergeContents(base, ours, theirs), id: ours.id === base.id ? theirs.id : ours.id }
   return mergeFiles(withFile(base), withFile(ours), withFile(theirs))
+}
+
+/** Merges text and fields. If that would damage structured content, it merges the files, which can keep two versions. */
+export function mergeContents(base: NodeState, ours: NodeState, theirs: NodeState): NodeState {
+  const merged = mergeStates(base, ours, theirs)
+  if (stampsOf(ours, theirs) === undefined || ours.file?.attachment !== undefined) return merged
+  const isDamaged =
+    breaksBlock(merged.text, [ours.text, theirs.text]) ||
+    (hasMarkers(merged.text) && isPluginNote(splitMatter(textOf(fileOf(ours))).matter))
+  return isDamaged ? mergeFiles(withFile(base), withFile(editFile(ours)), withFile(editFile(theirs))) : merged
 }
 
 /** Merges the change of a file from `base` to `edited` into a node, which keeps its name. */

@@ -15,10 +15,13 @@ export function checkStamps(names: readonly string[] = ['updated', 'modified']):
   })
 }
 
-/** A node without a file and without stamps does not need the list. */
+/** A node without a file, a fenced block or a stamp does not need the list. */
 export function recordStamps(state: NodeState, names: readonly string[] | undefined): void {
   if (names === undefined) return
-  const isNeeded = state.file !== undefined || names.some((name) => state.fields.has(`property:${name}`))
+  const isNeeded =
+    state.file !== undefined ||
+    /```|~~~/.test(state.text) ||
+    names.some((name) => state.fields.has(`property:${name}`))
   setField(state, stampsField, isNeeded ? names : undefined)
 }
 

@@ -3,8 +3,7 @@ import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
 import { conflictName, deriveFields, editFile, fileHash, place } from '../files/node-file.ts'
 import { nodeUnknown } from '../validation.ts'
-import { mergeStates } from './conflicts.ts'
-import { mergeNodes } from './merge-nodes.ts'
+import { mergeContents, mergeNodes } from './merge-nodes.ts'
 import { NodeDocument } from './node-document.ts'
 import {
   applyPut,
@@ -180,7 +179,7 @@ export class Transaction {
     const edited = copyState(original)
     applyPut(edited, put)
     const identity = [documents.history(name, { limit: 1 }, base)[0]?.atMs, differences(original, edited)]
-    mergeOnce(state, markerOf('saved', identity), mergeStates(original, state, edited))
+    mergeOnce(state, markerOf('saved', identity), mergeContents(original, state, edited))
   }
 
   #retargetEdges(from: string, to: string): void {

@@ -1,6 +1,6 @@
-import { existsSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { chunkBytes } from '../../../actors/graph/attachments/chunk-store.ts'
 import { graphBinMsMax } from '../../../actors/graph/attachments/transfers.ts'
 import {
@@ -107,4 +107,22 @@ test('a note passes a large file that is still being read', async () => {
   deliver(a, b)
   await eventually(() => existsSync(join(right, 'large.mp4'))).toBe(true)
   expect([(await b.folder.sync()).problems, statSync(join(right, 'large.mp4')).size]).toEqual([[], 9_000_000])
+})
+
+test('a large file that has been written is put in place, also after passes that ended early', async () => {
+  const { graph, folder, put } = await open()
+  const [root, away] = [folderWith({ 'a.md': 'a', 'b.md': 'b' }), folderWith()]
+  await folder.add(root)
+  const moveNotes = (from: string, to: string) =>
+    ['a.md', 'b.md'].forEach((file) => renameSync(join(from, file), join(to, file)))
+  const read = graph.attachments.read.bind(graph.attachments)
+  const reads = vi.spyOn(graph.attachments, 'read').mockImplementationOnce((hash) => {
+    moveNotes(root, away)
+    return read(hash)
+  })
+  put('film.mp4', '', { type: 'file', attachments: { 'film.mp4': graph.storeFile(Buffer.alloc(9_000_000)) } })
+  expect((await folder.sync()).pausedBecause).toMatch(/disappeared/)
+  moveNotes(away, root)
+  await folder.sync()
+  expect([statSync(join(root, 'film.mp4')).size, reads.mock.calls.length]).toEqual([9_000_000, 1])
 })

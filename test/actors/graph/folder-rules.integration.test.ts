@@ -59,8 +59,11 @@ test('new notes with one name merge if one is empty or both began alike', async 
   write(right, 'day.md', day(11))
   write(left, 'photo.jpg', '\0pixels')
   write(right, 'photo.jpg.md', 'In May')
+  for (const root of [left, right]) write(root, 'blank.md', '')
   const scan = () => Promise.all([a.folder.sync(), b.folder.sync()])
   await scan()
+  write(left, 'blank.md', 'one\n')
+  write(right, 'blank.md', 'one\ntwo\n')
   edit(left, 'day.md', 'Work\n', 'Work\n- invoice\n')
   edit(right, 'day.md', 'Home\n', 'Home\n- buy milk\n')
   await scan()
@@ -69,6 +72,7 @@ test('new notes with one name merge if one is empty or both began alike', async 
   edit(right, 'day.md', 'milk', 'tea')
   expect(await converge()).toEqual({
     ...written,
+    'blank.md': 'one\ntwo\n',
     'day.md': day(11, '- invoice\n', '- buy tea\n'),
     'photo.jpg': '\0pixels',
     'photo.jpg.md': 'In May',

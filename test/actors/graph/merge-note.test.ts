@@ -82,3 +82,12 @@ test('the list of stamps can be declared', async () => {
   expect(graph.get('n').properties['seen']).toBe(3)
   expect(graph.conflicts()).toMatchObject([{ conflicts: [{ field: 'property:updated' }] }])
 })
+
+test('a stale save puts no markers into a block', async () => {
+  const { graph, put } = await open()
+  const [first, ...versions] = [0, 1, 2].map((size) => `~~~json\n{"size": ${size}}\n~~~\n`)
+  const base = put('n', first)
+  for (const text of versions) put('n', text, { base })
+  expect(graph.get('n').text).toBe(versions[0])
+  expect(graph.conflicts()).toMatchObject([{ conflicts: [{ field: 'content', versions }] }])
+})
