@@ -14,6 +14,9 @@ export const formatLevels = {
   // Cluster
   finalizeCommand: 4,
 
+  // Backup
+  backupPassphraseChange: 5,
+
   // Durable actors
   revert: 4,
   transactions: 4,
@@ -45,6 +48,7 @@ export const formatLevels = {
   // Identity
   identityProviderAccounts: 4,
   identityPages: 4,
+  identityKeyChange: 5,
 
   // Ledger
   ledgerOutboxEvents: 4,

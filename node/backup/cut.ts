@@ -16,6 +16,7 @@ export const backupAttemptsMax = 30
 
 const firstPauseMs = 100
 const retryMs = 1_000
+const dataMoved = 'data kept moving between nodes'
 
 export type CutMember = Placement['trusted'][number]
 export type CutPart = NonNullable<OpenedSnapshot> & { readonly member: CutMember; readonly kind: FolderKind }
@@ -40,6 +41,7 @@ export async function withCut<T>(
   use: (parts: CutPart[], placement: Placement, unpaused: string[]) => Promise<T>,
 ): Promise<T> {
   let ms = firstPauseMs
+  let cause = dataMoved
   for (let attempt = 0; attempt < backupAttemptsMax && deps.signal?.aborted !== true; attempt++) {
     const placement = await deps.placement()
     if (deps.allowPartial !== true) requireComplete(placement)
@@ -53,8 +55,11 @@ export async function withCut<T>(
     try {
       await settleAll(placement.trusted.map((member) => open(member, 'journal')))
       const pausing = parts.filter(({ canPause }) => canPause === true)
-      await askAll(pausing, { type: 'backup-pause', ms })
+      const slowest = await pauseAll(deps, pausing, ms)
       const cut = (await askAll(pausing, { type: 'backup-resume' })) as OpenedSnapshot[]
+      cause = cut.includes(null)
+        ? `the nodes did not pause together, and "${slowest}" was the slowest`
+        : dataMoved
       if (cut.includes(null)) ms = Math.min(ms * 2, cutPauseMsMax)
       else {
         for (const [index, part] of pausing.entries()) Object.assign(part, cut[index])
@@ -69,13 +74,20 @@ export async function withCut<T>(
     }
     await pause(deps.clock, retryMs)
   }
-  throw new Fault(
-    'backup-failed',
-    'Cannot back up the cluster: data kept moving between nodes, or they did not pause together',
-    {
-      hint: 'Retry when the drain, rebalance, failover or overload has ended.',
-    },
-  )
+  throw new Fault('backup-failed', `Cannot back up the cluster: ${cause}`, {
+    hint: 'Retry when the drain, rebalance, failover or overload has ended.',
+  })
+}
+
+/** @returns the name of the node that paused last */
+async function pauseAll(deps: CutDeps, parts: readonly CutPart[], ms: number): Promise<string> {
+  let slowest = ''
+  const pauses = parts.map(async ({ member, id }) => {
+    await deps.request(member, { type: 'backup-pause', ms, id })
+    slowest = member.name
+  })
+  await settleAll(pauses)
+  return slowest
 }
 
 /** A journal that has not grown since before the others paused is as good as paused. */

@@ -48,6 +48,8 @@ export interface Contents extends Pick<Manifest, 'at' | 'missing' | 'unpaused'> 
   readonly identityKey?: SealedKey | string | undefined
   /** The paths that were erased after the cut. */
   readonly erased?: readonly string[]
+  /** The token of a continuous backup's head, with which the restored data may continue that backup. */
+  readonly token?: string
 }
 
 /** Parents come first. */

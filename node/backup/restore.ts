@@ -18,6 +18,7 @@ import {
 } from './manifest.ts'
 import { requireEmpty, writeDurably } from './durable-copy.ts'
 import { unsealKey } from './identity-key.ts'
+import { BackupLink } from './continuous/backup-link.ts'
 import { checkLogs } from './check-log.ts'
 import type { BackupSummary, Contents } from './manifest.ts'
 import type { NodeFolders } from './file-snapshot.ts'
@@ -74,20 +75,25 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
   if (options.identityKey !== undefined) await restoreIdentityKey(manifest, options.identityKey)
   if (wholeCluster && options.cluster !== undefined)
     await writeDurably(join(options.cluster, restoredMarkerName), [])
-  await writePendingErasures(manifest, options)
+  await writeContinuation(manifest, options)
   // Headers go last, so that a node refuses the folders of an interrupted restore.
   copies.sort((a, b) => Number(isHeader(a.file)) - Number(isHeader(b.file)))
   for (const { file, target } of copies) await writeDurably(target, chunksOf(backup, file), signal)
   return summarize({ ...manifest, files: copies.map(({ file }) => file) })
 }
 
-/** A node that rejoins its cluster needs none, because the hooks have run there. */
-async function writePendingErasures(
-  { at, files, erased = [] }: Contents,
+/**
+ * Notes which backup the data continues, and the erasures whose hooks must still run. A node that rejoins its cluster
+ * needs neither, because the cluster has both.
+ */
+async function writeContinuation(
+  { at, files, token, erased = [] }: Contents,
   { journal, wholeCluster }: RestoreOptions,
 ): Promise<void> {
   const rejoins = wholeCluster !== true && files.some(({ kind }) => kind === 'cluster')
-  if (journal === undefined || erased.length === 0 || rejoins) return
+  if (journal === undefined || rejoins) return
+  if (token !== undefined) await new BackupLink(journal).savePosition({ tokens: [token], isRestored: true })
+  if (erased.length === 0) return
   await writeDurably(join(journal, pendingErasuresName), [
     Buffer.from(JSON.stringify({ format: 1, at, erased })),
   ])

@@ -9,6 +9,7 @@ import { validateInput } from '../commands/validate-input.ts'
 import { describeCommand, renderOutput } from '../commands/description.ts'
 import { commandsOf, consoleCommand, shellCommands } from '../console/console-commands.ts'
 import { startNode } from '../start-node.ts'
+import { linkToBackup } from '../service/recovery/recovery.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
 import { temporaryFolder } from '../service/temporary-folder.ts'
 import { dataFolderFor, runWithoutFolder } from './data-folder.ts'
@@ -38,7 +39,7 @@ export async function runOnTemporaryNode(
   if (code !== undefined) return code
   const kept = await dataFolderFor(options, settings, appCommands)
   await using cleanup = new AsyncDisposableStack()
-  const { http: _http, adminToken: _token, ...nodeOptions } = serviceOptionsOf(settings, process.env)
+  const { http: _http, adminToken: _token, backup, ...nodeOptions } = serviceOptionsOf(settings, process.env)
   const data = kept ?? (await temporaryFolder(cleanup))
   if ((kept ?? settings.journal) === undefined && process.stderr.isTTY)
     process.stderr.write(
@@ -49,6 +50,7 @@ export async function runOnTemporaryNode(
   const threads = options.input.threads === undefined ? { threads: 0 } : {}
   const quiet = 'TROUPE_LOG' in process.env ? {} : ({ log: { level: 'warn' } } as const)
   const node = cleanup.use(await startNode({ ...quiet, ...nodeOptions, ...appConfig, ...threads, data }))
+  if (backup !== undefined) await linkToBackup(node, backup)
   const commands = await commandsOf(node, undefined, process.stdin)
   const [first] = options.words
   if (first !== undefined)

@@ -18,6 +18,12 @@ export interface S3Options {
 type SignerOptions = Omit<S3Options, 'endpoint' | 'bucket'> & { service: string; retries: number }
 type Signer = { fetch(url: string, init: RequestInit): Promise<Response> }
 
+interface RequestContent {
+  readonly body?: Buffer<ArrayBuffer> | string | undefined
+  readonly headers?: Record<string, string>
+}
+
+const failedConditions = new Set<unknown>(['PreconditionFailed', 'ConditionalRequestConflict', 'NoSuchKey'])
 const partBytesMin = 16 * 1024 * 1024
 const partsMax = 10_000
 const requestTimeoutMs = 600_000
@@ -49,8 +55,14 @@ export class S3Client {
 
   /** Undefined if there is no such object. */
   async get(key: string): Promise<Uint8Array | undefined> {
+    return (await this.getVersioned(key))?.bytes
+  }
+
+  /** Like `get`, with the object's ETag. @internal */
+  async getVersioned(key: string): Promise<{ bytes: Uint8Array; version: string } | undefined> {
     try {
-      return await (await this.#request('GET', key)).bytes()
+      const response = await this.#request('GET', key)
+      return { bytes: await response.bytes(), version: response.headers.get('etag') ?? '' }
     } catch (error) {
       if (Fault.is(error) && error.details?.['code'] === 'NoSuchKey') return undefined
       throw error
@@ -59,6 +71,23 @@ export class S3Client {
 
   async put(key: string, bytes: Uint8Array): Promise<void> {
     await this.#text('PUT', key, {}, Buffer.from(bytes))
+  }
+
+  /**
+   * Writes only if the object has this ETag or, without one, if there is no such object.
+   * @returns the new ETag, or undefined if the condition failed
+   * @internal
+   */
+  async putIf(key: string, bytes: Uint8Array, version: string | undefined): Promise<string | undefined> {
+    const headers = version === undefined ? { 'if-none-match': '*' } : { 'if-match': version }
+    try {
+      const response = await this.#request('PUT', key, {}, { body: Buffer.from(bytes), headers })
+      await response.body?.cancel()
+      return response.headers.get('etag') ?? ''
+    } catch (error) {
+      if (Fault.is(error) && failedConditions.has(error.details?.['code'])) return undefined
+      throw error
+    }
   }
 
   async download(key: string, file: string): Promise<void> {
@@ -73,7 +102,7 @@ export class S3Client {
       await this.#text('PUT', key, {}, await handle.readFile())
       return
     }
-    const [uploadId = ''] = elements(await this.#text('POST', key, { uploads: '' }), 'UploadId')
+    const [uploadId = ''] = xmlElements(await this.#text('POST', key, { uploads: '' }), 'UploadId')
     try {
       await this.#uploadParts(key, uploadId, handle, size)
     } catch (error) {
@@ -94,8 +123,11 @@ export class S3Client {
       const page = token === undefined ? {} : { 'continuation-token': token }
       const xml = await this.#text('GET', '', { 'list-type': '2', prefix, ...page })
       for (const entry of xml.split('<Contents>').slice(1))
-        objects.push({ name: elements(entry, 'Key')[0] ?? '', version: elements(entry, 'ETag')[0] ?? '' })
-      token = elements(xml, 'NextContinuationToken')[0]
+        objects.push({
+          name: xmlElements(entry, 'Key')[0] ?? '',
+          version: xmlElements(entry, 'ETag')[0] ?? '',
+        })
+      token = xmlElements(xml, 'NextContinuationToken')[0]
     } while (token !== undefined)
     return objects
   }
@@ -115,7 +147,7 @@ export class S3Client {
         'PUT',
         key,
         { partNumber, uploadId },
-        buffer.subarray(0, bytesRead),
+        { body: buffer.subarray(0, bytesRead) },
       )
       await response.body?.cancel()
       parts += `<Part><PartNumber>${partNumber}</PartNumber><ETag>${response.headers.get('etag')}</ETag></Part>`
@@ -136,14 +168,14 @@ export class S3Client {
     query: Record<string, string> = {},
     body?: Buffer<ArrayBuffer> | string,
   ): Promise<string> {
-    return (await this.#request(method, key, query, body)).text()
+    return (await this.#request(method, key, query, { body })).text()
   }
 
   async #request(
     method: string,
     key: string,
     query: Record<string, string> = {},
-    body?: Buffer<ArrayBuffer> | string,
+    { body, headers = {} }: RequestContent = {},
   ): Promise<Response> {
     const {
       endpoint,
@@ -172,6 +204,7 @@ export class S3Client {
     const search = Object.entries(query).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
     const response = await client.fetch(`${endpoint.replace(/\/$/, '')}/${path}?${search.join('&')}`, {
       method,
+      headers,
       body: body ?? null,
       signal: AbortSignal.any(
         [this.#signal ?? [], timeoutMs === undefined ? [] : AbortSignal.timeout(timeoutMs)].flat(),
@@ -182,18 +215,19 @@ export class S3Client {
   }
 
   #fault(key: string, status: number, xml: string): Fault {
-    const code = elements(xml, 'Code').join(' ')
+    const code = xmlElements(xml, 'Code').join(' ')
     const message = `S3 returned ${status} ${code} for ${this.#options.bucket}/${key}`
     return new Fault('connector-failed', message, {
       hint: 'Check the bucket, the key and the credentials.',
-      details: { code },
+      details: { code, s3Status: status },
     })
   }
 }
 
 const entities: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" }
 
-function elements(xml: string, name: string): string[] {
+/** The texts of the elements with this name. */
+export function xmlElements(xml: string, name: string): string[] {
   return [...xml.matchAll(new RegExp(`<${name}>([^<]+)</${name}>`, 'g'))].map(([, text = '']) =>
     text.replaceAll(
       /&#?(\w+);/g,

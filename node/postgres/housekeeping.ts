@@ -3,7 +3,7 @@ import type { StateReplica } from '../cluster/consensus/state-replica.ts'
 import type { Database } from './database.ts'
 
 /** Time for readers of the feed to see an obsolete commit, and for a retried proposal to be recognized. */
-const retention = `interval '1 hour'`
+export const obsoleteRetention = `interval '1 hour'`
 const entriesPerSnapshot = 1_000
 const rangesPerStatement = 100
 const noRetry = { retryMs: 0 }
@@ -29,7 +29,7 @@ export async function compactCouncil(
   )
   await database.query(
     `delete from ${schema}.council_log
-    where index < (select snapshot_index from ${schema}.council) and created < now() - ${retention}`,
+    where index < (select snapshot_index from ${schema}.council) and created < now() - ${obsoleteRetention}`,
     [],
     noRetry,
   )
@@ -44,7 +44,7 @@ export async function deleteObsoleteRecords(database: Database): Promise<void> {
   const { schema } = database
   const sql = `with due as (
       delete from ${schema}.obsolete where ctid = any (array(
-        select ctid from ${schema}.obsolete where since < now() - ${retention} order by since limit ${rangesPerStatement}
+        select ctid from ${schema}.obsolete where since < now() - ${obsoleteRetention} order by since limit ${rangesPerStatement}
       )) returning id, before_seq
     ), deleted as (
       delete from ${schema}.records r using due where r.id = due.id and r.seq < due.before_seq

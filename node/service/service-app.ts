@@ -9,6 +9,7 @@ import { acknowledgeLoss } from './doctor/lost-writes.ts'
 import { ownedShards } from './owned-shards.ts'
 import { recoveryMetrics, startRecovery } from './recovery/recovery.ts'
 import { revert } from './recovery/revert.ts'
+import { takeBackup } from './recovery/take-backup.ts'
 import type { ServiceOptions } from './service-options.ts'
 import type { Node } from '../node.ts'
 import type { App, AppMetric } from '../apps/app.ts'
@@ -62,6 +63,7 @@ export function serviceApp(deps: ServiceAppDeps, hasOwnRevert = false): App {
       ownedShards,
       serviceCheck,
       acknowledgeLoss,
+      takeBackup,
       login,
       runLine,
       completeLine,

@@ -19,6 +19,8 @@ export interface ServiceOptions extends NodeOptions {
         readonly keepMs?: number | undefined
         /** Default: that of the node's cluster keys. */
         readonly passphraseFile?: string | undefined
+        /** If the backup still has this passphrase, the service replaces it with that of `passphraseFile`. */
+        readonly previousPassphraseFile?: string | undefined
       }
     | undefined
 }

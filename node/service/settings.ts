@@ -60,6 +60,12 @@ export const settingTable = {
   store: param.option(
     param.text('postgres:// URL for the journal and coordination; needs TROUPE_CLUSTER_SECRET'),
   ),
+  historyKeep: param.option(
+    param.duration('with --store, how long the past states of entities without events are kept', {
+      min: 60_000,
+      max: 3_650 * 86_400_000,
+    }),
+  ),
   journal,
   cluster,
   listen,
@@ -75,6 +81,9 @@ export const settingTable = {
   ),
   backupPassphraseFile: param.option(
     param.file("passphrase that encrypts the backup; default that of the node's cluster keys"),
+  ),
+  backupPreviousPassphraseFile: param.option(
+    param.file("the backup's passphrase so far, in order to replace it"),
   ),
   mirrors: param.option(param.count('other nodes that replicate each write; default 1', { min: 0, max: 3 })),
   lease: param.option(
@@ -195,9 +204,11 @@ function backupOptionsOf({
   backup: to,
   backupKeep: keepMs,
   backupPassphraseFile,
+  backupPreviousPassphraseFile: previousPassphraseFile,
 }: Settings): Pick<ServiceOptions, 'backup'> {
-  if (to !== undefined) return { backup: { to, keepMs, passphraseFile: backupPassphraseFile } }
-  if ((keepMs ?? backupPassphraseFile) === undefined) return {}
+  if (to !== undefined)
+    return { backup: { to, keepMs, passphraseFile: backupPassphraseFile, previousPassphraseFile } }
+  if ((keepMs ?? backupPassphraseFile ?? previousPassphraseFile) === undefined) return {}
   throw new Fault(
     'argument-invalid',
     'Cannot run "troupe serve": --backup-keep and --backup-passphrase-file require --backup',

@@ -1,167 +1,192 @@
-// The format of a continuous backup. docs/operations/backup.md lists its objects.
-import { randomBytes } from 'node:crypto'
+// The objects of a continuous backup. docs/internals/backup.md describes them.
 import { promisify } from 'node:util'
 import { constants, zstdCompress, zstdDecompress } from 'node:zlib'
 import { Fault } from '../../../runtime/fault.ts'
-import { FileCipher, saltBytes, scryptPowerDefault } from '../../trust/file-cipher.ts'
-import { isSealedKey } from '../identity-key.ts'
-import { backupDamaged, backupNewer } from '../manifest.ts'
+import { backupDamaged } from '../manifest.ts'
+import { ArchiveKeys, headerName } from './archive-keys.ts'
+import { lastCutUpTo, timeOfCut } from './timeline.ts'
 import type { SnapshotFile } from '../file-snapshot.ts'
 import type { FolderKind } from '../manifest.ts'
-import type { ObjectStore } from './object-store.ts'
+import type { ObjectStore } from './stores/contract.ts'
+import type { Timeline } from './timeline.ts'
 
-export const headerName = 'backup.json'
-const format = 1
+export { headerName } from './archive-keys.ts'
+
 const fastest = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
 
 export interface ShippedFile extends SnapshotFile {
   readonly node: string
   readonly kind: FolderKind
-  /** `data/TIME-ID/`. Below it, each object `FROM-TO` holds a range of bytes. */
+  /** `data/CUT-ID/`. Below it, each object `FROM-TO` holds a range of bytes. */
   readonly prefix: string
 }
 
-/** A consistent state of all nodes, from just before `atMs`. */
+/** A consistent state of all nodes. */
 export interface Cut {
   /** The erasures that were complete before it began. */
   readonly erasures: number
+  /** Its number; see `Timeline`. */
   readonly atMs: number
   /** The cut before it, or 0, so that a missing one shows. */
   readonly previousMs: number
   readonly files: readonly ShippedFile[]
   readonly identityKey?: string | undefined
+  /** From which a lost `latest` is rebuilt. Absent in a cut of version 0.3.0. */
+  readonly head?: Head
 }
 
-/** The time of the newest cut or 0, its erasures, and the time before which cuts have expired. */
-type Latest = Pick<Cut, 'atMs' | 'erasures'> & { readonly expiredMs: number }
+/** The process that last wrote `latest`. */
+export interface Holder {
+  /** For messages. */
+  readonly name: string
+  /** Random for each start. */
+  readonly run: string
+  /** Differs between a journal folder and its copies. */
+  readonly folder: string
+  /** Differs between machines, and after a reboot. */
+  readonly boot: string
+}
+
+/** The object `latest`. Version 0.3.0 writes none of its optional fields. */
+export interface Head extends Timeline {
+  readonly erasures: number
+  /** New with each write, and stored with the writer's data too. */
+  readonly token?: string
+  readonly holder?: Holder | undefined
+  /** The holder writes again within this time. 0 once it has stopped. */
+  readonly leaseMs?: number
+}
+
+export function tokenOf({ token, atMs }: Head): string {
+  return token ?? `${atMs}-`
+}
 
 export class Archive {
   readonly store: ObjectStore
-  readonly #cipher: FileCipher
+  readonly keys: ArchiveKeys
 
-  private constructor(store: ObjectStore, cipher: FileCipher) {
+  constructor(store: ObjectStore, keys: ArchiveKeys) {
     this.store = store
-    this.#cipher = cipher
+    this.keys = keys
   }
 
-  /** @throws {Fault} `backup-damaged` `backup-newer` `passphrase-wrong` */
-  static async open(store: ObjectStore, passphrase: string, creates = false): Promise<Archive> {
-    const stored = await store.get(headerName)
-    if (stored === undefined && (!creates || (await store.list('cuts/')).length > 0))
-      throw backupDamaged(store.location, `${headerName} is missing`)
-    const header =
-      stored === undefined
-        ? { format, salt: randomBytes(saltBytes).toString('base64'), power: scryptPowerDefault, sealed: '' }
-        : await new Response(Buffer.from(stored)).json().catch(() => undefined)
-    const { format: written = 0 } = Object(header) as { format?: number }
-    if (written > format) throw backupNewer(written, format)
-    if (!isSealedKey(header)) throw backupDamaged(store.location, `${headerName} was altered`)
-    const cipher = await FileCipher.derive(passphrase, {
-      cluster: 'archive',
-      salt: Buffer.from(header.salt, 'base64'),
-      power: header.power,
-    })
-    const sealed = Buffer.from(cipher.check).toString('base64')
-    const archive = new Archive(store, cipher)
-    if (stored === undefined) {
-      await archive.put('latest', JSON.stringify({ atMs: 0, erasures: 0, expiredMs: 0 }))
-      await store.put(headerName, Buffer.from(JSON.stringify({ ...header, sealed })))
-    } else if (sealed !== header.sealed) {
-      throw new Fault(
-        'passphrase-wrong',
-        `Cannot decrypt ${store.location}: the passphrase is wrong, or ${headerName} was altered`,
-        {
-          hint: 'Give the passphrase file that the backup was started with, on every node.',
-        },
-      )
-    }
-    return archive
+  /** Writes nothing. @throws {Fault} `backup-damaged` `backup-newer` `passphrase-wrong` */
+  static async open(store: ObjectStore, passphrase: string): Promise<Archive> {
+    const header = await readHeader(store)
+    if (header === undefined) throw backupDamaged(store.location, `${headerName} is missing`)
+    return new Archive(store, await ArchiveKeys.read(store.location, header, [passphrase]))
   }
 
   async put(name: string, bytes: Uint8Array | string): Promise<void> {
-    await this.store.put(name, this.#cipher.encrypt(name, await promisify(zstdCompress)(bytes, fastest)))
+    await this.store.put(name, await this.#seal(name, bytes))
+  }
+
+  /** See `ObjectStore.putIf`. */
+  async putIf(name: string, text: string, version: string | undefined): Promise<string | undefined> {
+    return await this.store.putIf(name, await this.#seal(name, text), version)
+  }
+
+  /** A missing object has no version, and an altered one has no bytes. */
+  async find(name: string): Promise<{ readonly version?: string; readonly bytes?: Buffer | undefined }> {
+    const stored = await this.store.get(name)
+    if (stored === undefined) return {}
+    const compressed = this.keys.decrypt(name, stored.bytes)
+    return { version: stored.version, bytes: compressed && (await promisify(zstdDecompress)(compressed)) }
   }
 
   /** @throws {Fault} `backup-damaged` */
   async get(name: string): Promise<Buffer> {
-    const sealed = await this.store.get(name)
-    if (sealed === undefined) throw backupDamaged(this.store.location, `${name} is missing`)
-    try {
-      return await promisify(zstdDecompress)(this.#cipher.decrypt(name, sealed))
-    } catch {
-      throw backupDamaged(this.store.location, `${name} was altered`)
-    }
+    const { version, bytes } = await this.find(name)
+    if (bytes !== undefined) return bytes
+    throw backupDamaged(
+      this.store.location,
+      `${name} ${version === undefined ? 'is missing' : 'was altered'}`,
+    )
   }
 
   /** @throws {Fault} `backup-damaged` */
-  async latest(): Promise<Latest> {
-    return JSON.parse(String(await this.get('latest'))) as Latest
+  async latest(): Promise<Head> {
+    return JSON.parse(String(await this.get('latest'))) as Head
   }
 
-  async cut(atMs: number): Promise<Cut> {
-    return JSON.parse(String(await this.get(`cuts/${atMs}`))) as Cut
+  async cut(number: number): Promise<Cut> {
+    return JSON.parse(String(await this.get(`cuts/${number}`))) as Cut
   }
 
-  /** Oldest first. Includes the newest even if its object is missing. */
-  async cutTimes(): Promise<number[]> {
-    const times = [(await this.latest()).atMs, ...(await this.store.list('cuts/')).map(timeIn)]
-    return times.filter((atMs) => atMs > 0).toSorted((a, b) => a - b)
+  /** Undefined if it is missing or altered. */
+  async findCut(number: number): Promise<Cut | undefined> {
+    const { bytes } = await this.find(`cuts/${number}`)
+    return bytes && (JSON.parse(String(bytes)) as Cut)
+  }
+
+  /** Oldest first. With a head, they end with its cut, even if that object is missing. */
+  async cutNumbers(head?: Head): Promise<number[]> {
+    const stored = Array.from((await this.store.list('cuts/')).keys(), cutNumberIn)
+    const numbers = head === undefined ? stored : [...stored.filter((cut) => cut < head.atMs), head.atMs]
+    return numbers.filter((cut) => cut > 0).toSorted((a, b) => a - b)
   }
 
   /** The last cut up to a time. @throws {Fault} `backup-damaged` `record-unknown` */
-  async cutAt(atMs: number): Promise<Cut> {
-    const times = await this.cutTimes()
-    const [foundMs = 0, nextMs] = [times.findLast((time) => time <= atMs), times.find((time) => time > atMs)]
-    const { previousMs = 0 } = nextMs === undefined ? {} : await this.cut(nextMs)
-    const isExpired = (nextMs ?? 0) <= (await this.latest()).expiredMs
-    const cutMs = Math.max(foundMs, isExpired ? 0 : previousMs)
-    if (cutMs > 0) return await this.cut(cutMs)
-    const reach = nextMs === undefined ? 'is empty' : `begins at ${new Date(nextMs).toISOString()}`
+  async cutAt(head: Head, timeMs: number): Promise<Cut> {
+    const numbers = await this.cutNumbers(head)
+    const found = lastCutUpTo(head, numbers, timeMs) ?? 0
+    const next = numbers.find((cut) => cut > found)
+    // The next cut shows whether a cut between them is missing, and whether `found` was ever committed.
+    const chosen = next === undefined || next <= head.expiredMs ? found : (await this.cut(next)).previousMs
+    if (chosen > 0) return await this.cut(chosen)
+    const reach =
+      next === undefined ? 'is empty' : `begins at ${new Date(timeOfCut(head, next)).toISOString()}`
     throw new Fault('record-unknown', `Cannot go back to that time: the backup ${reach}`, {
       hint: 'Choose a later time.',
     })
   }
 
-  /** Call it once all data of the cut is stored. */
-  async commit(cut: Cut, expiredMs: number): Promise<void> {
-    await this.put(`cuts/${cut.atMs}`, JSON.stringify(cut))
-    await this.put('latest', JSON.stringify({ atMs: cut.atMs, erasures: cut.erasures, expiredMs }))
-  }
-
-  /** Erasures are numbered from 1, so that a missing one shows. */
-  async erasureCount(): Promise<number> {
-    let { erasures } = await this.latest()
-    while ((await this.store.get(`erasures/${erasures + 1}`)) !== undefined) erasures++
-    return erasures
+  /** Erasures are numbered from 1, so that a missing one shows. Each is stored before the head counts it. */
+  async erasureCount({ erasures }: Head): Promise<number> {
+    let count = erasures
+    while ((await this.store.get(`erasures/${count + 1}`)) !== undefined) count++
+    return count
   }
 
   /** The paths that were erased since a cut began, newest first. */
   async erasedSince({ erasures }: Cut): Promise<string[]> {
     const erased: string[] = []
-    for (let number = await this.erasureCount(); number > erasures; number--)
+    for (let number = await this.erasureCount(await this.latest()); number > erasures; number--)
       erased.push(String(await this.get(`erasures/${number}`)))
     return erased
   }
 
-  /** Throws unless the location can be read and written. */
-  async probe(): Promise<void> {
-    await this.latest()
-    await this.put('probe', 'probe')
-  }
-
   /** Keeps what restores `expiredMs` and every later time. A cut uses only its predecessor's data and newer data. */
   async prune(): Promise<void> {
-    const latest = await this.latest()
-    const oldestMs = (await this.cutTimes()).findLast((atMs) => atMs <= latest.expiredMs)
-    if (oldestMs === undefined) return
-    const kept = [await this.cut(oldestMs), await this.cut(latest.atMs)]
+    const head = await this.latest()
+    const numbers = await this.cutNumbers(head)
+    const oldest = numbers.findLast((cut) => cut <= head.expiredMs)
+    if (oldest === undefined) return
+    const kept = [await this.cut(oldest), await this.cut(head.atMs)]
     const used = new Set(kept.flatMap(({ files }) => files.map(({ prefix }) => prefix)))
-    for (const name of [...(await this.store.list('cuts/')), ...(await this.store.list('data/'))])
-      if (timeIn(name) < oldestMs && !used.has(name.replace(/[^/]*$/, ''))) await this.store.remove(name)
+    for (const name of [...numbers.map((cut) => `cuts/${cut}`), ...(await this.store.list('data/')).keys()])
+      if (cutNumberIn(name) < oldest && !used.has(prefixOf(name))) await this.store.remove(name)
+  }
+
+  async #seal(name: string, bytes: Uint8Array | string): Promise<Uint8Array> {
+    return this.keys.encrypt(name, await promisify(zstdCompress)(bytes, fastest))
   }
 }
 
-/** NaN for an object that no backup has written. */
-function timeIn(name: string): number {
-  return Number(/^(?:cuts|data)\/(\d{13})(?:-[\da-f-]{36}\/\d+-\d+)?$/.exec(name)?.[1])
+export async function readHeader(store: ObjectStore): Promise<string | undefined> {
+  const stored = await store.get(headerName)
+  return stored && Buffer.from(stored.bytes).toString()
+}
+
+/** The cut itself, or the first cut that used this data. NaN for an object that no backup has written. */
+export function cutNumberIn(name: string): number {
+  return Number(/^(?:cuts|data)\/(\d{1,16})(?:-[\da-f-]{36}\/\d+-\d+)?$/.exec(name)?.[1])
+}
+
+export function prefixOf(name: string): string {
+  return name.slice(0, name.lastIndexOf('/') + 1)
+}
+
+export function backupFailed(reason: string, hint: string): Fault {
+  return new Fault('backup-failed', `Cannot continue the backup: ${reason}`, { hint })
 }

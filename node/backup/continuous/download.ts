@@ -6,10 +6,14 @@ import { writeDurably } from '../durable-copy.ts'
 import { openSnapshot } from '../file-snapshot.ts'
 import { backupDamaged, headerFiles, pathInBackup } from '../manifest.ts'
 import { settleAll } from '../write-backup.ts'
+import { tokenOf } from './archive.ts'
 import { eraseAgain } from './erase-again.ts'
+import { nameOfRange, rangesOf } from './file-ranges.ts'
+import { timeOfCut } from './timeline.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Contents } from '../manifest.ts'
 import type { Archive, ShippedFile } from './archive.ts'
+import type { FileRange } from './file-ranges.ts'
 
 const objectsAtOnce = 8
 
@@ -30,12 +34,13 @@ export interface Download extends Contents, AsyncDisposable {
   readonly erased: readonly string[]
 }
 
-/** Takes the last cut up to `atMs`. @throws {Fault} `backup-damaged` `record-unknown` `disk-failed` */
+/** Takes the last cut up to `atMs`, and writes nothing to the backup. @throws {Fault} `backup-damaged` `record-unknown` `disk-failed` */
 export async function download(
   archive: Archive,
   { atMs, clock, node, signal, keepsErased }: DownloadOptions,
 ): Promise<Download> {
-  const cut = await archive.cutAt(atMs)
+  const head = await archive.latest()
+  const cut = await archive.cutAt(head, atMs)
   const erased = keepsErased === true ? [] : await archive.erasedSince(cut)
   await using cleanup = new AsyncDisposableStack()
   const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'troupe-restore-'))).path
@@ -53,7 +58,7 @@ export async function download(
     for (const file of snapshot.files) files.push({ ...file, node: name, kind: 'journal' })
   }
   const kept = cleanup.move()
-  const at = new Date(cut.atMs).toISOString()
+  const at = new Date(timeOfCut(head, cut.atMs)).toISOString()
   return {
     at,
     files,
@@ -61,32 +66,21 @@ export async function download(
     folder,
     journals,
     erased,
+    token: tokenOf(head),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
   }
 }
 
-async function* chunksOf(
-  archive: Archive,
-  { prefix, bytes, node, path }: ShippedFile,
-): AsyncGenerator<Uint8Array> {
-  // An upload that was repeated leaves a shorter object with the same start.
-  const ends = new Map<number, number>()
-  for (const name of await archive.store.list(prefix)) {
-    const [from = 0, to = 0] = name.slice(prefix.length).split('-').map(Number)
-    if (to > (ends.get(from) ?? from)) ends.set(from, to)
-  }
-  const ranges: (readonly [number, number])[] = []
-  for (let from = 0; from < bytes;) {
-    const to = ends.get(from)
-    if (to === undefined)
-      throw backupDamaged(
-        archive.store.location,
-        `${prefix}${from}-* is missing, a part of ${path} of "${node}"`,
-      )
-    ranges.push([from, to])
-    from = to
-  }
-  const read = async ([from, to]: readonly [number, number]): Promise<Uint8Array> =>
-    (await archive.get(`${prefix}${from}-${to}`)).subarray(0, bytes - from)
+async function* chunksOf(archive: Archive, file: ShippedFile): AsyncGenerator<Uint8Array> {
+  const { prefix, bytes, node, path } = file
+  const ranges = rangesOf(file, (await archive.store.list(prefix)).keys())
+  const gap = ranges.find(({ isMissing }) => isMissing)
+  if (gap !== undefined)
+    throw backupDamaged(
+      archive.store.location,
+      `${prefix}${gap.from}-* is missing, a part of ${path} of "${node}"`,
+    )
+  const read = async (range: FileRange): Promise<Uint8Array> =>
+    (await archive.get(nameOfRange(range))).subarray(0, bytes - range.from)
   while (ranges.length > 0) yield* await settleAll(ranges.splice(0, objectsAtOnce).map(read))
 }

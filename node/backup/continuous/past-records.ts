@@ -17,18 +17,26 @@ interface Copy {
   /** The last numbered records up to the time, without a gap. */
   entries: Entry[]
   snapshot?: Entry
-  /** The first record after the time. */
-  nextSeq?: number
+  /** The numbered records after the time. */
+  readonly later: Entry[]
+}
+
+export interface RecordsAround {
+  /** Those up to the time, and the later ones up to the first gap. */
+  readonly records: readonly JournalRecord[]
+  /** The last record up to the time. */
+  readonly seq: number
+  readonly hasGap: boolean
 }
 
 export class PastRecords implements AsyncDisposable {
-  readonly #path: string
+  readonly #paths: readonly string[]
   readonly #atMs: number
   readonly #logs = new Map<Log, Map<string, Copy>>()
 
-  /** @param path an entity, or an entity type */
-  constructor(path: string, atMs: number) {
-    this.#path = path
+  /** @param paths entities, or entity types */
+  constructor(paths: readonly string[], atMs: number) {
+    this.#paths = paths
     this.#atMs = atMs
   }
 
@@ -37,25 +45,26 @@ export class PastRecords implements AsyncDisposable {
     const copies = new Map<string, Copy>()
     const replay = (records: readonly JournalRecord[]): void => {
       for (const record of records)
-        if (`${record.id}/`.startsWith(`${this.#path}/`)) this.#take(copies, record)
+        if (this.#paths.some((path) => `${record.id}/`.startsWith(`${path}/`))) this.#take(copies, record)
     }
     const deps = { disk: new SystemDurableDisk(), folder, identity: { cluster: noCluster, node }, clock }
     this.#logs.set(await Log.open(deps, { after: 0, replay }), copies)
   }
 
   /** Undefined unless a current copy shows that no record is missing. */
-  async of(id: string): Promise<JournalRecord[] | undefined> {
+  async of(id: string): Promise<RecordsAround | undefined> {
     const found = Array.from(this.#logs, ([log, copies]) => ({ log, copy: copies.get(id) ?? emptyCopy() }))
     for (const { log, copy } of found) {
       if (found.some((other) => isNewer(other.copy.version, copy.version))) continue
-      const entries =
-        copy.nextSeq === undefined && log.findings.holes.length > 0 ? undefined : entriesOf(copy)
+      const entries = copy.later.length === 0 && log.findings.holes.length > 0 ? undefined : entriesOf(copy)
       if (entries === undefined) continue
       const records: JournalRecord[] = []
-      for (const { seq, position } of entries)
+      const lastSeq = entries.at(-1)?.seq ?? 0
+      const later = copy.later.filter(({ seq }, index) => seq === lastSeq + index + 1)
+      for (const { seq, position } of [...entries, ...later])
         for (const record of (await log.read(position, 1)).records)
           records.push({ ...record, seq, body: new Uint8Array(record.body) })
-      return records
+      return { records, seq: lastSeq, hasGap: later.length < copy.later.length }
     }
     return undefined
   }
@@ -72,9 +81,10 @@ export class PastRecords implements AsyncDisposable {
     copies.set(id, copy)
     const seq = record.seq % numberingSpan
     if (kind !== 'snapshot') copy.version = versionOf(record)
-    if (copy.nextSeq !== undefined) return
+    const isPastTime = copy.later.length > 0
+    if (isPastTime && kind === 'snapshot') return
     if (kind === 'snapshot') copy.snapshot = { seq, kind, position }
-    else if (Math.floor(record.atMs) > this.#atMs) copy.nextSeq = seq
+    else if (isPastTime || Math.floor(record.atMs) > this.#atMs) copy.later.push({ seq, kind, position })
     else if (kind === 'commit' && copy.entries.at(-1)?.seq === seq - 1)
       copy.entries.push({ seq, kind, position })
     else copy.entries = [{ seq, kind, position }]
@@ -82,13 +92,13 @@ export class PastRecords implements AsyncDisposable {
 }
 
 function emptyCopy(): Copy {
-  return { version: { epoch: 0, records: 0 }, entries: [] }
+  return { version: { epoch: 0, records: 0 }, entries: [], later: [] }
 }
 
-function entriesOf({ entries, snapshot, nextSeq }: Copy): Entry[] | undefined {
+function entriesOf({ entries, snapshot, later }: Copy): Entry[] | undefined {
   const [first] = entries
   const lastSeq = entries.at(-1)?.seq ?? 0
-  if ((nextSeq ?? lastSeq + 1) !== lastSeq + 1 || (snapshot?.seq ?? 0) > lastSeq) return undefined
+  if ((later[0]?.seq ?? lastSeq + 1) !== lastSeq + 1 || (snapshot?.seq ?? 0) > lastSeq) return undefined
   if (first?.kind !== 'commit' || first.seq === 1) return entries
   if (snapshot === undefined || snapshot.seq < first.seq - 1) return undefined
   return [snapshot, ...entries.filter(({ seq }) => seq > snapshot.seq)]

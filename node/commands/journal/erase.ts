@@ -96,8 +96,19 @@ async function eraseWithCopies(input: EraseInput, context: MainContext): Promise
     await killAll(context, input.actor, [])
     progress = { erasedOn: [name], pending: [], absent: [] }
   }
-  if (!input.status) await apps.eraseCopies(input.actor, true)
+  if (input.status) return progress
+  await apps.eraseCopies(input.actor, true)
+  await recordWithoutService(context, input.actor)
   return progress
+}
+
+/** A service with a backup sets `beforeErasure`, and records the erasure in its own hook. */
+async function recordWithoutService({ node }: MainContext, actor: string): Promise<void> {
+  const { name, cluster, apps, runtime } = node
+  const journalFolder = node.journalUpkeep?.folder
+  if (apps.beforeErasure !== undefined || journalFolder === undefined) return
+  const { recordOfflineErasure } = await import('../../backup/continuous/offline-erasure.ts')
+  await recordOfflineErasure({ name, cluster, journalFolder, clock: runtime.host.clock }, actor)
 }
 
 /** For a node's only journal, or a shared store. */

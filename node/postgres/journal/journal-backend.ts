@@ -23,7 +23,10 @@ export interface BatchActor {
   needsPruning: boolean
 }
 
-export type BatchRecord = Pick<Append, 'id' | 'seq' | 'kind' | 'atMs' | 'tags' | 'body'>
+export interface BatchRecord extends Pick<Append, 'id' | 'seq' | 'kind' | 'atMs' | 'tags' | 'body'> {
+  /** The actor's earlier records are deleted after this time. */
+  readonly earlierKeptMs?: number
+}
 
 /** Each record belongs to one of the actors. */
 export interface BatchRows {

@@ -3,23 +3,28 @@ import { recordsAtOnceMax } from '../../../runtime/contracts/journal.ts'
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import { FeedTip } from './feed-tip.ts'
 import { limitOf } from './journal-backend.ts'
+import { replacesState } from './past-state-policy.ts'
 import { SqlJournalBackend } from './sql-journal-backend.ts'
 import { StoreJournal } from './store-journal.ts'
 import { claimRejected } from './writer.ts'
 import type {
+  Append,
   FeedOptions,
   FeedPage,
   Journal,
   JournalHead,
   WakeTime,
 } from '../../../runtime/contracts/journal.ts'
+import type { Fault } from '../../../runtime/fault.ts'
 import type { Database } from '../database.ts'
+import type { BatchRecord } from './journal-backend.ts'
 
 /** This node's part of the cluster. */
 export interface JournalScope {
   /** 0 while it is not a member. */
   member(): number
   shards(): readonly number[]
+  isEntity?(id: string): boolean
 }
 
 export class PostgresJournal extends StoreJournal implements Journal {
@@ -28,15 +33,25 @@ export class PostgresJournal extends StoreJournal implements Journal {
   readonly #database: Database
   readonly #backend: SqlJournalBackend
   readonly #tip: FeedTip
+  readonly #historyKeepMs: number | undefined
 
   /** Closing the journal closes the database. */
-  constructor(database: Database) {
+  constructor(database: Database, historyKeepMs?: number) {
     const backend = new SqlJournalBackend(database)
     const tip = new FeedTip(database)
     super(backend, (result) => tip.committed(result))
     this.#database = database
     this.#backend = backend
     this.#tip = tip
+    this.#historyKeepMs = historyKeepMs
+  }
+
+  override append(append: Append, done: (fault: Fault | undefined) => void): void {
+    const earlierKeptMs = this.#historyKeepMs
+    if (earlierKeptMs === undefined || !replacesState(append, (id) => this.scope?.isEntity?.(id) === true))
+      return super.append(append, done)
+    const deferred: Append & BatchRecord = { ...append, keepFrom: undefined, earlierKeptMs }
+    super.append(deferred, done)
   }
 
   get tip(): number {

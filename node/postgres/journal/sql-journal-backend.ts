@@ -1,6 +1,7 @@
 // The SQL statements of the journal.
 import { isKeyStream } from '../../../runtime/durable/keys/key-archive.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
+import { obsoleteRetention } from '../housekeeping.ts'
 import { limitOf } from './journal-backend.ts'
 import { encodeTags, escapeTag, headColumns, headOf, recordColumns, recordOf } from './rows.ts'
 import type {
@@ -54,11 +55,8 @@ export class SqlJournalBackend implements JournalBackend {
   }
 
   async append(rows: BatchRows, onRetry: () => void): Promise<StoredBatch> {
-    const values = appendArguments(rows)
     const result = await this.#database.one<Omit<StoredBatch, 'rejected'> & { rejected: number[] }>(
-      `select rejected::integer[], stored, last_position as "lastPosition"
-      from ${this.#schema}.append(${values.map((_, index) => `$${index + 1}`).join()})`,
-      values,
+      ...appendStatement(this.#schema, rows),
       { ...this.#options.write, onRetry },
     )
     const written = rows.actors.find((_, index) => !result.rejected.includes(index + 1))
@@ -144,6 +142,25 @@ export class SqlJournalBackend implements JournalBackend {
 }
 
 const headFields = ['epoch', 'version', 'firstSeq', 'seq', 'snapshotSeq', 'endSeq', 'atMs', 'wakeMs'] as const
+
+/** A deferred deletion is a row of `obsolete` that is dated so that the housekeeping finds it due at the right time. */
+function appendStatement(schema: string, rows: BatchRows): [sql: string, values: unknown[]] {
+  const values = appendArguments(rows)
+  const append = `select rejected::integer[], stored, last_position as "lastPosition"
+    from ${schema}.append(${values.map((_, index) => `$${index + 1}`).join()})`
+  const deferred = rows.records.filter(({ earlierKeptMs }) => earlierKeptMs !== undefined)
+  if (deferred.length === 0) return [append, values]
+  const sql = `with appended as materialized (${append}), deferred as (
+      insert into ${schema}.obsolete
+      select id, seq, now() - ${obsoleteRetention} + ms * interval '1 millisecond'
+      from json_to_recordset($${values.length + 1}) as d(id text, seq bigint, ms float8)
+      where id not in (select ($1::text[])[n] from appended, unnest(rejected) as n)
+    ) select * from appended`
+  return [
+    sql,
+    [...values, JSON.stringify(deferred.map(({ id, seq, earlierKeptMs: ms }) => ({ id, seq, ms })))],
+  ]
+}
 
 /** The arguments of the SQL function `append`, which numbers actors from 1. */
 function appendArguments({ actors, records }: BatchRows): unknown[] {

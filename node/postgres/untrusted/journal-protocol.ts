@@ -61,6 +61,8 @@ const isRecord = shape({
   atMs: Number.isFinite,
   tags: listOf((tag) => typeof tag === 'string', recordTagsMax),
   body: (value) => value instanceof Uint8Array && value.byteLength <= recordBytesMax,
+  // An untrusted node runs no entities.
+  earlierKeptMs: (value) => value === undefined,
 } satisfies Record<keyof BatchRecord, Check>)
 
 const isRows = shape({ actors: listOf(isActor, batchOperations), records: listOf(isRecord, batchOperations) })

@@ -189,11 +189,14 @@ export async function recoveryFindings({ node, backup }: Recovery): Promise<Find
   const findings = (node.journalUpkeep?.scrubbing?.damaged() ?? []).map((file) =>
     problem('journal', `${file} of ${node.name} is damaged`, 'Run "journal verify" for the affected actors.'),
   )
-  if (backup !== undefined && backup.ageMs > thresholds.backupAgeMs)
+  // A cut fails during any failover, so a failure becomes a problem only through the age.
+  for (const { kind, message, hint } of backup?.status.problems ?? [])
+    findings.push((kind === 'failing' ? warning : problem)('backup', message, hint))
+  if (backup !== undefined && backup.status.ageMs > thresholds.backupAgeMs)
     findings.push(
       problem(
         'backup',
-        `the backup is ${Math.round(backup.ageMs / 1_000)} s old`,
+        `the backup is ${Math.round(backup.status.ageMs / 1_000)} s old`,
         `The log of ${backup.coordinator} gives the reason.`,
       ),
     )

@@ -1,37 +1,41 @@
-// `troupe serve --backup`: the oldest trusted node takes a cut every ten seconds, and each node uploads its part.
-import { existsSync } from 'node:fs'
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+// `troupe serve --backup`: each trusted node uploads its own files, and the oldest of them coordinates.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
 import { BackupServer } from '../../backup/backup-server.ts'
-import { Archive } from '../../backup/continuous/archive.ts'
+import { ArchiveAccess } from '../../backup/continuous/archive-access.ts'
+import { backupFailed } from '../../backup/continuous/archive.ts'
+import { BackupLink } from '../../backup/continuous/backup-link.ts'
+import { Lineage } from '../../backup/continuous/lineage.ts'
 import { objectStore } from '../../backup/continuous/object-store.ts'
+import { flushErasures, readPassphrase } from '../../backup/continuous/offline-erasure.ts'
 import { Shipper } from '../../backup/continuous/shipper.ts'
-import { withCut } from '../../backup/cut.ts'
-import { watchPlacement } from '../../backup/placement.ts'
-import { settleAll } from '../../backup/write-backup.ts'
+import { timeOfCut } from '../../backup/continuous/timeline.ts'
+import { Writer } from '../../backup/continuous/writer.ts'
 import { loadSigner } from '../../platform/s3-client.ts'
-import { SystemDisk } from '../../platform/system-disk.ts'
-import { SystemPathGuard } from '../../trust/path-guard.ts'
-import { passphraseFrom } from '../../trust/passphrase.ts'
+import { BackupCoordinator } from './backup-coordinator.ts'
+import { BackupHealth } from './backup-health.ts'
 import type { AppContext } from '../../apps/app-context.ts'
-import type { ShippedFile } from '../../backup/continuous/archive.ts'
-import type { ObjectStore } from '../../backup/continuous/object-store.ts'
-import type { Shipment } from '../../backup/continuous/shipper.ts'
-import type { CutDeps, CutPart } from '../../backup/cut.ts'
+import type { Archive } from '../../backup/continuous/archive.ts'
 import type { ControlRequest } from '../../cluster/recovery/control-protocol.ts'
 import type { Node } from '../../node.ts'
 import type { ServiceOptions } from '../service-options.ts'
+import type { ShipRequest } from './backup-coordinator.ts'
+import type { BackupStatus } from './backup-health.ts'
 
 const cutEveryMs = 10_000
+/** How often a node looks whether the lease or the check is due. That alone sends no request to the location. */
+const upkeepEveryMs = 2_000
 const lastCutMs = 5_000
 const probeMs = 10_000
-const pruneEveryMs = 3_600_000
 const keepMsDefault = 14 * 86_400_000
 
-type ShipRequest = Shipment & { readonly parts: readonly Pick<CutPart, 'id' | 'kind'>[] }
+interface Parts {
+  readonly link: BackupLink
+  readonly access: ArchiveAccess
+  readonly writer: Writer
+}
 
 /** Needs no answer from the bucket. @throws {Fault} `argument-invalid` `passphrase-invalid` `library-missing` */
 export async function startBackup(
@@ -41,14 +45,11 @@ export async function startBackup(
     to,
     keepMs = keepMsDefault,
     passphraseFile = node.clusterFiles?.passphraseFile,
+    previousPassphraseFile,
   }: NonNullable<ServiceOptions['backup']>,
 ): Promise<ContinuousBackup> {
-  if (
-    node.journalUpkeep === undefined ||
-    !app.cluster.isTrusted ||
-    passphraseFile === undefined ||
-    !(keepMs > 0)
-  ) {
+  const folder = node.journalUpkeep?.folder
+  if (folder === undefined || !app.cluster.isTrusted || passphraseFile === undefined || !(keepMs > 0)) {
     throw new Fault(
       'argument-invalid',
       'Cannot back up continuously: it needs a trusted node with a journal on disk, a passphrase, and a positive retention',
@@ -57,106 +58,116 @@ export async function startBackup(
       },
     )
   }
+  if (previousPassphraseFile !== undefined)
+    requireFormatLevel(node, formatLevels.backupPassphraseChange, "change the backup's passphrase")
   if (to.startsWith('s3://')) await loadSigner()
-  const passphrase = await passphraseFrom({ passphraseFile }, new SystemDisk(), new SystemPathGuard())
-  const backup = new ContinuousBackup(node, app, objectStore(to, app.signal), { passphrase, keepMs })
-  node.apps.beforeErasure = (path) => backup.checkErasable(path)
-  app.every(cutEveryMs, 'back up', () => backup.cut())
-  app.every(pruneEveryMs, 'delete expired backups', async () => {
-    if (backup.coordinator === node.name) await (await backup.archive()).prune()
+  const link = new BackupLink(folder)
+  const access = new ArchiveAccess({
+    link,
+    store: objectStore(to, app.signal),
+    location: { to, passphraseFile },
+    passphrase: await readPassphrase(passphraseFile),
+    previousPassphrase: previousPassphraseFile && (await readPassphrase(previousPassphraseFile)),
   })
+  const holder = await link.newHolder(node.name)
+  const writer = new Writer({
+    access,
+    holder,
+    keepMs,
+    clock: app.clock,
+    lineage: new Lineage(link, node.cluster),
+  })
+  const backup = new ContinuousBackup(node, app, { link, access, writer })
+  node.apps.beforeErasure = (path) => backup.checkErasable(path)
+  backup.start()
   return backup
 }
 
 export class ContinuousBackup {
-  readonly #keepMs: number
   readonly #app: AppContext
-  readonly #store: ObjectStore
-  readonly #passphrase: string
-  readonly #cutDeps: CutDeps
-  readonly #cutting = new Mutex()
-  #archive: Promise<Archive> | undefined
-  /** The newest cut that this node knows of, or else its own start. */
-  #latestMs: number
+  readonly #parts: Parts
+  readonly #health: BackupHealth
+  readonly #coordinator: BackupCoordinator
+  readonly #flushing = new Mutex()
 
-  constructor(
-    node: Node,
-    app: AppContext,
-    store: ObjectStore,
-    { passphrase, keepMs }: { passphrase: string; keepMs: number },
-  ) {
-    this.#keepMs = keepMs
-    const { name, cluster, journalUpkeep: { folder, log, scrubbing } = {} } = node
-    const { clock } = node.runtime.host
-    const { peers, signal } = app
+  constructor(node: Node, app: AppContext, parts: Parts) {
+    const { peers } = app
+    const { writer } = parts
     this.#app = app
-    this.#store = store
-    this.#passphrase = passphrase
-    this.#latestMs = clock.wall()
-    const alone = { version: 0, trusted: [{ name, peer: '', addresses: [] }], others: [] }
-    this.#cutDeps = {
-      clock,
-      signal,
-      placement: cluster === undefined ? () => Promise.resolve(alone) : watchPlacement(cluster),
-      request: (member, request) => peers.call(member.name, 'backup', request),
-    }
-    const server = new BackupServer({ journal: folder, cluster: node.clusterFiles?.folder }, clock, log)
-    signal.addEventListener('abort', () => void server.close())
-    // Damage that cannot be repaired is shipped, so that it does not end the backup of all other actors.
-    const shipper = new Shipper(async (file) => {
-      await scrubbing?.check()
-      await scrubbing?.repair()
-      if (scrubbing?.damaged().includes(file) !== true)
-        throw backupFailed(`${file} was damaged`, 'The next cut has the repaired file.')
+    this.#parts = parts
+    this.#health = new BackupHealth(app)
+    this.#coordinator = new BackupCoordinator(node, app, { ...parts, health: this.#health })
+    this.#serveFiles(node)
+    peers.provide('backup-cut', () => this.#coordinator.cut([]))
+    peers.provide('backup-probe', async () => void (await writer.renew()))
+    peers.provide('backup-erasure', (path: string) => this.#coordinator.recordErasure(path))
+    peers.provide('backup-status', () => this.status)
+    peers.provide('backup-take', async () => {
+      const previous = await writer.takeOver()
+      await this.cut()
+      return previous?.name
     })
-    const [shipping, erasing] = [new Mutex(), new Mutex()]
-    peers.provide('backup', (request: ControlRequest) => server.handle(request))
-    peers.provide('backup-ship', (request: ShipRequest) => {
-      this.#latestMs = request.previousMs || this.#latestMs
-      const sources = request.parts.map(({ id, kind }) => ({
-        node: name,
-        kind,
-        snapshot: server.snapshot(id),
-      }))
-      return shipping.run(async () => shipper.ship(await this.archive(), sources, request))
-    })
-    peers.provide('backup-cut', () => this.cut())
-    peers.provide('backup-probe', () => erasing.run(async () => (await this.archive()).probe()))
-    peers.provide('backup-erasure', (path: string) =>
-      erasing.run(async () => {
-        const archive = await this.archive()
-        await archive.put(`erasures/${(await archive.erasureCount()) + 1}`, path)
-      }),
-    )
   }
 
   get coordinator(): string {
     return this.#app.cluster.members().find(isTrusted)?.name ?? ''
   }
 
-  get ageMs(): number {
-    return Math.max(0, this.#app.clock.wall() - this.#latestMs)
+  get status(): BackupStatus {
+    return this.#health.status
+  }
+
+  get #isCoordinator(): boolean {
+    return this.coordinator === this.#app.nodeName
+  }
+
+  /** The lease has its own timer, so that it is also renewed during a long upload. `#observe` reports the failures. */
+  start(): void {
+    const app = this.#app
+    app.every(cutEveryMs, 'back up', () => this.cut().catch(ignore))
+    app.every(upkeepEveryMs, "renew the backup's lease", () => this.keepLease().catch(ignore))
+    app.every(upkeepEveryMs, 'check the backup', async () => {
+      if (this.#isCoordinator && this.#coordinator.isCheckDue)
+        await this.check().catch(() => app.clock.sleep(probeMs, app.signal))
+    })
+    if (!this.#isCoordinator) return
+    this.#parts.writer.hold().then((head) => this.#health.sawCut(timeOfCut(head, head.atMs)), ignore)
   }
 
   archive(): Promise<Archive> {
-    this.#archive ??= this.#open().catch((error: unknown) => {
-      this.#archive = undefined
-      throw error
-    })
-    return this.#archive
+    return this.#parts.access.open()
   }
 
-  /** A node that starts on an empty disk must not make its empty state the newest backup. */
-  async #open(): Promise<Archive> {
-    const archive = await Archive.open(this.#store, this.#passphrase, this.coordinator === this.#app.nodeName)
-    const { atMs } = await archive.latest()
-    const { identityKey } = atMs === 0 ? {} : await archive.cut(atMs)
-    this.#latestMs = atMs || this.#latestMs
-    if (identityKey === undefined || identityKey === (await this.#identityKey())) return archive
-    throw backupFailed(
-      'the location holds the backup of a service with another identity key',
-      'Restore that backup, or choose another location.',
-    )
+  async keepLease(): Promise<void> {
+    const { writer } = this.#parts
+    if (this.#isCoordinator) return await this.#observe('writer', () => writer.hold())
+    await writer.standBy()
+    this.#health.follow(await this.#app.peers.call(this.coordinator, 'backup-status'))
+  }
+
+  /** On the coordinator, takes a cut if anything has changed. */
+  async cut(): Promise<void> {
+    if (this.#isCoordinator) await this.keepLease()
+    await this.#observe('cut', async () => {
+      const record = (path: string): Promise<unknown> => this.#onCoordinator('backup-erasure', path)
+      await this.#flushing.run(() => flushErasures(this.#parts.link, record))
+      if (this.#isCoordinator) await this.#coordinator.cut()
+    })
+  }
+
+  /** Has the coordinator take a cut, even if nothing has changed. */
+  async cutNow(): Promise<void> {
+    await this.#onCoordinator('backup-cut')
+  }
+
+  /** For the coordinator. */
+  check(): Promise<void> {
+    return this.#observe('check', () => this.#coordinator.check())
+  }
+
+  /** Makes this service the writer, and takes a cut. @returns the previous writer */
+  takeOver(): Promise<string | undefined> {
+    return this.#onCoordinator('backup-take')
   }
 
   /** @throws {Fault} `backup-failed` */
@@ -191,58 +202,64 @@ export class ContinuousBackup {
     }
   }
 
-  /** Has the coordinator take a cut. @returns its time */
-  async cutNow(): Promise<number> {
-    await this.#onCoordinator('backup-cut')
-    return (await (await this.archive()).latest()).atMs
-  }
-
-  async #onCoordinator(method: string, input?: string): Promise<void> {
-    await this.#app.peers.run(this.coordinator, method, input, this.#app.signal)
-  }
-
-  async cut(): Promise<void> {
-    if (this.coordinator === this.#app.nodeName) await this.#cutting.run(() => this.#cut())
-  }
-
   /** Ships the last writes of a service that stops. An outage of the bucket does not prevent the stop. */
   async finish(): Promise<void> {
     const { clock, log } = this.#app
     await clock
-      .withTimeout(lastCutMs, () => this.cut())
+      .withTimeout(lastCutMs, () => this.cut().finally(() => this.#parts.writer.release()))
       .catch((error: unknown) => log.warn(`Cannot back up the last writes: ${(error as Error).message}`))
   }
 
-  async #cut(): Promise<void> {
-    const { clock, peers, signal } = this.#app
-    const archive = await this.archive()
-    const { atMs: previousMs, expiredMs } = await archive.latest()
-    const erasures = await archive.erasureCount()
-    await withCut(this.#cutDeps, async (all) => {
-      const atMs = Math.max(Math.floor(clock.wall()), previousMs + 1)
-      const uploads = Array.from(
-        Map.groupBy(all, ({ member }) => member.name),
-        ([name, own]) => {
-          const request: ShipRequest = { atMs, previousMs, parts: own.map(({ id, kind }) => ({ id, kind })) }
-          return peers.run<ShippedFile[]>(name, 'backup-ship', request, signal)
-        },
+  #onCoordinator<T>(method: string, input?: string): Promise<T> {
+    return this.#app.peers.run(this.coordinator, method, input, this.#app.signal)
+  }
+
+  /** Keeps an activity's failure as a problem of the backup, until the activity succeeds. */
+  async #observe(activity: string, work: () => Promise<unknown>): Promise<void> {
+    try {
+      await work()
+      this.#health.set(activity, undefined)
+    } catch (error) {
+      const { phase } = this.#parts.writer
+      const { message, hint } = Fault.wrap(error, 'backup-failed', 'Cannot back up')
+      if (phase === 'refused') this.#health.set('writer', { kind: 'refused', message, hint })
+      else if (phase !== 'released' && !this.#app.signal.aborted)
+        this.#health.set(activity, { kind: 'failing', message, hint })
+      throw error
+    }
+  }
+
+  #serveFiles({ name, journalUpkeep, clusterFiles, runtime }: Node): void {
+    const { folder, log, scrubbing } = journalUpkeep ?? {}
+    const { peers, signal } = this.#app
+    const server = new BackupServer(
+      { journal: folder, cluster: clusterFiles?.folder },
+      runtime.host.clock,
+      log,
+    )
+    signal.addEventListener('abort', () => void server.close())
+    // Damage that cannot be repaired is shipped, so that it does not end the backup of all other actors.
+    const shipper = new Shipper(async (file) => {
+      await scrubbing?.check()
+      await scrubbing?.repair()
+      if (scrubbing?.damaged().includes(file) !== true)
+        throw backupFailed(`${file} was damaged`, 'The next cut has the repaired file.')
+    })
+    const shipping = new Mutex()
+    peers.provide('backup', (request: ControlRequest) => server.handle(request))
+    peers.provide('backup-ship', (request: ShipRequest) => {
+      // A coordinator of version 0.3.0 reports no status.
+      if (request.header === undefined) this.#health.sawCut(request.previousMs)
+      const sources = request.parts.map(({ id, kind }) => ({
+        node: name,
+        kind,
+        snapshot: server.snapshot(id),
+      }))
+      return shipping.run(async () =>
+        shipper.ship(await this.#parts.access.current(request.header), sources, request),
       )
-      const files = (await settleAll(uploads)).flat()
-      await archive.commit(
-        { atMs, previousMs, erasures, files, identityKey: await this.#identityKey() },
-        Math.max(expiredMs, atMs - this.#keepMs),
-      )
-      this.#latestMs = atMs
     })
   }
-
-  /** Undefined if the key comes from the configuration. */
-  async #identityKey(): Promise<string | undefined> {
-    const file = join(this.#app.dataDir, '../identity/cluster.key')
-    return existsSync(file) ? `${(await readFile(file, 'utf8')).trim()}\n` : undefined
-  }
 }
 
-function backupFailed(reason: string, hint: string): Fault {
-  return new Fault('backup-failed', `Cannot continue the backup: ${reason}`, { hint })
-}
+function ignore(): void {}

@@ -1,4 +1,5 @@
 // Starts a service's scrub and backup.
+import { backupProblemKinds } from './backup-health.ts'
 import { finishErasures } from './pending-erasures.ts'
 import { Scrubber } from './scrubber.ts'
 import type { AppContext } from '../../apps/app-context.ts'
@@ -33,9 +34,35 @@ export async function startRecovery(
   }
 }
 
+/** For a node that runs one command with a service's settings: tells `erase` where the backup is. */
+export async function linkToBackup(
+  { journalUpkeep, clusterFiles }: Node,
+  { to, passphraseFile = clusterFiles?.passphraseFile }: NonNullable<ServiceOptions['backup']>,
+): Promise<void> {
+  if (journalUpkeep?.folder === undefined || passphraseFile === undefined) return
+  const { BackupLink } = await import('../../backup/continuous/backup-link.ts')
+  await new BackupLink(journalUpkeep.folder).saveLocation({ to, passphraseFile })
+}
+
 export function recoveryMetrics({ scrubber, backup }: Recovery): AppMetric[] {
-  const metrics = scrubber?.metrics() ?? []
-  const values = backup === undefined ? [] : [{ value: backup.ageMs / 1_000 }]
-  const help = 'Age of the newest complete cut of the continuous backup.'
-  return [...metrics, { name: 'troupe_backup_age_seconds', help, type: 'gauge', values }]
+  const status = backup?.status
+  const problems = backupProblemKinds.map((kind) => ({
+    labels: { kind },
+    value: Number(status?.problems.some((problem) => problem.kind === kind)),
+  }))
+  return [
+    ...(scrubber?.metrics() ?? []),
+    {
+      name: 'troupe_backup_age_seconds',
+      help: 'Time since the data was as the newest restorable cut of the continuous backup has it.',
+      type: 'gauge',
+      values: status === undefined ? [] : [{ value: status.ageMs / 1_000 }],
+    },
+    {
+      name: 'troupe_backup_problem',
+      help: '1 while the continuous backup has a problem of this kind.',
+      type: 'gauge',
+      values: status === undefined ? [] : problems,
+    },
+  ]
 }

@@ -1,26 +1,20 @@
-// revert: returns one entity, or all of a type, to an earlier state.
-import { isDeepStrictEqual } from 'node:util'
-import { revertName } from '../../../runtime/durable/system-messages.ts'
+// revert: returns entities, or all of some types, to an earlier state.
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { lookupRef } from '../../../runtime/messaging/ref.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { findMissingData, missingText } from '../../backup/missing-data.ts'
 import { timeOf } from '../../commands/date-text.ts'
-import { replayTarget } from '../../commands/journal/historical-state.ts'
 import * as param from '../../commands/param.ts'
 import { entityTypes } from '../../commands/workflows/run-filter.ts'
 import { bodyOfWorkflow } from '../../patterns/workflow/workflow.ts'
-import { plain } from '../../plain.ts'
 import type { AppCommand } from '../../apps/app-command.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { Node } from '../../node.ts'
-import type { Moment, PastStates } from './past-states.ts'
+import type { Crossing } from './revert/consistent-points.ts'
+import type { Moment } from './revert/past-states.ts'
 import type { Recovery } from './recovery.ts'
 
-const entitiesAtOnce = 32
-const entitiesListed = 1_000
-const differencesListed = 20
+const itemsListed = 1_000
 
 interface Outcome {
   readonly path: string
@@ -28,74 +22,107 @@ interface Outcome {
   readonly problem?: string
 }
 
+/** The numbers count everything, and the lists are cut at `itemsListed`. */
+interface Reverted {
+  readonly isDryRun: boolean
+  readonly matched: number
+  readonly changed: number
+  readonly failed: number
+  readonly entities: readonly Outcome[]
+  readonly crossed: number
+  readonly crossings: readonly Crossing[]
+  readonly unexamined: number
+}
+
 export const revert: AppCommand = defineCommand({
   name: 'revert',
-  summary: 'Return an entity, or all of a type, to the state at an earlier time.',
+  summary: 'Return entities, or all of some types, to their states at an earlier time.',
   details:
-    'Appends that state with the event $reverted. Timers, idempotency keys and sent messages stay as they are. Exits with 1 if an entity could not be reverted.',
+    'Appends each state with the event $reverted. Transactions among the selected entities are kept or undone whole, and those with other entities are listed. Timers, idempotency keys and sent messages stay as they are. Exits with 1 if an entity could not be reverted.',
   risk: 'high',
   role: 'admin',
   parameters: {
     actor: param.path('path of an entity, or an entity type'),
+    with: param.repeated(param.path('another entity or type to revert with it; repeatable')),
+    except: param.repeated(param.path('an entity to leave as it is; repeatable')),
     at: param.option(param.text("a time, a period such as 2h, or one entity's record number; required")),
-    dryRun: param.flag('only show the differences'),
+    dryRun: param.flag('only show the differences, and what crosses the boundary of the selection'),
   },
-  examples: ['revert account/ada --at 120 --dry-run', 'revert account --at 2027-01-05T09:30Z'],
-  async run({ actor, at = '', dryRun }, { app, signal, progress }) {
+  examples: ['revert account/ada --at 120 --dry-run', 'revert account --with order --at 2027-01-05T09:30Z'],
+  async run({ actor, with: others, except, at = '', dryRun }, { app, signal, progress }): Promise<Reverted> {
     const recovery = app.state as Recovery
     const { node } = recovery
-    const isOne = actor.includes('/')
-    requireRevertible(node, actor)
-    const moment: Moment =
-      isOne && /^\d+$/.test(at) ? { seq: Number(at) } : { atMs: timeOf('at', at, app.clock.wall()).getTime() }
-    if ((moment.atMs ?? 0) > app.clock.wall())
-      throw new Fault('argument-invalid', `Cannot revert to ${at}: it is in the future`, {
-        hint: 'Check the time and its zone.',
-      })
-    await using states = new (await import('./past-states.ts')).PastStates(recovery, actor, moment)
-    const paths = isOne ? [actor] : await storedEntities(node, app, actor)
-    const result = {
+    const isOne = actor.includes('/') && others.length === 0
+    const paths = await select(node, app, [actor, ...others], except)
+    const moment = isOne && /^\d+$/.test(at) ? { seq: Number(at) } : pastMoment(at, app.clock.wall())
+    const { PastStates } = await import('./revert/past-states.ts')
+    const { Reversion } = await import('./revert/reversion.ts')
+    await using states = new PastStates(recovery, isOne ? paths : revertibleTypes(node), moment)
+    const reversion = new Reversion({ node, states, signal, progress })
+    const { crossings, unexamined } = await reversion.plan(paths)
+    if (!dryRun) await reversion.apply()
+    const { changes, failures } = reversion
+    const failure = failures.get(actor)
+    if (isOne && failure !== undefined) throw failure
+    const changed = changes.entries().map(([path, { differences }]) => ({ path, differences }))
+    const failed = failures
+      .entries()
+      .map(([path, { message }]) => ({ path, differences: [], problem: message }))
+    return {
       isDryRun: dryRun,
       matched: paths.length,
-      changed: 0,
-      failed: 0,
-      entities: [] as Outcome[],
+      changed: changes.size,
+      failed: failures.size,
+      entities: [...changed.take(itemsListed), ...failed.take(itemsListed)],
+      crossed: crossings.length,
+      crossings: crossings.slice(0, itemsListed),
+      unexamined,
     }
-    const attempt = async (path: string): Promise<void> => {
-      try {
-        const outcome = await revertOne(node, states, path, dryRun)
-        if (outcome.differences.length > 0 && ++result.changed <= entitiesListed)
-          result.entities.push(outcome)
-      } catch (error) {
-        if (isOne || !Fault.is(error)) throw error
-        if (++result.failed <= entitiesListed)
-          result.entities.push({ path, differences: [], problem: error.message })
-      }
-    }
-    for (let done = 0; done < paths.length; done += entitiesAtOnce) {
-      signal.throwIfAborted()
-      progress(done, paths.length)
-      await Promise.all(paths.slice(done, done + entitiesAtOnce).map(attempt))
-    }
-    return result
   },
-  render: ({ isDryRun, matched, changed, failed, entities }) =>
-    [
-      ...entities.flatMap(({ path, differences, problem }) => [
-        problem ?? path,
-        ...differences.map((line) => `  ${line}`),
-      ]),
-      `${isDryRun ? 'Would revert' : 'Reverted'} ${changed} of ${matched} entities; ${failed} cannot be reverted.`,
-    ].join('\n'),
+  render,
   exitCode: ({ failed }) => Number(failed > 0),
 })
 
+function pastMoment(at: string, nowMs: number): Moment {
+  const atMs = timeOf('at', at, nowMs).getTime()
+  if (atMs <= nowMs) return { atMs }
+  throw new Fault('argument-invalid', `Cannot revert to ${at}: it is in the future`, {
+    hint: 'Check the time and its zone.',
+  })
+}
+
+async function select(
+  node: Node,
+  app: AppContext,
+  actors: readonly string[],
+  except: readonly string[],
+): Promise<string[]> {
+  const paths = new Set<string>()
+  for (const actor of actors) {
+    requireRevertible(node, actor)
+    for (const path of actor.includes('/') ? [actor] : await storedEntities(node, app, actor)) paths.add(path)
+  }
+  const unknown = except.find((path) => !paths.has(path))
+  if (unknown === undefined) return [...paths.difference(new Set(except))]
+  throw new Fault(
+    'argument-invalid',
+    `Cannot leave out "${escapeText(unknown, 120)}": it is not among the selected entities`,
+    {
+      hint: 'Give --except the whole path of an entity.',
+    },
+  )
+}
+
 /** A run would repeat its steps, and an internal entity accepts changes only from its own app. */
-function requireRevertible(node: Node, actor: string): void {
-  const types = entityTypes(
+function revertibleTypes(node: Node): string[] {
+  return entityTypes(
     node,
     (one) => one.isDurable && one.spec.internal !== true && bodyOfWorkflow(one) === undefined,
   )
+}
+
+function requireRevertible(node: Node, actor: string): void {
+  const types = revertibleTypes(node)
   const [type = '', ...key] = actor.split('/')
   if (types.includes(type) && key.length <= 1) return
   throw new Fault(
@@ -126,43 +153,29 @@ async function storedEntities(node: Node, { peers }: AppContext, type: string): 
   return [...paths].toSorted()
 }
 
-async function revertOne(node: Node, states: PastStates, path: string, isDryRun: boolean): Promise<Outcome> {
-  const actor = replayTarget(node, path, undefined, `revert "${path}"`)
-  const [past, now] = [await states.earlier(actor), await states.current(actor)]
-  if (past === undefined || now?.seq === 0) {
-    const nearest = await states.nearestTime(path)
-    const offer = nearest === undefined ? '' : `; the backup has that of ${nearest}`
-    throw new Fault(
-      'record-unknown',
-      `Cannot revert "${path}": ${now?.seq === 0 ? 'it has no records' : `that state is no longer kept${offer}`}`,
-      {
-        hint: 'Without events, only the last state is stored. "troupe serve --backup" keeps earlier ones, unless they are erased.',
-      },
+function render({
+  isDryRun,
+  matched,
+  changed,
+  failed,
+  entities,
+  crossed,
+  crossings,
+  unexamined,
+}: Reverted): string {
+  const lines = entities.flatMap(({ path, differences, problem }) => [
+    problem ?? path,
+    ...differences.map((line) => `  ${line}`),
+  ])
+  if (crossed > 0) lines.push(`${crossed} transactions and reliable messages are undone on one side only:`)
+  for (const { kind, name, undoneIn, staysIn } of crossings)
+    lines.push(`  ${kind} ${name}: undone in ${undoneIn}, stays in ${staysIn}`)
+  if (unexamined > 0)
+    lines.push(
+      `${unexamined} entities were read from the backup, which does not show their later transactions and messages.`,
     )
-  }
-  const differences = differencesOf('state', now?.state, past.state).take(differencesListed).toArray()
-  if (!isDryRun && differences.length > 0) {
-    const request = { state: { version: actor.definition.version, data: past.state }, to: { seq: past.seq } }
-    await lookupRef(node.runtime.host, path).ask(revertName, request, { timeoutMs: 30_000 })
-  }
-  return { path, differences }
-}
-
-function* differencesOf(field: string, now: unknown, then: unknown): Generator<string> {
-  if (isDeepStrictEqual(now, then)) return
-  const [a, b] = [fieldsOf(now), fieldsOf(then)]
-  if (a === undefined || b === undefined || isDeepStrictEqual(a, b))
-    yield `${field}: ${shown(now)} → ${shown(then)}`
-  else
-    for (const key of new Set([...a.keys(), ...b.keys()]))
-      yield* differencesOf(`${field}.${escapeText(key, 60)}`, a.get(key), b.get(key))
-}
-
-function fieldsOf(value: unknown): Map<string, unknown> | undefined {
-  if (typeof value !== 'object' || value === null) return undefined
-  return new Map(Object.entries(value).filter(([, field]) => field !== undefined))
-}
-
-function shown(value: unknown): string {
-  return value === undefined ? 'nothing' : JSON.stringify(plain(value))
+  lines.push(
+    `${isDryRun ? 'Would revert' : 'Reverted'} ${changed} of ${matched} entities; ${failed} cannot be reverted.`,
+  )
+  return lines.join('\n')
 }

@@ -64,7 +64,7 @@ test('restores a time with its logins and without erased data, and continues the
   await first.stop()
   expect(holding(bucket, 'account/')).toEqual([])
   const empty = await serve('empty')
-  await expect(empty.save('nothing')).rejects.toThrow('another identity key')
+  await expect(empty.save('nothing')).rejects.toThrow('this data does not continue')
   await empty.stop()
   await restore('second', { at })
   expect(holding(join(folder, 'second'), 'a secret of bob')).toEqual([])

@@ -1,0 +1,202 @@
+// The work of the node that coordinates a continuous backup: it takes the cuts, and checks and repairs the objects.
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import { ArchiveCheck } from '../../backup/continuous/archive-check.ts'
+import { tokensSetting } from '../../backup/continuous/lineage.ts'
+import { nextCut, timeOfCut } from '../../backup/continuous/timeline.ts'
+import { withCut } from '../../backup/cut.ts'
+import { watchPlacement } from '../../backup/placement.ts'
+import { settleAll } from '../../backup/write-backup.ts'
+import type { AppContext } from '../../apps/app-context.ts'
+import type { ArchiveAccess } from '../../backup/continuous/archive-access.ts'
+import type { Damage } from '../../backup/continuous/archive-check.ts'
+import type { Cut, Head, ShippedFile } from '../../backup/continuous/archive.ts'
+import type { Shipment } from '../../backup/continuous/shipper.ts'
+import type { Writer } from '../../backup/continuous/writer.ts'
+import type { CutDeps, CutPart } from '../../backup/cut.ts'
+import type { Node } from '../../node.ts'
+import type { BackupHealth } from './backup-health.ts'
+
+const checkEveryMs = 3_600_000
+/** A busy service checks sooner: after this many cuts, plus one cut for every `objectsPerCut` objects to list. */
+const cutsPerCheck = 6
+const objectsPerCut = 300
+/** Older objects that a check reads: in the first pass, in each later one, and for each cut since the last pass. */
+const olderReads = { first: 100, later: 5, perCut: 4 }
+
+export interface ShipRequest extends Shipment {
+  readonly parts: readonly Pick<CutPart, 'id' | 'kind'>[]
+  /** Shows the other nodes that the passphrase has changed. Absent in a request of version 0.3.0. */
+  readonly header?: string
+}
+
+interface Parts {
+  readonly access: ArchiveAccess
+  readonly writer: Writer
+  readonly health: BackupHealth
+}
+
+export class BackupCoordinator {
+  readonly #app: AppContext
+  readonly #parts: Parts
+  readonly #cutDeps: CutDeps
+  readonly #cutting = new Mutex()
+  readonly #checking = new Mutex()
+  readonly #check = new ArchiveCheck()
+  /** The last cut of this process, and a description of its files. */
+  #last: { readonly cut: number; readonly contents: string } | undefined
+  readonly #uncheckedCuts: Cut[] = []
+  #checkedMs: number | undefined
+  #prunedUpTo = 0
+  /** The council's log also grows in an idle cluster, so its length does not show whether a cut is needed. */
+  #councilChanges = 0
+
+  constructor(node: Node, app: AppContext, parts: Parts) {
+    const { name, cluster } = node
+    this.#app = app
+    this.#parts = parts
+    const alone = { version: 0, trusted: [{ name, peer: '', addresses: [] }], others: [] }
+    this.#cutDeps = {
+      clock: node.runtime.host.clock,
+      signal: app.signal,
+      placement: cluster === undefined ? () => Promise.resolve(alone) : watchPlacement(cluster),
+      request: (member, request) =>
+        parts.health.waitFor(member.name, app.peers.call(member.name, 'backup', request)),
+    }
+    cluster?.councilClient.directory.watch(
+      (change) => {
+        const isOwn = change.type === 'setting-changed' && change.key === tokensSetting
+        if (!isOwn && change.type !== 'load-changed') this.#councilChanges++
+      },
+      () => void this.#councilChanges++,
+    )
+  }
+
+  /** Takes a cut unless nothing has changed since the last. Passing `repairs`, even none, forces the cut. */
+  cut(repairs?: Shipment['repairs']): Promise<void> {
+    return this.#cutting.run(async () => {
+      const { access, writer, health } = this.#parts
+      const before = await writer.hold()
+      if (access.needsNewPassphrase) {
+        await writer.changePassphrase()
+        this.#app.log.info('The backup now has the new passphrase. Remove --backup-previous-passphrase-file.')
+      }
+      const councilChanges = this.#councilChanges
+      await withCut(this.#cutDeps, async (parts) => {
+        const [takenMs, wallMs] = [this.#app.clock.now(), this.#app.clock.wall()]
+        const identityKey = await this.#identityKey()
+        const contents = JSON.stringify([councilChanges, before.erasures, identityKey, describeFiles(parts)])
+        if (repairs !== undefined || this.#last?.cut !== before.atMs || this.#last.contents !== contents) {
+          const previous = await writer.confirm()
+          const { atMs, offsets } = nextCut(previous, wallMs)
+          const files = await this.#ship(parts, { atMs, previousMs: previous.atMs, repairs })
+          const cut = { atMs, previousMs: previous.atMs, erasures: before.erasures, files, identityKey }
+          await writer.commit(cut, offsets)
+          this.#last = { cut: atMs, contents }
+          this.#uncheckedCuts.push(cut)
+        }
+        health.backedUp(takenMs)
+      })
+    })
+  }
+
+  async recordErasure(path: string): Promise<void> {
+    this.#check.erasures.set(await this.#parts.writer.recordErasure(path), path)
+  }
+
+  get isCheckDue(): boolean {
+    if (this.#last === undefined || this.#parts.writer.phase !== 'writing') return false
+    if (this.#checkedMs === undefined || this.#app.clock.now() - this.#checkedMs >= checkEveryMs) return true
+    return this.#uncheckedCuts.length >= cutsPerCheck + this.#check.objectCount / objectsPerCut
+  }
+
+  /** Repairs what it can, reports the remaining damage, and deletes expired objects. */
+  check(): Promise<void> {
+    return this.#checking.run(async () => {
+      const { access, writer } = this.#parts
+      const { clock, log, signal } = this.#app
+      await writer.confirm()
+      if (await access.repairHeader()) log.warn('The backup had lost backup.json, which is now stored again')
+      const { first, later, perCut } = olderReads
+      const reads = this.#checkedMs === undefined ? first : later + perCut * this.#uncheckedCuts.length
+      // Reading can take long, so missing objects are repaired before it.
+      let head = await this.#repair(await this.#survey())
+      const archive = await access.current()
+      await this.#check.verify(archive, head, reads, signal)
+      head = await this.#repair(head)
+      this.#checkedMs = clock.now()
+      if (head.expiredMs > this.#prunedUpTo) await archive.prune()
+      this.#prunedUpTo = head.expiredMs
+    })
+  }
+
+  async #survey(): Promise<Head> {
+    const { access, writer } = this.#parts
+    for (const cut of this.#uncheckedCuts.splice(0)) this.#check.learn(cut)
+    const head = await writer.hold()
+    await this.#check.survey(await access.current(), head)
+    return head
+  }
+
+  /** @returns the head of the last survey */
+  async #repair(surveyed: Head): Promise<Head> {
+    const { access, health } = this.#parts
+    const damage = this.#report(surveyed)
+    // Nodes can upload only the files of the newest cut. A new cut replaces a lost newest one.
+    const repairable = damage.filter(
+      ({ name, cuts }) => cuts[1] === surveyed.atMs || this.#check.erasures.has(name),
+    )
+    if (repairable.length === 0) return surveyed
+    for (const { name } of repairable) {
+      const path = this.#check.erasures.get(name)
+      if (path !== undefined) await (await access.current()).put(name, path)
+    }
+    await this.cut(repairable.flatMap(({ range }) => range ?? []))
+    const head = await this.#survey()
+    const remaining = new Set(this.#report(head).map(({ name }) => name))
+    health.repaired(damage.filter(({ name }) => !remaining.has(name)))
+    return head
+  }
+
+  #report(head: Head): Damage[] {
+    const damage = this.#check.damage(head)
+    this.#parts.health.checked(damage, head.atMs, (cut) => timeOfCut(head, cut))
+    return damage
+  }
+
+  async #ship(parts: readonly CutPart[], shipment: Shipment): Promise<ShippedFile[]> {
+    const { access, health } = this.#parts
+    const { peers, signal } = this.#app
+    const { header } = (await access.current()).keys
+    const uploads = Array.from(
+      Map.groupBy(parts, ({ member }) => member.name),
+      ([name, own]) => {
+        const request: ShipRequest = { ...shipment, header, parts: own.map(({ id, kind }) => ({ id, kind })) }
+        return health.waitFor(name, peers.run<ShippedFile[]>(name, 'backup-ship', request, signal))
+      },
+    )
+    return (await settleAll(uploads)).flat()
+  }
+
+  /** Undefined if the key comes from the configuration. */
+  async #identityKey(): Promise<string | undefined> {
+    const file = join(this.#app.dataDir, '../identity/cluster.key')
+    return existsSync(file) ? `${(await readFile(file, 'utf8')).trim()}\n` : undefined
+  }
+}
+
+/** A log changes only by growing or by being replaced. Other files are rewritten. */
+function describeFiles(parts: readonly CutPart[]): string[] {
+  return parts
+    .flatMap(({ member, files }) =>
+      files
+        .filter(({ path }) => !path.startsWith('council/'))
+        .map(
+          ({ path, bytes, identity, modifiedMs }) =>
+            `${member.name} ${path} ${bytes} ${identity ?? modifiedMs}`,
+        ),
+    )
+    .toSorted()
+}

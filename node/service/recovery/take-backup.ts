@@ -1,0 +1,23 @@
+// service take-backup: an operator declares that this service has the right data for its backup location.
+import { Fault } from '../../../runtime/fault.ts'
+import { defineCommand } from '../../apps/app-command.ts'
+import type { AppCommand } from '../../apps/app-command.ts'
+import type { Recovery } from './recovery.ts'
+
+export const takeBackup: AppCommand = defineCommand({
+  name: 'service take-backup',
+  summary: "Make this service the writer of its continuous backup, and its data the backup's newest state.",
+  details:
+    'Use it when the right data is refused. Earlier times stay restorable, and the previous writer is refused from then on.',
+  role: 'admin',
+  risk: 'high',
+  async run(_, { app }) {
+    const { backup } = app.state as Recovery
+    if (backup !== undefined) return { previousWriter: (await backup.takeOver()) ?? null }
+    throw new Fault('argument-invalid', 'Cannot take over a backup: this service has none', {
+      hint: 'Start it with --backup.',
+    })
+  },
+  render: ({ previousWriter }) =>
+    `This service now writes the backup${previousWriter === null ? '' : `, after ${previousWriter}`}.`,
+})
