@@ -250,7 +250,7 @@ export class Gateway {
 
   async #redact(body: RequestBody, tenant: string): Promise<Redaction> {
     const { Redaction } = await import('./protocol/redact.ts')
-    this.#redactionKey ??= clusterKey(this.#host.node).derive('gateway redaction').toString('hex')
+    this.#redactionKey ??= clusterKey(this.#host.node).original.derive('gateway redaction').toString('hex')
     return new Redaction(body, this.#redactionKey + tenant)
   }
 }

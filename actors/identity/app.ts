@@ -11,6 +11,7 @@ import { Oidc } from './external/oidc.ts'
 import { addOidcRoutes } from './external/oidc-routes.ts'
 import { SignOn } from './external/sign-on.ts'
 import { Workloads } from './external/workloads.ts'
+import { KeyReplacement } from './key-replacement.ts'
 import { checkRoles } from './roles.ts'
 import { Policies } from './policies.ts'
 import { policyCommands } from './commands/policy-commands.ts'
@@ -55,11 +56,13 @@ export const app: App = defineApp({
       : undefined
     context.peers.provide('join token', (kind: JoinKind) => createJoinToken(context, kind))
     const replica = new Replica(context)
-    if (context.cluster.isTrusted) await keepCurrent(context, replica)
+    const keyReplacement = new KeyReplacement(context, replica)
+    if (context.cluster.isTrusted) await keepCurrent(context, replica, keyReplacement)
     const tokens = new Tokens(context.node, replica, oidc)
     const users = new Users(context, replica, tokens)
     return {
       replica,
+      keyReplacement,
       tokens,
       users,
       policies: new Policies(context.node, replica),
@@ -122,11 +125,18 @@ function isSet(...settings: unknown[]): boolean {
 }
 
 /** Keeps an idle node ready for a failover. A failure is only logged, so that the administrator token still works. */
-async function keepCurrent(context: AppContext, replica: Replica): Promise<void> {
-  await replica.latest().catch((error: unknown) => {
-    const { message, hint } = Fault.wrap(error, 'service-unavailable', 'Cannot read identity data')
-    if (!context.signal.aborted) context.log.warn(`${message}. ${hint}`)
-  })
+async function keepCurrent(
+  context: AppContext,
+  replica: Replica,
+  keyReplacement: KeyReplacement,
+): Promise<void> {
+  await replica
+    .latest()
+    .then(() => keyReplacement.complete())
+    .catch((error: unknown) => {
+      const { message, hint } = Fault.wrap(error, 'service-unavailable', 'Cannot read identity data')
+      if (!context.signal.aborted) context.log.warn(`${message}. ${hint}`)
+    })
   if (!context.cluster.isStandalone)
     context.every(refreshIntervalMs, 'read identity data', () => replica.latest())
 }

@@ -18,6 +18,8 @@ export interface Signed {
 
 /** The shortest cluster key, in characters. */
 const clusterKeyLengthMin = 32
+/** The text of a key that has replaced another is `NEW replaces OLD`, where OLD may have the same form. */
+const separator = ' replaces '
 const cipherName = 'aes-256-gcm'
 const formatVersion = 1
 const nonceBytes = 12
@@ -26,12 +28,21 @@ const tagBytes = 16
 export class ClusterKey {
   /** A public fingerprint. */
   readonly id: string
+  /** The key that this one has replaced, if any. Treat it as leaked. */
+  readonly previous: ClusterKey | undefined
   readonly #secret: string
   readonly #derived = new Map<string, Buffer>()
 
-  constructor(secret: string) {
+  constructor(text: string) {
+    const [secret = '', ...earlier] = text.split(separator)
     this.#secret = secret
+    this.previous = earlier.length === 0 ? undefined : new ClusterKey(earlier.join(separator))
     this.id = `k${this.derive('id').toString('hex', 0, 8)}`
+  }
+
+  /** The cluster's first key. Derive from it what must stay the same when the key is replaced, such as pseudonyms. */
+  get original(): ClusterKey {
+    return this.previous?.original ?? this
   }
 
   /** An independent 32-byte key for a purpose. */
@@ -74,6 +85,7 @@ export class ClusterKey {
     return Buffer.concat(parts).toString('base64')
   }
 
+  /** What a replaced key has encrypted needs `previous.decrypt`, because others may be able to forge it. */
   decrypt(label: string, encrypted: string): string {
     const bytes = Buffer.from(encrypted, 'base64')
     try {
@@ -95,6 +107,16 @@ export class ClusterKey {
   }
 }
 
+/** A key and all that it has replaced, oldest first. */
+export function keyChain(key: ClusterKey | undefined): ClusterKey[] {
+  return key === undefined ? [] : [...keyChain(key.previous), key]
+}
+
+/** The text of a random key that replaces the one with this text. */
+export function successorOf(text: string): string {
+  return `${randomBytes(32).toString('base64url')}${separator}${text}`
+}
+
 export function readKeyText({ config, dataDir, clusterKey }: AppSettings<KeyConfig>): string | undefined {
   const file = keyFile(dataDir)
   const text = (
@@ -102,7 +124,8 @@ export function readKeyText({ config, dataDir, clusterKey }: AppSettings<KeyConf
     clusterKey ??
     (existsSync(file) ? readFileSync(file, 'utf8') : undefined)
   )?.trim()
-  if (text === undefined || text.length >= clusterKeyLengthMin) return text
+  if (text === undefined || text.split(separator).every(({ length }) => length >= clusterKeyLengthMin))
+    return text
   const source = config.key === undefined ? file : 'identity.key'
   throw new Fault(
     'key-invalid',
@@ -121,11 +144,12 @@ export function writeKeyText(settings: AppSettings<KeyConfig>, text: string): vo
   replaceFile(file, `${text}\n`)
 }
 
-/** This node's copy of the key. Throws `key-unavailable` if there is none, or if it does not have the given ID. */
+/** This node's newest key, or the one with the given ID. Throws `key-unavailable` if it has no such key. */
 export function localKey(settings: AppSettings<KeyConfig>, id?: string): ClusterKey {
   const text = readKeyText(settings)
   const key = text === undefined ? undefined : new ClusterKey(text)
-  if (key !== undefined && (id === undefined || key.id === id)) return key
+  const found = id === undefined ? key : keyChain(key).find((one) => one.id === id)
+  if (found !== undefined) return found
   const problem = key === undefined ? 'has no cluster key' : `has the wrong cluster key (${key.id})`
   const lastResort =
     id === undefined ? '' : ` To delete all users and secrets instead, set identity.discard to ${id}.`

@@ -4,6 +4,7 @@ import { localKey } from './cluster-key.ts'
 import { readSecret } from './vault.ts'
 import type { Self } from 'troupe'
 import type { ClusterKey } from './cluster-key.ts'
+import type { KeyReplacement } from './key-replacement.ts'
 import type { Oidc } from './external/oidc.ts'
 import type { SignOn } from './external/sign-on.ts'
 import type { Workloads } from './external/workloads.ts'
@@ -15,6 +16,7 @@ import type { Vault } from './vault.ts'
 
 export interface Services {
   readonly replica: Replica
+  readonly keyReplacement: KeyReplacement
   readonly users: Users
   readonly tokens: Tokens
   readonly policies: Policies

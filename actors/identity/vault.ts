@@ -1,6 +1,6 @@
 // Named secrets for apps. No command returns their values.
 import { Fault, appSettings, withRetry } from 'troupe'
-import { ClusterKey, localKey } from './cluster-key.ts'
+import { ClusterKey, keyChain, localKey } from './cluster-key.ts'
 import { currentKey, keysOf, newKey } from './keyring.ts'
 import { checkName, quote, recordId } from './records.ts'
 import { store, storePath } from './store/store.ts'
@@ -84,11 +84,15 @@ export class Vault {
 export async function readSecret(self: Pick<Self, 'ref' | 'lookup'>, name: string): Promise<string> {
   const settings = appSettings<object>(self, 'identity')
   const ref = self.lookup(store, storePath)
-  const key = await withRetry(async () => localKey(settings))
+  const keys = (): Promise<ClusterKey[]> => withRetry(async () => keyChain(localKey(settings)))
   const read = async (table: Table, recordName: string): Promise<unknown> => {
-    const id = recordId(key, table, recordName)
-    const encrypted = await ref.ask('get', id, { retry: true })
-    return encrypted === undefined ? undefined : (JSON.parse(key.decrypt(id, encrypted)) as Change)[2]
+    // Oldest first, because the store may move to a newer key between two requests.
+    for (const key of await keys()) {
+      const id = recordId(key, table, recordName)
+      const encrypted = await ref.ask('get', id, { retry: true })
+      if (encrypted !== undefined) return (JSON.parse(key.decrypt(id, encrypted)) as Change)[2]
+    }
+    return undefined
   }
   for (let lostKeyId: string | undefined; ;) {
     const secret = (await read('secrets', name)) as SecretRecord | undefined

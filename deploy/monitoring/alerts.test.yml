@@ -36,6 +36,8 @@ tests:
       - { series: 'troupe_dead_letters_total{job="troupe"}', values: '0+600x90' }
       - { series: 'troupe_thread_replacements_total{job="troupe"}', values: '0x85 1x4' }
       - { series: 'troupe_backup_age_seconds{job="troupe"}', values: '0+60x90' }
+      - { series: 'troupe_backup_problem{job="troupe",kind="refused"}', values: '1x90' }
+      - { series: 'troupe_backup_problem{job="troupe",kind="damaged"}', values: '1x90' }
       - { series: 'troupe_journal_damaged_segments{job="troupe"}', values: '1x90' }
       - { series: 'troupe_build_info{instance="a",version="1"}', values: '1x90' }
       - { series: 'troupe_build_info{instance="b",version="2"}', values: '1x90' }
@@ -55,4 +57,6 @@ tests:
           - { labels: '{alertname="TroupeThreadReplaced"}', value: 1 }
           - { labels: '{alertname="TroupeVersionSkew"}', value: 1 }
           - { labels: '{alertname="TroupeBackupStale"}', value: 1 }
+          - { labels: '{alertname="TroupeBackupRefused"}', value: 1 }
+          - { labels: '{alertname="TroupeBackupDamaged"}', value: 1 }
           - { labels: '{alertname="TroupeJournalDamaged"}', value: 1 }

@@ -85,7 +85,21 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The continuous backup has stopped'
-          description: 'The log of the oldest node gives the reason. Writes continue.'
+          description: '"troupe doctor" gives the reason. Writes continue.'
+      - alert: TroupeBackupRefused
+        expr: troupe_backup_problem{kind="refused"} > 0
+        for: 0m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The data of {{ $labels.instance }} does not continue its backup, so it uploads nothing'
+          description: 'Give a copy its own --backup, and restore an empty disk. If this is the right data, run "service take-backup".'
+      - alert: TroupeBackupDamaged
+        expr: troupe_backup_problem{kind="damaged"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backup has lost objects that cannot be uploaded again'
+          description: '"troupe doctor" names the times that are affected. Check the location for lifecycle rules.'
       - alert: TroupeJournalDamaged
         expr: troupe_journal_damaged_segments > 0 or increase(troupe_journal_repairs_total[1h]) > 0
         for: 0m

@@ -24,7 +24,8 @@ export async function checkIdentityKey(
 ): Promise<void> {
   const key = text.trim()
   if (key.length < keyLengthMin) throw wrongKey(`it has fewer than ${keyLengthMin} characters`)
-  const fingerprint = `k${createHmac('sha256', key).update('id').digest().toString('hex', 0, 8)}`
+  const [newest = ''] = key.split(' replaces ')
+  const fingerprint = `k${createHmac('sha256', newest).update('id').digest().toString('hex', 0, 8)}`
   // All sources are read concurrently, so that no remote snapshot times out while it waits.
   const journals = sources.filter(({ kind }) => kind === 'journal')
   const found = await Promise.all(journals.map((journal) => search(journal, fingerprint)))

@@ -55,27 +55,39 @@ export async function readClusterKeys(table: KeyTable, secret: string): Promise<
   return row === undefined ? undefined : await decryptKeys(row, secret)
 }
 
-/** Replaces the secret and the authority, and keeps the app key. Run it in a transaction. */
-export async function rotateClusterSecret(table: KeyTable, secret: string, newSecret: string): Promise<void> {
-  await checkStopped(table)
+/** Replaces the secret and the authority, and on request the app key. Run it in a transaction. */
+export async function rotateClusterSecret(
+  table: KeyTable,
+  secret: string,
+  newSecret: string,
+  { replacesAppKey = false }: { readonly replacesAppKey?: boolean } = {},
+): Promise<void> {
+  // Nodes with different authorities would share a cluster without being able to connect.
+  await checkStopped(table, 'change the secret')
   const [row] = await table.query<KeyRow>(`delete from ${table.schema}.keys returning *`)
   if (row === undefined)
     throw new Fault('store-invalid', 'Cannot change the secret: the store has no cluster', {
       hint: 'Check the database and the schema in the URL.',
     })
-  const { appKey } = await decryptKeys(row, secret)
+  const { appKey: stored } = await decryptKeys(row, secret)
+  // The identity app reads this form, and encrypts its records again when it starts.
+  const appKey = replacesAppKey ? `${randomBytes(32).toString('hex')} replaces ${stored}` : stored
   await table.query(`delete from ${table.schema}.tokens`)
   await insertKeys(table, { authority: Authority.make(row.cluster, Date.now()), appKey }, newSecret)
 }
 
-/** Nodes with different authorities would share a cluster without being able to connect. */
-async function checkStopped(table: KeyTable): Promise<void> {
+/** Changes whenever a node runs. */
+export async function leaseRenewals(table: KeyTable): Promise<string | undefined> {
   const sql = `select coalesce(sum(renewals), 0)::text as renewals from ${table.schema}.leases`
-  const [before] = await table.query<{ renewals: string }>(sql)
+  return (await table.query<{ renewals: string }>(sql))[0]?.renewals
+}
+
+/** @returns the unchanged `leaseRenewals` @throws {Fault} `store-busy` */
+export async function checkStopped(table: KeyTable, attempt: string): Promise<string | undefined> {
+  const before = await leaseRenewals(table)
   await sleep(storeLeaseMsDefault)
-  const [after] = await table.query<{ renewals: string }>(sql)
-  if (before?.renewals === after?.renewals) return
-  throw new Fault('store-busy', 'Cannot change the secret: a node is running', {
+  if ((await leaseRenewals(table)) === before) return before
+  throw new Fault('store-busy', `Cannot ${attempt}: a node is running`, {
     hint: 'Stop all nodes first.',
   })
 }

@@ -88,6 +88,12 @@ export class Authority {
     return new Authority(cluster, { revision: 0, lifeMs, current: makeSigner(cluster, nowMs) })
   }
 
+  /** A successor that does not trust this authority's certificates, and that this authority does not endorse. */
+  replace(nowMs: number): Authority {
+    const { cluster, revision, lifeMs } = this
+    return new Authority(cluster, { revision: revision + 1, lifeMs, current: makeSigner(cluster, nowMs) })
+  }
+
   /** The number of rotation steps so far; orders the copies on different nodes. */
   get revision(): number {
     return this.#state.revision

@@ -182,6 +182,14 @@ export class Trust {
     return next
   }
 
+  /** The first write decides: `open` derives the roots and a certificate from it. @throws {Fault} `authority-missing` */
+  async replaceAuthority(): Promise<void> {
+    const authority = this.#requireAuthority().replace(this.#clock.wall())
+    await saveAuthority(this.folder, authority)
+    this.#authority = authority
+    await this.#issueOwn(authority)
+  }
+
   /**
    * Stores another node's copy of the authority.
    * @throws {Fault} `authority-foreign` no trusted signature · `disk-failed`

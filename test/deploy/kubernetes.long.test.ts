@@ -47,6 +47,29 @@ describe.skipIf(kubernetesBin === undefined)('Kubernetes', { timeout: 900_000 },
     await expect(render('secret.store="postgres://db"')).rejects.toThrow('Set secret.clusterSecret')
   })
 
+  test('admits a lone node with a volume, a backup and a restore', async () => {
+    await plane.createNamespace('lone')
+    const backup = {
+      location: 's3://bucket/shop',
+      passphraseSecret: 'backup',
+      roleArn: 'arn:aws:iam::123456789012:role/shop',
+      restore: true,
+    }
+    await plane.install('lone', { replicas: 1, persistence: { enabled: true }, backup })
+    await expect.poll(() => podsOf('lone'), patience).toHaveLength(1)
+    const [{ spec }] = await podsOf('lone')
+    expect(spec.volumes).toContainEqual({ name: 'data', persistentVolumeClaim: { claimName: 'data-lone-0' } })
+    for (const { env } of [spec.initContainers[0], spec.containers[0]]) {
+      expect(env).toContainEqual({
+        name: 'AWS_WEB_IDENTITY_TOKEN_FILE',
+        value: '/var/run/troupe/backup/token',
+      })
+      expect(env.map(({ name }) => name)).not.toContain('TROUPE_STORE')
+    }
+    await expect(render(`backup=${JSON.stringify(backup)}`)).rejects.toThrow('needs persistence.enabled')
+    await expect(render('persistence.enabled=true')).rejects.toThrow('set replicas to 1')
+  })
+
   test('admits pods with sidecars, labels, affinity and ids that the platform assigns', async () => {
     await plane.createNamespace('extras')
     const securityContext = { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } }

@@ -1,4 +1,4 @@
-// Commands that rotate the keys of tokens and secrets.
+// Commands that rotate the cluster key, and the keys of tokens and secrets.
 import { defineCommand, param } from 'troupe'
 import { services } from '../services.ts'
 import type { AppCommand } from 'troupe'
@@ -22,5 +22,12 @@ export const keyCommands: readonly AppCommand[] = [
       await services(node).replica.requireUpgraded('rotate the key')
       return services(node).vault.rotate()
     },
+  }),
+  defineCommand({
+    name: 'identity rotate-key',
+    summary: 'Replace the identity key. Users and secrets stay, and every login and API token is revoked.',
+    role: 'admin',
+    risk: 'high',
+    run: (_, { node }) => services(node).keyReplacement.replace(),
   }),
 ]

@@ -1,7 +1,7 @@
 // A node's decrypted copy of the identity store. Writes use optimistic concurrency against the store's version.
 import { hash, randomUUID } from 'node:crypto'
 import { Fault, Mutex } from 'troupe'
-import { ClusterKey, localKey, readKeyText, writeKeyText } from '../cluster-key.ts'
+import { ClusterKey, keyChain, localKey, readKeyText, writeKeyText } from '../cluster-key.ts'
 import { emptyRecords, encryptChange } from '../records.ts'
 import { pageOf } from './page.ts'
 import { storePath } from './store.ts'
@@ -135,6 +135,7 @@ export class Replica {
       if (this.#key?.id !== update.keyId) {
         this.#key = await this.#obtainKey(update.keyId)
         loaded.clear()
+        if (this.version === 0) for (const id of this.#byId.keys()) this.#set(id, undefined)
       }
       // A store that was restored from a backup is behind this copy.
       const known = update.version < this.version ? 0 : this.version
@@ -194,7 +195,7 @@ export class Replica {
   async #obtainKey(id: string): Promise<ClusterKey> {
     const app = this.#app
     const matches = (text: unknown): text is string =>
-      typeof text === 'string' && new ClusterKey(text).id === id
+      typeof text === 'string' && keyChain(new ClusterKey(text)).some((key) => key.id === id)
     if (app.cluster.isTrusted && app.config.key === undefined && !matches(readKeyText(app))) {
       for (const name of app.peers.names) {
         const text = await app.peers.call(name, 'key').catch(() => undefined)

@@ -1,10 +1,11 @@
 // The durable actor that orders changes to identity records. It holds the newest, and moves the others to pages.
 // Operators can read any actor's state, so records are encrypted.
 import { hash, randomBytes } from 'node:crypto'
-import { Fault, appSettings, defineActor, formatLevels } from 'troupe'
-import { localKey, readKeyText, writeKeyText } from '../cluster-key.ts'
+import { Fault, appSettings, defineActor, formatLevels, requireFormatLevel } from 'troupe'
+import { keyChain, localKey, readKeyText, writeKeyText } from '../cluster-key.ts'
 import { unsigned } from '../compatibility.ts'
 import { applyChanges, checkRoom, page, pageOf, sizeOf } from './page.ts'
+import { reencrypt } from './reencrypt.ts'
 import type { RefOf, Self } from 'troupe'
 import type { KeyConfig } from '../cluster-key.ts'
 import type { PageContents, RecordSet, StoredChange } from './page.ts'
@@ -40,6 +41,15 @@ interface State extends RecordSet {
   recent: { mac: string; ids: string[] }[]
   /** The version of each page in use. Absent until the first move, which needs format level 4. */
   pages?: Map<number, number>
+  /** Each change of the key writes the other of two sets of pages, so that one event switches all records at once. */
+  usesSecondPages?: boolean
+}
+
+interface Rekeyed {
+  readonly keyId: string
+  /** All records, unless they are in pages. */
+  readonly changes: readonly StoredChange[]
+  readonly pages: readonly number[]
 }
 
 type Host = Pick<Self<State>, 'state' | 'path' | 'children' | 'spawn'>
@@ -62,6 +72,13 @@ export const store = defineActor('identity-store', {
       state.version += 1
       state.recent = [...state.recent, { mac, ids: changes.map(([id]) => id) }].slice(-recentWritesKept)
     },
+    rekeyed(state, { keyId, changes, pages }: Rekeyed) {
+      Object.assign(state, { keyId, bytes: 0, records: new Map(), recent: [] })
+      applyChanges(state, changes)
+      state.version += 1
+      state.pages = new Map(pages.map((number) => [number, state.version]))
+      state.usesSecondPages = state.usesSecondPages !== true
+    },
     moved(state, number: number) {
       applyChanges(
         state,
@@ -71,7 +88,7 @@ export const store = defineActor('identity-store', {
     },
   },
   snapshots: { deletesEvents: true },
-  internal: ['write', 'page'],
+  internal: ['write', 'page', 'rekey'],
   async started(self) {
     const settings = appSettings<KeyConfig>(self, 'identity')
     const { keyId } = self.state
@@ -94,6 +111,22 @@ export const store = defineActor('identity-store', {
       (await read(self, [id]))[0]?.[1] ?? undefined,
 
     page: (self, number: number): Promise<PageContents> => readPage(self, number),
+
+    /** Moves all records to the key with this ID, if it has replaced theirs. */
+    async rekey(self, id: string): Promise<void> {
+      requireFormatLevel(self.node, formatLevels.identityKeyChange, 'replace the identity key')
+      const key = localKey(appSettings<KeyConfig>(self, 'identity'), id)
+      const replaced = keyChain(key.previous).find((one) => one.id === self.state.keyId)
+      if (replaced === undefined) return
+      const oldPages = [...(self.state.pages?.keys() ?? [])]
+      const paged = await Array.fromAsync(oldPages, async (number) => (await readPage(self, number)).changes)
+      const changes = reencrypt(new Map([...paged.flat(), ...ownChanges(self.state)]), replaced, key)
+      const fits = changes.reduce((sum, [, encrypted]) => sum + sizeOf(encrypted), 0) <= ownBytesKept
+      const pages = Map.groupBy(fits ? [] : changes, ([recordId]) => pageOf(recordId))
+      for (const [number, some] of pages) await fillSparePage(self, number, some)
+      await self.persist('rekeyed', { keyId: id, changes: fits ? changes : [], pages: [...pages.keys()] })
+      for (const number of oldPages) await fillSparePage(self, number, [])
+    },
 
     /** Returns false if another write came first. */
     async write(self, write: Write): Promise<boolean> {
@@ -168,8 +201,18 @@ async function copyToPage(self: Host): Promise<number> {
   return number
 }
 
-function pageRef(self: Host, number: number): RefOf<typeof page> {
-  const name = `page-${number}`
+/** Replaces the contents of a page of the set that is not in use. */
+async function fillSparePage(self: Host, number: number, changes: readonly StoredChange[]): Promise<void> {
+  const { version, usesSecondPages = false } = self.state
+  await pageRef(self, number, !usesSecondPages).ask('merge', { version: version + 1, changes, isFirst: true })
+}
+
+function pageRef(
+  self: Host,
+  number: number,
+  isSecond = self.state.usesSecondPages === true,
+): RefOf<typeof page> {
+  const name = `page-${number}${isSecond ? 'b' : ''}`
   const child: unknown = self.children.find(({ path }) => path === `${self.path}/${name}`)
   return (child as RefOf<typeof page> | undefined) ?? self.spawn(page, name)
 }

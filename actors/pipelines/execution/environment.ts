@@ -119,7 +119,7 @@ function environmentOf(
     hashKey: () =>
       secret(hashKeySecret(project)).catch((error: unknown) => {
         if (!Fault.is(error) || error.code !== 'secret-missing') throw error
-        return Buffer.from(clusterKey(host).derive(hashKeySecret(project))).toString('hex')
+        return Buffer.from(clusterKey(host).original.derive(hashKeySecret(project))).toString('hex')
       }),
     async store() {
       const place = config.artifacts ?? join(dataDir, 'artifacts')

@@ -24,6 +24,34 @@ secret:
   clusterSecret: ''
   adminToken: ''
 
+# How long PostgreSQL keeps the past states of entities, for `revert` and their history. For example 7d.
+historyKeep: ''
+
+# Runs one node with its journal on a volume, without PostgreSQL. Set `replicas` to 1. The Secret then needs only
+# TROUPE_ADMIN_TOKEN.
+persistence:
+  enabled: false
+  size: 20Gi
+  storageClass: ''
+
+# A continuous backup of that volume. With PostgreSQL, use the database's own archiving.
+backup:
+  # s3://BUCKET/PREFIX, or a folder from `volumeMounts`.
+  location: ''
+  keep: 14d
+  # A Secret with the key `passphrase`.
+  passphraseSecret: ''
+  # To change the passphrase, the Secret with the one so far.
+  previousPassphraseSecret: ''
+  region: ''
+  # For a store other than AWS.
+  endpoint: ''
+  # The role to assume with the token of the pod's service account. For fixed keys, use `env`.
+  roleArn: ''
+  audience: sts.amazonaws.com
+  # Restores the backup before the node starts, if the volume is empty.
+  restore: false
+
 http:
   port: 7400
   # A kubernetes.io/tls Secret. Without one, nodes serve plain HTTP for an ingress that terminates TLS.

@@ -5,6 +5,7 @@ import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { foundCluster, joinCluster, makeToken, revoke, rotateAuthority } from '../../trust/trust-commands.ts'
 import { leafLifeMsBounds } from '../../trust/authority.ts'
+import { replaceAuthority, replacePassphrase } from '../../trust/replace-keys.ts'
 import { readToken } from '../../trust/join/join-token.ts'
 import { joinKinds, tokenLifeMsBounds } from '../../trust/join/token-store.ts'
 import { defineCommand } from '../define.ts'
@@ -193,26 +194,59 @@ export const clusterRevoke: Command = defineCommand<RevokeInput, Revoked>({
   },
 })
 
-interface Rotated {
-  readonly stage: AuthorityStage
+interface RotateInput extends FolderInput {
+  readonly leaked: boolean
+  readonly newPassphraseFile: string | undefined
 }
 
-export const clusterRotate: Command = defineCommand<FolderInput, Rotated>({
+type Rotated =
+  | { readonly stage: AuthorityStage }
+  | { readonly replaced: readonly ('passphrase' | 'authority')[] }
+
+const replacedText = {
+  passphrase: 'replaced the passphrase; start this node with the new one',
+  authority: 'replaced the authority; start this node, and let every other node join again with a new token',
+}
+
+export const clusterRotate: Command = defineCommand<RotateInput, Rotated>({
   name: 'cluster rotate',
   summary: "Advance the rotation of the certificate authority's key; the node must be stopped.",
   details:
-    'A rotation has three steps. After each, run the cluster for one certificate lifetime so that all nodes pick it up.',
+    'A rotation has three steps. After each, run the cluster for one certificate lifetime so that all nodes pick it up. The two options replace what has leaked instead.',
   risk: 'high',
   role: 'admin',
-  parameters: folderParameters,
-  examples: ['cluster rotate ./amsterdam'],
+  parameters: {
+    ...folderParameters,
+    leaked: flag("replace the authority's key at once; stop all nodes first, and let the others join again"),
+    newPassphraseFile: option(file("encrypt this folder's keys with the passphrase in this file")),
+  },
+  examples: ['cluster rotate ./amsterdam', 'cluster rotate ./amsterdam --leaked --new-passphrase-file ./new'],
   runsIn: 'offline',
-  run: withTrust(async (trust, input) => ({
-    stage: await rotateAuthority(trustIn(input), await keyOptions(trust, input)),
-  })),
+  run: withTrust(async (trust, input): Promise<Rotated> => {
+    const { leaked, newPassphraseFile } = input
+    let options = await keyOptions(trust, input)
+    if (!leaked && newPassphraseFile === undefined)
+      return { stage: await rotateAuthority(trustIn(input), options) }
+    const replaced: ('passphrase' | 'authority')[] = []
+    // The passphrase goes first, so that the leaked one never protects the new key.
+    if (newPassphraseFile !== undefined) {
+      const next = await keyOptions(trust, { passphraseFile: newPassphraseFile })
+      await replacePassphrase(trustIn(input), next.passphrase, options)
+      options = next
+      replaced.push('passphrase')
+    }
+    if (leaked) {
+      await replaceAuthority(trustIn(input), options)
+      replaced.push('authority')
+    }
+    return { replaced }
+  }),
   view: {
-    print: ({ stage }, style) =>
-      `${style.paint('good', `${style.characters.ok} ${stage}`)}  ${stageText[stage]}`,
+    print(result, style) {
+      const done = (what: string): string => style.paint('good', `${style.characters.ok} ${what}`)
+      if ('stage' in result) return `${done(result.stage)}  ${stageText[result.stage]}`
+      return result.replaced.map((what) => done(replacedText[what])).join('\n')
+    },
   },
 })
 

@@ -1,7 +1,9 @@
 // The `troupe store` commands: migrate, rotate-secret, token and revoke.
 import { Fault } from '../../../runtime/fault.ts'
-import { choice, duration, file, option, optionOr, repeated, text } from '../parameters.ts'
+import { formatLevels, requireFormatLevel } from '../../../runtime/format-level.ts'
+import { choice, duration, file, flag, nodeName, option, optionOr, repeated, text } from '../parameters.ts'
 import { readClusterKeys, rotateClusterSecret } from '../../postgres/cluster-keys.ts'
+import { migrateFromStore } from '../../postgres/migration/leave-store.ts'
 import { migrateToStore } from '../../postgres/migration/migrate.ts'
 import { openDatabase } from '../../postgres/schema.ts'
 import { readClusterSecret } from '../../postgres/store-options.ts'
@@ -24,40 +26,73 @@ interface StoreInput {
 
 const store = option(text('postgres:// URL; default TROUPE_STORE'))
 
-const migrate = defineCommand<StoreInput & { readonly from: readonly string[] }, MigrationReport>({
+interface MigrateInput extends StoreInput {
+  readonly from: readonly string[]
+  readonly to: string | undefined
+  readonly name: string | undefined
+}
+
+const migrate = defineCommand<MigrateInput, MigrationReport>({
   name: 'store migrate',
-  summary: 'Copy a stopped node or cluster into an empty PostgreSQL store, and verify the copy.',
-  details: 'It needs TROUPE_CLUSTER_SECRET. The folders stay usable, and a failed migration stores nothing.',
+  summary:
+    'Copy a stopped node or cluster into an empty PostgreSQL store, or out of one, and verify the copy.',
+  details: 'It needs TROUPE_CLUSTER_SECRET. The source stays usable, and a failed migration stores nothing.',
   risk: 'high',
   role: 'admin',
-  parameters: { from: repeated(option(file('a data, journal or cluster folder; repeatable'))), store },
+  parameters: {
+    from: repeated(option(file('a data, journal or cluster folder; repeatable'))),
+    to: option(file('leave PostgreSQL: the data folder to create for a lone node')),
+    name: option(nodeName('with --to, the name of that node; default local')),
+    store,
+  },
   examples: [
     'store migrate --from ./data --store postgres://db/troupe',
     'store migrate --from ./a --from ./b --from ./c',
+    'store migrate --to ./data',
   ],
   runsIn: 'offline',
-  run: async (input, { signal, progress }) =>
-    await migrateToStore({
-      signal,
-      progress,
-      folders: input.from,
-      url: urlOf(input),
-      secret: await readClusterSecret(undefined),
-    }),
+  async run(input, { signal, progress }) {
+    const { from, to, name } = input
+    if (to === undefined ? name !== undefined : from.length > 0) {
+      throw new Fault(
+        'argument-invalid',
+        'Cannot migrate: --from enters PostgreSQL, and --to and --name leave it',
+        {
+          hint: 'Pass the options of one direction.',
+        },
+      )
+    }
+    const options = { signal, progress, url: urlOf(input), secret: await readClusterSecret(undefined) }
+    if (to === undefined) return await migrateToStore({ ...options, folders: from })
+    return await migrateFromStore({ ...options, folder: to, name: name ?? 'local' })
+  },
   view: {
-    print: ({ nodes, actors, records, roots }, style) =>
-      `copied and verified ${style.safe(nodes.join(', '))}: actors ${actors}, records ${records}, named roots ${roots}`,
+    print({ nodes, actors, records, roots, rootsToSpawn }, style) {
+      const done = `copied and verified ${style.safe(nodes.join(', '))}: actors ${actors}, records ${records}`
+      if (rootsToSpawn === undefined) return `${done}, named roots ${roots}`
+      if (rootsToSpawn.length === 0) return done
+      return `${done}\nThese roots continue when an app or you spawn them: ${style.safe(rootsToSpawn.join(', '))}`
+    },
   },
 })
 
-const rotateSecret = defineCommand<StoreInput & { readonly file: string }, { readonly store: string }>({
+interface RotateInput extends StoreInput {
+  readonly file: string
+  readonly identityKey: boolean
+}
+
+const rotateSecret = defineCommand<RotateInput, { readonly store: string }>({
   name: 'store rotate-secret',
   summary: 'Replace the cluster secret and the certificate authority of a stopped cluster.',
   details:
     'TROUPE_CLUSTER_SECRET is the current secret. Users, API tokens and stored secrets stay valid. Untrusted nodes must join again.',
   risk: 'high',
   role: 'admin',
-  parameters: { file: file('file with the new secret'), store },
+  parameters: {
+    file: file('file with the new secret'),
+    identityKey: flag('also replace the identity key, which revokes all logins and API tokens'),
+    store,
+  },
   examples: ['store rotate-secret ./new-secret'],
   runsIn: 'offline',
   async run(input) {
@@ -65,8 +100,14 @@ const rotateSecret = defineCommand<StoreInput & { readonly file: string }, { rea
     const next = await readClusterSecret(undefined, { TROUPE_CLUSTER_SECRET_FILE: input.file })
     const database = await openDatabase(urlOf(input))
     try {
+      if (input.identityKey) {
+        const { language: formatLevel } = await readFacts(database)
+        requireFormatLevel({ formatLevel }, formatLevels.identityKeyChange, 'replace the identity key')
+      }
       await database.transaction((query) =>
-        rotateClusterSecret({ query, schema: database.schema }, secret, next),
+        rotateClusterSecret({ query, schema: database.schema }, secret, next, {
+          replacesAppKey: input.identityKey,
+        }),
       )
       return { store: database.address.label }
     } finally {

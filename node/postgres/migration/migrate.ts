@@ -27,6 +27,8 @@ export interface MigrationReport {
   readonly records: number
   /** Named roots that the new cluster restarts. */
   readonly roots: number
+  /** When leaving a store: its named roots. A lone node has their records, but starts only what its code spawns. */
+  readonly rootsToSpawn?: readonly string[]
 }
 
 /** @throws {Fault} `migration-refused` `migration-failed` `command-cancelled`, and those of `openSource` and `openDatabase` */
@@ -126,7 +128,7 @@ async function copyActor(
   })
 }
 
-function checkCancelled(signal: AbortSignal | undefined): void {
+export function checkCancelled(signal: AbortSignal | undefined): void {
   if (signal?.aborted !== true) return
   throw new Fault('command-cancelled', 'The migration was cancelled', {
     hint: 'Nothing was stored. Run it again.',

@@ -100,7 +100,8 @@ async function newestCopy({ nodes, facts }: Source, id: string): Promise<SourceN
 async function hasReplicas(journal: Journal): Promise<boolean> {
   for (let from = Math.max(1, journal.tip - recentRecords); from < journal.tip;) {
     const { records, next } = await journal.feed(from, { countMax: 16 })
-    if (records.some(({ isCopy }) => isCopy === true)) return true
+    // A journal that was copied from a store has empty tombstones.
+    if (records.some(({ isCopy, body }) => isCopy === true && body.byteLength > 0)) return true
     from = next
   }
   return false

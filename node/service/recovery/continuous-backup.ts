@@ -27,6 +27,7 @@ import type { BackupStatus } from './backup-health.ts'
 const cutEveryMs = 10_000
 /** How often a node looks whether the lease or the check is due. That alone sends no request to the location. */
 const upkeepEveryMs = 2_000
+const checkRetryMs = 60_000
 const lastCutMs = 5_000
 const probeMs = 10_000
 const keepMsDefault = 14 * 86_400_000
@@ -126,10 +127,9 @@ export class ContinuousBackup {
     const app = this.#app
     app.every(cutEveryMs, 'back up', () => this.cut().catch(ignore))
     app.every(upkeepEveryMs, "renew the backup's lease", () => this.keepLease().catch(ignore))
-    app.every(upkeepEveryMs, 'check the backup', async () => {
-      if (this.#isCoordinator && this.#coordinator.isCheckDue)
-        await this.check().catch(() => app.clock.sleep(probeMs, app.signal))
-    })
+    app.every(upkeepEveryMs, 'check the backup', () =>
+      this.checkIfDue().catch(() => app.clock.sleep(checkRetryMs, app.signal)),
+    )
     if (!this.#isCoordinator) return
     this.#parts.writer.hold().then((head) => this.#health.sawCut(timeOfCut(head, head.atMs)), ignore)
   }
@@ -158,6 +158,10 @@ export class ContinuousBackup {
   /** Has the coordinator take a cut, even if nothing has changed. */
   async cutNow(): Promise<void> {
     await this.#onCoordinator('backup-cut')
+  }
+
+  async checkIfDue(): Promise<void> {
+    if (this.#isCoordinator && this.#coordinator.isCheckDue) await this.check()
   }
 
   /** For the coordinator. */

@@ -31,7 +31,20 @@ labels: {{- include "troupe.labels" . | nindent 2 }}
 apps: {{ toJson $apps }}
 threads: {{ .Values.threads }}
 http: 0.0.0.0:{{ .Values.http.port }}
+{{- if not .Values.persistence.enabled }}
 listen: /ip4/0.0.0.0/tcp/{{ .Values.clusterPort }}
+{{- end }}
+{{- with .Values.historyKeep }}
+historyKeep: {{ quote . }}
+{{- end }}
+{{- if .Values.backup.location }}
+backup: {{ quote .Values.backup.location }}
+backupKeep: {{ quote .Values.backup.keep }}
+backupPassphraseFile: /var/run/troupe/backup/passphrase
+{{- if .Values.backup.previousPassphraseSecret }}
+backupPreviousPassphraseFile: /var/run/troupe/backup/previous-passphrase
+{{- end }}
+{{- end }}
 allowedHosts: {{ toJson .Values.http.allowedHosts }}
 {{- if .Values.http.tlsSecret }}
 tlsCert: /var/run/troupe/tls/tls.crt

@@ -1,3 +1,5 @@
+{{- include "troupe.checkStorage" . }}
+{{- $hasVolume := .Values.persistence.enabled }}
 {{- $isManaged := .Values.healing.manageWorkload }}
 {{- $replicas := .Values.replicas }}
 {{- $tag := kindIs "string" .Values.image.tag | ternary .Values.image.tag (int64 .Values.image.tag) | toString | default .Chart.Version }}
@@ -22,6 +24,17 @@ spec:
     type: {{ $isManaged | ternary "OnDelete" "RollingUpdate" }}
   selector:
     matchLabels: {{- include "troupe.selector" . | nindent 6 }}
+  {{- if $hasVolume }}
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: { storage: {{ quote .Values.persistence.size }} }
+  {{- end }}
   template:
     metadata:
       labels: {{- merge (include "troupe.selector" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
@@ -55,11 +68,19 @@ spec:
         {{ $key }}: {{ int64 $id }}
         {{- end }}
         {{- end }}
+        {{- if $hasVolume }}
+        # Otherwise each start would make the node's private files readable by the group.
+        fsGroupChangePolicy: OnRootMismatch
+        {{- end }}
         seccompProfile: { type: RuntimeDefault }
-      {{- with .Values.sidecars }}
+      {{- if or .Values.sidecars .Values.backup.restore }}
       initContainers:
-        {{- range . }}
+        {{- range .Values.sidecars }}
         - {{ merge (dict "restartPolicy" "Always") . | toJson }}
+        {{- end }}
+        {{- if .Values.backup.restore }}
+        - image: {{ $image | quote }}
+          {{- include "troupe.restoreContainer" . | nindent 10 }}
         {{- end }}
       {{- end }}
       containers:
@@ -75,18 +96,21 @@ spec:
             - name: POD_IP
               valueFrom:
                 fieldRef: { fieldPath: status.podIP }
+            {{- if not $hasVolume }}
             - name: TROUPE_ANNOUNCE
               value: /ip4/$(POD_IP)/tcp/{{ .Values.clusterPort }}
+            {{- end }}
             # A subfolder, because the root of an emptyDir is writable by everyone.
             - name: TROUPE_DATA
               value: /var/lib/troupe/data
-            {{- range list "TROUPE_STORE" "TROUPE_CLUSTER_SECRET" "TROUPE_ADMIN_TOKEN" }}
+            {{- range append ($hasVolume | ternary list (list "TROUPE_STORE" "TROUPE_CLUSTER_SECRET")) "TROUPE_ADMIN_TOKEN" }}
             - name: {{ . }}
               valueFrom:
                 secretKeyRef:
                   name: {{ include "troupe.secretName" $ }}
                   key: {{ . }}
             {{- end }}
+            {{- include "troupe.backupEnv" . | indent 12 }}
             {{- with .Values.env }}{{ toYaml . | nindent 12 }}{{ end }}
           ports:
             - name: http
@@ -125,12 +149,18 @@ spec:
             {{- if $isManaged }}
             - { name: kubernetes, mountPath: /var/run/troupe/kubernetes, readOnly: true }
             {{- end }}
+            {{- if .Values.backup.location }}
+            - { name: backup, mountPath: /var/run/troupe/backup, readOnly: true }
+            {{- end }}
             {{- with .Values.volumeMounts }}{{ toYaml . | nindent 12 }}{{ end }}
       volumes:
         - name: config
           configMap:
             name: {{ .Release.Name | quote }}
+        {{- if not $hasVolume }}
         - { name: data, emptyDir: {} }
+        {{- end }}
+        {{- if .Values.backup.location }}{{ include "troupe.backupVolume" . | nindent 8 }}{{ end }}
         - { name: tmp, emptyDir: {} }
         {{- with .Values.http.tlsSecret }}
         - name: tls

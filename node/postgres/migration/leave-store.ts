@@ -1,0 +1,172 @@
+// Copies the store of a stopped cluster into the data folder of a lone node.
+import { rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { appendTo } from '../../../runtime/durable/stream-writes.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { requireEmpty, writeDurably } from '../../backup/durable-copy.ts'
+import { settleAll } from '../../backup/write-backup.ts'
+import { openSystemJournal } from '../../journal/system-journal.ts'
+import { SystemClock } from '../../platform/system-clock.ts'
+import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
+import { checkStopped, leaseRenewals, readClusterKeys } from '../cluster-keys.ts'
+import { SqlJournalBackend } from '../journal/sql-journal-backend.ts'
+import { openDatabase } from '../schema.ts'
+import { readFacts } from '../untrusted/admission.ts'
+import { checkCancelled } from './migrate.ts'
+import type { Journal, JournalHead, JournalRecord } from '../../../runtime/contracts/journal.ts'
+import type { MigrationOptions, MigrationReport } from './migrate.ts'
+
+const pageSize = 1_000
+
+export interface LeaveOptions extends Omit<MigrationOptions, 'folders'> {
+  readonly folder: string
+  /** Of the node that will use the folder. */
+  readonly name: string
+}
+
+interface ActorCopy {
+  readonly head: JournalHead
+  /** Set by the actor's first record. */
+  claim?: { readonly epoch: number; readonly firstSeq: number }
+}
+
+/**
+ * The journal gets its name last, so an interrupted copy is never taken for the data.
+ * @throws {Fault} `folder-occupied` `store-invalid` `store-busy` `migration-failed` `command-cancelled`
+ */
+export async function migrateFromStore(options: LeaveOptions): Promise<MigrationReport> {
+  const { folder, name } = options
+  await requireEmpty(folder)
+  await using cleanup = new AsyncDisposableStack()
+  const database = cleanup.adopt(await openDatabase(options.url), (open) => open.close())
+  const keys = await readClusterKeys(database, options.secret)
+  if (keys === undefined) {
+    throw new Fault(
+      'store-invalid',
+      `Cannot migrate from ${database.address.label}: the store has no cluster`,
+      {
+        hint: 'Check the database and the schema in the URL.',
+      },
+    )
+  }
+  const renewals = await checkStopped(database, 'migrate')
+  const unfinished = join(folder, 'journal.unfinished')
+  cleanup.defer(() => rm(unfinished, { recursive: true, force: true }))
+  const journal = await openSystemJournal(unfinished, { name, clock: new SystemClock() })
+  const counts = await copyAll(new SqlJournalBackend(database), journal, options).finally(() =>
+    journal.close(),
+  )
+  const rootsToSpawn = Array.from((await readFacts(database)).homes(), ({ top }) => top)
+  if ((await leaseRenewals(database)) !== renewals) throw copyFailed('a node has started meanwhile')
+  await writeDurably(join(folder, 'apps/identity/cluster.key'), [Buffer.from(`${keys.appKey}\n`)])
+  await rename(unfinished, join(folder, 'journal'))
+  await new SystemDurableDisk().syncFolder(folder)
+  return { ...counts, nodes: [name], roots: 0, rootsToSpawn }
+}
+
+/** Keeps the order of the feed, and each actor's record numbers. */
+async function copyAll(
+  source: SqlJournalBackend,
+  target: Journal,
+  { signal, progress }: LeaveOptions,
+): Promise<Pick<MigrationReport, 'actors' | 'records'>> {
+  const actors = await readActors(source)
+  const read = (after = 0): Promise<JournalRecord[]> =>
+    source.feed(after + 1, Number.MAX_SAFE_INTEGER, { countMax: pageSize })
+  const done = { actors: 0, records: 0 }
+  for (let page = await read(); page.length > 0; page = await read(page.at(-1)?.position)) {
+    checkCancelled(signal)
+    const copies = page.flatMap((record) => {
+      const actor = actors.get(record.id)
+      return actor === undefined || record.seq < actor.head.firstSeq ? [] : [{ record, actor }]
+    })
+    await copyPage(target, copies)
+    done.records += copies.length
+    done.actors += copies.filter(
+      ({ record, actor }) => record.kind !== 'snapshot' && record.seq === actor.head.seq,
+    ).length
+    progress?.(done.actors, actors.size)
+  }
+  for (const [id, { head }] of actors) {
+    const copy = await target.head(id)
+    if (copy?.seq !== head.seq || copy.snapshotSeq !== head.snapshotSeq || copy.wakeMs !== head.wakeMs)
+      throw copyFailed(`records of "${id}" are missing`)
+  }
+  return done
+}
+
+/** Leaves out the checkpoints of projections, because the positions that they refer to change. */
+async function readActors(source: SqlJournalBackend): Promise<Map<string, ActorCopy>> {
+  const actors = new Map<string, ActorCopy>()
+  let heads = await source.heads('', pageSize)
+  for (; heads.length > 0; heads = await source.heads(heads.at(-1)?.id ?? '', pageSize))
+    for (const head of heads) if (!head.id.startsWith('$')) actors.set(head.id, { head })
+  return actors
+}
+
+async function copyPage(
+  target: Journal,
+  copies: readonly { record: JournalRecord; actor: ActorCopy }[],
+): Promise<void> {
+  const firstRecords = new Map(copies.toReversed().map(({ actor, record }) => [actor, record]))
+  await settleAll(
+    Array.from(
+      firstRecords,
+      async ([actor, first]) => (actor.claim ??= await claimAt(target, actor.head, first)),
+    ),
+  )
+  await settleAll(
+    copies.map(({ record, actor: { head, claim } }) =>
+      appendTo(target, {
+        ...record,
+        epoch: claim?.epoch ?? 0,
+        keepFrom: claim?.firstSeq,
+        wakeMs: head.wakeMs,
+      }),
+    ),
+  )
+  for (const { record, actor } of copies) {
+    // A journal drops older snapshots by itself.
+    if (record.kind === 'snapshot' && record.seq < actor.head.snapshotSeq) continue
+    const stored = await target.read(record.id, record.seq, record.kind === 'snapshot' ? 3 : 1)
+    if (!stored.some((copy) => isDeepStrictEqual(contentOf(copy), contentOf(record))))
+      throw copyFailed(`the copy of "${record.id}" differs from its source`)
+  }
+}
+
+/** Numbering starts above 1 as that of a replica does: after an empty tombstone. */
+async function claimAt(
+  target: Journal,
+  head: JournalHead,
+  { id, seq, atMs }: JournalRecord,
+): Promise<NonNullable<ActorCopy['claim']>> {
+  if (seq > Math.max(head.firstSeq, head.snapshotSeq))
+    throw copyFailed(`the first records of "${id}" are missing`)
+  if (seq > 1) {
+    await target.follow(id, 1)
+    await appendTo(target, {
+      id,
+      seq: seq - 1,
+      epoch: 1,
+      owner: 1,
+      kind: 'end',
+      atMs,
+      body: new Uint8Array(),
+      tags: [],
+    })
+    target.release(id, 1)
+  }
+  const { epoch } = await target.recover(id, undefined, () => {})
+  return { epoch, firstSeq: seq }
+}
+
+function contentOf({ seq, kind, atMs, tags, body }: JournalRecord): unknown[] {
+  return [seq, kind, atMs, [...tags], Buffer.from(body)]
+}
+
+function copyFailed(reason: string): Fault {
+  return new Fault('migration-failed', `Cannot migrate: ${reason}`, {
+    hint: 'The store is unchanged. Keep all nodes stopped, and run the command again.',
+  })
+}

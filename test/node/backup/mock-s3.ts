@@ -1,0 +1,97 @@
+// The parts of S3 and STS that a backup uses, on loopback. S3 accepts only the keys that STS has issued.
+import { hash } from 'node:crypto'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { onTestFinished } from 'vitest'
+import type { IncomingMessage } from 'node:http'
+
+type Reply = [status: number, body: string | Buffer, etag?: string]
+
+const role = 'arn:aws:iam::123456789012:role/backup'
+const error = (status: number, code: string): Reply => [status, `<Error><Code>${code}</Code></Error>`]
+const etagOf = (bytes: Buffer) => `"${hash('md5', bytes)}"`
+
+export async function startMockS3(conditions: 'enforced' | 'ignored' | 'rejected' = 'enforced') {
+  const folder = mkdtempSync(join(tmpdir(), 'troupe-mock-s3-'))
+  const tokenFile = join(folder, 'token')
+  writeFileSync(tokenFile, 'first.jwt.token\n')
+  const objects = new Map<string, Buffer>()
+  const state = { requests: 0, sessions: 0, sessionMs: 3_600_000 }
+
+  function sts({ headers }: IncomingMessage, form: URLSearchParams): Reply {
+    const isValid =
+      headers['content-type']?.startsWith('application/x-www-form-urlencoded') === true &&
+      form.get('Action') === 'AssumeRoleWithWebIdentity' &&
+      form.get('Version') === '2011-06-15' &&
+      /^[\w+=,.@-]{2,64}$/.test(form.get('RoleSessionName') ?? '')
+    if (!isValid) return error(400, 'ValidationError')
+    if (form.get('WebIdentityToken') !== readFileSync(tokenFile, 'utf8').trim())
+      return error(400, 'InvalidIdentityToken')
+    if (form.get('RoleArn') !== role) return error(403, 'AccessDenied')
+    const keys = `<AccessKeyId>key${++state.sessions}</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>
+      <SessionToken>session${state.sessions}</SessionToken>
+      <Expiration>${new Date(Date.now() + state.sessionMs).toISOString()}</Expiration>`
+    return [
+      200,
+      `<AssumeRoleWithWebIdentityResult><Credentials>${keys}</Credentials></AssumeRoleWithWebIdentityResult>`,
+    ]
+  }
+
+  function put({ headers }: IncomingMessage, key: string, body: Buffer): Reply {
+    const [stored, match, noneMatch] = [objects.get(key), headers['if-match'], headers['if-none-match']]
+    if ((match ?? noneMatch) !== undefined && conditions !== 'ignored') {
+      if (conditions === 'rejected') return error(501, 'NotImplemented')
+      if (match !== undefined && stored === undefined) return error(404, 'NoSuchKey')
+      if (stored !== undefined && match !== etagOf(stored)) return error(412, 'PreconditionFailed')
+    }
+    objects.set(key, body)
+    return [200, '', etagOf(body)]
+  }
+
+  function s3(request: IncomingMessage, body: Buffer): Reply {
+    const { headers, method } = request
+    const session = Number(/Credential=key(\d+)\//.exec(headers.authorization ?? '')?.[1])
+    if (!(session <= state.sessions) || headers['x-amz-security-token'] !== `session${session}`)
+      return error(400, 'InvalidToken')
+    const { pathname, searchParams } = new URL(request.url!, 'http://127.0.0.1')
+    const key = pathname.slice('/bucket/'.length)
+    if (method === 'PUT') return put(request, key, body)
+    if (method === 'DELETE') return (objects.delete(key), [204, ''])
+    const stored = objects.get(key)
+    if (key !== '') return stored === undefined ? error(404, 'NoSuchKey') : [200, stored, etagOf(stored)]
+    const listed = [...objects].filter(([name]) => name.startsWith(searchParams.get('prefix')!))
+    return [
+      200,
+      listed
+        .map(([name, bytes]) => `<Contents><Key>${name}</Key><ETag>${etagOf(bytes)}</ETag></Contents>`)
+        .join(''),
+    ]
+  }
+
+  const server = createServer((request, response) => {
+    state.requests++
+    void buffer(request).then((body) => {
+      const [status, content, etag] =
+        request.method === 'POST' ? sts(request, new URLSearchParams(String(body))) : s3(request, body)
+      return response.writeHead(status, etag === undefined ? {} : { etag }).end(content)
+    })
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  onTestFinished(() => {
+    server.close().closeAllConnections()
+    rmSync(folder, { recursive: true })
+  })
+  const endpoint = `http://127.0.0.1:${(server.address() as { port: number }).port}`
+  const env = {
+    AWS_ENDPOINT_URL: endpoint,
+    AWS_ENDPOINT_URL_STS: endpoint,
+    AWS_ACCESS_KEY_ID: undefined,
+    AWS_ROLE_ARN: role,
+    AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
+  }
+  return { env, state, tokenFile }
+}
