@@ -1,4 +1,4 @@
-// What a continuous backup to a folder and a scrub that never rests cost a service's writes.
+// What a continuous backup to a folder, its check and a scrub that never rests cost a service's writes.
 import { randomBytes } from 'node:crypto'
 import { globSync, mkdtempDisposableSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -37,8 +37,9 @@ async function measure(isProtected: boolean, ms: number): Promise<{ rate: number
     for (; performance.now() < startMs + ms; writes++) await entity.ask('note', crypto.randomUUID())
   }
   await Promise.all(Array.from({ length: 256 }, write))
-  // The last bytes count too.
+  // The last bytes count too, and so does reading all of them back.
   await backup?.cut()
+  await backup?.check()
   const rate = (1_000 * writes) / (performance.now() - startMs)
   await service.stop()
   return {
@@ -57,7 +58,7 @@ export const workloads: Workloads = {
       sums.rate += rate
       sums.bytes += bytes
     }
-    const peer = 'backup and scrub'
+    const peer = 'backup, check and scrub'
     report({ peer: 'neither', metric: 'writes', value: sums.plain / runs, unit: '/s', runs })
     report({ peer, metric: 'writes', value: sums.rate / runs, unit: '/s', runs })
     report({ peer, metric: 'throughput lost', value: 100 * (1 - sums.rate / sums.plain), unit: '%', runs })

@@ -2,11 +2,12 @@
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { clusterCompatibility } from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { appendTo } from '../../../runtime/durable/stream-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { requireEmpty, writeDurably } from '../../backup/durable-copy.ts'
 import { settleAll } from '../../backup/write-backup.ts'
-import { openSystemJournal } from '../../journal/system-journal.ts'
+import { openNodeJournal } from '../../journal/system-journal.ts'
 import { SystemClock } from '../../platform/system-clock.ts'
 import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
 import { checkStopped, leaseRenewals, readClusterKeys } from '../cluster-keys.ts'
@@ -53,11 +54,18 @@ export async function migrateFromStore(options: LeaveOptions): Promise<Migration
   const renewals = await checkStopped(database, 'migrate')
   const unfinished = join(folder, 'journal.unfinished')
   cleanup.defer(() => rm(unfinished, { recursive: true, force: true }))
-  const journal = await openSystemJournal(unfinished, { name, clock: new SystemClock() })
-  const counts = await copyAll(new SqlJournalBackend(database), journal, options).finally(() =>
-    journal.close(),
-  )
-  const rootsToSpawn = Array.from((await readFacts(database)).homes(), ({ top }) => top)
+  const facts = await readFacts(database)
+  const { journal } = await openNodeJournal(unfinished, {
+    name,
+    clock: new SystemClock(),
+    isAlone: true,
+    compatibility: clusterCompatibility(facts),
+  })
+  await using copying = new AsyncDisposableStack()
+  copying.defer(() => journal.close())
+  const counts = await copyAll(new SqlJournalBackend(database), journal, options)
+  await copying.disposeAsync()
+  const rootsToSpawn = Array.from(facts.homes(), ({ top }) => top)
   if ((await leaseRenewals(database)) !== renewals) throw copyFailed('a node has started meanwhile')
   await writeDurably(join(folder, 'apps/identity/cluster.key'), [Buffer.from(`${keys.appKey}\n`)])
   await rename(unfinished, join(folder, 'journal'))

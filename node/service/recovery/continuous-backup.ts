@@ -146,12 +146,12 @@ export class ContinuousBackup {
   }
 
   /** On the coordinator, takes a cut if anything has changed. */
-  async cut(): Promise<void> {
+  async cut({ isForced = false }: { readonly isForced?: boolean } = {}): Promise<void> {
     if (this.#isCoordinator) await this.keepLease()
     await this.#observe('cut', async () => {
       const record = (path: string): Promise<unknown> => this.#onCoordinator('backup-erasure', path)
       await this.#flushing.run(() => flushErasures(this.#parts.link, record))
-      if (this.#isCoordinator) await this.#coordinator.cut()
+      if (this.#isCoordinator) await this.#coordinator.cut(isForced ? [] : undefined)
     })
   }
 
@@ -210,7 +210,11 @@ export class ContinuousBackup {
   async finish(): Promise<void> {
     const { clock, log } = this.#app
     await clock
-      .withTimeout(lastCutMs, () => this.cut().finally(() => this.#parts.writer.release()))
+      .withTimeout(lastCutMs, async () => {
+        // An idle service takes this cut too, because its time gives the age at the next start.
+        await this.cut({ isForced: true })
+        await this.#parts.writer.release()
+      })
       .catch((error: unknown) => log.warn(`Cannot back up the last writes: ${(error as Error).message}`))
   }
 

@@ -41,7 +41,7 @@ test('keeps users, secrets, the ledger and the first key, and revokes tokens', a
   expect(await call('token list', {}, (await call('login', user)).token)).toHaveLength(1)
   expect(await vault(node).get('bank')).toBe('before')
   expect(clusterKey(node).original.id).toBe(id)
-  await call('ledger verify')
+  expect(await call('ledger status')).toMatchObject({ problems: [] })
   await stop()
   writeFileSync(keyFile, leaked)
   await expect(vault((await serve()).node).get('bank')).rejects.toMatchObject({ code: 'key-unavailable' })

@@ -143,7 +143,10 @@ test('an idle service makes at most 2,000 requests a day, and its backup stays c
 })
 
 test('names the node that a cut is waiting for', async () => {
-  const [after, warn] = [vi.fn((_ms: number, _run: () => void) => ({ cancel() {} })), vi.fn()]
+  const [after, warn] = [
+    vi.fn<(ms: number, run: () => void) => object>(() => ({ cancel() {} })),
+    vi.fn<() => void>(),
+  ]
   const health = new BackupHealth({ clock: { now: () => 0, after }, log: { warn } } as any)
   const upload = Promise.withResolvers<void>()
   const waiting = health.waitFor('berlin', upload.promise)
