@@ -1,6 +1,6 @@
 // Keeps one folder and the graph in step. Each pass reads the changed files, and then writes the changed nodes.
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { Mutex } from 'troupe'
 import { measureFile } from '../attachments/attachments.ts'
 import { listFiles } from '../files/listing.ts'
@@ -209,6 +209,11 @@ export class FolderSync {
   }
 
   async #pass(choice: PauseChoice | undefined): Promise<number | undefined> {
+    const startedMs = Date.now() + 1
+    // After a stall, timers run before the watcher's reports. Without the report of a rename, a new file with the old
+    // name would be read as an edit. Two turns of the event loop include one poll for these reports.
+    await nextTurn()
+    await nextTurn()
     if (this.#hasFailed) this.#reload()
     const { disk, synced, log } = this.#parts
     this.#parts.large.startPass()
@@ -218,7 +223,6 @@ export class FolderSync {
     synced.finishWrites(({ temporary, record }) =>
       isReplaced ? originOf(disk.stat(record.file)) === record.origin : disk.stat(temporary) === undefined,
     )
-    const startedMs = Date.now() + 1
     const reported = new Set(this.#changed)
     this.#changed.clear()
     const mustScan = this.#mustScan(reported)
@@ -311,7 +315,7 @@ export class FolderSync {
       const stamp = stampOf(info)
       if (stamp !== undefined && stamp === known?.stamp && !reported.has(file)) return
       const quietMs = info.size === 0 && known ? graphFolderMissingMsMin : graphFolderQuietMsMin
-      const remainingMs = quietMs - Math.abs(Date.now() - info.mtimeMs)
+      const remainingMs = quietMs - Math.abs(startedMs - info.mtimeMs)
       // A renamed file must be known before another with its old name is read.
       const isRenamed = (synced.byOrigin.get(originOf(info))?.file ?? file) !== file
       if ((remainingMs > 0 && !isRenamed) || (info.ctimeMs > startedMs && info.ctimeMs <= Date.now())) {

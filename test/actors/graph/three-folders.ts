@@ -98,6 +98,10 @@ export async function driveThreeFolders(seed: number, steps: number) {
     const place = places[side]!
     const { device, root } = place
     const other = places[(side + 1 + (choice % 2)) % 3]!.device
+    // Tools replace inodes, so they run between two scans. Otherwise nothing could tell a rename with reuse of the
+    // name from a copy and an edit.
+    const isPlain = kind !== 'edit' || choice % 7 >= toolNames.length
+    if (!isPlain) await scan(device)
     const files = Object.keys(filesIn(root)).toSorted()
     const [file, word] = [files[choice % files.length], `w${index}w`]
     const fresh = `sub/n${choice % 3}${extname(file ?? '.a.md')}`
@@ -105,7 +109,6 @@ export async function driveThreeFolders(seed: number, steps: number) {
       typed.set(word, noteOf(text))
       const line = name.endsWith('.md') ? `${word}\n` : `"${word}",\n`
       const anchor = choice % 5 < 2 ? /^"?Agenda/m : /^"?Decisions/m
-      const isPlain = kind !== 'edit' || choice % 7 >= toolNames.length
       const save = isPlain ? write : tools[toolNames[choice % 7]!]
       save(
         folder,
@@ -121,8 +124,10 @@ export async function driveThreeFolders(seed: number, steps: number) {
     trace.push(`${index} ${kind} on ${side}: ${file} ${choice}`)
     if (kind === 'create' || file === undefined) {
       if (!files.includes(fresh)) type(root, fresh, template(fresh, index))
-    } else if (kind === 'edit' || kind === 'property') type(root, file, read(root, file))
-    else if (kind === 'rename' || kind === 'reuse') {
+    } else if (kind === 'edit' || kind === 'property') {
+      type(root, file, read(root, file))
+      if (!isPlain) await scan(device)
+    } else if (kind === 'rename' || kind === 'reuse') {
       move(root, file, files.includes(fresh) ? `r${index}${extname(file)}` : fresh)
       if (kind === 'reuse') type(root, file, template(file, index))
     } else if (kind === 'delete') {
