@@ -42,6 +42,9 @@ const usageWaitMsMax = 5_000
 export const typicalOutputTokens = 4_096
 /** What each answer leaves of a target's earlier peak. */
 const peakDecay = 0.9
+const missingRouteStatuses: ReadonlySet<number | undefined> = new Set([404, 405, 501])
+/** How long chats avoid a missing `/responses`, which may have been missing only during a deployment. */
+const responsesRecheckMs = 600_000
 const resultFields = { chat: 'choices', messages: 'content', embeddings: 'data', responses: 'output' }
 
 /** What a reservation covers. */
@@ -78,7 +81,9 @@ export class Attempt {
   /** As the provider reports it, or else as requested. */
   readonly service: Service
   readonly #call: Call
-  readonly #request: ProviderRequest
+  #request: ProviderRequest
+  /** A `native` chat found no `/responses`, and is repeated as a plain chat. */
+  #hasFallenBack = false
   readonly #reported: Partial<Tokens> = {}
   /** Closes the provider's connection. */
   readonly #upstream = new AbortController()
@@ -99,8 +104,8 @@ export class Attempt {
   constructor(call: Call, target: Target) {
     this.target = target
     this.#call = call
-    const body = call.mode === 'compact' ? call.body : withToolLimit(call.api, call.body, call.toolCallsMax)
-    this.#request = providerRequest(call.api, body, target, call.mode)
+    const avoidsResponses = call.mode === 'native' && call.clock.now() < (target.lacksResponsesUntilMs ?? 0)
+    this.#request = this.#translate(avoidsResponses ? undefined : call.mode)
     this.service = requestedService(this.#request.body, target.provider)
     const { tokens, source } = call.limit
     if (call.mode === 'compact') return
@@ -159,6 +164,22 @@ export class Attempt {
     }
   }
 
+  #translate(mode: Mode): ProviderRequest {
+    const { api, body, toolCallsMax } = this.#call
+    return providerRequest(
+      api,
+      mode === 'compact' ? body : withToolLimit(api, body, toolCallsMax),
+      this.target,
+      mode,
+    )
+  }
+
+  /** Servers and proxies of the type `openai` may have only `/chat/completions`. An explicit `responses` is believed. */
+  #mayFallBack(status: number | undefined): boolean {
+    const isAssumed = this.#call.mode === 'native' && this.target.provider.config.responses === undefined
+    return isAssumed && this.#request.api === 'responses' && missingRouteStatuses.has(status)
+  }
+
   /** Stops a provider that is still writing. One that may have finished gets time to report its usage. */
   #cancel(): void {
     if (this.#progress === 'writing') this.#upstream.abort()
@@ -180,8 +201,8 @@ export class Attempt {
 
   async #exchange(): Promise<string> {
     const { api, body: request, redaction } = this.#call
-    const { translations } = this.#request
     const response = await this.#post()
+    const { translations } = this.#request
     if (request.stream) return this.#relay(response)
     this.#progress = 'stopped'
     const text = await readBody(response)
@@ -232,11 +253,18 @@ export class Attempt {
       this.#isAccepted = response.statusCode === 200
       this.#call.onHeaders(response.headers)
       if (response.statusCode === 200) {
+        // Only this success shows that the route was missing, and not the model.
+        if (this.#hasFallenBack) this.target.lacksResponsesUntilMs = clock.now() + responsesRecheckMs
         health.latencyMs +=
           (this.#call.clock.now() - startedMs - health.latencyMs) * (health.latencyMs === 0 ? 1 : 0.2)
         return response
       }
       const text = provider.hideKey(await readBody(response))
+      if (this.#mayFallBack(response.statusCode)) {
+        this.#hasFallenBack = true
+        this.#request = this.#translate(undefined)
+        return await this.#post()
+      }
       const fault = providerFault(
         response.statusCode ?? 502,
         text,

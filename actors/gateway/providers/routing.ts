@@ -15,6 +15,8 @@ export interface Target extends Omit<TargetConfig, 'provider'> {
   readonly health: { requests: number; failures: number; latencyMs: number; lastError: string }
   /** The model's own output limit, once its provider has named it in an error. */
   outputTokensMax?: number
+  /** Until when agents use `/chat/completions`, after the provider turned out to have no `/responses`. */
+  lacksResponsesUntilMs?: number
   /** The most tokens that recent answers had, to estimate an answer whose usage never arrives. */
   peakTokens?: { readonly output: number; readonly reasoning: number } | undefined
   /** Whether the latest failure was one that waiting does not end, such as a bad key or an empty balance. */
