@@ -34,8 +34,36 @@ export function alertsOf(
   return [firing, { ...firing, update: lastRequestOf(timeline), title: `${need}: ${summary}` }]
 }
 
-/** Alertmanager notifies only when labels change, so the need for a person is an alert of its own. */
+/** The alerts for Alertmanager. A route matches one `alertname`, so each other name of the cause needs its own alerts. */
 export function statesOf(incident: Incident, url: string | undefined): Alert[] {
+  const alerts = ownStatesOf(incident, url)
+  const aliases = aliasLabelsOf(incident.cause).flatMap((labels) =>
+    alerts.map((alert) => ({
+      ...alert,
+      id: `${alert.id}-${labels.alertname}`,
+      labels: { ...alert.labels, ...labels, alias_of: incident.cause.kind },
+    })),
+  )
+  return [...alerts, ...aliases]
+}
+
+/** Release 0.2.0 named the failures of one actor `errors`, and those of a minority of requests `error-rate`. */
+function aliasLabelsOf({
+  kind,
+  subject,
+  value,
+  failures,
+}: Incident['cause']): { alertname: string; subject: string }[] {
+  if (kind !== 'service-errors' || failures?.isError !== true) return []
+  const [path, ...others] = failures.paths
+  return [
+    ...(path !== undefined && others.length === 0 ? [{ alertname: 'errors', subject: path }] : []),
+    ...(value < 0.5 ? [{ alertname: 'error-rate', subject }] : []),
+  ]
+}
+
+/** Alertmanager notifies only when labels change, so the need for a person is an alert of its own. */
+function ownStatesOf(incident: Incident, url: string | undefined): Alert[] {
   const [firing, next] = alertsOf(incident, url)
   if (firing === undefined) return []
   const main = next?.status === 'resolved' ? next : firing
