@@ -1,4 +1,4 @@
-// A cluster of the previous release is upgraded, rolled back, upgraded again and finalized, under load.
+// A cluster of each earlier release is upgraded, rolled back, upgraded again and finalized, under load.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,7 +9,11 @@ import { postgresBin, startPostgres } from '../support/postgres.ts'
 import { releaseFolder } from '../support/programs.ts'
 import { MixedCluster } from './mixed-cluster.ts'
 
-const [previous, older] = [releaseFolder('6582be52')!, releaseFolder('ae06ed8')!]
+const older = releaseFolder('ae06ed8')!
+const releases = [
+  { version: '0.2.0', previous: releaseFolder('6582be52')!, previousLevel: 3, declinedStatus: 'failed' },
+  { version: '0.3.0', previous: releaseFolder('cea627fa')!, previousLevel: 4, declinedStatus: 'paused' },
+]
 const names = ['a', 'b', 'c']
 
 /** Asks as a client would: again after a lost connection or an outage, but not after any other fault. */
@@ -69,43 +73,56 @@ function startLoad(cluster: MixedCluster) {
   }
 }
 
-describe.skipIf(previous === undefined || postgresBin() === undefined).each(['disks', 'PostgreSQL'])(
+describe.skipIf(older === undefined || postgresBin() === undefined).each(['disks', 'PostgreSQL'])(
   'on %s',
   (store) => {
     const startStore = () => (store === 'disks' ? undefined : startPostgres())
 
-    test('an upgrade can be undone until it is finalized, with exact totals', async () => {
-      await using server = await startStore()
-      await using cluster = new MixedCluster(server?.url)
-      for (const name of names) await cluster.start(name, previous)
-      using load = startLoad(cluster)
-      const finalize = () => cluster.post('commands/cluster/finalize', {}, 'a')
-      const advice = async () => JSON.stringify(await cluster.post('commands/service/check', {}, 'a'))
-      const newFeature = () =>
-        cluster.post('entities/query', {
-          type: 'account',
-          query: { where: { tags: { contains: 'open' } }, timeoutMs: 60_000 },
-        })
-      for (const release of ['current', previous, 'current'])
-        for (const name of names) {
-          await load.progress()
-          await cluster.stop(name, name === 'b' ? 'SIGKILL' : 'SIGTERM')
-          await cluster.start(name, release)
-          if (release === 'current' && name === 'b')
-            await expect(finalize()).rejects.toThrow('an earlier release runs on c')
+    test.each(releases)(
+      'an upgrade from $version can be undone until it is finalized, with exact totals',
+      async (from) => {
+        const { previous, previousLevel, declinedStatus } = from
+        await using server = await startStore()
+        await using cluster = new MixedCluster(server?.url)
+        for (const name of names) await cluster.start(name, previous)
+        using load = startLoad(cluster)
+        const finalize = () => cluster.post('commands/cluster/finalize', {}, 'a')
+        const advice = async () => JSON.stringify(await cluster.post('commands/service/check', {}, 'a'))
+        const newFeature = () =>
+          cluster.post('entities/query', {
+            type: 'account',
+            query: { where: { tags: { contains: 'open' } }, timeoutMs: 60_000 },
+          })
+        const ask = askerOf(cluster)
+        async function expectSameBehaviour(key: string) {
+          await ask(`declined/${key}`, 'start')
+          await expect.poll(() => ask(`declined/${key}`, 'status')).toMatchObject({ status: declinedStatus })
         }
-      await load.progress()
-      expect(await advice()).toContain('cluster finalize')
-      await expect(newFeature()).rejects.toMatchObject({ code: 'cluster-unfinalized' })
-      expect(await finalize()).toEqual({ previousLevel: 3, formatLevel: 4 })
-      expect((await newFeature()).rows).not.toEqual([])
-      expect(await advice()).not.toContain('cluster finalize')
-      await cluster.stop('c')
-      await expect(cluster.start('c', previous)).rejects.toThrow(/cluster version/)
-      await cluster.start('c', 'current')
-      await load.progress()
-      await load.verify()
-    })
+        await expectSameBehaviour('before')
+        for (const release of ['current', previous, 'current'])
+          for (const name of names) {
+            await load.progress()
+            await cluster.stop(name, name === 'b' ? 'SIGKILL' : 'SIGTERM')
+            await cluster.start(name, release)
+            if (release === 'current' && name === 'b')
+              await expect(finalize()).rejects.toThrow('an earlier release runs on c')
+          }
+        await load.progress()
+        await expectSameBehaviour('upgraded')
+        expect(await advice()).toContain('cluster finalize')
+        if (previousLevel === 3)
+          await expect(newFeature()).rejects.toMatchObject({ code: 'cluster-unfinalized' })
+        expect(await finalize()).toEqual({ previousLevel, formatLevel: 5 })
+        expect((await newFeature()).rows).not.toEqual([])
+        expect(await advice()).not.toContain('cluster finalize')
+        await cluster.stop('c')
+        await expect(cluster.start('c', previous)).rejects.toThrow(/cluster version/)
+        await cluster.start('c', 'current')
+        await load.progress()
+        await expectSameBehaviour('finalized')
+        await load.verify()
+      },
+    )
 
     test('a node refuses to run beside 0.1.0, and the way that it names works', async () => {
       await using server = await startStore()
@@ -118,54 +135,57 @@ describe.skipIf(previous === undefined || postgresBin() === undefined).each(['di
       await ask('account/ada', 'deposit', 5)
       await Promise.all(names.map((name) => cluster.stop(name)))
       await Promise.all(names.map((name) => cluster.start(name, 'current')))
-      expect(await cluster.post('commands/cluster/finalize', {})).toMatchObject({ formatLevel: 4 })
+      expect(await cluster.post('commands/cluster/finalize', {})).toMatchObject({ formatLevel: 5 })
       expect(await ask('account/ada', 'get')).toBe(105)
     })
   },
 )
 
-describe.skipIf(previous === undefined)('the previous release', () => {
-  test('answers the retries and results of this client', async () => {
-    await using cluster = new MixedCluster()
-    await cluster.start('a', previous)
-    using client = cluster.connect('a')
-    const [account, invoice] = [client.entity('account', 'ada'), client.entity('invoice', 'one')]
-    await account.ask('deposit', 5, { retry: true })
-    expect(await account.ask('get', undefined, { retry: true })).toBe(105)
-    await invoice.ask('start')
-    const result = invoice.result()
-    // Longer than one ask, which that release lets expire.
-    await sleep(6_000)
-    for (const payload of [7, 0]) await invoice.ask('signal', { name: 'payment', payload })
-    expect(await result).toBe(7)
-  })
+describe.skipIf(older === undefined).each(releases)(
+  'release $version',
+  ({ version, previous, previousLevel }) => {
+    test('answers the retries and results of this client', async () => {
+      await using cluster = new MixedCluster()
+      await cluster.start('a', previous)
+      using client = cluster.connect('a')
+      const [account, invoice] = [client.entity('account', 'ada'), client.entity('invoice', 'one')]
+      await account.ask('deposit', 5, { retry: true })
+      expect(await account.ask('get', undefined, { retry: true })).toBe(105)
+      await invoice.ask('start')
+      const result = invoice.result()
+      // Longer than one ask, which 0.2.0 lets expire.
+      await sleep(6_000)
+      for (const payload of [7, 0]) await invoice.ask('signal', { name: 'payment', payload })
+      expect(await result).toBe(7)
+    })
 
-  test('is listed, and prevents finalizing while its voter is down', async () => {
-    await using cluster = new MixedCluster()
-    const run = (command: string) => cluster.post(`commands/${command}`, {}, 'a')
-    const releases = async () =>
-      Object.fromEntries((await run('nodes')).nodes.map(({ name, release }) => [name, release]))
-    for (const name of names) await cluster.start(name, previous)
-    for (const name of ['a', 'b']) {
-      await cluster.stop(name)
-      await cluster.start(name, 'current')
-    }
-    await expect.poll(releases).toEqual({ a: '0.3.0', b: '0.3.0', c: '0.2.0' })
-    await expect.poll(async () => (await run('cluster')).voters).toHaveLength(3)
-    await cluster.stop('c', 'SIGKILL')
-    await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
-    await expect.poll(releases).not.toHaveProperty('c')
-    await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
-    await cluster.start('c', 'current')
-    expect(await run('cluster/finalize')).toEqual({ previousLevel: 3, formatLevel: 4 })
-  })
+    test('is listed, and prevents finalizing while its voter is down', async () => {
+      await using cluster = new MixedCluster()
+      const run = (command: string) => cluster.post(`commands/${command}`, {}, 'a')
+      const listed = async () =>
+        Object.fromEntries((await run('nodes')).nodes.map(({ name, release }) => [name, release]))
+      for (const name of names) await cluster.start(name, previous)
+      for (const name of ['a', 'b']) {
+        await cluster.stop(name)
+        await cluster.start(name, 'current')
+      }
+      await expect.poll(listed).toEqual({ a: '0.4.0', b: '0.4.0', c: version })
+      await expect.poll(async () => (await run('cluster')).voters).toHaveLength(3)
+      await cluster.stop('c', 'SIGKILL')
+      await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
+      await expect.poll(listed).not.toHaveProperty('c')
+      await expect(run('cluster/finalize')).rejects.toThrow('no answer from c,')
+      await cluster.start('c', 'current')
+      expect(await run('cluster/finalize')).toEqual({ previousLevel, formatLevel: 5 })
+    })
 
-  test('refuses the folder of an upgraded node without a cluster', async () => {
-    const journal = join(temporaryFolder(), 'journal')
-    const args = [join(previous, 'dist/troupe.js'), '--journal', journal, 'spawn', 'counter', 'clicks']
-    const open = () => spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' })
-    expect(open()).toMatchObject({ status: 0 })
-    await (await startNode({ journal })).stop()
-    expect(open().stderr).toContain('journal-newer')
-  })
-})
+    test('refuses the folder of an upgraded node without a cluster', async () => {
+      const journal = join(temporaryFolder(), 'journal')
+      const args = [join(previous, 'dist/troupe.js'), '--journal', journal, 'spawn', 'counter', 'clicks']
+      const open = () => spawnSync(process.execPath, args, { env: {}, encoding: 'utf8' })
+      expect(open()).toMatchObject({ status: 0 })
+      await (await startNode({ journal })).stop()
+      expect(open().stderr).toContain('journal-newer')
+    })
+  },
+)
