@@ -1,0 +1,57 @@
+// The tests of a release that fail today on purpose, each with the wrong result that it expects.
+// A test is named by its file and the start of its name; a file named alone is not run. CHANGELOG.md names each difference.
+type Difference = readonly [test: string, wrongResult: string]
+
+export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
+  '0.2.0': [
+    [
+      'test/actors/academy/classes.test.ts: an exported avatar continues',
+      'An import ran onStart again, which overwrote the imported memory.',
+    ],
+    [
+      'test/actors/agents/conversation.test.ts: keeps approvals over a restart',
+      "The model read the staff's reason for a denial, and could repeat it to the customer.",
+    ],
+    [
+      'test/actors/graph/files.test.ts: keeps ambiguous numbers as text',
+      'A table in a folder of notes was kept only as its rows, so an export lost the file.',
+    ],
+    [
+      'test/actors/graph/vault.test.ts: another device exports an unedited vault',
+      'Attachments were log entries, so a deleted one was never freed. This test copies only the log, without syncing.',
+    ],
+    [
+      'test/actors/healing/harm.test.ts: undoes the growth of a pool',
+      'Healing grew a pool without consent, which could overload its dependency.',
+    ],
+    [
+      'test/actors/healing/loop.integration.test.ts: escalates when actions hang',
+      'A broken sensor opened no incident, so nobody learned that its value was not watched.',
+    ],
+    [
+      'test/actors/identity/single-sign-on.test.ts: a login has the roles',
+      'Quotation marks were not escaped in the HTML of login pages.',
+    ],
+    [
+      'test/actors/identity/single-sign-on.test.ts: a ban suspends the logins',
+      '"user list" left out the users of the provider unless they were banned.',
+    ],
+    [
+      'test/actors/identity/single-sign-on.test.ts: returns to a local path',
+      'After the redirect, a browser withheld the session cookie from the first page.',
+    ],
+    [
+      'test/node/http/calls.integration.test.ts',
+      'No wrong result: the setup waits until a metric shows that workers serve the connections, which the main thread now does.',
+    ],
+    [
+      'test/node/service/serve.integration.test.ts: init creates an app whose test and command work, and overwrites nothing',
+      'No wrong result: it counts the tests of a new project, which has gained one.',
+    ],
+    [
+      'test/runtime/durable/recovery.test.ts: a failing reducer restarts the actor',
+      'An event that throws was stored, and its actor could never recover.',
+    ],
+  ],
+  '0.3.0': [],
+}
