@@ -2,7 +2,7 @@
 import { installHint } from '../../runtime/thrown.ts'
 import { App } from '../apps/app.ts'
 import { familyModule, familyNames } from '../modules/families.ts'
-import { resolveOwnName } from '../modules/module-hooks.ts'
+import { registerModuleHooks } from '../modules/module-hooks.ts'
 import type { AppCommand, CliCommand } from '../apps/app-command.ts'
 
 /** The commands that need no node. */
@@ -34,6 +34,6 @@ export async function appCommands(family: string, isNeeded: boolean): Promise<Ap
 }
 
 async function importFamily(family: string, module: 'index' | 'cli'): Promise<Record<string, unknown>> {
-  resolveOwnName()
+  registerModuleHooks()
   return (await import(familyModule(family, module) ?? '')) as Record<string, unknown>
 }

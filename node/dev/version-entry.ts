@@ -1,12 +1,13 @@
 // The process of one version under `troupe dev`. It imports Troupe in advance, and the app when it is told to.
 import { enableCompileCache, registerHooks } from 'node:module'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { Listener } from '../http/listener.ts'
 import { familyModule } from '../modules/families.ts'
-import { resolveOwnName } from '../modules/module-hooks.ts'
+import { registerModuleHooks } from '../modules/module-hooks.ts'
+import { consultedFileListeners } from '../modules/typescript/consulted-files.ts'
 import { loadConfiguration } from '../service/configuration.ts'
 import { checkApps } from '../service/doctor/startup-checks.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
@@ -19,7 +20,7 @@ let loaded: { readonly session: DevSession; readonly options: ServiceOptions } |
 let running: { readonly service: Service; readonly listener: Listener } | undefined
 
 enableCompileCache()
-resolveOwnName()
+registerModuleHooks()
 const preloaded = Promise.all([
   import('../service/service.ts'),
   import('../service/settings-schema.ts'),
@@ -41,6 +42,7 @@ function reportFile(url: unknown): void {
 
 /** Includes files that are imported later, and those that do not exist yet. */
 function reportImports(): void {
+  consultedFileListeners.add((path) => reportFile(pathToFileURL(path).href))
   registerHooks({
     resolve(specifier, context, nextResolve) {
       try {

@@ -9,7 +9,8 @@ import { suggestName } from '../../runtime/suggest-name.ts'
 import { describeThrown, installHint } from '../../runtime/thrown.ts'
 import { LoadableApp, appInvalid } from './loadable-app.ts'
 import { familyModule } from './families.ts'
-import { ownModule, resolveOwnName } from './module-hooks.ts'
+import { ownModule, registerModuleHooks } from './module-hooks.ts'
+import { forgetProjects } from './typescript/project.ts'
 
 export const definitionsMax = 10_000
 
@@ -191,12 +192,13 @@ export class Definitions {
 
   /** The ESM loader caches failed imports, so each retry uses a new query string. */
   async #import(file: string, url: string): Promise<Record<string, unknown>> {
-    resolveOwnName()
+    registerModuleHooks()
     const tries = this.#failed.get(url) ?? 0
     try {
       return (await import(tries === 0 ? url : `${url}?try=${tries}`)) as Record<string, unknown>
     } catch (error) {
       this.#failed.set(url, tries + 1)
+      forgetProjects()
       throw await loadFault(file, url, error)
     }
   }
@@ -230,7 +232,7 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
       hint: "Check the path; it is relative to the node's working directory.",
     })
   }
-  if (code === 'ERR_UNSUPPORTED_DIR_IMPORT') {
+  if (code === 'ERR_UNSUPPORTED_DIR_IMPORT' && withoutTry(String(missing)) === url) {
     return new Fault('file-unloadable', `${attempt}: it is a folder`, {
       hint: 'Name the files in it, one by one.',
     })
@@ -244,11 +246,19 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
     'file-unloadable',
     `${attempt}: ${message === '' ? name : `${name}: ${message}`}${where}`,
     {
-      hint: installHint(error) ?? 'Fix the file and load it again.',
+      hint: importHint(message) ?? installHint(error) ?? 'Fix the file and load it again.',
       cause: error,
       ...(place === undefined ? {} : { details: { ...place } }),
     },
   )
+}
+
+function importHint(message: string): string | undefined {
+  if (/export named|Named export/.test(message))
+    return 'Check the name. If it is a type, use "import type" or "export type".'
+  if (/^Cannot find package '(@\/|~)/.test(message))
+    return 'Check the path, and that a tsconfig.json with this alias in "paths" is in the folder of the file or above it.'
+  return undefined
 }
 
 function emptyFault(file: string, exported: Record<string, unknown>): Fault {

@@ -18,7 +18,8 @@ export async function placeOf(error: unknown, url: string): Promise<SourceLocati
   return locationIn(await checkOutput(url), fileURLToPath(url))
 }
 
-const locationPattern = /(file:\/\/[^\s()?]+?|(?<![\w:/])\/[^\s()?]+?)(?:\?[^\s():]*)?:(\d+)/g
+/** A file URL, or a path at the start of a line or frame. Source maps give paths, which may contain spaces. */
+const locationPattern = /(file:\/\/[^\s?]+?|(?<=^|\(|at )(?:\/|[A-Za-z]:\\)[^\n?:]+?)(?:\?[^\s():]*)?:(\d+)/gm
 /** In the built package, all internal modules are in `shared`. */
 const internalFolders = ['runtime', 'supervisors', 'node', 'shared'].map((folder) =>
   fileURLToPath(new URL(`../../${folder}/`, import.meta.url)),

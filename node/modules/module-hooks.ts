@@ -1,6 +1,8 @@
-// Module hooks that resolve `troupe` to the running instance, wherever the importing file is.
-import { registerHooks } from 'node:module'
+// Module hooks that resolve `troupe` to the running instance, wherever the importing file is, and load TypeScript.
+import module from 'node:module'
 import { familyModule } from './families.ts'
+import { loadTypeScript, needsCompiling, resolveTypeScript } from './typescript/hooks.ts'
+import type { ModuleHooks } from 'node:module'
 
 // Sources and build have the same layout and differ only in the extension.
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
@@ -18,23 +20,30 @@ export function ownModule(specifier: string): string | undefined {
 }
 
 let isRegistered = false
+/** A load hook slows down every import of the process, so it is registered with the first file that needs it. */
+let loadHook: ModuleHooks | undefined
 
 /**
  * Resolves `troupe` and `troupe/NAME` to this instance, since definitions from another copy would not be
- * recognized. Treats TypeScript files as ESM even without a package.json. Idempotent.
+ * recognized, and makes ordinary TypeScript loadable. Idempotent.
  */
-export function resolveOwnName(): void {
+export function registerModuleHooks(): void {
   if (isRegistered) return
   isRegistered = true
-  registerHooks({
+  // A program that runs under tsx or ts-node has imported its files already, and must get the same instances.
+  const hasOtherLoader = '.ts' in module.createRequire(import.meta.url).extensions
+  module.registerHooks({
     resolve(specifier, context, nextResolve) {
-      const own = ownModule(specifier)
-      if (own !== undefined) return { url: own, shortCircuit: true }
-      const resolved = nextResolve(specifier, context)
-      const isUndecided = resolved.format === undefined || resolved.format === null
-      return isUndecided && /\.ts(?:\?|$)/.test(resolved.url)
-        ? { ...resolved, format: 'module-typescript' }
-        : resolved
+      const resolveOwn: typeof nextResolve = (one, itsContext) => {
+        const url = ownModule(one)
+        return url === undefined ? nextResolve(one, itsContext) : { url }
+      }
+      const resolved = hasOtherLoader
+        ? resolveOwn(specifier, context)
+        : resolveTypeScript(specifier, context, resolveOwn)
+      if (!hasOtherLoader && needsCompiling(resolved.url))
+        loadHook ??= module.registerHooks({ load: loadTypeScript })
+      return { ...resolved, shortCircuit: true }
     },
   })
 }

@@ -121,7 +121,7 @@ function settingNamed(name: string, file: string): [string, AnyParameter] {
 function fileValue(key: string, parameter: AnyParameter, value: unknown, folder: string): unknown {
   if (typeof value !== 'string' || value === '')
     return withNumbers(parameter.kind === 'text' || parameter.kind === 'choice' ? asText(value) : value)
-  const isPath = key === 'app' || key === 'load' ? /\.[cm]?[jt]s$/.test(value) : parameter.kind === 'file'
+  const isPath = key === 'app' || key === 'load' ? /\.[cm]?[jt]sx?$/.test(value) : parameter.kind === 'file'
   return isPath && !value.includes('://') ? resolve(folder, value) : fromText(parameter, value)
 }
 

@@ -5,7 +5,7 @@ import { trackTurns } from '../../runtime/context.ts'
 import { Bug } from '../../runtime/invariant.ts'
 import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
 import { openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
-import { resolveOwnName } from '../modules/module-hooks.ts'
+import { registerModuleHooks } from '../modules/module-hooks.ts'
 import { onInterrupt } from '../platform/interrupts.ts'
 import { containRejection, containStrayErrors, currentOwner } from '../platform/stray-errors.ts'
 import { SystemClock } from '../platform/system-clock.ts'
@@ -36,7 +36,7 @@ export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>
   process.on('unhandledRejection', (reason) => {
     if (!containRejection(reason) && !inside.containUnowned(reason)) throw reason
   })
-  resolveOwnName()
+  registerModuleHooks()
   // Only SystemThreads starts workers with this entry, and it gives them a ThreadStart.
   const start = workerData as ThreadStart
   Atomics.store(start.turns, 1, kernelThreadId())

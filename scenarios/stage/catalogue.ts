@@ -6,7 +6,7 @@ import { suggestName } from '../../runtime/suggest-name.ts'
 import { pathToFileURL } from 'node:url'
 import { globSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { resolveOwnName } from '../../node/modules/module-hooks.ts'
+import { registerModuleHooks } from '../../node/modules/module-hooks.ts'
 import { Scenario } from './scenario.ts'
 import { App } from '../../node/apps/app.ts'
 import type { ScenarioSpec } from './scenario.ts'
@@ -57,7 +57,7 @@ export async function builtInScenarios(): Promise<LoadedScenario[]> {
  */
 export async function findScenario(name: string): Promise<LoadedScenario> {
   if (names.includes(name)) return await loadBuiltIn(name)
-  if (/[/\\]|\.[jt]s$/.test(name)) return await loadScenario(name, pathToFileURL(resolve(name)))
+  if (/[/\\]|\.[cm]?[jt]sx?$/.test(name)) return await loadScenario(name, pathToFileURL(resolve(name)))
   const near = suggestName(name, names)
   throw new Fault('scenario-unknown', `Cannot find the scenario "${escapeText(name, 60)}": there is none`, {
     hint:
@@ -90,7 +90,7 @@ function built(file: string, { pathname }: URL): string {
 }
 
 async function imported(name: string, url: URL): Promise<Record<string, unknown>> {
-  resolveOwnName()
+  registerModuleHooks()
   try {
     return (await import(url.href)) as Record<string, unknown>
   } catch (error) {

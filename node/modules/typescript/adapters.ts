@@ -1,0 +1,55 @@
+// Generates small modules that give an importer the names that Node.js would not find in the imported module.
+import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { ImportedNames } from './analyze.ts'
+
+const quote = JSON.stringify
+
+export const emptyModule: string = moduleUrl([])
+
+/**
+ * Node.js finds the names of a CommonJS module only in simple assignments, and those of a JSON file not at all.
+ * @param unwrapsDefault whether the default import of a compiled ES module is its `exports.default`
+ */
+export function propertyAdapter(
+  { url, isJson }: { readonly url: string; readonly isJson: boolean },
+  { required, doubtful, members }: ImportedNames,
+  unwrapsDefault: boolean,
+): string {
+  const from = `from ${quote(url)}${isJson ? ' with { type: "json" }' : ''}`
+  const names = [...new Set([...required, ...doubtful, ...members])].filter((name) => name !== 'default')
+  return moduleUrl([
+    `import whole, * as found ${from}`,
+    `export * ${from}`,
+    `for (const name of ${quote(required)}) if (!(name in found || name in Object(whole)))`,
+    `  throw new SyntaxError(${quote(fileURLToPath(url))} + " has no export named '" + name + "'")`,
+    'const read = (name) => (name in found ? found[name] : whole?.[name])',
+    ...names.map(
+      (name, index) => `const v${index} = read(${quote(name)}); export { v${index} as ${quote(name)} }`,
+    ),
+    `export default ${unwrapsDefault ? 'whole?.__esModule && "default" in whole ? whole.default : whole' : 'whole'}`,
+  ])
+}
+
+/** Adds the given types to a module's exports, as undefined. */
+export function typeAdapter(url: string, types: readonly string[], hasDefault: boolean): string {
+  return moduleUrl([
+    `export * from ${quote(url)}`,
+    ...(hasDefault ? [`export { default } from ${quote(url)}`] : []),
+    `export let ${types.join()}`,
+  ])
+}
+
+/** An import statement that defines `require`, `__dirname` or `__filename` for the module at `url`. */
+export function commonJsImport(url: string, names: readonly string[]): string {
+  const file = fileURLToPath(url)
+  const variables = moduleUrl([
+    'import { createRequire } from "node:module"',
+    `export const __filename = ${quote(file)}, __dirname = ${quote(dirname(file))}, require = createRequire(__filename)`,
+  ])
+  return `import { ${names.join()} } from ${quote(variables)}`
+}
+
+function moduleUrl(lines: readonly string[]): string {
+  return `data:text/javascript,${encodeURIComponent(lines.join('\n'))}`
+}

@@ -1,0 +1,178 @@
+// Reads what a module imports and exports, once its types are gone, and removes the imports of types.
+import { library } from './libraries.ts'
+import type { Identifier, ImportDeclaration, Literal, Node, Pattern, Program } from 'acorn'
+
+/** Marks a specifier from which nothing is used. The resolver decides whether that module runs. */
+export const unusedPrefix = 'troupe-unused:'
+
+/** What a module takes from one other module. */
+export interface ImportedNames {
+  /** Used as values, so they must exist. */
+  readonly required: string[]
+  /** Only exported again or tested with `typeof`, as decorator metadata does. These may be types. */
+  readonly doubtful: string[]
+  /** Read from `import * as`. */
+  readonly members: string[]
+  /** Whether the module reads `.default` of its default import, as code written for Node.js does. */
+  unwrapsDefault: boolean
+}
+
+export interface Analysis {
+  readonly code: string
+  readonly hasModuleSyntax: boolean
+  readonly imports: readonly (readonly [specifier: string, names: ImportedNames])[]
+  readonly exports: readonly string[]
+  /** The specifiers of `export * from`. */
+  readonly stars: readonly string[]
+  /** The CommonJS variables, such as `__dirname`, that it uses without declaring or testing them. */
+  readonly commonJsNames: readonly string[]
+}
+
+/** Identifiers by how they occur. Scopes are ignored, which at worst keeps an import that Node.js would keep too. */
+interface Uses {
+  readonly read: Set<string>
+  readonly tested: Set<string>
+  readonly exported: Set<string>
+  readonly declared: Set<string>
+  readonly members: Map<string, Set<string>>
+}
+
+/** The returned code has the same lines and the same text for every function. Undefined if it is not JavaScript. */
+export function analyze(code: string): Analysis | undefined {
+  const program = parse(code)
+  if (program === undefined) return undefined
+  const uses = usesIn(program)
+  const imports = new Map<string, ImportedNames>()
+  const namesFrom = (source: Literal): ImportedNames => {
+    const names = imports.get(nameOf(source)) ?? {
+      required: [],
+      doubtful: [],
+      members: [],
+      unwrapsDefault: false,
+    }
+    imports.set(nameOf(source), names)
+    return names
+  }
+  const exports: string[] = []
+  const stars: string[] = []
+  let edited = code
+  // Going backwards keeps the positions of the remaining statements valid.
+  for (const node of program.body.toReversed()) {
+    if (node.type === 'ImportDeclaration') {
+      recordImport(node, uses, namesFrom(node.source))
+      edited = withoutUnusedNames(edited, node, uses)
+    } else if (node.type === 'ExportAllDeclaration') {
+      if (node.exported) exports.push(nameOf(node.exported))
+      else stars.push(nameOf(node.source))
+    } else if (node.type === 'ExportNamedDeclaration') {
+      exports.push(...node.specifiers.map(({ exported }) => nameOf(exported)))
+      if (node.source)
+        namesFrom(node.source).doubtful.push(...node.specifiers.map(({ local }) => nameOf(local)))
+      const { declaration } = node
+      if (declaration?.type === 'VariableDeclaration')
+        exports.push(...declaration.declarations.flatMap(({ id }) => boundNames(id)))
+      else if (declaration) exports.push(declaration.id.name)
+    }
+  }
+  return {
+    code: edited,
+    hasModuleSyntax: program.body.some(({ type }) => /^(Import|Export)/.test(type)),
+    imports: [...imports],
+    exports,
+    stars,
+    commonJsNames: ['require', '__dirname', '__filename'].filter(
+      (name) => uses.read.has(name) && !uses.declared.has(name) && !uses.tested.has(name),
+    ),
+  }
+}
+
+function parse(code: string): Program | undefined {
+  const acorn = library('acorn')
+  try {
+    return acorn.parse(code, { ecmaVersion: 'latest', sourceType: 'module' })
+  } catch {
+    return undefined
+  }
+}
+
+function usesIn(program: Program): Uses {
+  const uses: Uses = {
+    read: new Set(),
+    tested: new Set(),
+    exported: new Set(),
+    declared: new Set(),
+    members: new Map(),
+  }
+  library('acorn-walk').simple(program, {
+    Identifier: ({ name }) => uses.read.add(name),
+    Pattern(node) {
+      if (node.type === 'Identifier') uses.declared.add(node.name)
+    },
+    ImportDeclaration({ specifiers }) {
+      for (const { local } of specifiers) uses.declared.add(local.name)
+    },
+    ExportNamedDeclaration({ source, specifiers }) {
+      if (!source) for (const { local } of specifiers) uses.exported.add(nameOf(local))
+    },
+    UnaryExpression({ operator, argument }) {
+      if (operator === 'typeof' && argument.type === 'Identifier') uses.tested.add(argument.name)
+    },
+    MemberExpression({ object, property, computed }) {
+      if (object.type === 'Identifier' && property.type === 'Identifier' && !computed)
+        uses.members.set(object.name, (uses.members.get(object.name) ?? new Set()).add(property.name))
+    },
+  })
+  return uses
+}
+
+function boundNames(pattern: Pattern | null): string[] {
+  if (pattern === null || pattern.type === 'MemberExpression') return []
+  if (pattern.type === 'Identifier') return [pattern.name]
+  if (pattern.type === 'RestElement') return boundNames(pattern.argument)
+  if (pattern.type === 'AssignmentPattern') return boundNames(pattern.left)
+  if (pattern.type === 'ArrayPattern') return pattern.elements.flatMap(boundNames)
+  return pattern.properties.flatMap((one) => boundNames(one.type === 'Property' ? one.value : one))
+}
+
+/** Code that `eval` runs can use any import. */
+function isUsed(name: string, { read, exported }: Uses): boolean {
+  return read.has(name) || exported.has(name) || read.has('eval')
+}
+
+function recordImport({ specifiers }: ImportDeclaration, uses: Uses, names: ImportedNames): void {
+  for (const specifier of specifiers) {
+    const local = specifier.local.name
+    const members = uses.members.get(local) ?? new Set()
+    if (specifier.type === 'ImportNamespaceSpecifier') names.members.push(...members)
+    else if (isUsed(local, uses)) {
+      const name = specifier.type === 'ImportSpecifier' ? nameOf(specifier.imported) : 'default'
+      names[uses.read.has(local) && !uses.tested.has(local) ? 'required' : 'doubtful'].push(name)
+      if (name === 'default' && members.has('default')) names.unwrapsDefault = true
+    }
+  }
+}
+
+function withoutUnusedNames(
+  code: string,
+  { start, specifiers, source }: ImportDeclaration,
+  uses: Uses,
+): string {
+  const used = specifiers.filter(({ local }) => isUsed(local.name, uses))
+  const old = code.slice(start, source.end)
+  // `import { type A } from` has become `import {} from`, which differs from an import for side effects.
+  const isUnused = used.length === 0 && !/^import\s*['"]/.test(old)
+  if (!isUnused && used.length === specifiers.length) return code
+  const textOf = (node: Node): string => code.slice(node.start, node.end)
+  const named = used.filter(({ type }) => type === 'ImportSpecifier').map(textOf)
+  const clauses = used.filter(({ type }) => type !== 'ImportSpecifier').map(textOf)
+  if (named.length > 0) clauses.push(`{${named.join()}}`)
+  const rest = isUnused
+    ? JSON.stringify(unusedPrefix + nameOf(source))
+    : `${clauses.join()} from ${textOf(source)}`
+  const lineBreaks = '\n'.repeat(old.split('\n').length - rest.split('\n').length)
+  return `${code.slice(0, start)}import ${lineBreaks}${rest}${code.slice(source.end)}`
+}
+
+function nameOf(node: Identifier | Literal): string {
+  return node.type === 'Identifier' ? node.name : String(node.value)
+}

@@ -1,0 +1,110 @@
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { afterAll, expect, test } from 'vitest'
+import { startNode } from 'troupe'
+import { scratchProject } from '../../support/project.ts'
+import { habits } from './habits.ts'
+import type { ProjectFiles } from '../../support/project.ts'
+
+const node = await startNode({ threads: 1, threadStallMs: 30_000 })
+afterAll(() => node.stop())
+let count = 0
+
+function projectWith(files: ProjectFiles) {
+  const name = `probe-${++count}`
+  const project = scratchProject({
+    'package.json': { type: 'module' },
+    'app.ts': `import { defineActor } from 'troupe'
+      import { value } from './main.ts'
+      export const probe = defineActor('${name}', { on: { value: () => value } })`,
+    ...files,
+  })
+  /** What main.ts exports in the main thread and in a worker. */
+  async function values() {
+    await node.load(join(project.folder, 'app.ts'))
+    return await Promise.all(
+      [0, 1].map(async (thread) => {
+        const ref: any = await node.spawn(node.definitions.get(name) as any, {
+          name: `${name}-${thread}`,
+          place: { thread },
+        })
+        return await ref.ask('value')
+      }),
+    )
+  }
+  return { ...project, values }
+}
+
+/** Imports main.ts in a new process. */
+function valueIn(folder: string, prelude = '') {
+  const main = JSON.stringify(pathToFileURL(join(folder, 'main.ts')))
+  const script = `${prelude}; console.log(JSON.stringify((await import(${main})).value))`
+  return JSON.parse(
+    execFileSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' }),
+  )
+}
+
+test.each(Object.entries(habits))('loads %s in every thread', async (_, files) => {
+  using project = projectWith(files)
+  expect(await project.values()).toEqual([7, 7])
+})
+
+test('keeps the function text, side effects and live bindings of what Node.js can load', async () => {
+  using project = projectWith({
+    'main.ts': `import { Plugin } from './plugin.ts'
+      import { count, raise } from 'untyped'
+      import data from './a.json' with { type: 'json' }
+      const index = <T,>({ größe }: { größe: T /* é */ },\r\n plugin?: Plugin): object => ({ größe } as object)
+      raise()
+      export const value = [String(index), globalThis.hasPlugin, count, data]`,
+    'plugin.ts': 'globalThis.hasPlugin = true\nexport class Plugin {}',
+    'a.json': '1',
+    'node_modules/untyped/index.js': 'let count=0;const raise=()=>count++;export{count,raise}',
+    'tsconfig.json': { extends: 'not-installed' },
+  })
+  const native = valueIn(project.folder)
+  expect(await project.values()).toEqual([native, native])
+})
+
+test.each(['enum A { b }', 'type A = 1'])(
+  'names the original line in a stack trace, after "%s"',
+  async (line) => {
+    using project = projectWith({
+      'main.ts': `import {\nRef,\n} from 'troupe'\n${line}\n\n\n\nvoid __dirname\nexport const value = new Error().stack`,
+    })
+    for (const stack of await project.values()) expect(stack).toContain('main.ts:9:22')
+  },
+)
+
+test.each<[ProjectFiles, RegExp]>([
+  [{ 'main.ts': 'enum A { b }\n\n\nlet a b\n\n' }, /SyntaxError.*project-\w+.main\.ts:4/],
+  [
+    { 'main.ts': 'enum A { b }\n\n\nthrow new Error("no")\nexport let value' },
+    /no \(.*project-\w+.main\.ts:4/,
+  ],
+  [{ 'main.ts': "export { value } from './gone'" }, /Cannot find module .*gone/],
+  [{ 'main.ts': "export { value } from './a'", 'a.ts': 'export {}' }, /export named 'value'/],
+  [
+    { 'main.ts': "import { typo } from './a.cjs'\nexport const value = typo", 'a.cjs': '' },
+    /export named 'typo'/,
+  ],
+  [
+    { 'main.ts': '@a class A {}', 'tsconfig.json': { extends: './gone.json' } },
+    /tsconfig\.json cannot be read.*gone/,
+  ],
+])('reports the mistake in %j', async (files, message) => {
+  using project = projectWith(files)
+  await expect(project.values()).rejects.toThrow(message)
+})
+
+test('compiles a file again when it or its settings change', () => {
+  const main = (name: string) => `enum A {}\nexport const value = Object.keys(new (class { ${name}?: 1 })())`
+  const hooks = `(await import('${import.meta.resolve('../../../node/modules/module-hooks.ts')}')).registerModuleHooks()`
+  using project = projectWith({ 'main.ts': main('a') })
+  expect(valueIn(project.folder, hooks)).toEqual(['a'])
+  project.write({ 'main.ts': main('b') })
+  expect(valueIn(project.folder, hooks)).toEqual(['b'])
+  project.write({ 'tsconfig.json': { compilerOptions: { useDefineForClassFields: false } } })
+  expect(valueIn(project.folder, hooks)).toEqual([])
+})
