@@ -88,7 +88,7 @@ export type {
 export * from './node/apps/index.ts'
 export { startService } from './node/service/start-service.ts'
 export type { HttpOptions } from './node/http/http-options.ts'
-export type { MountOptions } from './node/http/mount/mount-options.ts'
+export type { Mount, MountOptions } from './node/http/mount/mount-options.ts'
 export type { Service, ServiceOptions } from './node/service/service-options.ts'
 export * from './node/patterns/index.ts'
 export type { DemoContext } from './node/inspector/demo-context.ts'

@@ -113,12 +113,15 @@ export interface Subscription {
 
 /** Requests reject with the server's fault, or with `connection-lost` `service-unreachable` `client-closed`. */
 export class Client {
+  /** How often the caller has changed. @internal */
+  loginCount = 0
   readonly #connection: Connection
   readonly #router: MessageRouter | undefined
   readonly #decode = (json: unknown): unknown => fromExactJson(json, (path) => this.actor(path))
 
   constructor(urls: readonly string[] | undefined, options: ConnectOptions) {
     this.#connection = new Connection(urls, options)
+    this.#connection.loginListeners.add(() => this.loginCount++)
     const isRouted = urls !== undefined && urls.length > 1 && options.sendsToOwner !== false
     this.#router = isRouted ? new MessageRouter(this.#connection) : undefined
   }
@@ -160,6 +163,14 @@ export class Client {
   /** Continues with another token, or anonymously. Watches start again as that caller. */
   setToken(token: string | undefined): void {
     this.#connection.setLogin(token)
+  }
+
+  /**
+   * Connects again with the page's current cookies. Call it after your own sign-in or sign-out. Watches start again as
+   * the new caller, and requests in progress fail with `connection-lost`.
+   */
+  reconnect(): void {
+    this.#connection.reconnect()
   }
 
   /** Revokes the login, clears the session cookie, and continues anonymously. */

@@ -6,7 +6,8 @@ import type { ConnectOptions } from './connection.ts'
 /**
  * Connects to a service in the background. When a connection fails, the next URL is tried. An entity's
  * messages go to its owner if that is among the URLs. Without URLs, a page connects to its own origin, and to the
- * cluster's other nodes if that fails. A path such as `/troupe` is on the page's origin.
+ * cluster's other nodes if that fails. A path such as `/troupe` is on the page's origin. Where there is no
+ * page, as in server rendering, such a client stays idle, and its requests fail with `url-invalid`.
  * @throws {Fault} `url-invalid`
  */
 export function connect(urls?: string | readonly string[], options?: ConnectOptions): Client

@@ -2,6 +2,7 @@
 import { mayRetry } from '../../runtime/messaging/retry.ts'
 import { systemPlatform } from './platform.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { CookieLogin } from './cookie-login.ts'
 import { Credentials } from './credentials.ts'
 import { heartbeatMs, socketPath } from './protocol.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
@@ -61,7 +62,10 @@ export class Connection {
   readonly loginListeners: Set<() => void> = new Set()
   readonly platform: Platform
   readonly #credentials: Credentials
+  readonly #cookieLogin: CookieLogin | undefined
   readonly #urls: URL[]
+  /** Set if the address is a path and there is no page, as in server rendering. Nothing is opened or scheduled then. */
+  readonly #idlePath: string | undefined
   /** Whether it adds the nodes that the server names. */
   readonly #discovers: boolean
   readonly #options: ConnectOptions
@@ -89,20 +93,35 @@ export class Connection {
     credentials: Credentials = new Credentials(options.token),
   ) {
     const { location } = globalThis as { location?: { origin: string } }
-    const given = urls ?? [location?.origin ?? '']
-    this.#urls = (given.length === 0 ? [''] : given).map((url) =>
-      serviceUrl(/^\/(?!\/)/.test(url) ? pageUrl(url, location) : url),
-    )
+    const given = urls?.length === 0 ? [''] : (urls ?? ['/'])
+    this.#idlePath = location === undefined && given.every(isPath) ? given[0] : undefined
+    this.#urls =
+      this.#idlePath === undefined
+        ? given.map((url) => serviceUrl(isPath(url) ? pageUrl(url, location) : url))
+        : []
     this.#discovers = urls === undefined
     this.#options = options
     this.platform = options.platform ?? systemPlatform
     this.#credentials = credentials
-    this.#connect()
+    const { isSignedIn } = this.platform
+    this.#cookieLogin =
+      isSignedIn &&
+      new CookieLogin({
+        isSignedIn: () => isSignedIn(this.url),
+        tryReconnect: () => this.#tryReconnect(),
+        schedule: (run, delayMs) => this.schedule(run, delayMs),
+      })
+    if (this.#idlePath === undefined) this.#connect()
+  }
+
+  /** Present in a page whose cookies say who the caller is. */
+  get cookieLogin(): CookieLogin | undefined {
+    return this.#credentials.usesCookies ? this.#cookieLogin : undefined
   }
 
   /** The node that is connected, or that is tried next. */
   get url(): string {
-    return String(this.#urls[this.#index % this.#urls.length]).replace(/\/$/, '')
+    return this.#idlePath ?? String(this.#urls[this.#index % this.#urls.length]).replace(/\/$/, '')
   }
 
   get otherUrls(): string[] {
@@ -132,28 +151,51 @@ export class Connection {
     const first = JSON.stringify({ ...(isResumable ? operation() : operation), id })
     const text = (): string => (isResumable ? JSON.stringify({ ...operation(), id }) : first)
     const isRenewed = isResumable || operation.type === 'subscribe'
+    if (this.#idlePath !== undefined && !isRenewed) throw needsPage(this.#idlePath)
     const isLogin = !isResumable && operation.type === 'call' && /^(login|register)$/.test(operation.name)
     const caller = isLogin ? undefined : this.#caller
     const pending: Pending = { text, receiver, isRenewed, isResumable, caller, mayReauthenticate: true }
     this.#pending.set(id, pending)
     if (this.status === 'open') this.#transmit(pending)
-    else if (!isRenewed) {
-      const fail = (): void => this.#take(id)?.fail(unreachable(this.#urls.join(', '), this.#problem))
-      pending.timer = this.schedule(fail, this.#options.connectTimeoutMs ?? 10_000)
-    }
+    else this.#awaitConnection(id, pending)
     return id
   }
 
   /** Later operations use this token. Undefined makes the client anonymous. */
   setLogin(token: string | undefined): void {
     this.#credentials.replace(token)
-    this.#caller = undefined
-    this.#lastCaller = undefined
-    this.#lastIdBeforeLogin = this.#lastId
+    this.#forgetCaller()
     // The socket may have the token of a cookie.
     this.#authenticate()
     for (const sibling of this.#siblings) sibling.setLogin(token)
     for (const listener of this.loginListeners) listener()
+  }
+
+  /** Replaces the socket by one that has the page's current cookies. */
+  reconnect(): void {
+    if (this.status === 'closed' || this.#idlePath !== undefined) return
+    this.#forgetCaller()
+    this.#lost('the login has changed', { keepsNode: true })
+    for (const sibling of this.#siblings) sibling.reconnect()
+    for (const listener of this.loginListeners) listener()
+  }
+
+  #tryReconnect(): void {
+    const all = [this, ...this.#siblings].flatMap((one) => [...one.#pending.values()])
+    const isBusy = all.some(({ isSent, isRenewed }) => isSent === true && !isRenewed)
+    if (this.#credentials.usesCookies && !isBusy) this.reconnect()
+  }
+
+  #forgetCaller(): void {
+    this.#caller = undefined
+    this.#lastCaller = undefined
+    this.#lastIdBeforeLogin = this.#lastId
+  }
+
+  #awaitConnection(id: number, pending: Pending): void {
+    if (pending.isRenewed) return
+    const fail = (): void => this.#take(id)?.fail(unreachable(this.#urls.join(', '), this.#problem))
+    pending.timer = this.schedule(fail, this.#options.connectTimeoutMs ?? 10_000)
   }
 
   schedule(run: () => void, delayMs: number): Alarm {
@@ -281,6 +323,15 @@ export class Connection {
     pending.isSent = false
     if (pending.isResumable && (passing.test(fault.code) || mayRetry(fault))) return resumeLater(fault)
     if (fault.code !== 'auth-required' || !pending.mayReauthenticate) return this.#take(id)?.fail(fault)
+    const { cookieLogin } = this
+    if (cookieLogin !== undefined && !pending.isRenewed && this.#caller === undefined) {
+      pending.mayReauthenticate = false
+      // If the check replaces the socket, the new one sends the request again.
+      const socket = this.#socket
+      this.#awaitConnection(id, pending)
+      await cookieLogin.check()
+      return socket === this.#socket ? this.#take(id)?.fail(fault) : undefined
+    }
     try {
       if (pending.token === this.#credentials.token) await this.#credentials.refresh(true)
     } catch (error) {
@@ -297,15 +348,18 @@ export class Connection {
     this.#timer = this.schedule(() => this.#lost(`no heartbeat for ${ms} ms`), ms)
   }
 
-  #lost(reason: string): void {
+  #lost(reason: string, { keepsNode = false }: { readonly keepsNode?: boolean } = {}): void {
     const fault = new Fault('connection-lost', `The connection to ${this.url} was lost: ${reason}`, {
       hint: 'The request may have taken effect. Retry it if that is safe, or use an idempotency key.',
       outcome: 'unknown',
     })
     const cause = this.status === 'open' ? fault : unreachable(this.url, this.#problem)
-    const ended = [...this.#pending].filter(([, { isRenewed }]) => isRenewed || this.status === 'open')
+    // A request that was refused for its login waits for the socket that replaces this one.
+    const ended = [...this.#pending].filter(
+      ([, { isRenewed, isSent }]) => isRenewed || (keepsNode ? isSent === true : this.status === 'open'),
+    )
     this.#dropSocket()
-    this.#index++
+    if (!keepsNode) this.#index++
     const rounds = Math.floor(this.#failures++ / this.#urls.length)
     const delayMs = Math.min(reconnectDelayMsMax, 100 * 2 ** rounds) * (0.5 + this.platform.random() / 2)
     this.#timer = this.schedule(() => this.#connect(), delayMs)
@@ -329,11 +383,19 @@ export class Connection {
   }
 }
 
+function isPath(url: string): boolean {
+  return /^\/(?!\/)/.test(url)
+}
+
 /** @throws {Fault} `url-invalid` */
 function pageUrl(path: string, location: { origin: string } | undefined): string {
-  if (location !== undefined) return `${location.origin}${path}`
-  throw new Fault('url-invalid', `Cannot connect to "${path}": a path works only in a browser`, {
-    hint: 'Pass a whole URL. In a page that the server also renders, connect in an effect.',
+  if (location === undefined) throw needsPage(path)
+  return `${location.origin}${path}`
+}
+
+function needsPage(path: string): Fault {
+  return new Fault('url-invalid', `Cannot connect to "${path}": a path works only in a browser`, {
+    hint: 'Pass a whole URL. To render a page on the server, read through the result of service.mount().',
   })
 }
 

@@ -7,10 +7,13 @@ export type TokenCallback = (reason: {
 
 export class Credentials {
   token: string | undefined
+  /** No token was ever given, so the page's cookies say who the caller is. */
+  usesCookies: boolean
   #callback: TokenCallback | undefined
   #refreshing: Promise<void> | undefined
 
   constructor(given: string | TokenCallback | undefined) {
+    this.usesCookies = given === undefined
     if (typeof given === 'function') this.#callback = given
     else this.token = given
   }
@@ -18,6 +21,7 @@ export class Credentials {
   /** A login or logout replaces the callback. */
   replace(token: string | undefined): void {
     this.token = token
+    this.usesCookies = false
     this.#callback = undefined
   }
 

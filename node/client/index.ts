@@ -15,5 +15,6 @@ export type {
   Subscription,
 } from './client.ts'
 export type { TokenCallback } from './credentials.ts'
+export type { InitialValue } from './initial-value.ts'
 export type { Live, LiveState, Presence, PresentClient } from './live.ts'
 export type { ClientStatus, ConnectOptions } from './connection.ts'

@@ -117,6 +117,9 @@ export class Live<T> {
         // The user may be invited, or a check that threw may work again. Each refusal is audited, so the tries become rarer.
         const delayMs = Math.min(refusedDelayMs.first * 1.5 ** this.#refusals++, refusedDelayMs.longest)
         if (!lasting.test(error.code)) this.#nextTry = this.#connection.schedule(() => this.#open(), delayMs)
+        const { cookieLogin } = this.#connection
+        if (error.code === 'auth-required' && cookieLogin !== undefined)
+          this.#nextTry = this.#connection.schedule(() => (this.#nextTry = cookieLogin.poll()), delayMs)
         this.#set({ ...loading, status: 'failed', error })
       },
     })

@@ -6,6 +6,8 @@ export interface Platform extends Timers {
   random(): number
   randomKey(): string
   openSocket(url: string): Pick<WebSocket, 'addEventListener' | 'close' | 'readyState' | 'send'>
+  /** Only in a page: whether its cookies belong to a user of the service. False if that cannot be found out. */
+  readonly isSignedIn?: (url: string) => Promise<boolean>
 }
 
 export const systemPlatform: Platform = {
@@ -19,4 +21,17 @@ export const systemPlatform: Platform = {
   randomKey: () =>
     Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join('-'),
   openSocket: (url) => new WebSocket(url),
+  ...('document' in globalThis && { isSignedIn }),
+}
+
+async function isSignedIn(url: string): Promise<boolean> {
+  try {
+    const response = await fetch(`${url}/api/v1/session`, {
+      credentials: 'include',
+      signal: AbortSignal.timeout(5_000),
+    })
+    return ((await response.json()) as { caller: { kind: string } }).caller.kind !== 'anonymous'
+  } catch {
+    return false
+  }
 }

@@ -11,8 +11,8 @@ import { publicRoute } from './http-context.ts'
 import { parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
-import { openApiDocument } from './openapi.ts'
-import { idempotencyKeyOf, withKey, withTrace } from './client-message.ts'
+import { openApiDocument } from './openapi/document.ts'
+import { idempotencyKeyOf, readName, withKey, withTrace } from './client-message.ts'
 import { requestInvalid } from './fault-status.ts'
 import { queryFor } from './query-gateway.ts'
 import { pump } from './pump.ts'
@@ -36,8 +36,10 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
     isUtf8(bytes) ? done(null, bytes.toString()) : done(requestInvalid('its body is not UTF-8')),
   )
 
-  http.get('/openapi.json', publicRoute, async ({ raw }) => {
-    const document = openApiDocument(await runner.all(), runner.added, version)
+  http.get('/openapi.json', publicRoute, async ({ raw, query }) => {
+    const { builtIn = 'true' } = query as JsonObject
+    if (builtIn !== 'true' && builtIn !== 'false') throw requestInvalid('"builtIn" must be true or false')
+    const document = await openApiDocument(node, version, builtIn === 'true')
     const url = mountedRequests.get(raw)?.path
     return url === undefined ? document : { ...document, servers: [{ url }] }
   })
@@ -63,17 +65,31 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
     const closed = connectionSignal(request.raw.socket)
     return await gateway.send(action, await accept(context, action, request, closed), closed)
   }
-  http.post('/actors/ask', publicRoute, (request) => send('ask', request))
-  http.post('/actors/tell', publicRoute, (request) => send('tell', request))
-  http.post('/actors/stream', publicRoute, (request, reply) =>
+  const stream = (request: FastifyRequest, reply: FastifyReply): Promise<PassThrough> =>
     streamResponse(context, reply, async (signal) => {
       const accepted = await accept(context, 'ask', request, signal)
       return {
         records: gateway.stream(accepted, signal),
         recheck: (now) => gateway.authorize('ask', accepted, now),
       }
-    }),
-  )
+    })
+  http.post('/actors/ask', publicRoute, (request) => send('ask', request))
+  http.post('/actors/tell', publicRoute, (request) => send('tell', request))
+  http.post('/actors/stream', publicRoute, stream)
+  // OpenAPI has one schema for each route, so each message needs a route of its own to be typed.
+  http.post('/actors/ask/:type/:message', publicRoute, (request) => send('ask', request))
+  http.post('/actors/stream/:type/:message', publicRoute, stream)
+}
+
+/** @throws {Fault} `request-invalid` */
+function messageOf(request: FastifyRequest): JsonObject {
+  const body = bodyOf(request)
+  const { type, message } = request.params as JsonObject
+  if (type === undefined) return body
+  const repeated = ['path', 'actor', 'message'].find((field) => field in body)
+  if (repeated !== undefined)
+    throw requestInvalid(`there is no field "${repeated}", since the route names it`)
+  return { ...body, path: type, message, key: readName('key', body['key']) }
 }
 
 async function accept(
@@ -83,7 +99,10 @@ async function accept(
   signal: AbortSignal,
 ): Promise<AcceptedMessage> {
   const { headers, caller } = request
-  return withTrace(await gateway.accept(action, withKey(bodyOf(request), headers), caller, signal), headers)
+  return withTrace(
+    await gateway.accept(action, withKey(messageOf(request), headers), caller, signal),
+    headers,
+  )
 }
 
 /** @throws {Fault} `request-invalid` */

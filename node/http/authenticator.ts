@@ -1,19 +1,22 @@
 // Turns tokens into callers: the administrator token, its browser sessions, and the tokens of the auth provider.
 import { inTime } from '../apps/access-decision.ts'
-import { AppClock } from '../platform/app-clock.ts'
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { Fault } from '../../runtime/fault.ts'
 import { anonymous } from '../commands/access.ts'
+import { LoginChecks } from './login-checks.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Access, Caller } from '../commands/access.ts'
 import type { EndedSessions } from './ended-sessions.ts'
+import type { Login } from './login-checks.ts'
 import type { RequestSource } from './request-guard.ts'
 
 /** Lifetime of an administrator's browser session, and of an unused login URL. */
 export const sessionMsMax = 43_200_000
 /** How long an open stream or socket may outlive its token or its access. */
 export const revocationDelayMsMax = 5_000
+/** Half of that delay passes until a check begins, and the check may take the other half. */
+const checkMs = revocationDelayMsMax / 2
 
 /** Repeats the decision that opened an operation, for the caller as it is now. Rejects to end the operation. */
 export type Recheck = (caller: Caller) => Promise<unknown> | undefined
@@ -32,11 +35,13 @@ export class Authenticator {
   readonly #loginCodes = new Map<string, number>()
   readonly #clock: Clock
   readonly #ended: EndedSessions
+  readonly #checks: LoginChecks
   #lastExpiresMs = 0
 
   constructor(access: Access, adminToken: string, ended: EndedSessions, clock: Clock) {
     this.#clock = clock
     this.#ended = ended
+    this.#checks = new LoginChecks(clock, checkMs, ({ token, request }) => this.authenticate(token, request))
     this.#access = access
     this.#adminToken = Buffer.from(adminToken)
   }
@@ -56,14 +61,8 @@ export class Authenticator {
   }
 
   /** Calls `revoked` when the token stops being valid or loses a role, or `recheck` throws. Returns a function that stops watching. */
-  watch(
-    { token, request }: { readonly token: string | undefined; readonly request: RequestSource },
-    caller: Caller,
-    revoked: (fault: Fault) => void,
-    recheck: Recheck,
-  ): () => void {
-    const check = async (): Promise<unknown> => {
-      const now = await this.authenticate(token, request)
+  watch(login: Login, caller: Caller, revoked: (fault: Fault) => void, recheck: Recheck): () => void {
+    const check = async (now: Caller): Promise<unknown> => {
       if (
         now.id === caller.id &&
         now.kind === caller.kind &&
@@ -76,15 +75,7 @@ export class Authenticator {
     }
     const fail = (error: unknown): void =>
       revoked(Fault.wrap(error, 'request-failed', 'Cannot check the token'))
-    // Half of the delay passes until a check begins, and the check may take the other half.
-    const halfMs = revocationDelayMsMax / 2
-    const clock = new AppClock(this.#clock)
-    const due = (): void => {
-      next = clock.after(halfMs, due)
-      inTime(this.#clock, halfMs, check()).catch(fail)
-    }
-    let next = clock.after(halfMs, due)
-    return () => next.cancel()
+    return this.#checks.add(login, (now) => void inTime(this.#clock, checkMs, now.then(check)).catch(fail))
   }
 
   /** The cookie for a token. The administrator token itself is never stored in a browser. */

@@ -24,7 +24,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Caller } from '../commands/access.ts'
 import type { FrontEnd } from '../front-end/front-end.ts'
 import type { HttpContext } from './http-context.ts'
-import type { MountOptions } from './mount/mount-options.ts'
+import type { Mount, MountOptions } from './mount/mount-options.ts'
 
 export type HttpDeps = Pick<
   HttpContext,
@@ -39,7 +39,7 @@ export type HttpDeps = Pick<
 
 export interface HttpServer {
   readonly sockets: SocketServer
-  readonly mount: (server: Server, options: MountOptions) => void
+  readonly mount: (server: Server, options: MountOptions) => Mount
   close(): Promise<void>
 }
 

@@ -1,6 +1,6 @@
 // Presents commands as MCP tools, and their outcomes as tool results.
 import { isReadOnly } from '../commands/signature.ts'
-import { schemaOf } from '../http/openapi.ts'
+import { schemaOf } from '../http/openapi/document.ts'
 import { toJson } from '../platform/to-json.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { AppCommand } from '../apps/app-command.ts'

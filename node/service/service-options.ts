@@ -1,7 +1,8 @@
 // The options and the handle of a service.
 import type { Server } from 'node:net'
+import type { AppTypes } from '../client/app-types.ts'
 import type { HttpOptions } from '../http/http-options.ts'
-import type { MountOptions } from '../http/mount/mount-options.ts'
+import type { Mount, MountOptions } from '../http/mount/mount-options.ts'
 import type { NodeOptions } from '../node-options.ts'
 import type { Node } from '../node.ts'
 
@@ -37,7 +38,7 @@ export interface Service extends AsyncDisposable {
    * server, whose handlers do not see those requests.
    * @throws {Fault} `config-invalid`
    */
-  mount(server: Server, options: MountOptions): void
+  mount<A extends AppTypes = never>(server: Server, options: MountOptions): Mount<A>
   /** Finishes the requests in progress, stops the apps and drains the node. Idempotent. */
   stop(): Promise<void>
 }

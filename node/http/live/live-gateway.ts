@@ -53,10 +53,7 @@ export class LiveGateway {
 
   /** Runs until the operation is aborted. @throws {Fault} `request-invalid` `auth-required` `access-denied` */
   async serve(type: LiveType, input: JsonObject, channel: LiveChannel): Promise<void> {
-    if (this.#node.cluster?.trustedPeers.isTrusted === false && this.#node.cluster.mayAct)
-      throw new Fault('call-forbidden', 'Cannot serve live data: this node is not trusted', {
-        hint: 'Connect to a trusted node.',
-      })
+    this.#requireTrust()
     if (type === 'watch-query') return await this.#watchQuery(input, channel)
     if (type === 'events') return await this.#events(input, channel)
     const { entity } = await this.#accept(type, input, channel)
@@ -64,11 +61,41 @@ export class LiveGateway {
     await this.#presence(entity.path, input, channel)
   }
 
+  /** The exact JSON of the first value that a watch would get. @throws {Fault} as `serve`, or the cause of an outage */
+  async readView(caller: Caller, input: JsonObject): Promise<unknown> {
+    this.#requireTrust()
+    const { entity } = await this.#accept('watch', input, { caller, recheck() {} })
+    const first = Promise.withResolvers<string>()
+    const watch = this.#hub.watchView(entity, {
+      viewer: this.#viewerOf(caller),
+      send(members) {
+        first.resolve(members)
+        return true
+      },
+      stalled: first.reject,
+      fail: first.reject,
+    })
+    const members = await first.promise.finally(() => watch.end())
+    return (JSON.parse(`{${members}}`) as { patch: ['set', unknown] }).patch[1]
+  }
+
+  #requireTrust(): void {
+    if (this.#node.cluster?.trustedPeers.isTrusted === false && this.#node.cluster.mayAct)
+      throw new Fault('call-forbidden', 'Cannot serve live data: this node is not trusted', {
+        hint: 'Connect to a trusted node.',
+      })
+  }
+
+  #viewerOf(caller: Caller): Watcher['viewer'] {
+    const roles = Object.freeze([...this.#node.apps.access.rolesOf(caller)])
+    return Object.freeze({ id: caller.id, kind: caller.kind, roles })
+  }
+
   /** `names` are the events that the caller may read. */
   async #accept(
     operation: 'watch' | 'events' | 'presence',
     input: JsonObject,
-    channel: LiveChannel,
+    channel: Pick<LiveChannel, 'caller' | 'recheck'>,
   ): Promise<{ entity: LiveEntity; names: string[] }> {
     const [name, key] = [readName('type', input['type']), input['key'] as string]
     const path = entityPath({ name }, key)
@@ -159,10 +186,9 @@ export class LiveGateway {
     const { id, caller, controller } = channel
     const { signal } = controller
     signal.throwIfAborted()
-    const roles = Object.freeze([...this.#node.apps.access.rolesOf(caller)])
     const resume = (): void => (signal.aborted ? undefined : watch.resume())
     const watch = start({
-      viewer: Object.freeze({ id: caller.id, kind: caller.kind, roles }),
+      viewer: this.#viewerOf(caller),
       send: (members) => signal.aborted || channel.offer(members, resume),
       stalled: (fault) => {
         channel.send({ type: 'stale', id, error: fault.toJSON() })

@@ -1,12 +1,15 @@
-// The options of `service.mount`.
+// The options and the result of `service.mount`.
 import type { IncomingHttpHeaders } from 'node:http'
+import type { Query, QueryResult } from '../../../runtime/contracts/query.ts'
+import type { AppTypes, EntityName, FieldsOf, ViewOf } from '../../client/app-types.ts'
+import type { InitialValue } from '../../client/initial-value.ts'
 
 export interface MountOptions {
   /** Such as `/troupe`. Clients connect to this path. */
   readonly path: string
   /**
    * Replaces Troupe's tokens and sessions below the path. Returns nothing for a visitor who is not logged in. Runs
-   * for each request and WebSocket operation, and every 2.5 s while one is open.
+   * for each request and WebSocket operation, and every 2.5 s for a socket with open operations.
    */
   readonly authenticate?: ((request: LoginRequest) => MountUser | Promise<MountUser>) | undefined
 }
@@ -27,3 +30,25 @@ type MountUser =
     }
   | null
   | undefined
+
+/** With `typeof app` as `A`, reads have that app's types. */
+export interface Mount<A extends AppTypes = never> {
+  /** Reads as the user of a request, to render a page on the server. Call it once for each request. */
+  readerFor(
+    headers: IncomingHttpHeaders | Iterable<[string, string]>,
+  ): [A] extends [never] ? PageReader : TypedPageReader<A>
+}
+
+/** Access rules and `view` apply as they do to a watch. Reads reject with `auth-required` `access-denied`. */
+export interface PageReader {
+  view(type: string, key: string): Promise<InitialValue<unknown>>
+  query(type: string, query?: Query): Promise<InitialValue<QueryResult>>
+}
+
+interface TypedPageReader<A extends AppTypes> {
+  view<K extends EntityName<A>>(type: K, key: string): Promise<InitialValue<ViewOf<A, K>>>
+  query<K extends EntityName<A>>(
+    type: K,
+    query?: Query<FieldsOf<A, K>>,
+  ): Promise<InitialValue<QueryResult<FieldsOf<A, K>>>>
+}

@@ -7,11 +7,12 @@ import { configInvalid } from '../../apps/app-config.ts'
 import { anonymous } from '../../commands/access.ts'
 import { intercept } from './intercept.ts'
 import { mountedRequests } from './mounted-requests.ts'
-import type { IncomingMessage } from 'node:http'
+import { pageReader } from './page-reader.ts'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { Server } from 'node:net'
 import type { Caller } from '../../commands/access.ts'
 import type { HttpContext } from '../http-context.ts'
-import type { MountOptions } from './mount-options.ts'
+import type { Mount, MountOptions } from './mount-options.ts'
 
 /** How long a mount's `authenticate` may take. */
 const authenticateMsMax = 10_000
@@ -19,7 +20,7 @@ const authenticateMsMax = 10_000
 const ownPages = /^\/(inspector(\/.*)?|login)?(\?|$)/
 
 /** @throws {Fault} `config-invalid` */
-export function mount(context: HttpContext, server: Server, options: MountOptions): void {
+export function mount(context: HttpContext, server: Server, options: MountOptions): Mount {
   checkOptions(options)
   const { path, authenticate } = options
   const { listener } = context
@@ -27,7 +28,12 @@ export function mount(context: HttpContext, server: Server, options: MountOption
     request.url = request.url?.slice(path.length)
     mountedRequests.set(request, {
       path,
-      identify: authenticate && ((token) => identify(context, authenticate, request, token)),
+      identify:
+        authenticate &&
+        (async (token) =>
+          isForeign(context, request)
+            ? anonymous
+            : await identify(context, authenticate, request.headers, token)),
     })
     return request
   }
@@ -36,6 +42,26 @@ export function mount(context: HttpContext, server: Server, options: MountOption
     request: (request, response) => listener.handle(adopt(request), response),
     upgrade: (request, connection, head) => listener.upgrade(adopt(request), connection, head),
   })
+  return {
+    readerFor: (given) =>
+      pageReader(context, async () => {
+        const headers = Symbol.iterator in given ? Object.fromEntries(given) : given
+        const request = { headers, socket: {} }
+        // A link from another site opens the host's page as its user, so `isForeign` does not apply.
+        mountedRequests.set(request, {
+          path,
+          identify: authenticate && ((token) => identify(context, authenticate, headers, token)),
+        })
+        return await context.authenticator.authenticate(context.tokenOf(request), request)
+      }),
+  }
+}
+
+function isForeign({ guard }: HttpContext, request: IncomingMessage): boolean {
+  const { headers } = request
+  // Another site's links and images send no Origin, and the server's cookie may not be SameSite=Strict.
+  const isForeignLink = headers.origin === undefined && headers['sec-fetch-site'] === 'cross-site'
+  return isForeignLink || !guard.trustsOrigin(request)
 }
 
 function checkOptions({ path, authenticate, ...others }: MountOptions): void {
@@ -49,15 +75,11 @@ function checkOptions({ path, authenticate, ...others }: MountOptions): void {
 }
 
 async function identify(
-  { node, guard }: HttpContext,
+  { node }: HttpContext,
   authenticate: NonNullable<MountOptions['authenticate']>,
-  request: IncomingMessage,
+  headers: IncomingHttpHeaders,
   token: string | undefined,
 ): Promise<Caller> {
-  const { headers } = request
-  // Another site's links and images send no Origin, and the server's cookie may not be SameSite=Strict.
-  const isForeignLink = headers.origin === undefined && headers['sec-fetch-site'] === 'cross-site'
-  if (isForeignLink || !guard.trustsOrigin(request)) return anonymous
   const cookies = fastifyCookie.parse(headers.cookie ?? '')
   const finding = Promise.try(() => authenticate({ headers, cookies, token })).catch((error: unknown) => {
     if (Fault.is(error)) throw error

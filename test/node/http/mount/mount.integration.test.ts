@@ -187,5 +187,15 @@ test('names a wrong argument', () => {
   for (const path of ['', '/', 'troupe', '/troupe/', '/troupe/*', '/..'])
     expect(() => service.mount(plainServer(), { path })).toThrow('mount.path')
   expect(() => service.mount(plainServer(), { path: '/t', auth: 1 } as never)).toThrow('mount.auth')
-  expect(() => connect('/troupe')).toThrow('only in a browser')
 })
+
+test.each(['/troupe', undefined])(
+  'without a page, a client for %s stays idle and refuses requests',
+  async (path) => {
+    const resources = process.getActiveResourcesInfo()
+    using client = connect(path)
+    expect(client.entity('team', 'acme').watch().state.status).toBe('loading')
+    expect(process.getActiveResourcesInfo()).toEqual(resources)
+    await expect(client.call('whoami')).rejects.toThrow('only in a browser')
+  },
+)

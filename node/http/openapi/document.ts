@@ -1,26 +1,22 @@
-// Derives the OpenAPI document from the command declarations.
-import { clientAskMsMax, requestNameLengthMax } from './client-message.ts'
-import { commandBinding, restBindings } from './command-paths.ts'
-import type { StandardJSONSchemaV1 } from '@standard-schema/spec'
-import type { HttpBinding } from '../commands/signature.ts'
-import type { AnyParameter } from '../commands/parameters.ts'
-import type { BoundCommand } from '../commands/runner.ts'
+// Derives the OpenAPI document from the command declarations and the access rules.
+import { requestNameLengthMax } from '../client-message.ts'
+import { commandBinding, restBindings } from '../command-paths.ts'
+import { describeMessages } from './exposed-messages.ts'
+import {
+  convertSchema,
+  faultSchema,
+  idempotencyKeyHeader,
+  jsonContent,
+  responsesOf,
+  text,
+  timeoutSchema,
+} from './parts.ts'
+import type { Node } from '../../node.ts'
+import type { HttpBinding } from '../../commands/signature.ts'
+import type { AnyParameter } from '../../commands/parameters.ts'
+import type { BoundCommand } from '../../commands/runner.ts'
 
-const text = { type: 'string' }
 const name = { type: 'string', minLength: 1, maxLength: requestNameLengthMax }
-const faultResponse = { $ref: '#/components/responses/Fault' }
-
-const faultSchema = {
-  type: 'object',
-  required: ['code', 'message', 'hint'],
-  properties: {
-    code: text,
-    message: text,
-    hint: text,
-    details: { type: 'object' },
-    outcome: { enum: ['unknown'] },
-  },
-}
 
 const querySchema = {
   type: 'object',
@@ -45,30 +41,40 @@ const messageSchema = {
     key: { ...text, description: 'the key of an entity, whose type is the path' },
     message: name,
     payload: {},
-    timeout: {
-      type: 'number',
-      minimum: 1,
-      maximum: clientAskMsMax,
-      description: 'milliseconds; default 5000, and none for a stream',
-    },
+    timeout: timeoutSchema,
     idempotencyKey: name,
     codec: { enum: ['exact'], description: 'tagged JSON for the payload and the reply' },
   },
 }
 
-/** @param added the commands that are not built in */
-export function openApiDocument(
-  commands: readonly BoundCommand[],
-  added: readonly BoundCommand[],
-  version: string,
-): object {
-  const paths = fixedPaths()
+/** The apps that every service runs. */
+const serviceApps = new Set(['identity', 'inspector', 'service', 'telemetry'])
+
+/** @param hasBuiltIns false leaves only what the given apps declare */
+export async function openApiDocument(node: Node, version: string, hasBuiltIns: boolean): Promise<object> {
+  const { runner, specs, rules } = node.apps
+  const { added } = runner
+  const declared = new Set(
+    specs
+      .filter((app) => !serviceApps.has(app.name))
+      .flatMap((app) => (app.commands ?? []).map((command) => command.name)),
+  )
+  const commands = hasBuiltIns ? await runner.all() : added.filter((command) => declared.has(command.name))
+  const messages = describeMessages(node)
+  const paths: Record<string, object> = {
+    ...(hasBuiltIns && fixedPaths()),
+    ...((hasBuiltIns || rules.some(({ query = false }) => query !== false)) && queryPaths()),
+    ...messages.paths,
+  }
   for (const command of commands.filter(({ isHidden }) => isHidden !== true)) {
     const rest = restBindings(command, !added.includes(command))
     // Each command is listed once, under its most specific route.
     const binding = rest[0] ?? commandBinding(command.name)
     const path = `/api/v1${binding.path.replaceAll(/:(\w+)/g, '{$1}')}`
-    paths[path] = { ...paths[path], [binding.method.toLowerCase()]: operationOf(command, binding) }
+    paths[path] = {
+      ...paths[path],
+      [binding.method.toLowerCase()]: operationOf(command, binding, declared.has(command.name)),
+    }
   }
   const description =
     'Every command also accepts its input as the JSON body of POST /api/v1/commands/GROUP/COMMAND.'
@@ -79,6 +85,7 @@ export function openApiDocument(
     security: [{ bearer: [] }],
     paths,
     components: {
+      schemas: messages.schemas,
       securitySchemes: { bearer: { type: 'http', scheme: 'bearer' } },
       responses: { Fault: { description: 'The request failed.', ...jsonContent(error) } },
     },
@@ -100,17 +107,27 @@ function fixedPaths(): Record<string, object> {
       },
       delete: publicOperation('endSession', 'Clear the session cookie.'),
     },
+    '/api/v1/actors/ask': {
+      post: {
+        ...messageOperation('askActor', 'Send a message and wait for the reply.'),
+        parameters: [idempotencyKeyHeader],
+      },
+    },
+    '/api/v1/actors/stream': { post: messageOperation('streamActor', 'Read a streaming handler.', true) },
+    '/api/v1/actors/tell': {
+      post: messageOperation('tellActor', 'Send a message without waiting for a reply.'),
+    },
+  }
+}
+
+function queryPaths(): Record<string, object> {
+  return {
     '/api/v1/entities/query': {
       post: {
         ...messageOperation('queryEntities', 'Find entities by their index.'),
         description: 'Requires the role "view", unless an app exposes queries on the type.',
         requestBody: { required: true, ...jsonContent(querySchema) },
       },
-    },
-    '/api/v1/actors/ask': { post: messageOperation('askActor', 'Send a message and wait for the reply.') },
-    '/api/v1/actors/stream': { post: messageOperation('streamActor', 'Read a streaming handler.', true) },
-    '/api/v1/actors/tell': {
-      post: messageOperation('tellActor', 'Send a message without waiting for a reply.'),
     },
   }
 }
@@ -130,7 +147,11 @@ function messageOperation(operationId: string, summary: string, isStream: boolea
   }
 }
 
-function operationOf(command: BoundCommand, { method, path, status = 200 }: HttpBinding): object {
+function operationOf(
+  command: BoundCommand,
+  { method, path, status = 200 }: HttpBinding,
+  isDeclared: boolean,
+): object {
   const hasBody = method !== 'GET' && method !== 'DELETE'
   const inPath = new Set([...path.matchAll(/:(\w+)/g)].map(([, key]) => key))
   const parameters: object[] = []
@@ -147,6 +168,7 @@ function operationOf(command: BoundCommand, { method, path, status = 200 }: Http
       parameters.push({ name: key, in: 'query', required: parameter.isRequired, ...value })
     }
   }
+  if (isDeclared && method !== 'GET' && command.answers === 'once') parameters.push(idempotencyKeyHeader)
   const body = jsonContent({ type: 'object', properties, required, additionalProperties: false })
   return {
     operationId: command.name.replaceAll(' ', '_'),
@@ -158,25 +180,6 @@ function operationOf(command: BoundCommand, { method, path, status = 200 }: Http
     ...(hasBody && { requestBody: { required: required.length > 0, ...body } }),
     responses: responsesOf(status, command.answers === 'stream', jsonSchemaOf(command.result, 'output')),
   }
-}
-
-function responsesOf(status: number, isStream: boolean, result: object = {}): object {
-  const success = isStream
-    ? {
-        description: 'One {"data": …} line per record; a failure ends with {"error": …}.',
-        content: {
-          'application/x-ndjson':
-            Object.keys(result).length === 0
-              ? {}
-              : { schema: { type: 'object', properties: { data: result, error: faultSchema } } },
-        },
-      }
-    : { description: 'The result.', ...jsonContent(result) }
-  return { [status]: success, default: faultResponse }
-}
-
-function jsonContent(schema: object): object {
-  return { content: { 'application/json': { schema } } }
 }
 
 export function schemaOf(parameter: AnyParameter): object {
@@ -212,12 +215,6 @@ function finite(bound: number | undefined): number | undefined {
 
 /** Falls back to any value if the library cannot convert the schema, or if its references would dangle here. */
 function jsonSchemaOf(schema: AnyParameter['schema'], side: 'input' | 'output' = 'input'): object {
-  const standard: Partial<StandardJSONSchemaV1.Props> | undefined = schema?.['~standard']
-  try {
-    const { $schema: _dialect, ...converted } =
-      standard?.jsonSchema?.[side]({ target: 'draft-2020-12' }) ?? {}
-    return JSON.stringify(converted).includes('"$ref"') ? {} : converted
-  } catch {
-    return {}
-  }
+  const converted = convertSchema(schema, side)
+  return JSON.stringify(converted).includes('"$ref"') ? {} : converted
 }

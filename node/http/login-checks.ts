@@ -1,0 +1,55 @@
+// Repeats the login check of open operations. Those with the same request and token, as on one socket, share each check.
+import { AppClock } from '../platform/app-clock.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+import type { Caller } from '../commands/access.ts'
+import type { RequestSource } from './request-guard.ts'
+
+export interface Login {
+  readonly token: string | undefined
+  readonly request: RequestSource
+}
+
+/** Must handle a rejection. */
+type Listener = (caller: Promise<Caller>) => void
+
+interface Group {
+  readonly listeners: Set<Listener>
+  next: Alarm
+}
+
+export class LoginChecks {
+  readonly #groups = new WeakMap<RequestSource, Map<string | undefined, Group>>()
+  readonly #clock: AppClock
+  readonly #everyMs: number
+  readonly #authenticate: (login: Login) => Caller | Promise<Caller>
+
+  constructor(clock: Clock, everyMs: number, authenticate: (login: Login) => Caller | Promise<Caller>) {
+    this.#clock = new AppClock(clock)
+    this.#everyMs = everyMs
+    this.#authenticate = authenticate
+  }
+
+  /** Calls `listener` as each check begins. Returns a function that removes it. */
+  add(login: Login, listener: Listener): () => void {
+    const { request, token } = login
+    const byToken = this.#groups.get(request) ?? new Map<string | undefined, Group>()
+    const group = byToken.get(token) ?? this.#start(login)
+    this.#groups.set(request, byToken.set(token, group))
+    group.listeners.add(listener)
+    return () => {
+      if (!group.listeners.delete(listener) || group.listeners.size > 0) return
+      group.next.cancel()
+      byToken.delete(token)
+    }
+  }
+
+  #start(login: Login): Group {
+    const due = (): void => {
+      group.next = this.#clock.after(this.#everyMs, due)
+      const caller = Promise.try(() => this.#authenticate(login))
+      for (const listener of group.listeners) listener(caller)
+    }
+    const group: Group = { listeners: new Set(), next: this.#clock.after(this.#everyMs, due) }
+    return group
+  }
+}

@@ -1,0 +1,122 @@
+// Describes the entity and workflow messages that access rules expose, each as an operation with its payload's schema.
+import { bodyOfWorkflow } from '../../patterns/workflow/workflow.ts'
+import {
+  convertSchema,
+  idempotencyKeyHeader,
+  jsonContent,
+  responsesOf,
+  text,
+  timeoutSchema,
+} from './parts.ts'
+import type { ActorDefinition, Handler } from '../../../runtime/definition.ts'
+import type { Node } from '../../node.ts'
+
+interface ExposedMessage {
+  readonly definition: ActorDefinition
+  readonly message: string
+  readonly handler: Handler
+  readonly roles: readonly string[]
+}
+
+export interface MessageDescriptions {
+  readonly paths: Record<string, object>
+  /** For `components.schemas`. */
+  readonly schemas: Record<string, object>
+}
+
+export function describeMessages(node: Node): MessageDescriptions {
+  const { paths, schemas }: MessageDescriptions = { paths: {}, schemas: {} }
+  for (const exposed of exposedMessages(node)) {
+    const { definition, message, handler, roles } = exposed
+    const action = handler.isGenerator ? 'stream' : 'ask'
+    const operationId = `${action}_${definition.name}_${message}`
+    const payload = hoist(payloadSchema(exposed), `${operationId}_payload`, schemas)
+    const body = {
+      type: 'object',
+      required: needsPayload(handler) ? ['key', 'payload'] : ['key'],
+      additionalProperties: false,
+      properties: {
+        key: { ...text, minLength: 1, description: 'the key of the entity or run' },
+        payload,
+        timeout: timeoutSchema,
+      },
+    }
+    const result = {
+      type: 'object',
+      required: ['path', 'message'],
+      properties: { path: text, message: text, reply: {} },
+    }
+    paths[`/api/v1/actors/${action}/${encodeURIComponent(definition.name)}/${encodeURIComponent(message)}`] =
+      {
+        post: {
+          operationId,
+          summary: `Send "${message}" to one ${definition.name}.`,
+          description: `Role: ${roles.join(' or ')}.`,
+          tags: [definition.name],
+          parameters: handler.isGenerator ? [] : [idempotencyKeyHeader],
+          ...(roles.includes('public') && { security: [{}, { bearer: [] }] }),
+          requestBody: { required: true, ...jsonContent(body) },
+          responses: responsesOf(200, handler.isGenerator, handler.isGenerator ? {} : result),
+        },
+      }
+  }
+  return { paths, schemas }
+}
+
+function* exposedMessages({ definitions, entityManager, apps }: Node): Generator<ExposedMessage> {
+  for (const { definition } of definitions.list()) {
+    const { name, behaviours } = definition
+    if (!entityManager.register.has(name)) continue
+    // A glob such as `room/team-*` exposes some entities of the type, and `room/*/*` only their children.
+    const rules = apps.rules.filter(({ glob, pattern }) =>
+      pattern.test(`${name}/${glob.split('/')[1] ?? '*'}`),
+    )
+    for (const message of definition.messages()) {
+      const roles = new Set(
+        rules.filter(({ messages }) => messages?.includes(message)).map(({ role }) => role),
+      )
+      const [handler] = [...behaviours.values()].flatMap(({ handlers }) => handlers.get(message) ?? [])
+      if (roles.size > 0 && handler !== undefined) yield { definition, message, handler, roles: [...roles] }
+    }
+  }
+}
+
+function payloadSchema({ definition, message, handler }: ExposedMessage): object {
+  const declared: { properties?: object } = convertSchema(handler.schema, 'input')
+  if (message !== 'signal' || bodyOfWorkflow(definition) === undefined) return declared
+  const signal =
+    handler.schema === undefined
+      ? { type: 'object', required: ['name'], properties: { name: text, payload: {} } }
+      : declared
+  return signal.properties === undefined
+    ? signal
+    : { ...signal, properties: { id: text, ...signal.properties } }
+}
+
+/** JSON Schema cannot say that a whole value is optional, so the schema itself is tried without one. */
+function needsPayload({ schema }: Handler): boolean {
+  try {
+    const result = schema?.['~standard'].validate(undefined)
+    if (!(result instanceof Promise)) return result?.issues !== undefined
+    result.catch(() => undefined)
+    return false
+  } catch {
+    return true
+  }
+}
+
+/** References are relative to the whole document, so a schema that has any moves to `schemas`, with its definitions. */
+function hoist(schema: object, name: string, schemas: Record<string, object>): object {
+  const json = JSON.stringify(schema)
+  if (!json.includes('"$ref"')) return schema
+  const keyOf = (part?: string): string =>
+    (part === undefined ? name : `${name}_${part}`).replaceAll(/[^\w.-]/g, '_')
+  const { $defs = {}, ...root } = JSON.parse(json, (key, value: unknown) =>
+    key === '$ref' && typeof value === 'string'
+      ? value.replace(/^#(?:\/\$defs\/([^/]+))?/, (_, part?: string) => `#/components/schemas/${keyOf(part)}`)
+      : value,
+  ) as { $defs?: Record<string, object> }
+  for (const [part, definition] of Object.entries($defs)) schemas[keyOf(part)] = definition
+  schemas[keyOf()] = root
+  return { $ref: `#/components/schemas/${keyOf()}` }
+}

@@ -1,0 +1,42 @@
+import { Ajv2020 } from 'ajv/dist/2020.js'
+import { afterAll, expect, test } from 'vitest'
+import { serveInProcess } from '../../support/serve.ts'
+import { app } from './shop-api-app.ts'
+
+const service = await serveInProcess({ apps: [app] })
+afterAll(() => service.stop())
+const document: any = await (await service.fetch('/api/v1/openapi.json?builtIn=false')).json()
+const ask = (route: string, body: object, headers = {}) =>
+  service.fetch(`/api/v1/actors/ask/${route}`, { method: 'POST', body: JSON.stringify(body), headers })
+
+test('without the built-in routes, it lists exactly the exposed messages', () => {
+  expect(Object.keys(document.paths).toSorted()).toEqual(
+    ['cart/add', 'cart/count', 'order/signal', 'order/start'].map((route) => `/api/v1/actors/ask/${route}`),
+  )
+})
+
+test.each([
+  ['cart/add', { key: 'a/b é', payload: { article: 'tea', parts: [{ article: 'tin' }] } }, true],
+  ['cart/add', { key: 'a', payload: { article: 'tea', parts: [{}] } }, false],
+  ['cart/add', { key: 'a' }, false],
+  ['cart/count', { key: 'a' }, true],
+  ['cart/count', {}, false],
+  ['cart/count', { key: 'a', message: 'hidden' }, false],
+  ['order/start', { key: 'a', payload: { total: 1 } }, true],
+  ['order/start', { key: 'b', payload: { total: '1' } }, false],
+])('the document and the server agree on %s with %j', async (route, body, isValid) => {
+  const { schema } =
+    document.paths[`/api/v1/actors/ask/${route}`].post.requestBody.content['application/json']
+  expect(new Ajv2020({ strict: false }).validate({ ...schema, components: document.components }, body)).toBe(
+    isValid,
+  )
+  expect((await ask(route, body)).ok).toBe(isValid)
+})
+
+test('the routes apply idempotency keys and access rules', async () => {
+  const [{ name }] = document.paths['/api/v1/actors/ask/cart/add'].post.parameters
+  const add = async () =>
+    (await ask('cart/add', { key: 'once', payload: { article: 'tea' } }, { [name]: 'k' })).json()
+  expect([await add(), await add()]).toMatchObject([{ reply: 1 }, { reply: 1 }])
+  expect((await ask('cart/hidden', { key: 'a' }, { authorization: '' })).status).toBe(401)
+})
