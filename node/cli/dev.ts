@@ -7,12 +7,14 @@ import { helpPage } from '../commands/format/help-page.ts'
 import { Style } from '../commands/format/style.ts'
 import * as param from '../commands/param.ts'
 import { readArguments } from '../console/parser/arguments.ts'
+import { takeDebugAddress } from '../dev/debug-address.ts'
 import { FileWatcher } from '../dev/file-watcher.ts'
 import { DevPort } from '../dev/port.ts'
 import { faultOf, Reloader } from '../dev/reloader.ts'
 import { startVite, viteConfigIn } from '../dev/vite-server.ts'
 import { randomToken } from '../http/authenticator.ts'
 import { loadConfiguration } from '../service/configuration.ts'
+import { devVariables } from '../service/env-file.ts'
 import { program } from '../service/program.ts'
 import { runningService } from '../service/service-file.ts'
 import { serviceOptionsOf, settingTable } from '../service/settings.ts'
@@ -21,6 +23,13 @@ import type { AnySignature } from '../commands/signature.ts'
 import type { Token } from '../console/parser/tokens.ts'
 import type { DevSession, Started } from '../dev/protocol.ts'
 import type { ConfigFlags } from '../service/configuration.ts'
+
+interface DevFlags extends ConfigFlags {
+  readonly envFile?: string
+  readonly inspect?: boolean
+  readonly vite?: string
+  readonly noVite?: boolean
+}
 
 const { stdout, stderr, env } = process
 const { config, set } = program.parameters
@@ -35,6 +44,8 @@ export const dev: AnySignature = {
   parameters: {
     config,
     set,
+    envFile: param.option(param.file('file of environment variables; default .env, if it exists')),
+    inspect: param.flag('let a debugger attach to the app at 127.0.0.1:9229'),
     vite: param.option(
       param.file('folder of the Vite project; default the working directory, if it has a vite.config file'),
     ),
@@ -51,13 +62,18 @@ export async function runDev(args: readonly Token[], signal: AbortSignal): Promi
     stdout.write(`${helpPage(dev, new Style({ env, isTerminal: stdout.isTTY }))}\n`)
     return 0
   }
-  const { vite: viteGiven, noVite, ...flags } = values as ConfigFlags & { vite?: string; noVite?: boolean }
-  const configFiles = [flags.config ?? env['TROUPE_CONFIG'] ?? ''].filter((file) => file !== '')
+  const { vite: viteGiven, noVite, envFile, inspect, ...flags } = values as DevFlags
+  // Each version reads the file again, so its variables must not be inherited from this process.
+  const variables = { ...env, ...devVariables(envFile) }
+  const configFiles = [flags.config ?? variables['TROUPE_CONFIG'] ?? '', envFile ?? '.env'].filter(
+    (file) => file !== '',
+  )
   const watcher = new FileWatcher()
-  for (const file of [...configFiles, 'package.json', 'package-lock.json']) watcher.add(resolve(file))
+  for (const file of [...configFiles, 'tsconfig.json', 'package.json', 'package-lock.json'])
+    watcher.add(resolve(file))
   noteProjectFile(flags['config'])
-  const { settings } = await loadConfiguration(flags, env)
-  const { data, http = {}, adminToken } = serviceOptionsOf(settings, env)
+  const { settings } = await loadConfiguration(flags, variables)
+  const { data, http = {}, adminToken } = serviceOptionsOf(settings, variables)
   await checkUnused(data)
 
   await using cleanup = new AsyncDisposableStack()
@@ -73,7 +89,9 @@ export async function runDev(args: readonly Token[], signal: AbortSignal): Promi
   cleanup.defer(() => vite?.close())
   const session: DevSession = {
     flags: { ...flags, data },
+    envFile,
     address,
+    debugAddress: takeDebugAddress(inspect === true),
     adminToken: adminToken ?? (await storedToken(data)),
     loginCode: randomToken(),
     vitePort: vite?.port,

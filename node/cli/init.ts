@@ -95,6 +95,23 @@ const compilerOptions = {
   skipLibCheck: true,
 }
 
+/** VS Code attaches to every child process, so its breakpoints stay in force across reloads. */
+const launchConfiguration = {
+  version: '0.2.0',
+  configurations: [
+    {
+      name: 'Debug the app',
+      type: 'node',
+      request: 'launch',
+      runtimeExecutable: 'npm',
+      runtimeArgs: ['run', 'dev'],
+      autoAttachChildProcesses: true,
+      console: 'integratedTerminal',
+      skipFiles: ['<node_internals>/**', '**/node_modules/**'],
+    },
+  ],
+}
+
 export const init: CliCommand = defineCliCommand({
   name: 'init',
   summary: 'Create a small app with a test. No file is overwritten.',
@@ -171,6 +188,7 @@ function projectFiles(folderName: string, dependency: string | undefined): Recor
     'README.md': `# ${manifest.name}\n\n${readme}`,
     'app.ts': appSource,
     'app.test.ts': testSource,
-    '.gitignore': 'node_modules/\ntroupe-data/\n',
+    '.gitignore': 'node_modules/\ntroupe-data/\n.env\n',
+    '.vscode/launch.json': `${JSON.stringify(launchConfiguration, undefined, 2)}\n`,
   }
 }

@@ -10,10 +10,11 @@ import { Style } from '../commands/format/style.ts'
 import { readArguments } from '../console/parser/arguments.ts'
 import { loadConfiguration } from '../service/configuration.ts'
 import { recordLostWrites } from '../service/doctor/lost-writes.ts'
+import { variablesIn } from '../service/env-file.ts'
 import { serviceOptionsOf, settingTable } from '../service/settings.ts'
 import { serviceFailure, stopFailed } from '../service/service-failure.ts'
 import { startService } from '../service/start-service.ts'
-import { count, option } from '../commands/parameters.ts'
+import { count, file, option } from '../commands/parameters.ts'
 import { checkNodeCount, serveNodes } from './serve-nodes.ts'
 import { noteProjectFile } from './unknown-command.ts'
 import type { AnySignature } from '../commands/signature.ts'
@@ -22,16 +23,17 @@ import type { Service, ServiceOptions } from '../service/service-options.ts'
 
 const { stdout, stderr, env } = process
 const { config, set, color, noColor } = program.parameters
+const envFile = option(file('file of environment variables; those that are set already are kept'))
 const nodes = option(count('run a cluster of this many processes on this machine', { min: 2, max: 20 }))
 
 export const serve: AnySignature = {
   name: 'troupe serve',
   summary: 'Run a node as a service, with the HTTP API and the inspector, until SIGTERM.',
   details:
-    'Each option but --nodes is also a key of the --config file and a variable, such as TROUPE_TLS_CERT. TROUPE_ADMIN_TOKEN sets the bearer token; without it, a one-time login URL is printed.',
+    'Each option but --nodes and --env-file is also a key of the --config file and a variable, such as TROUPE_TLS_CERT. TROUPE_ADMIN_TOKEN sets the bearer token; without it, a one-time login URL is printed.',
   risk: 'high',
   role: 'admin',
-  parameters: { config, set, ...settingTable, nodes, color, noColor },
+  parameters: { config, set, envFile, ...settingTable, nodes, color, noColor },
   examples: ['troupe serve --app ./shop.ts --data ./data', 'troupe serve --config troupe.yaml'],
 }
 
@@ -42,7 +44,8 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     stdout.write(`${helpPage(serve, new Style({ env, isTerminal: stdout.isTTY }))}\n`)
     return 0
   }
-  const { color: _color, noColor: _noColor, nodes: nodeCount, ...flags } = values
+  const { color: _color, noColor: _noColor, nodes: nodeCount, envFile: variablesFile, ...flags } = values
+  if (typeof variablesFile === 'string') Object.assign(env, variablesIn(variablesFile))
   noteProjectFile(flags['config'])
   const { settings, ...appConfig } = await loadConfiguration(flags, env)
   checkNodeCount(nodeCount as number | undefined, settings)

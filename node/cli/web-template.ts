@@ -58,6 +58,7 @@ export function webFiles(basic: Readonly<Record<string, string>>): Record<string
     'tsconfig.json': jsonText({ compilerOptions: { ...compilerOptions, jsx: 'react-jsx' } }),
     'vite.config.ts': 'customConditions' in compilerOptions ? sourceViteConfig : viteConfig,
     'README.md': `# ${manifest.name}\n\n${sources['README.md']}`,
+    '.vscode/launch.json': basic['.vscode/launch.json'] ?? '',
     '.gitignore': `${basic['.gitignore']}dist/\n`,
   }
 }

@@ -2,11 +2,14 @@
 import type { AddressInfo } from 'node:net'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { ConfigFlags } from '../service/configuration.ts'
+import type { DebugAddress } from './debug-address.ts'
 
 /** What stays the same across reloads. */
 export interface DevSession {
   readonly flags: ConfigFlags
+  readonly envFile: string | undefined
   readonly address: AddressInfo
+  readonly debugAddress: DebugAddress | undefined
   readonly adminToken: string
   readonly loginCode: string
   /** The port of Vite's dev server on loopback. */

@@ -7,10 +7,13 @@ import { invariant } from '../../runtime/invariant.ts'
 import { Listener } from '../http/listener.ts'
 import { familyModule } from '../modules/families.ts'
 import { registerModuleHooks } from '../modules/module-hooks.ts'
+import { warmUpCompiler } from '../modules/typescript/compile.ts'
 import { consultedFileListeners } from '../modules/typescript/consulted-files.ts'
 import { loadConfiguration } from '../service/configuration.ts'
 import { checkApps } from '../service/doctor/startup-checks.ts'
+import { devVariables } from '../service/env-file.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
+import { listenForDebugger } from './debug-address.ts'
 import { stampOf } from './file-watcher.ts'
 import type { Socket } from 'node:net'
 import type { Service, ServiceOptions } from '../service/service-options.ts'
@@ -18,6 +21,7 @@ import type { DevSession, Report, Request, Started } from './protocol.ts'
 
 let loaded: { readonly session: DevSession; readonly options: ServiceOptions } | undefined
 let running: { readonly service: Service; readonly listener: Listener } | undefined
+let closeDebugPort: (() => void) | undefined
 
 enableCompileCache()
 registerModuleHooks()
@@ -29,6 +33,8 @@ const preloaded = Promise.all([
   import('../commands/dispatch/execute.ts'),
   import(familyModule('identity') ?? 'troupe'),
 ])
+/** Cancelled if the app is wanted first, as it is at the start of `troupe dev`. */
+const warmUp = setTimeout(warmUpCompiler, 1_000)
 
 function report(message: Report): void {
   if (process.connected) process.send?.(message)
@@ -59,8 +65,10 @@ function reportImports(): void {
 
 /** Imports the apps and validates their configuration, without opening the data folder. */
 async function load(session: DevSession): Promise<undefined> {
+  clearTimeout(warmUp)
   await preloaded
   reportImports()
+  Object.assign(process.env, devVariables(session.envFile))
   const { settings, ...appConfig } = await loadConfiguration(session.flags, process.env)
   // One thread starts fastest, and strict mode reports the payloads that could not cross threads.
   const defaults = { threads: settings.threads ?? '0', strict: true }
@@ -74,6 +82,7 @@ async function start(): Promise<Started> {
   invariant(loaded !== undefined, 'a version is loaded before it starts')
   const [{ openService }] = await preloaded
   const { session, options } = loaded
+  closeDebugPort = session.debugAddress && listenForDebugger(session.debugAddress)
   const listener = await Listener.open({ ...options.http, listen: '127.0.0.1:0' }, session.address)
   const service = await openService(options, { ...session, listener })
   running = { service, listener }
@@ -88,6 +97,8 @@ async function start(): Promise<Started> {
 async function stop(): Promise<undefined> {
   const service = running?.service
   running = undefined
+  // This also resumes a worker that is paused at a breakpoint.
+  closeDebugPort?.()
   await service?.stop()
 }
 

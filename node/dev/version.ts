@@ -1,6 +1,7 @@
 // The parent's handle on the process of one version of the app.
 import { fork } from 'node:child_process'
 import { Fault } from '../../runtime/fault.ts'
+import { withoutInspect } from './debug-address.ts'
 import type { ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
 import type { FileWatcher } from './file-watcher.ts'
@@ -21,7 +22,8 @@ export class Version {
 
   constructor(watcher: FileWatcher) {
     const execArgv = process.execArgv.filter((option) => !option.startsWith('--inspect'))
-    this.#child = fork(entry, { execArgv, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+    const env = { ...process.env, NODE_OPTIONS: withoutInspect(process.env['NODE_OPTIONS'] ?? '') }
+    this.#child = fork(entry, { execArgv, env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
     this.#child.on('message', (report: Report) => {
       if (report.type === 'file') watcher.add(report.path, report.stamp)
       if (report.type === 'done') this.#pending?.resolve(report.started)

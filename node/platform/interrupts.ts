@@ -1,4 +1,4 @@
-// Calls a function in a worker that no longer yields. An in-process inspector session can interrupt it.
+// Examines a worker that no longer yields. An in-process inspector session can interrupt it.
 import { setImmediate, setTimeout } from 'node:timers/promises'
 
 /** A worker inside a native call cannot answer. */
@@ -13,7 +13,32 @@ export function onInterrupt(name: Interrupt, run: () => string | undefined | voi
 
 /** Resolves with the function's result, or with undefined if the worker does not answer in time or the process has no inspector. */
 export async function interruptWorker(threadId: number, name: Interrupt): Promise<unknown> {
-  const answer = Promise.withResolvers<unknown>()
+  const expression = `globalThis[Symbol.for('troupe.${name}')]?.()`
+  return (await callWorker(threadId, 'Runtime.evaluate', { expression }))?.at(-1)?.result?.result?.value
+}
+
+/** V8 tells a new debugger of an existing pause before it confirms that the debugger is enabled. */
+export async function isPausedByDebugger(threadId: number): Promise<boolean> {
+  if (!process.features.inspector || process.getBuiltinModule('node:inspector').url() === undefined)
+    return false
+  const messages = await callWorker(threadId, 'Debugger.enable', {})
+  return messages?.some(({ method }) => method === 'Debugger.paused') === true
+}
+
+interface InspectorMessage {
+  readonly id?: number
+  readonly method?: string
+  readonly result?: { readonly result?: { readonly value?: unknown } }
+}
+
+/** Resolves with the worker's messages up to and including its response. */
+async function callWorker(
+  threadId: number,
+  method: string,
+  params: object,
+): Promise<InspectorMessage[] | undefined> {
+  const answer = Promise.withResolvers<InspectorMessage[] | undefined>()
+  const received: InspectorMessage[] = []
   await using cleanup = new AsyncDisposableStack()
   try {
     const session = new (process.getBuiltinModule('node:inspector').Session)()
@@ -24,14 +49,13 @@ export async function interruptWorker(threadId: number, name: Interrupt): Promis
     session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
       // `workerId` is numbered by the session; only the title has the thread id.
       if (!workerInfo.title.startsWith(`[worker ${threadId}]`)) return
-      const params = { expression: `globalThis[Symbol.for('troupe.${name}')]?.()` }
-      const message = JSON.stringify({ id: 1, method: 'Runtime.evaluate', params })
+      const message = JSON.stringify({ id: 1, method, params })
       session.post('NodeWorker.sendMessageToWorker', { sessionId, message }, failed)
     })
     session.on('NodeWorker.receivedMessageFromWorker', ({ params: { message } }) => {
-      answer.resolve(
-        (JSON.parse(message) as { result?: { result?: { value?: unknown } } }).result?.result?.value,
-      )
+      const parsed = JSON.parse(message) as InspectorMessage
+      received.push(parsed)
+      if (parsed.id === 1) answer.resolve([...received])
     })
     session.post('NodeWorker.enable', { waitForDebuggerOnStart: false }, failed)
   } catch {

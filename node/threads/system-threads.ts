@@ -7,7 +7,7 @@ import { dirname } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { invariant } from '../../runtime/invariant.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
-import { interruptWorker } from '../platform/interrupts.ts'
+import { interruptWorker, isPausedByDebugger } from '../platform/interrupts.ts'
 import { SystemClock } from '../platform/system-clock.ts'
 import { spinMsDefault } from '../../transports/thread/thread-wire.ts'
 import { headroomMiB, usedMiB } from './heap-monitor.ts'
@@ -166,6 +166,10 @@ class SystemThread implements Thread, MonitoredHeap {
   async runningActor(): Promise<string | undefined> {
     const path = await interruptWorker(this.#worker.threadId, 'runningActor')
     return typeof path === 'string' ? path : undefined
+  }
+
+  isPaused(): Promise<boolean> {
+    return isPausedByDebugger(this.#worker.threadId)
   }
 
   async terminate(): Promise<void> {

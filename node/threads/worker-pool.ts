@@ -288,6 +288,12 @@ export class WorkerPool {
     member.stall = stall
     if (verdict === 'ping') void this.#ping(member)
     if (verdict === 'stalled') void this.terminate(member, stalledFault(member, silentMs))
+    else if (silentMs > 0) void this.#excusePause(member)
+  }
+
+  /** A pause in a debugger counts like an answered ping, so the time at a breakpoint never adds up to a stall. */
+  async #excusePause(member: PoolWorker): Promise<void> {
+    if ((await member.thread.isPaused?.()) === true) member.pongs++
   }
 
   async #ping(member: PoolWorker): Promise<void> {

@@ -58,6 +58,8 @@ export interface Thread {
   usage(): ThreadUsage
   /** The path of the actor whose code is running, if that can be found out. Meant for a stalled thread. */
   runningActor?(): Promise<string | undefined>
+  /** Whether a debugger holds the thread at a breakpoint. */
+  isPaused?(): Promise<boolean>
   /** Terminates the thread and resolves when it has exited; `lost` reports `thread-terminated`. */
   terminate(): Promise<void>
 }

@@ -8,7 +8,7 @@ import module from 'node:module'
 import { join } from 'node:path'
 import { packageVersion } from '../../version.ts'
 import { analyze } from './analyze.ts'
-import { projectOf } from './project.ts'
+import { forgetProjects, projectOf } from './project.ts'
 import { transform } from './transform.ts'
 import type { Analysis } from './analyze.ts'
 
@@ -37,6 +37,15 @@ export function compile(file: string, source: string): CompiledModule | undefine
   }
   compiled.set(file, result)
   return result
+}
+
+/** Loads the parsers, for a process that has time before it imports an app. */
+export function warmUpCompiler(): void {
+  const sample = 'import { a } from "a"; export const b = ({ c }: { c: number }): number => a(c + 1)'
+  stripped('sample.ts', sample)
+  transformed(join(process.cwd(), 'sample.ts'), `${sample}; enum D { e }`)
+  // The settings may change before the app is imported.
+  forgetProjects()
 }
 
 function stripped(file: string, source: string): Analysis | undefined {
