@@ -50,7 +50,12 @@ const groups: readonly OfflineGroup[] = [
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
 
-if (major < 24 || (major === 24 && minor < 7)) {
+if ('bun' in process.versions || 'deno' in process.versions) {
+  process.stderr.write(
+    'The troupe command needs Node.js; Bun and Deno can only connect to a service, with "troupe/client".\n',
+  )
+  process.exitCode = 2
+} else if (major < 24 || (major === 24 && minor < 7)) {
   process.stderr.write(
     `Cannot run on Node.js ${process.versions.node}: Troupe needs 24.7 or newer.\n→ Install it from nodejs.org, or run "npx -p node@24 troupe".\n`,
   )

@@ -4,6 +4,7 @@ import { outsideOfActors } from '../runtime/context.ts'
 import { Fault } from '../runtime/fault.ts'
 import { Node } from './node.ts'
 import { chosenCompatibility } from './platform/compatibility-option.ts'
+import { requireNodeJs } from './platform/require-node.ts'
 import { SystemClock } from './platform/system-clock.ts'
 import { SystemRandom } from './platform/system-random.ts'
 import { monitorMainHeap, systemHeapMonitor } from './threads/system-heap.ts'
@@ -24,6 +25,7 @@ import type { Threads } from '../runtime/contracts/threads.ts'
  * await using node = await startNode({ name: 'amsterdam' })
  */
 export async function startNode(options: NodeOptions = {}): Promise<Node> {
+  requireNodeJs()
   checkOptions(options)
   if (options.cluster !== undefined)
     (await import('./enter-cluster.ts')).requireClusterFolder(options.cluster)

@@ -1,16 +1,26 @@
 // Bundles the package, and deletes the type declarations that no entry point reaches. Prints only warnings.
-import { globSync, readFileSync, rmSync } from 'node:fs'
+import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { build } from 'rolldown'
 import config from '../rolldown.config.ts'
+import { packSwc } from './pack-swc.ts'
 import type { BuildOptions } from 'rolldown'
 
 const root = join(import.meta.dirname, '..')
 const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-  exports: Record<string, { types?: string }>
+  exports: Record<string, { types?: string; 'module-sync'?: { require: string } }>
 }
 
 await build(config as BuildOptions)
+packSwc(root)
+
+const requireEntry = `// The entry for require(). A loader such as tsx would compile index.js to CommonJS, which makes a second copy of Troupe
+// beside the one that import() loads. So under such a loader, Node.js is given an ES module directly.
+if (module.constructor._extensions?.['.mjs'] === undefined) module.exports = require('./index.js')
+else module._compile("export * from './index.js'", __filename + '.mjs', 'module')
+`
+for (const { 'module-sync': entry } of Object.values(exports))
+  if (entry !== undefined) writeFileSync(join(root, entry.require), requireEntry)
 
 const reached = new Set(Object.values(exports).flatMap(({ types }) => (types ? [join(root, types)] : [])))
 for (const file of reached) {
@@ -19,4 +29,5 @@ for (const file of reached) {
   )
   for (const [, path] of imports) reached.add(join(dirname(file), `${path}.d.ts`))
 }
-for (const file of globSync(join(root, 'dist/**/*.d.ts'))) if (!reached.has(file)) rmSync(file)
+for (const file of globSync('dist/**/*.d.ts', { cwd: root }))
+  if (!reached.has(join(root, file))) rmSync(join(root, file))

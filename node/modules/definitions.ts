@@ -195,7 +195,9 @@ export class Definitions {
     registerModuleHooks()
     const tries = this.#failed.get(url) ?? 0
     try {
-      return (await import(tries === 0 ? url : `${url}?try=${tries}`)) as Record<string, unknown>
+      const exported = (await import(tries === 0 ? url : `${url}?try=${tries}`)) as Record<string, unknown>
+      // Node.js does not find all the exports of a module that was compiled to CommonJS.
+      return { ...(exported['module.exports'] as object | undefined), ...exported }
     } catch (error) {
       this.#failed.set(url, tries + 1)
       forgetProjects()

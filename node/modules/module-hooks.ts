@@ -2,7 +2,8 @@
 import module from 'node:module'
 import { familyModule } from './families.ts'
 import { loadTypeScript, needsCompiling, resolveTypeScript } from './typescript/hooks.ts'
-import type { ModuleHooks } from 'node:module'
+import { belongsToOtherLoader, isRequire } from './typescript/other-loaders.ts'
+import type { ModuleHooks, ResolveHookSync } from 'node:module'
 
 // Sources and build have the same layout and differ only in the extension.
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
@@ -30,20 +31,26 @@ let loadHook: ModuleHooks | undefined
 export function registerModuleHooks(): void {
   if (isRegistered) return
   isRegistered = true
-  // A program that runs under tsx or ts-node has imported its files already, and must get the same instances.
-  const hasOtherLoader = '.ts' in module.createRequire(import.meta.url).extensions
-  module.registerHooks({
-    resolve(specifier, context, nextResolve) {
-      const resolveOwn: typeof nextResolve = (one, itsContext) => {
-        const url = ownModule(one)
-        return url === undefined ? nextResolve(one, itsContext) : { url }
-      }
-      const resolved = hasOtherLoader
-        ? resolveOwn(specifier, context)
-        : resolveTypeScript(specifier, context, resolveOwn)
-      if (!hasOtherLoader && needsCompiling(resolved.url))
-        loadHook ??= module.registerHooks({ load: loadTypeScript })
-      return { ...resolved, shortCircuit: true }
-    },
-  })
+  try {
+    module.registerHooks({ resolve })
+  } catch (error) {
+    // Jest refuses hooks. It resolves and compiles the modules of a test itself.
+    if (!String(error).includes('Jest')) throw error
+  }
+}
+
+const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
+  const isDelegated = belongsToOtherLoader(context)
+  const resolveOwn: typeof nextResolve = (one, itsContext) => {
+    const url = ownModule(one)
+    if (url === undefined) return nextResolve(one, itsContext)
+    // The entry for `require` keeps the other loader from making a second copy; see scripts/bundle.ts.
+    return { url: isDelegated && isRequire(context) ? url.replace(/\.js$/, '.cjs') : url }
+  }
+  const resolved = isDelegated
+    ? resolveOwn(specifier, context)
+    : resolveTypeScript(specifier, context, resolveOwn)
+  if (!isDelegated && needsCompiling(resolved.url))
+    loadHook ??= module.registerHooks({ load: loadTypeScript })
+  return { ...resolved, shortCircuit: true }
 }

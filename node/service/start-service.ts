@@ -1,4 +1,5 @@
 // The public entry to the service, which loads the HTTP libraries on first use.
+import { requireNodeJs } from '../platform/require-node.ts'
 import type { Service, ServiceOptions } from './service-options.ts'
 
 /**
@@ -6,6 +7,7 @@ import type { Service, ServiceOptions } from './service-options.ts'
  * @throws {Fault} `address-invalid` `address-unusable` `tls-required` `tls-invalid`, and those of `startNode`
  */
 export async function startService(options: ServiceOptions = {}): Promise<Service> {
+  requireNodeJs()
   const { openService } = await import('./service.ts')
   return await openService(options)
 }

@@ -12,7 +12,8 @@ export type PayloadKind = 'leaf' | 'record' | 'list' | 'map' | 'set' | 'foreign'
 /** Identifies refs, which are encoded as their path. */
 export type IsRef = (value: unknown) => boolean
 
-const typedArray = prototypeOf(Uint8Array.prototype)
+/** These differ under Jest, whose sandbox takes only `Uint8Array` from the outer realm. */
+const typedArrays = new Set([Uint8Array, Float64Array].map(({ prototype }) => prototypeOf(prototype)))
 
 /** Classifies by internal type, without running the value's code (except through `isRef`). */
 export function payloadKind(value: unknown, isRef: IsRef): PayloadKind {
@@ -49,7 +50,7 @@ function isOwnBytes(view: ArrayBufferView, prototype: object | null): boolean {
   if (types.isSharedArrayBuffer(view.buffer)) return false
   if (prototype === DataView.prototype || prototype === Buffer.prototype) return true
   // Built-in typed arrays inherit directly from TypedArray; their subclasses do not.
-  return prototype !== null && prototypeOf(prototype) === typedArray
+  return prototype !== null && typedArrays.has(prototypeOf(prototype))
 }
 
 function prototypeOf(value: object): object | null {

@@ -1,4 +1,5 @@
 // A thread wire's MessagePort, which carries wake-ups, free-space notifications and frames too large for the ring.
+import { types } from 'node:util'
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
 import { recordWords } from '../../runtime/contracts/wire.ts'
 import type { MessagePort } from 'node:worker_threads'
@@ -97,5 +98,6 @@ export class WirePort {
 function isPortFrame(message: unknown): message is PortFrame {
   if (!Array.isArray(message)) return false
   const [words, body, attachments] = message as unknown[]
-  return words instanceof Int32Array && body instanceof Uint8Array && Array.isArray(attachments)
+  // Under Jest, a port's messages come from another realm, so `instanceof` would fail.
+  return types.isInt32Array(words) && types.isUint8Array(body) && Array.isArray(attachments)
 }

@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { commonJsImport, emptyModule, propertyAdapter, typeAdapter } from './adapters.ts'
 import { unusedPrefix } from './analyze.ts'
 import { compile } from './compile.ts'
+import { belongsToOtherLoader, isRequire } from './other-loaders.ts'
 import { expectsCompiler } from './project.ts'
 import { isRelative, resolveLikeTypeScript } from './resolve.ts'
 import type { LoadHookSync, ResolveFnOutput, ResolveHookSync } from 'node:module'
@@ -26,9 +27,9 @@ export function needsCompiling(url: string): boolean {
 }
 
 export const loadTypeScript: LoadHookSync = (url, context, nextLoad) => {
-  if (!needsCompiling(url)) return nextLoad(url, context)
+  if (!needsCompiling(url) || belongsToOtherLoader(context)) return nextLoad(url, context)
   const isDeclaredCommonJs = context.format?.startsWith('commonjs') === true
-  const isRequired = [...context.conditions].includes('require')
+  const isRequired = isRequire(context)
   const loaded = nextLoad(url, {
     format: context.format?.endsWith('-typescript') ? context.format : 'module-typescript',
   })
@@ -53,11 +54,10 @@ export const loadTypeScript: LoadHookSync = (url, context, nextLoad) => {
 
 export const resolveTypeScript: ResolveHookSync = (specifier, context, nextResolve) => {
   const { parentURL = '' } = context
-  const isRequire = [...context.conditions].includes('require')
   // Libraries, and the CommonJS of a host program, may rely on a failure to resolve.
-  const isProjectImport = !isRequire && isProjectFile(parentURL)
+  const isProjectImport = isProjectFile(parentURL) && !isRequire(context)
   if (!importsOf.has(parentURL) && !isProjectImport) return nextResolve(specifier, context)
-  if (isRequire)
+  if (isRequire(context))
     return resolveLikeTypeScript(specifier, parentURL, (one) =>
       nextResolve(one.startsWith('file:') ? fileURLToPath(one) : one, context),
     )

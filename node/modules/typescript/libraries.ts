@@ -15,5 +15,7 @@ interface Libraries {
 const loaded: Partial<Libraries> = {}
 
 export function library<N extends keyof Libraries>(name: N): Libraries[N] {
-  return (loaded[name] ??= createRequire(import.meta.url)(name) as Libraries[N])
+  // The build has its own copy of SWC; see scripts/pack-swc.ts.
+  const specifier = name === '@swc/wasm' && import.meta.url.endsWith('.js') ? './swc.cjs' : name
+  return (loaded[name] ??= createRequire(import.meta.url)(specifier) as Libraries[N])
 }

@@ -1,4 +1,5 @@
 // Calls a definition's `index`.
+import { copyData } from './copy-data.ts'
 import type { ActorDefinition } from '../../definition.ts'
 import type { IndexFields } from '../../contracts/query.ts'
 
@@ -11,7 +12,7 @@ export function indexFieldsOf({ spec }: ActorDefinition, state: unknown): IndexF
   const fields: Record<string, unknown> = { ...given }
   for (const name in fields) {
     const value = fields[name]
-    if (typeof value === 'object' && value !== null) fields[name] = structuredClone(value)
+    if (typeof value === 'object' && value !== null) fields[name] = copyData(value)
   }
   return fields as IndexFields
 }
