@@ -1,6 +1,6 @@
 // Bundles the package into few files, because each file costs start-up time. tsc writes the types and Vite the inspector.
 import { cpSync, globSync } from 'node:fs'
-import { isAbsolute, join, posix, relative } from 'node:path'
+import { isAbsolute, join, posix, relative, sep } from 'node:path'
 import { defineConfig } from 'rolldown'
 import { startChunks } from './scripts/start-chunks.ts'
 import type { Plugin } from 'rolldown'
@@ -23,7 +23,7 @@ const entries = [
     cwd: root,
   }),
   ...globSync('scenarios/*/*.ts', { cwd: root, exclude: ['scenarios/{chaos,demo,sim,stage,testing}/**'] }),
-]
+].map((file) => file.replaceAll('\\', '/'))
 
 /** Makes `import.meta.url` refer to the path of the source module, whichever chunk it ends up in. */
 const places: Plugin = {
@@ -100,6 +100,6 @@ export default defineConfig({
     entryFileNames: '[name].js',
     // Stack traces recognize the runtime's own frames by this folder.
     chunkFileNames: ({ moduleIds }) =>
-      `${moduleIds.length > 0 && moduleIds.every((id) => id.includes('/scenarios/')) ? 'scenarios/' : ''}shared/[name]-[hash].js`,
+      `${moduleIds.length > 0 && moduleIds.every((id) => relative(root, id).startsWith(`scenarios${sep}`)) ? 'scenarios/' : ''}shared/[name]-[hash].js`,
   },
 })

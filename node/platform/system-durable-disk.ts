@@ -2,9 +2,10 @@
 import { close, constants, fstat, fsync, open } from 'node:fs'
 import { mkdir, readdir, rename, rm } from 'node:fs/promises'
 import { dirname, resolve as absolute } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { diskFault } from '../../runtime/contracts/disk-fault.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { systemDiskFault } from './disk-errors.ts'
+import { codeOf, systemDiskFault } from './disk-errors.ts'
 import { inheritOwner, inheritOwnerDown } from './folder-owner.ts'
 import { lockFolder } from './lock/folder-lock.ts'
 import { SystemFile } from './system-file.ts'
@@ -65,11 +66,11 @@ export class SystemDurableDisk implements DurableDisk {
   }
 
   rename(from: string, to: string): Promise<void> {
-    return withDiskFault('rename', from, () => rename(from, to))
+    return withDiskFault('rename', from, () => onceClosed(() => rename(from, to)))
   }
 
   remove(path: string): Promise<void> {
-    return withDiskFault('remove', path, () => rm(path, { recursive: true }))
+    return withDiskFault('remove', path, () => onceClosed(() => rm(path, { recursive: true })))
   }
 
   async syncFolder(path: string): Promise<void> {
@@ -88,6 +89,19 @@ export class SystemDurableDisk implements DurableDisk {
   lock(folder: string): Promise<DiskLock> {
     return withDiskFault('lock', folder, () => lockFolder(folder))
   }
+}
+
+/** On Windows, virus scanners and indexers open files for a moment, and a rename or deletion fails meanwhile. */
+async function onceClosed(change: () => Promise<void>): Promise<void> {
+  for (const delayMs of process.platform === 'win32' ? [10, 40, 150, 300, 500] : []) {
+    try {
+      return await change()
+    } catch (error) {
+      if (!/^E(PERM|ACCES|BUSY)$/.test(codeOf(error) ?? '')) throw error
+      await sleep(delayMs)
+    }
+  }
+  await change()
 }
 
 function opened(path: string, how: number): Promise<number> {

@@ -11,5 +11,15 @@ export function memoryLimitBytes(): number {
 /** Cheap: only reads existing counters. */
 export function systemUsage(): NodeUsage {
   const { idle, active } = performance.eventLoopUtilization()
-  return { idleMs: idle, activeMs: active, memoryShare: 1 - process.availableMemory() / memoryLimitBytes() }
+  return { idleMs: idle, activeMs: active, memoryShare: memoryShare() }
+}
+
+/** Before 1.52, libuv counts the file cache of macOS as used memory. Only this process's share is known then. */
+const countsCacheAsUsed =
+  process.platform === 'darwin' && process.versions.uv.localeCompare('1.52', 'en', { numeric: true }) < 0
+
+function memoryShare(): number {
+  return countsCacheAsUsed
+    ? process.memoryUsage.rss() / memoryLimitBytes()
+    : 1 - process.availableMemory() / memoryLimitBytes()
 }

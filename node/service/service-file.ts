@@ -1,6 +1,9 @@
 // `service.json` in a data folder tells the CLI how to reach the service that uses the folder.
+import { once } from 'node:events'
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { connect } from 'node:net'
 import { join } from 'node:path'
+import { codeOf } from '../platform/disk-errors.ts'
 
 export interface ServiceFile {
   readonly url: string
@@ -30,8 +33,24 @@ export async function runningService(data: string): Promise<ServiceFile | undefi
     const content = JSON.parse(await readFile(join(data, 'service.json'), 'utf8')) as ServiceFile
     // Signal 0 only tests whether the process exists.
     process.kill(content.pid, 0)
-    return content.pid === process.pid ? undefined : content
+    return content.pid === process.pid || (await isClosed(new URL(content.url))) ? undefined : content
   } catch {
     return undefined
+  }
+}
+
+/** After a crash another program may get the process ID, but it does not listen on the service's port. */
+async function isClosed({ hostname, port, protocol }: URL): Promise<boolean> {
+  const socket = connect(
+    Number(port) || (protocol === 'https:' ? 443 : 80),
+    hostname.replaceAll(/[[\]]/g, ''),
+  )
+  try {
+    await once(socket, 'connect', { signal: AbortSignal.timeout(3_000) })
+    return false
+  } catch (error) {
+    return codeOf(error) === 'ECONNREFUSED'
+  } finally {
+    socket.destroy()
   }
 }

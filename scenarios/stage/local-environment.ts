@@ -1,4 +1,5 @@
 // Runs a scenario on a cluster of local processes. The script's node runs in this process.
+import { Fault } from '../../runtime/fault.ts'
 import { runningService } from '../../node/service/service-file.ts'
 import { ScratchFolder } from './scratch-folder.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
@@ -109,12 +110,20 @@ export class LocalEnvironment implements Environment {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const name of this.names) this.#send(name, 'SIGCONT')
+    if (process.platform !== 'win32') for (const name of this.names) this.#send(name, 'SIGCONT')
     await this.node.stop()
     await close(this.#nodes, this.#folder)
   }
 
   #send(name: string, signal: NodeJS.Signals): void {
+    if (process.platform === 'win32')
+      throw new Fault(
+        'scenario-invalid',
+        `Cannot freeze or thaw "${name}": Windows has no signal that pauses a process`,
+        {
+          hint: 'Run this scenario in the simulator, or under WSL.',
+        },
+      )
     const pid = this.#nodes?.nodes.find((node) => node.name === name)?.pid
     if (pid !== undefined) process.kill(pid, signal)
   }

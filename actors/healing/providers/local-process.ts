@@ -5,6 +5,7 @@ import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { waitFor } from '../wait-for.ts'
+import type { ChildProcess } from 'node:child_process'
 import type { AppClock } from 'troupe'
 
 /** How long a node of the local provider may take to stop before it is killed. */
@@ -18,7 +19,7 @@ const program = [
 ]
 
 /** The running children of this process. Their command line reads as empty for a moment at start and exit. */
-const children = new Set<number | undefined>()
+const children = new Map<number | undefined, ChildProcess>()
 
 /** Leaves out the variables that identify this node. */
 function childEnv(): NodeJS.ProcessEnv {
@@ -56,13 +57,14 @@ export function startTroupe(
     const child = spawn(process.execPath, [...program, ...args], {
       stdio: isAttached ? ['ignore', log, log, 'ipc'] : ['ignore', log, log],
       detached: true,
+      windowsHide: true,
       env: { ...childEnv(), ...env },
     })
     // The caller notices a failed start by the missing ID.
     child.on('error', () => undefined).unref()
     child.channel?.unref()
     const { pid } = child
-    children.add(pid)
+    children.set(pid, child)
     child.on('exit', () => children.delete(pid))
     return pid
   } finally {
@@ -74,11 +76,16 @@ export function startTroupe(
 export async function isAlive(pid: number | undefined, argument: string): Promise<boolean> {
   if (pid === undefined) return false
   if (children.has(pid)) return true
-  const line =
-    process.platform === 'linux'
-      ? readFile(`/proc/${pid}/cmdline`, 'utf8')
-      : run('ps', ['-ww', '-o', 'args=', '-p', String(pid)]).then(({ stdout }) => stdout)
-  return (await line.catch(() => '')).replaceAll('\0', ' ').includes(`${argument} `)
+  return (await commandLineOf(pid).catch(() => '')).includes(`${argument} `)
+}
+
+async function commandLineOf(pid: number): Promise<string> {
+  if (process.platform === 'linux')
+    return (await readFile(`/proc/${pid}/cmdline`, 'utf8')).replaceAll('\0', ' ')
+  if (process.platform !== 'win32') return (await run('ps', ['-ww', '-o', 'args=', '-p', String(pid)])).stdout
+  const query = `[Console]::OutputEncoding = [Text.Encoding]::UTF8; (Get-CimInstance Win32_Process -Filter 'ProcessId = ${pid}').CommandLine`
+  const { stdout } = await run('powershell.exe', ['-NoProfile', '-Command', query], { windowsHide: true })
+  return stdout.replaceAll('"', '')
 }
 
 export async function stopProcess(
@@ -97,6 +104,10 @@ export async function stopProcess(
 }
 
 function signalProcess(pid: number, name: string): void {
+  // On Windows every signal kills at once, so only an attached node can be asked to drain.
+  const child = children.get(pid)
+  if (process.platform === 'win32' && name === 'SIGTERM' && child?.connected === true)
+    return child.disconnect()
   try {
     process.kill(pid, name)
   } catch (error) {

@@ -1,5 +1,5 @@
 // Reads and writes Parquet, which is also the format of intermediate results.
-import { symlink } from 'node:fs/promises'
+import { copyFile, link as hardLink, symlink } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { Fault } from 'troupe'
 import { quoteText } from '../data/columns.ts'
@@ -7,9 +7,8 @@ import type { Format } from './format.ts'
 
 export const parquet: Format = {
   async read(workspace, file, { limit }) {
-    // The link keeps DuckDB from expanding wildcards and partition names in the path.
     const link = workspace.file('parquet')
-    await symlink(resolve(file), link)
+    await alias(resolve(file), link)
     try {
       return await workspace.table(
         `FROM read_parquet(${quoteText(link)}) ${limit === undefined ? '' : `LIMIT ${limit}`}`,
@@ -26,4 +25,10 @@ export const parquet: Format = {
     }
   },
   write: (_, table) => Promise.resolve(table.file),
+}
+
+/** A second name keeps DuckDB from expanding wildcards and partition names in the path. */
+async function alias(file: string, name: string): Promise<void> {
+  // Windows lets only administrators create symbolic links. A hard link cannot cross drives, and exFAT has neither kind.
+  await (process.platform === 'win32' ? hardLink : symlink)(file, name).catch(() => copyFile(file, name))
 }

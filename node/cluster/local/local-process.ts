@@ -49,6 +49,7 @@ export class LocalProcess {
     this.#child = spawn(process.execPath, [...programArgs(), ...words], {
       stdio: ['pipe', 'pipe', 'pipe', 'ipc'],
       detached: true,
+      windowsHide: true,
       ...(env === undefined ? {} : { env }),
     }) as Child
     this.#startTimeout = clock.alarm(clock.now() + localStartMsMax, () =>
@@ -104,11 +105,13 @@ export class LocalProcess {
     await this.#ended.promise
   }
 
-  /** Sends SIGTERM, then SIGKILL after the grace period. */
+  /** Asks the node to drain, and sends SIGKILL after the grace period. */
   async stop(): Promise<void> {
     const { clock } = this.#options
     const late = clock.alarm(clock.now() + localEndMsMax, () => void this.#child.kill('SIGKILL'))
-    this.#child.kill('SIGTERM')
+    // On Windows every signal kills at once. A node also drains when its IPC channel closes.
+    if (process.platform !== 'win32') this.#child.kill('SIGTERM')
+    else if (this.#child.connected) this.#child.disconnect()
     await this.#ended.promise
     late.cancel()
   }
@@ -130,7 +133,8 @@ export class LocalProcess {
       this.#follow(child.stdout, (line) => this.#onStdout(line)),
       this.#follow(child.stderr, (line) => this.#onStderr(line)),
     ])
-    child.on('close', () => void heard.finally(() => this.#end()))
+    // Node.js emits no `close` after `disconnect()`, and no `exit` after a failed spawn.
+    for (const event of ['exit', 'close']) child.on(event, () => void heard.finally(() => this.#end()))
   }
 
   async #follow(stream: Readable, listener: (line: string) => void): Promise<void> {

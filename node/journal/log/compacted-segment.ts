@@ -1,4 +1,5 @@
 // Writes a compacted segment to a temporary file and renames it when complete.
+import { replaceSegment } from './displaced-segments.ts'
 import { Group, recordLength, tagsLength } from './group.ts'
 import { rawRecords } from './frame.ts'
 import { encodeSegmentHeader, identityMarks } from './segment-header.ts'
@@ -32,6 +33,7 @@ export class CompactedSegment {
   #bytesSynced = 0
   #header: SegmentHeader | undefined
   #isRenamed = false
+  #displaced: string | undefined
 
   /** @param old the adjacent segments to replace, in order */
   static async begin(disk: DurableDisk, folder: string, old: readonly Segment[]): Promise<CompactedSegment> {
@@ -87,19 +89,18 @@ export class CompactedSegment {
 
   /** Puts it in the place of the first of the old ones. */
   async rename(): Promise<Segment> {
-    await this.#disk.rename(
-      `${this.#folder}/${this.#name}${unfinishedSuffix}`,
-      `${this.#folder}/${this.#name}`,
-    )
+    const finished = `${this.#folder}/${this.#name}${unfinishedSuffix}`
+    this.#displaced = await replaceSegment(this.#disk, this.#folder, finished, this.#name)
     this.#isRenamed = true
     const segment = new Segment(this.#header as SegmentHeader, this.#bytes)
     for (const { position, offset } of this.#marks) segment.mark(position, offset)
     return segment
   }
 
-  /** Closes the file, and deletes it unless it was renamed. */
+  /** Closes the file, and deletes it unless it was renamed. Deletes the segment that it has displaced. */
   async discard(): Promise<void> {
     await this.#file.close()
+    if (this.#displaced !== undefined) await this.#disk.remove(this.#displaced)
     if (!this.#isRenamed) await this.#disk.remove(`${this.#folder}/${this.#name}${unfinishedSuffix}`)
   }
 

@@ -1,4 +1,5 @@
 // Opens a log: cleans up after a crash, replays records and finds the append position.
+import { recoverDisplaced } from './displaced-segments.ts'
 import { readRecords } from './frame.ts'
 import { supersededSegments, isUninitialized, listSegments, unfinishedSuffix } from './list-segments.ts'
 import { isCompacted } from './segment-header.ts'
@@ -66,6 +67,7 @@ export class LogOpener {
   /** Deletes temporary files, superseded segments and an uninitialized last segment. */
   async #cleanUp(): Promise<FoundSegment[]> {
     const { disk, folder, identity } = this.#deps
+    await recoverDisplaced(disk, folder)
     const found = await listSegments(disk, folder, identity)
     const names = await disk.names(folder)
     const rest = [

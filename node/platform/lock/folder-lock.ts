@@ -1,6 +1,6 @@
 // An exclusive folder lock on the real file system.
 import { constants } from 'node:fs'
-import { access, link, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises'
+import { access, copyFile, link, readdir, readFile, rename, unlink, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { folderLocked } from '../../../runtime/contracts/disk-fault.ts'
 import { codeOf } from '../disk-errors.ts'
@@ -11,7 +11,7 @@ import { claimantOf, LockProtocol } from './lock-protocol.ts'
 import { tryOsLock } from './os-lock.ts'
 import { isRunning, thisProcess } from '../process-identity.ts'
 import type { DiskLock } from '../../../runtime/contracts/disk.ts'
-import type { LockFiles } from './lock-protocol.ts'
+import type { Claimant, LockFiles } from './lock-protocol.ts'
 
 /**
  * Locks a folder until `release` or process exit. The OS lock excludes other processes, also in other containers.
@@ -25,8 +25,8 @@ export async function lockFolder(folder: string): Promise<DiskLock> {
   const unlock = await tryOsLock(resolve(folder))
   if (unlock === undefined) throw await lockedFault(folder, files)
   try {
-    const me = { ...(await thisProcess()), token: crypto.randomUUID() }
-    const claim = new LockProtocol(files, me, isRunning)
+    const me = { ...(await thisProcess()), token: crypto.randomUUID(), hasOsLock: true }
+    const claim = new LockProtocol(files, me, mayStillHold)
     const result = await claim.acquire()
     if (result.kind !== 'mine') throw folderLocked(folder, result.kind === 'held' ? result.pid : undefined)
     let released: Promise<void> | undefined
@@ -38,6 +38,27 @@ export async function lockFolder(folder: string): Promise<DiskLock> {
   } catch (error) {
     unlock()
     throw error
+  }
+}
+
+/**
+ * Asked while this process has the OS lock, so a claimant that had that lock has ended, whoever has its process ID now.
+ * Where a start time identifies the claimant, it is checked anyway: a process loses a POSIX lock by copying the folder.
+ */
+async function mayStillHold(claimant: Claimant): Promise<boolean> {
+  return !(claimant.hasOsLock === true && claimant.startTime === '') && (await isRunning(claimant))
+}
+
+/**
+ * exFAT and some shared folders have no hard links. A copy is not atomic, but has no contender there: earlier releases
+ * cannot lock such a folder, and this one holds the OS lock.
+ */
+async function linkOrCopy(from: string, to: string): Promise<void> {
+  try {
+    await link(from, to)
+  } catch (error) {
+    if (!/^E(PERM|NOTSUP|NOSYS|ISDIR|INVAL)$/.test(codeOf(error) ?? '')) throw error
+    await copyFile(from, to, constants.COPYFILE_EXCL)
   }
 }
 
@@ -73,7 +94,7 @@ class SystemLockFiles implements LockFiles {
 
   link(from: string, to: string): Promise<boolean> {
     const linked = unless('ENOENT', false, async () => {
-      await link(this.#at(from), this.#at(to))
+      await linkOrCopy(this.#at(from), this.#at(to))
       return true
     })
     return unless('EEXIST', false, () => linked)

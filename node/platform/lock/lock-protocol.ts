@@ -22,6 +22,8 @@ export interface LockFiles {
 export interface Claimant extends ProcessIdentity {
   /** Globally unique. */
   readonly token: string
+  /** It took the operating system's lock before it wrote this claim. Releases before 0.4.0 do not say. */
+  readonly hasOsLock?: boolean
 }
 
 /** `mine`: acquired. `held`: a live process has it. `busy`: too much contention. */
@@ -45,9 +47,9 @@ type Step = ClaimResult | { readonly kind: 'again' }
 export class LockProtocol {
   readonly #files: LockFiles
   readonly #me: Claimant
-  readonly #isRunning: (other: ProcessIdentity) => Promise<boolean>
+  readonly #isRunning: (other: Claimant) => Promise<boolean>
 
-  constructor(files: LockFiles, me: Claimant, isRunning: (other: ProcessIdentity) => Promise<boolean>) {
+  constructor(files: LockFiles, me: Claimant, isRunning: (other: Claimant) => Promise<boolean>) {
     this.#files = files
     this.#me = me
     this.#isRunning = isRunning
@@ -128,11 +130,11 @@ export class LockProtocol {
 export function claimantOf(text: string, depth: number): Claimant {
   const damaged = { pid: 0, startTime: '', bootId: '', token: `damaged-${depth}` }
   try {
-    const { pid, startTime, bootId, token } = Object(JSON.parse(text)) as Record<string, unknown>
+    const { pid, startTime, bootId, token, hasOsLock } = Object(JSON.parse(text)) as Record<string, unknown>
     if (typeof startTime !== 'string' || typeof bootId !== 'string') return damaged
     if (typeof token !== 'string' || !/^[\w-]{1,64}$/.test(token)) return damaged
     const isPid = typeof pid === 'number' && Number.isInteger(pid) && pid > 0 && pid < 2 ** 31
-    return isPid ? { pid, startTime, bootId, token } : damaged
+    return isPid ? { pid, startTime, bootId, token, hasOsLock: hasOsLock === true } : damaged
   } catch {
     return damaged
   }

@@ -2,7 +2,8 @@
 import { X509Certificate } from 'node:crypto'
 import { constants, existsSync } from 'node:fs'
 import { access, readFile, stat, statfs } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { homedir } from 'node:os'
+import { dirname, join, resolve, sep } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
 import { validateConfig } from '../../apps/app-config.ts'
 import { loadedApps } from '../../apps/app.ts'
@@ -46,6 +47,8 @@ export async function startupChecks(
   const { data, cluster, store, http = {} } = options
   const { tlsCert } = http
   const checks = [runCheck('runtime', checkRuntime), runCheck('data', () => checkFolder(data))]
+  if (process.platform === 'win32')
+    checks.push(runCheck('permissions', () => Promise.resolve(checkProfile(data))))
   if (tlsCert !== undefined) checks.push(runCheck('certificate', () => checkCertificate(tlsCert)))
   if (store !== undefined)
     checks.push(
@@ -98,6 +101,21 @@ async function checkFolder(data: string): Promise<Outcome> {
   return freeGiB >= 1
     ? message
     : { level: 'warning', message, hint: 'Free some space: writes fail on a full disk.' }
+}
+
+/** Windows has no permission bits. Files inherit their folder's access list, which is private inside a user's profile. */
+function checkProfile(data: string): Outcome {
+  if (
+    resolve(data)
+      .toLowerCase()
+      .startsWith(homedir().toLowerCase() + sep)
+  )
+    return `${data} is in your profile`
+  return {
+    level: 'warning',
+    message: `${data} is outside your profile, so other users may be able to read its keys and tokens`,
+    hint: `Move it, or run in cmd.exe: icacls "${data}" /inheritance:r /grant:r "%USERNAME%:(OI)(CI)F"`,
+  }
 }
 
 async function checkCertificate(file: string): Promise<Outcome> {

@@ -16,7 +16,7 @@ import type { LostInterval, Write } from './check-writes.ts'
 
 /** After the database returns, every entity accepts a write again within this time. */
 export const databaseRecoveryMsMax = 30_000
-const load = [new URL('list-entity.ts', import.meta.url).pathname]
+const load = [new URL('list-entity.ts', import.meta.url).href]
 const paths = Array.from({ length: 8 }, (_, index) => `list/k${index}`)
 const rounds = 3
 /** Every running node has renewed its lease within this time, so it has seen a commit that is lost. */

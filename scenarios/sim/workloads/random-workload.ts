@@ -128,5 +128,5 @@ export class RandomWorkload implements Story {
 }
 
 function modules(...files: readonly string[]): string[] {
-  return files.map((file) => new URL(file, import.meta.url).pathname)
+  return files.map((file) => new URL(file, import.meta.url).href)
 }

@@ -18,7 +18,7 @@ const paths = ['evented', 'saved'].flatMap((type) => ['a', 'b', 'c', 'd'].map((k
 const clientCount = 4
 
 export class TransactionWorkload implements Story {
-  readonly load: readonly string[] = [new URL('atomic-lists.ts', import.meta.url).pathname]
+  readonly load: readonly string[] = [new URL('atomic-lists.ts', import.meta.url).href]
   readonly #log = new LinearLog<Call, Lists>()
   #lastValue = 0
 

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { CrashDisk } from '../../../../scenarios/testing/disk/crash-disk.ts'
 import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
+import { diskFault } from '../../../../runtime/contracts/disk-fault.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { folder, keep, openLog, outcome, readAll, record } from './log-rig.ts'
 import type { Log } from '../../../../node/journal/log/log.ts'
@@ -203,3 +204,29 @@ test('a failure at any operation of a compaction leaves the log as it was or as 
     }
   }
 }, 60_000)
+
+test.each([0, 1, 2, 3, 4, 5, 6, 1_000])(
+  'replaces segments that Windows holds open, and loses nothing if it ends after %i changes of names',
+  async (count) => {
+    const disk = new CrashDisk()
+    const log = await filled(disk)
+    const before = await readAll(log)
+    const real = { rename: disk.rename.bind(disk), remove: disk.remove.bind(disk) }
+    let left = count
+    const step = (change: () => Promise<void>) => (left-- > 0 ? change() : Promise.reject(new Error('ended')))
+    disk.remove = (path) => step(() => real.remove(path))
+    disk.rename = (from, to) =>
+      disk.files().includes(to)
+        ? Promise.reject(diskFault('rename', from, 'forbidden'))
+        : step(() => real.rename(from, to))
+    const [{ status }] = await Promise.allSettled([log.compact(even, {})])
+    expect(status).toBe(count === 1_000 ? 'fulfilled' : 'rejected')
+    const leftovers = () => disk.files().filter((name) => name.endsWith('.old'))
+    expect(leftovers().length).toBeLessThanOrEqual(status === 'fulfilled' ? 0 : 1)
+    Object.assign(disk, real)
+    await log.close()
+    const again = await openLog(disk, { segmentBytes })
+    expect(again.replayed.filter(even)).toEqual(before.filter(even))
+    expect([again.log.findings.holes, leftovers()]).toEqual([[], []])
+  },
+)
