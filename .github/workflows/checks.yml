@@ -28,3 +28,30 @@ jobs:
       - run: apt-get update && apt-get install --yes python3-venv
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: bash .ci/${{ matrix.script }}
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 45
+    env:
+      ONNXRUNTIME_NODE_INSTALL: skip
+    steps:
+      - run: git config --global core.autocrlf true
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm test -- test/runtime test/supervisors test/node/journal/log
+      - run: npm run test:integration -- test/node/modules
+      - name: Install the package and run the smoke test
+        shell: bash
+        run: |
+          mkdir "$RUNNER_TEMP/my project"
+          npm pack --ignore-scripts --pack-destination "$RUNNER_TEMP/my project"
+          cd "$RUNNER_TEMP/my project"
+          echo '{ "type": "module" }' >package.json
+          npm install ./troupe-*.tgz
+          node "$GITHUB_WORKSPACE/test/platforms/smoke-program.ts"

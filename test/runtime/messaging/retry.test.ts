@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { defineActor, Fault, startNode } from 'troupe'
 import { caller, durableCounter } from './retry-actors.ts'
 
-const load = [new URL('retry-actors.ts', import.meta.url).pathname]
+const load = [new URL('retry-actors.ts', import.meta.url).href]
 
 function failing(code: string, times: number) {
   const calls = { count: 0 }
