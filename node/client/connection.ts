@@ -181,7 +181,7 @@ export class Connection {
   }
 
   #tryReconnect(): void {
-    const all = [this, ...this.#siblings].flatMap((one) => [...one.#pending.values()])
+    const all = [this, ...this.#siblings].flatMap((one) => one.#pending.values().toArray())
     const isBusy = all.some(({ isSent, isRenewed }) => isSent === true && !isRenewed)
     if (this.#credentials.usesCookies && !isBusy) this.reconnect()
   }

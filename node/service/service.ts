@@ -106,7 +106,7 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
     url,
     token,
     loginUrl: createLoginUrl(),
-    mount: server.mount as Service['mount'],
+    mount: server.mount,
     stop,
     [Symbol.asyncDispose]: stop,
   }

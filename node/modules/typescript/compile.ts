@@ -21,6 +21,7 @@ export interface CompiledModule extends Analysis {
   readonly types: readonly string[]
 }
 
+const typeExport = /\bexport\s+(?:declare\s+)?(?:interface|type)\s+([^\s<={*]+)/g
 const compiled = new Map<string, CompiledModule>()
 
 /** Undefined if the parser does not know the file's JavaScript syntax, which Node.js still may. @throws {SyntaxError} */
@@ -30,8 +31,7 @@ export function compile(file: string, source: string): CompiledModule | undefine
   if (result?.digest !== digest || (result.settings !== undefined && result.settings !== settingsOf(file))) {
     const analysis = stripped(file, source) ?? transformed(file, source)
     if (analysis === undefined) return undefined
-    const types =
-      source.match(/(?<=\bexport\s+(?:declare\s+)?(?:interface|type)\s+)[\p{ID_Continue}$]+/gu) ?? []
+    const types = Array.from(source.matchAll(typeExport), ([, name = '']) => name)
     result = { ...analysis, digest, types }
     writeCache(file, result)
   }
@@ -62,7 +62,6 @@ function transformed(file: string, source: string): (Analysis & { settings: stri
 /** Undefined if the file needs more than stripping, or has an error, which the transformer then reports. */
 function stripTypes(source: string): string | undefined {
   // Node.js calls this function experimental in a warning, which it does not print when it strips the same file itself.
-  // oxlint-disable-next-line unbound-method
   const { emitWarning } = process
   process.emitWarning = () => {}
   try {

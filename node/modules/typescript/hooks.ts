@@ -103,7 +103,8 @@ function adapterFor(
   if (isJson || isCommonJs(target)) {
     const unwrapsDefault =
       !isJson && all.includes('default') && !names.unwrapsDefault && expectsCompiler(fileURLToPath(parentUrl))
-    return propertyAdapter({ url, isJson }, names, unwrapsDefault)
+    const isNeeded = unwrapsDefault || all.some((name) => name !== 'default')
+    return isNeeded ? propertyAdapter({ url, isJson }, names, unwrapsDefault) : undefined
   }
   if (names.doubtful.length === 0) return undefined
   const { values, types } = exportsOf(url, resolverFor)

@@ -38,9 +38,12 @@ export function projectOf(file: string): Project {
 export function expectsCompiler(file: string): boolean {
   if (isInModulePackage(dirname(file))) return false
   const { options } = projectOf(file)
-  const isForNode =
-    options.allowImportingTsExtensions || options.erasableSyntaxOnly || options.verbatimModuleSyntax
-  return options.module !== undefined && isForNode !== true
+  const isForNode = [
+    options.allowImportingTsExtensions,
+    options.erasableSyntaxOnly,
+    options.verbatimModuleSyntax,
+  ].includes(true)
+  return options.module !== undefined && !isForNode
 }
 
 /** Makes the next load read the settings again, because the user may correct them after a failure. */

@@ -82,8 +82,10 @@ test('a watch recovers after a sign-in, and follows a change of user after recon
   const headers = { cookie: '' }
   using client = pageClient(headers)
   using watch = client.entity('wallet', 'cy+di').watch()
-  const shows = (text: string) =>
-    expect.poll(() => watch.state.value?.text ?? watch.state.error?.code, { timeout: 30_000 }).toBe(text)
+  const shows = async (text: string) =>
+    await expect
+      .poll(() => watch.state.value?.text ?? watch.state.error?.code, { timeout: 30_000 })
+      .toBe(text)
   await shows('auth-required')
   headers.cookie = 'id=cy'
   await shows('cy sees 0')
