@@ -97,7 +97,6 @@ async function start(): Promise<Started> {
 async function stop(): Promise<undefined> {
   const service = running?.service
   running = undefined
-  // This also resumes a worker that is paused at a breakpoint.
   closeDebugPort?.()
   await service?.stop()
 }

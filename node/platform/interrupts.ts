@@ -14,14 +14,16 @@ export function onInterrupt(name: Interrupt, run: () => string | undefined | voi
 /** Resolves with the function's result, or with undefined if the worker does not answer in time or the process has no inspector. */
 export async function interruptWorker(threadId: number, name: Interrupt): Promise<unknown> {
   const expression = `globalThis[Symbol.for('troupe.${name}')]?.()`
-  return (await callWorker(threadId, 'Runtime.evaluate', { expression }))?.at(-1)?.result?.result?.value
+  return (await callWorker(threadId, [{ method: 'Runtime.evaluate', params: { expression } }]))?.at(-1)
+    ?.result?.result?.value
 }
 
 /** V8 tells a new debugger of an existing pause before it confirms that the debugger is enabled. */
 export async function isPausedByDebugger(threadId: number): Promise<boolean> {
   if (!process.features.inspector || process.getBuiltinModule('node:inspector').url() === undefined)
     return false
-  const messages = await callWorker(threadId, 'Debugger.enable', {})
+  // If this debugger stayed enabled, the worker would stop at its next `debugger` statement, and nobody would resume it.
+  const messages = await callWorker(threadId, [{ method: 'Debugger.enable' }, { method: 'Debugger.disable' }])
   return messages?.some(({ method }) => method === 'Debugger.paused') === true
 }
 
@@ -31,26 +33,34 @@ interface InspectorMessage {
   readonly result?: { readonly result?: { readonly value?: unknown } }
 }
 
-/** Resolves with the worker's messages up to and including its response. */
+/** Resolves with the worker's messages up to and including its response to the first request. */
 async function callWorker(
   threadId: number,
-  method: string,
-  params: object,
+  requests: readonly object[],
 ): Promise<InspectorMessage[] | undefined> {
   const answer = Promise.withResolvers<InspectorMessage[] | undefined>()
   const received: InspectorMessage[] = []
   await using cleanup = new AsyncDisposableStack()
   try {
     const session = new (process.getBuiltinModule('node:inspector').Session)()
+    const attached: string[] = []
     session.connect()
     // A session must not be disconnected from within one of its own events.
-    cleanup.defer(() => setImmediate().then(() => session.disconnect()))
+    cleanup.defer(async () => {
+      await setImmediate()
+      // Disconnecting does not end the sessions inside the workers.
+      for (const sessionId of attached) session.post('NodeWorker.detach', { sessionId }, () => {})
+      session.disconnect()
+    })
     const failed = (error: unknown): void => (error === null ? undefined : answer.resolve(undefined))
     session.on('NodeWorker.attachedToWorker', ({ params: { sessionId, workerInfo } }) => {
+      attached.push(sessionId)
       // `workerId` is numbered by the session; only the title has the thread id.
       if (!workerInfo.title.startsWith(`[worker ${threadId}]`)) return
-      const message = JSON.stringify({ id: 1, method, params })
-      session.post('NodeWorker.sendMessageToWorker', { sessionId, message }, failed)
+      for (const [index, request] of requests.entries()) {
+        const message = JSON.stringify({ id: index + 1, ...request })
+        session.post('NodeWorker.sendMessageToWorker', { sessionId, message }, failed)
+      }
     })
     session.on('NodeWorker.receivedMessageFromWorker', ({ params: { message } }) => {
       const parsed = JSON.parse(message) as InspectorMessage

@@ -14,8 +14,8 @@ export const thing = defineEntity('thing', { state: () => ({}), on: { inHandler(
 const job = defineWorkflow('job', (flow) => flow.step('one', function inStep() { debugger }))
 const go = defineCommand({ name: 'go', summary: 'Go.', role: 'public', run: async function inCommand(_, { node }) {
   debugger
-  await node.entity(thing, 'a').ask('inHandler')
-  await node.entity(job, crypto.randomUUID()).ask('start')
+  await node.entity(thing, 'a').ask('inHandler', undefined, { timeoutMs: 60_000 })
+  await node.entity(job, crypto.randomUUID()).ask('start', undefined, { timeoutMs: 60_000 })
   return [process.env.WORD, process.env.KEPT]
 } })
 export const app = defineApp({ name: Name.App, entities: [thing, job], commands: [go] })`
