@@ -5,7 +5,7 @@ import type { ChunkingContext } from 'rolldown'
 
 /** The modules at which each kind of process or thread starts. */
 const starts: Readonly<Record<string, readonly string[]>> = {
-  client: ['node/client/index.ts'],
+  client: ['node/client/index.ts', 'node/client/react/index.ts'],
   cli: ['node/cli/main.ts'],
   library: ['index.ts'],
   worker: ['node/worker-thread.ts', 'node/threads/worker-bootstrap.ts'],
