@@ -160,7 +160,7 @@ export class Node implements AsyncDisposable {
       else this.#coordinator.directory.awaken(path, 0, () => undefined)
       return true
     }
-    return new ReminderPoller({ clock: host.clock, journal, wake })
+    return new ReminderPoller({ clock: host.clock, journal, wake, stuck: this.entityManager.stuck })
   }
 
   /** Where this node's cluster keys are, for tools that enrol other nodes. @internal */
@@ -460,6 +460,7 @@ export class Node implements AsyncDisposable {
   stop(): Promise<void> {
     this.#closing()
     this.#reminderPoller?.close()
+    this.entityManager.stuck.close()
     this.#stopping ??= this.#stop()
     return this.#stopping
   }

@@ -598,7 +598,10 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
    * get `message-forbidden`.
    */
   readonly internal?: true | readonly string[]
-  /** Attempts before a failing message is quarantined, 1 to 100. The default of 1 preserves at-most-once handling. */
+  /**
+   * Attempts before a failing message is quarantined, 1 to 100. By default a plain message gets one attempt, while a
+   * reliable message or durable timer stays stored until it succeeds.
+   */
   readonly triesMax?: number
   /** How this actor supervises its children. */
   readonly supervision?: Partial<SupervisionSpec>
@@ -673,10 +676,13 @@ export interface Enlisted<P> {
   ): Promise<P[K] extends (...payload: never) => infer R ? R : never>
 }
 
-export type TransactOptions = Pick<AskOptions, 'idempotencyKey' | 'retry' | 'metadata'>
+export interface TransactOptions extends Pick<AskOptions, 'idempotencyKey' | 'retry' | 'metadata'> {
+  /** The data that the body works with. Repeating the `idempotencyKey` with another input fails with `key-reused`. */
+  readonly input?: unknown
+}
 
 /**
- * Runs `body` with up to 16 entities of `defineEntity` locked. All its messages take effect together, or none.
+ * Runs `body` with up to 100 entities of `defineEntity` locked. All its messages take effect together, or none.
  * @throws {Fault} `transaction-invalid` `transaction-aborted`, or what a handler or the body throws: nothing has changed
  * @throws {Fault} an outage whose `outcome` is `unknown`
  */

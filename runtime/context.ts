@@ -8,6 +8,8 @@ export interface Owner {
   readonly path: string
   /** Rises with each attempt of the workflow step that is running. */
   readonly round?: number | undefined
+  /** Set within a workflow step: reports that it has called the `flow` of its run. */
+  usedFlow?(call: string): void
   /** Called for a rejection that nothing has awaited yet. */
   rejected(reason: unknown): void
 }
@@ -16,6 +18,9 @@ export interface Owner {
 export interface Errand {
   /** Cleared at the end, so that a timer or connection that the work leaves behind does not act in that name. */
   metadata: Metadata | undefined
+  /** The key of a command's request, and the entities of its transactions with that key. */
+  readonly idempotencyKey?: string | undefined
+  keyedEntities?: Set<string>
   /** Set while it may not send anything. Returns what to throw. */
   refuse?: (() => Error) | undefined
 }
@@ -80,6 +85,10 @@ export function withOwner<T>(owner: Owner, run: () => T): T {
 
 export function contextOwner(): Owner | undefined {
   return owners.getStore()
+}
+
+export function contextErrand(): Errand | undefined {
+  return errands.getStore()
 }
 
 export function withErrand<T>(errand: Errand, run: () => T): T {

@@ -85,7 +85,7 @@ export class Fault extends Error {
    * Wraps a thrown value in a fault without a stack; a fault is returned unchanged. Never throws.
    * @param attempted the first half of the message: `Cannot start "bank/ada"`
    */
-  static wrap(error: unknown, code: string, attempted: string): Fault {
+  static wrap(error: unknown, code: string, attempted: string, details?: FaultOptions['details']): Fault {
     if (Fault.is(error)) return error
     const { name, message } = describeThrown(error)
     const thrown = message === '' ? name : `${name}: ${message}`
@@ -94,6 +94,7 @@ export class Fault extends Error {
         new Fault(code, `${attempted}: it threw ${thrown}${describeCauses(error)}`, {
           hint: installHint(error) ?? 'Fix the code that threw the cause, or make it throw a Fault.',
           cause: error,
+          details,
         }),
     )
   }

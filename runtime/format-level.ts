@@ -18,8 +18,13 @@ export const formatLevels = {
   backupPassphraseChange: 5,
 
   // Durable actors
+  initialStates: 4,
+  statesInCommits: 4,
+  archivedPeers: 4,
+  exactHasData: 4,
   revert: 4,
   transactions: 4,
+  transactionReservations: 5,
 
   // Workflows and queries
   workflowParentReports: 4,

@@ -24,6 +24,7 @@ import { callNode, nodeAccessOf, requestMove, servicesOf } from './work/node-acc
 import { completeReply, deferReply, forwardMessage } from './work/replies.ts'
 import { subscribe, unsubscribe } from './work/subscriptions.ts'
 import { cancelTask, checkTask, startTask } from './work/tasks.ts'
+import { warnOnce } from './diagnostics/warn-once.ts'
 import type { VolatileEffect } from './durable/atomic/volatile-effect.ts'
 import type { MoveDestination, ReplyId, Subscription, TaskOptions } from './handler-api.ts'
 import type { Metadata } from './messaging/call-message.ts'
@@ -324,6 +325,11 @@ export class ActorSelf implements Self {
     const { host } = cell
     if (cell.definition.isAtomic) message = copyData(message)
     if (host.isStrict) checkPayload(host, `start timer "${message.key}" of "${cell.path}"`, message.payload)
+    if (host.isStrict && cell.definition.isAtomic && options?.durable === undefined)
+      warnOnce(
+        cell,
+        `The timer for "${message.name}" ends when the node restarts. Pass { durable: true } to store it, or { durable: false } if that is intended.`,
+      )
     if (options?.durable === true) startDurableTimer(cell, message, time, options.catchUp)
     else {
       checkTimer(cell, message, time)

@@ -23,6 +23,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot serve because of its disk or network'
           description: 'Run "troupe doctor" for the cause. The node recovers by itself once that is repaired.'
+      - alert: TroupeWorkStuck
+        expr: troupe_stuck_items > 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'Stored work on {{ $labels.instance }} waits for a fix of the app'
+          description: '"troupe stuck ls" shows the line that throws. The work continues after a fix or a rollback.'
       - alert: TroupeDiskLow
         expr: min by (job, instance) (troupe_disk_free_bytes / troupe_disk_size_bytes) < 0.1
         for: 2m

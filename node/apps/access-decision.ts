@@ -22,6 +22,8 @@ export interface ClientAttempt {
 /** The rules that offer an operation to anybody. */
 export function rulesFor(node: AppNode, { operation, path, message }: ClientAttempt): Rule[] {
   const offers = (rule: Rule): boolean => {
+    if (message?.name === 'signal' && rule.signals !== undefined)
+      return rule.signals.includes((Object(message.payload) as { name: string }).name)
     if (operation === 'message') return rule.messages?.includes(message?.name ?? '') === true
     return operation === 'events' ? (rule.events ?? []).length > 0 : rule[operation] === true
   }

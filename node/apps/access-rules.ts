@@ -41,6 +41,8 @@ export interface ExposedMessages extends Exposure {
   /** `*` matches one segment and `**` several. */
   readonly path: string
   readonly messages?: readonly string[]
+  /** For a workflow, the signals that clients may send. Without this list, `signal` in `messages` allows them all. */
+  readonly signals?: readonly string[]
   /** Clients may watch the `view` of these entities. */
   readonly watch?: boolean
   /** The events of these entities that clients may read, with their whole payloads. */
@@ -81,7 +83,13 @@ interface Declared {
 /** The kinds of value that each key takes. */
 type Shape = Readonly<Record<string, readonly string[]>>
 
-const entityShape: Shape = { messages: ['list'], watch: ['boolean'], events: ['list'], presence: ['boolean'] }
+const entityShape: Shape = {
+  messages: ['list'],
+  signals: ['list'],
+  watch: ['boolean'],
+  events: ['list'],
+  presence: ['boolean'],
+}
 
 function checkShape(app: string, glob: string, rule: object, shape: Shape): void {
   for (const [key, value] of Object.entries<unknown>({ role: undefined, ...rule })) {
@@ -102,10 +110,12 @@ function checkShape(app: string, glob: string, rule: object, shape: Shape): void
 
 /** @throws {Fault} `app-invalid` a rule has a key or value that would have no effect @internal */
 export function rulesOf({ name, access = {}, expose = [], topics = [] }: Declared): Rule[] {
-  const located = (glob: string, rule: object, shape: Shape): Pick<Rule, 'glob' | 'pattern'> => {
+  const located = (glob: string, rule: object, shape: Shape): Pick<Rule, 'glob' | 'pattern' | 'messages'> => {
     checkShape(name, glob, rule, { role: ['string'], allows: ['function'], ...shape })
     const source = RegExp.escape(glob).replaceAll('\\*\\*', '.+').replaceAll('\\*', '[^/]+')
-    return { glob, pattern: new RegExp(`^${source}$`, 's') }
+    const { signals, messages = [] } = rule as Partial<ExposedMessages>
+    const implied = signals && { messages: [...new Set([...messages, 'signal'])] }
+    return { glob, pattern: new RegExp(`^${source}$`, 's'), ...implied }
   }
   const typeRules: Rule[] = []
   for (const [type, rules] of Object.entries(access)) {

@@ -310,7 +310,7 @@ export class Apps {
       this.runner.add({
         ...command,
         run: (input, call) =>
-          runAsCaller(call.caller, command.answers === 'stream', () =>
+          runAsCaller(call, command.answers === 'stream', () =>
             runCounted(this.#node.runtime.host.operations, command, input, {
               ...call,
               app: context,

@@ -4,8 +4,12 @@ import { system } from '../commands/access.ts'
 import type { Errand } from '../../runtime/context.ts'
 import type { Caller } from '../commands/access.ts'
 
-export async function runAsCaller(caller: Caller, isStream: boolean, run: () => unknown): Promise<unknown> {
-  const errand = { metadata: caller === system ? undefined : { caller: caller.id } }
+export async function runAsCaller(
+  { caller, idempotencyKey }: { readonly caller: Caller; readonly idempotencyKey?: string | undefined },
+  isStream: boolean,
+  run: () => unknown,
+): Promise<unknown> {
+  const errand = { metadata: caller === system ? undefined : { caller: caller.id }, idempotencyKey }
   if (isStream) return readWithin(errand, (await withErrand(errand, run)) as AsyncIterable<unknown>)
   try {
     return await withErrand(errand, run)

@@ -1,5 +1,5 @@
 // One WebSocket to one of several nodes, with reconnection and the table of open operations.
-import { mayRetry } from '../../runtime/messaging/retry.ts'
+import { mayRetry } from '../../runtime/messaging/outage.ts'
 import { systemPlatform } from './platform.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { CookieLogin } from './cookie-login.ts'

@@ -55,6 +55,7 @@ import { watch } from './actors/watch.ts'
 import { why } from './inspect/why.ts'
 import { scheduleLs, workflowCounts, workflowLs } from './workflows/list.ts'
 import { workflowActions, workflowShow } from './workflows/actions.ts'
+import { stuckActions, stuckLs } from './repair/stuck.ts'
 import type { Command } from './define.ts'
 
 export const builtInCommands: readonly Command[] = [
@@ -118,5 +119,7 @@ export const builtInCommands: readonly Command[] = [
   workflowShow,
   ...workflowActions,
   scheduleLs,
+  stuckLs,
+  ...stuckActions,
   load,
 ]

@@ -6,6 +6,7 @@ import { LocalActivator } from './local-activator.ts'
 import { ActivationTable } from './activation-table.ts'
 import { ActivationQueue } from './activation-queue.ts'
 import { entityPath } from '../../runtime/entity-key.ts'
+import { StuckTable } from './stuck-table.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { EntityOptions } from './entity-options.ts'
@@ -16,6 +17,8 @@ export class EntityManager {
   readonly waiting: ActivationQueue
   /** Activations on the main thread. */
   readonly activations: ActivationTable
+  /** Also has the stuck work of actors that are not entities. */
+  readonly stuck: StuckTable
   readonly #runtime: Runtime
   readonly #added: (definition: ActorDefinition) => void
   #isThreaded = false
@@ -32,6 +35,7 @@ export class EntityManager {
     this.#runtime = runtime
     runtime.host.asks.failureOf = (path) => this.cooldowns.failureOf(path)
     this.register = new EntityTypeRegistry(residentMax)
+    this.stuck = new StuckTable(runtime.host)
     this.waiting = new ActivationQueue(runtime.host)
     this.activations = new ActivationTable(runtime.host)
   }

@@ -8,12 +8,15 @@ export const wakesAtOnceMax = 1_000
 export const reminderPollMsMin = 1_000
 /** Maximum poll interval, because due times use the wall clock, which can jump. */
 export const reminderPollMsMax = 60_000
+/** Pages that a scan reads to get past entities whose work is stuck. */
+const restingPages = 10
 
 export interface ReminderPollerDeps {
   readonly clock: Clock
   readonly journal: Journal
   /** Activates an entity. Returns whether the path is an entity's. */
   wake(path: string): boolean
+  readonly stuck?: { isResting(path: string): boolean }
 }
 
 interface Scan {
@@ -84,9 +87,16 @@ export class ReminderPoller {
   }
 
   async #scan(nowMs: number, after: WakeTime | undefined): Promise<Scan> {
-    const { journal, wake } = this.#deps
-    const due = await journal.wakes(nowMs, wakesAtOnceMax, after)
-    const entities = this.#isClosed ? 0 : due.filter(({ id }) => wake(id)).length
-    return { last: due.at(-1) ?? after, entities, isComplete: due.length < wakesAtOnceMax }
+    const { journal, wake, stuck } = this.#deps
+    let [last, entities, room] = [after, 0, wakesAtOnceMax]
+    for (let page = 0; page < restingPages && room > 0; page++) {
+      const due = await journal.wakes(nowMs, room, last)
+      const others = due.filter(({ id }) => stuck?.isResting(id) !== true)
+      if (!this.#isClosed) entities += others.filter(({ id }) => wake(id)).length
+      last = due.at(-1) ?? last
+      if (due.length < room) return { last, entities, isComplete: true }
+      room -= others.length
+    }
+    return { last, entities, isComplete: false }
   }
 }

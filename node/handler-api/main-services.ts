@@ -60,6 +60,9 @@ export class MainServices implements NodeServices {
       case 'index':
         for (const [update, version] of request.updates) node.queries.update(update, version)
         return undefined
+      case 'stuck':
+        if (request.report === undefined) return node.entityManager.stuck.itemsOf(request.path)
+        return node.entityManager.stuck.report(request.path, request.report)
       case 'join':
         return this.#groups.join(request.group, request)
       case 'leave':

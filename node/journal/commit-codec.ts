@@ -68,7 +68,7 @@ export class BodyCodec implements CommitCodec {
     const shared = state.shared ?? findSharedObjects(state.data)
     if (state.removed !== undefined)
       return [...row, shared ?? [], sharedObjectsFormat, this.#admit(state.removed, attempt)]
-    return shared === undefined ? row : [...row, shared, sharedObjectsFormat]
+    return shared === undefined || shared.length === 0 ? row : [...row, shared, sharedObjectsFormat]
   }
 
   /** Avoids copying when all events are plain data, the common case. */

@@ -2,7 +2,7 @@
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { forgottenName } from '../projections/recorded-event.ts'
-import { isTransientFault } from '../../runtime/durable/transient-fault.ts'
+import { isOutage } from '../../runtime/messaging/outage.ts'
 import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
 import { commitOf, isForgetting, upToDate } from '../../runtime/durable/state/replay.ts'
 import { revertedEvent } from '../../runtime/durable/system-messages.ts'
@@ -151,7 +151,7 @@ async function readPatiently(
       return await unlessAborted(signal, records.read({ path: entity.path, from }))
     } catch (error) {
       const mayPass = Fault.is(error) && /-(unavailable|unreachable|lost|busy|closed)$/.test(error.code)
-      if (signal.aborted || !(mayPass || isTransientFault(error))) throw error
+      if (signal.aborted || !(mayPass || isOutage(error))) throw error
       stalled()
       await monitor.clock.sleep(retryMs, signal)
     }

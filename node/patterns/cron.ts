@@ -3,6 +3,11 @@ import { checkRetry, retryDelayMs } from './retry.ts'
 import { cronInvalid, nextCronTime } from './cron-time.ts'
 import { defineActor } from '../../runtime/definition.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { isBug, reportsBug } from '../../runtime/durable/failure-kind.ts'
+import { stuckFaultOf } from '../../runtime/durable/reliable/stuck-work.ts'
+import { localRef } from '../../runtime/messaging/ref.ts'
+import { brokenRetryMs, codeIdOf } from './code-id.ts'
+import type { StuckFault, StuckRequest } from '../../runtime/contracts/stuck.ts'
 import type { CatchUp } from '../../runtime/contracts/commit.ts'
 import type { CronSchedule } from './cron-time.ts'
 import type { Definition, Self } from '../../runtime/actor.ts'
@@ -47,6 +52,8 @@ export interface CronStatus<P = unknown> {
   readonly runs: number
   readonly failures: number
   readonly lastFault?: FaultRecord
+  /** The occurrence `nextMs` has met a bug in this load of the code, and waits for another. */
+  readonly stuck?: { readonly codeId: string; readonly fault: StuckFault }
 }
 
 type CronSelf<P> = Self<CronStatus<P>>
@@ -83,13 +90,15 @@ export function defineCron<P = unknown, N extends string = string>(
         lastError: lastFault?.message ?? null,
       },
     readOnly: ['status'],
+    internal: ['resolveStuck'],
     on: {
       schedule: schedule<P>,
       cancel: cancel<P>,
       status: (self: CronSelf<P>) => self.state,
       async due(self: CronSelf<P>) {
-        await runDue(self, spec)
+        if (!keepsWaiting(self, spec)) await runDue(self, spec)
       },
+      resolveStuck: resolveStuck<P>,
     },
   })
   cronDefinitions.add(definition)
@@ -142,11 +151,60 @@ async function runDue<P>(self: CronSelf<P>, spec: CronSpec<P>): Promise<void> {
       return
     }
     self.state = { ...self.state, failures: failures + 1 }
+    if (isBug(error) || reportsBug(fault)) {
+      const codeId = codeIdOf(spec, localRef(self.ref).host)
+      self.state = { ...self.state, stuck: { codeId, fault: stuckFaultOf(fault) } }
+      if (!keepsWaiting(self, spec)) setNext(self, self.state.nextMs)
+      return
+    }
   }
   setNext(self, nextCronTime(job, job.catchUp === 'each' ? scheduledMs : Math.max(scheduledMs, self.now())))
 }
 
+/** A stuck occurrence waits for newly loaded code, unless the next occurrence supersedes it. */
+function keepsWaiting<P>(self: CronSelf<P>, spec: CronSpec<P>): boolean {
+  const { job, nextMs, stuck } = self.state
+  if (stuck === undefined || job === undefined || nextMs === undefined) return false
+  const { host, cell } = localRef(self.ref)
+  const laterMs = job.catchUp === 'each' ? Infinity : (nextCronTime(job, nextMs) ?? Infinity)
+  if (laterMs <= self.now()) setNext(self, laterMs)
+  else if (stuck.codeId !== codeIdOf(spec, host)) clearStuck(self)
+  else {
+    self.after(Math.max(0, Math.min(brokenRetryMs, laterMs - self.now())), 'due', undefined, {
+      durable: true,
+    })
+    cell?.extras.durable?.stuck.add({
+      kind: 'cron',
+      key: '',
+      number: nextMs,
+      name: 'run',
+      fault: stuck.fault,
+    })
+  }
+  return self.state.stuck !== undefined
+}
+
+/** Applies an operator's request, and returns whether that occurrence was still stuck. */
+function resolveStuck<P>(self: CronSelf<P>, request: StuckRequest): boolean {
+  const { job, nextMs, stuck } = self.state
+  if (stuck === undefined || job === undefined || nextMs === undefined) return false
+  if (request.action === 'retry') {
+    clearStuck(self)
+    self.after(0, 'due', undefined, { durable: true })
+  } else if (request.item.number === nextMs) setNext(self, nextCronTime(job, nextMs))
+  return self.state.stuck === undefined
+}
+
+function clearStuck<P>(self: CronSelf<P>): void {
+  const { stuck, ...state } = self.state
+  if (stuck === undefined) return
+  // The occurrence gets its retries again. One attempt still counts, so that `skip` does not take it for missed.
+  self.state = { ...state, attempts: 1 }
+  localRef(self.ref).cell?.extras.durable?.stuck.remove('cron', '')
+}
+
 function setNext<P>(self: CronSelf<P>, nextMs: number | undefined): void {
+  clearStuck(self)
   if (nextMs === undefined) self.cancel('due')
   else self.after(Math.max(0, nextMs - self.now()), 'due', undefined, { durable: true })
   self.state = { ...self.state, nextMs, attempts: 0 }

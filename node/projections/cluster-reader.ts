@@ -1,7 +1,7 @@
 // Reads each record of a cluster once. Every journal reports which actors changed; records come only from their owner.
 import { eventsUnavailable, serveEvents } from './cluster-server.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { isTransientFault } from '../../runtime/durable/transient-fault.ts'
+import { isOutage } from '../../runtime/messaging/outage.ts'
 import { isReadable, ownerOf, reportingMembers } from './committed-records.ts'
 import type { ActorSeq, EventCluster } from './committed-records.ts'
 import type { ActorRecords, Changes, ScanCursor } from './cluster-server.ts'
@@ -104,7 +104,7 @@ export class ClusterReader implements RecordReader {
 
   /** Rethrows unless the scan should be retried. Returns the time from which to measure the outage. */
   #failed(error: unknown, sinceMs: number): number {
-    if (!isOutage(error)) throw error
+    if (!mayPass(error)) throw error
     const nowMs = this.#context.clock.now()
     if (this.isClosed || nowMs - sinceMs < eventOutageMsMax) return sinceMs
     const fault = error.code === 'events-unavailable' ? error : eventsUnavailable(error.message)
@@ -213,6 +213,6 @@ function checkComplete({ facts, mayAct }: EventCluster, view: number | undefined
   if (shard !== undefined) throw eventsUnavailable(`shard ${shard.shard} has no owner with all its records`)
 }
 
-function isOutage(error: unknown): error is Fault {
-  return isTransientFault(error) || (Fault.is(error) && error.code === 'events-unavailable')
+function mayPass(error: unknown): error is Fault {
+  return isOutage(error) || (Fault.is(error) && error.code === 'events-unavailable')
 }

@@ -34,6 +34,11 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
       '1 while a disk or the network keeps the node from serving.',
       Number(['impaired', 'failed'].includes(healthOf(node))),
     ),
+    metric(
+      'stuck_items',
+      'Reliable messages, timers, runs and cron occurrences that wait for a fix of the app.',
+      node.entityManager.stuck.count,
+    ),
     ...threadMetrics(statistics),
     ...definitionMetrics(statistics),
     ...(status === undefined ? [] : clusterMetrics(status, statistics)),

@@ -1,4 +1,5 @@
 // Interface through which handlers in any thread reach their node.
+import type { StuckReport } from './stuck.ts'
 import type { ActorDefinition } from '../definition.ts'
 import type { IndexUpdate } from './query.ts'
 import type { LifecycleNotice, MoveDestination, Subscription } from '../handler-api.ts'
@@ -17,6 +18,8 @@ export type NodeRequest =
   | { readonly type: 'join' | 'leave'; readonly group: string; readonly path: string }
   | { readonly type: 'query'; readonly definition: string; readonly query: unknown }
   | { readonly type: 'index'; readonly updates: readonly (readonly [update: IndexUpdate, version: number])[] }
+  /** Replaces what the node lists as an actor's stuck work. Without a report, returns those items. */
+  | { readonly type: 'stuck'; readonly path: string; readonly report?: StuckReport }
   | { readonly type: 'members'; readonly group: string }
   | {
       readonly type: 'subscribe'

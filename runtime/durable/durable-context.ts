@@ -1,9 +1,10 @@
 // The kernel's interface to an incarnation's persistence.
+import type { StuckItem, StuckRequest } from '../contracts/stuck.ts'
 import type { VolatileEffect } from './atomic/volatile-effect.ts'
 import type { Claim, Journal } from '../contracts/journal.ts'
 import type { Commit, CommitCodec, JournalEvent, SharedObjects } from '../contracts/commit.ts'
 import type { DeliveryState } from './delivery-state.ts'
-import type { Envelope, Outcome } from '../messaging/envelope.ts'
+import type { Envelope, Origin, Outcome, Postponed } from '../messaging/envelope.ts'
 import type { Indexer } from '../contracts/query.ts'
 import type { Gate, OutputGate } from './output-gate.ts'
 import type { Fault } from '../fault.ts'
@@ -46,6 +47,8 @@ export type HandledMark = NonNullable<Commit['handled']>[number]
 export interface ReliableInbox {
   /** No acknowledgements are pending. */
   readonly isQuiet: boolean
+  /** Drops an arriving retransmission if the mailbox still holds the message, and returns whether it did. */
+  absorbsRepeat(envelope: Envelope): boolean
   /** Captures a non-durable actor's deduplication marks for a move. */
   capture(): readonly HandledMark[]
 }
@@ -65,12 +68,32 @@ export interface ReliableOutbox {
   renew(): void
   /** Stages the received acknowledgements. */
   write(): void
+  /** The number of the first message that this receiver has not acknowledged. */
+  firstPending(to: string): number | undefined
+  /** Sends that message again. */
+  retry(to: string, isForced: boolean): void
+  /** Stages that message as acknowledged. */
+  discard(to: string): void
 }
 
 /** The durable timers of an actor. */
 export interface ReminderHandler {
   /** Handles a firing; see `dispatchSystemMessage`. */
   take(outer: Envelope): Envelope | 'taken' | 'dropped'
+  /** Fires a stuck timer again. */
+  retryStuck(key: string, isForced: boolean): void
+  /** Stages a timer's due firing as handled. */
+  discard(key: string): void
+}
+
+/** The stored work of an actor that waits for a fix of the app. */
+export interface StuckItems {
+  has(kind: StuckItem['kind'], key: string): boolean
+  /** An attempt has met a bug. */
+  add(item: StuckItem): void
+  /** For a run or a cron occurrence. Messages and timers are removed when their end is stored. */
+  remove(kind: StuckItem['kind'], key: string): void
+  take(request: StuckRequest, origin: Origin | undefined): Postponed | 'taken'
 }
 
 /** Makes each message of an entity all or nothing. */
@@ -85,6 +108,8 @@ export interface AtomicContext {
   isOpenFor(envelope: Envelope | undefined): boolean
   /** `self.state` for code that runs on behalf of this message. */
   stateFor(envelope: Envelope | undefined): unknown
+  /** A read-only handler has returned. */
+  readerEnded(name: string): void
   /** Runs an effect if the open message commits. */
   onCommit(effect: () => void, described?: VolatileEffect): void
 }
@@ -106,7 +131,8 @@ export interface DurableContext {
   readonly durability: Durability
   readonly outbox: ReliableOutbox
   readonly reminders: ReminderHandler
-  /** No reliable messages or timer firings are pending. */
+  readonly stuck: StuckItems
+  /** No reliable messages or timer firings are pending, apart from stuck ones. */
   readonly isQuiet: boolean
   /** The running handler needs a final commit, regardless of earlier ones. */
   isHeld: boolean

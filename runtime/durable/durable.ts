@@ -9,6 +9,7 @@ import { Reminders } from './timers/reminders.ts'
 import { ActorWrites } from './writes/actor-writes.ts'
 import { CommitLog } from './writes/commit-log.ts'
 import { GatedWrites } from './writes/gated-writes.ts'
+import { StuckWork } from './reliable/stuck-work.ts'
 import type { Cell } from '../cell.ts'
 import type { JournalEvent } from '../contracts/commit.ts'
 import type { Fault } from '../fault.ts'
@@ -30,6 +31,7 @@ export class Durable implements DurableContext, LogOwner {
   readonly #mode: WriteMode
   #outbox: Outbox | undefined = undefined
   #reminders: Reminders | undefined = undefined
+  #stuck: StuckWork | undefined = undefined
 
   constructor(cell: Cell, durability: Durability, captured: CapturedDurable, duties: DeliveryState) {
     const { hasOutputGate, isAtomic } = cell.definition
@@ -77,11 +79,17 @@ export class Durable implements DurableContext, LogOwner {
     return (this.#reminders ??= new Reminders(this.#cell, this))
   }
 
+  get stuck(): StuckWork {
+    return (this.#stuck ??= new StuckWork(this.#cell, this))
+  }
+
+  /** An entity that was activated for a timer must stay until the timer has fired. */
   get isQuiet(): boolean {
-    return this.duties.unackedCount === 0 && (this.#reminders?.isQuiet ?? true)
+    return (this.#stuck?.wakeMs ?? this.duties.wakeMsAfter([])) > this.#cell.host.clock.wall()
   }
 
   start(): void {
+    if (!this.isQuiet) void this.stuck.adopt()
     if (this.duties.unacked.size > 0) this.outbox.start()
     if (this.duties.timers.size > 0) this.reminders.arm()
   }
@@ -120,6 +128,7 @@ export class Durable implements DurableContext, LogOwner {
     if (this.fatalFault !== undefined) throw this.fatalFault
     const [before, staged] = [this.#cell.state, this.takeStaged()]
     this.#cell.state = state
+    this.#mode.stateReplaced()
     try {
       const commit = { ...this.stored.whole(staged).commit, ...(events && { events }) }
       this.#mode.write({ kind: 'whole', commit, staged }, (fault) => fault && this.#log.fail(fault))
@@ -128,7 +137,6 @@ export class Durable implements DurableContext, LogOwner {
       throw error
     }
     this.stored.snapshotSeq = this.#log.appendedSeq
-    this.#mode.stateReplaced()
   }
 
   snapshot(recordsMin: number = 1): void {
@@ -172,6 +180,7 @@ export class Durable implements DurableContext, LogOwner {
   applied(staged: Staged): void {
     if (staged.sent !== undefined || staged.arrived !== undefined) this.outbox.applied(staged)
     if (staged.timers !== undefined) this.reminders.arm()
+    this.#stuck?.changed()
   }
 
   /** Restarts the actor, unless a handler is waiting to observe the fault. */

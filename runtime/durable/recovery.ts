@@ -2,7 +2,7 @@
 import { Participant, participantOf } from './transaction/participant.ts'
 import { isTransactionTimer, transactionAborted } from './transaction/protocol.ts'
 import { invariant } from '../invariant.ts'
-import { oldestFormatLevel } from '../format-level.ts'
+import { formatLevels } from '../format-level.ts'
 import { noteGate } from './gate-of.ts'
 import { Durable } from './durable.ts'
 import { DeliveryState } from './delivery-state.ts'
@@ -97,7 +97,7 @@ export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
   duties.apply(captured.duties)
   // Version 0.2.0 keeps `hasData` current only for a definition with an index.
   const isDoubtful =
-    captured.hasData === false && captured.seq > 0 && cell.host.formatLevel() === oldestFormatLevel
+    captured.hasData === false && captured.seq > 0 && cell.host.formatLevel() < formatLevels.exactHasData
   return withTransactions(
     cell,
     new Durable(

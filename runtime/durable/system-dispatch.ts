@@ -10,10 +10,12 @@ import {
   reliableName,
   onceName,
   pingName,
+  stuckName,
 } from './system-messages.ts'
 import { drop } from '../messaging/router.ts'
 import { receiveReliable } from './reliable/inbox.ts'
 import { receiveIdempotentAsk } from './keys/idempotent-ask.ts'
+import type { StuckRequest } from '../contracts/stuck.ts'
 import type { LockRequest } from './transaction/protocol.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope, Postponed } from '../messaging/envelope.ts'
@@ -44,6 +46,9 @@ export function dispatchSystemMessage(
     case revertName:
       if (durable !== undefined && envelope.call?.isUntrusted !== true) return revert(cell, durable, envelope)
       break
+    case stuckName:
+      if (durable === undefined || envelope.call?.isUntrusted === true) break
+      return durable.stuck.take(Object(envelope.payload) as StuckRequest, envelope.origin)
     case pingName:
       envelope.origin?.settle(undefined)
       return 'taken'
@@ -67,6 +72,6 @@ function dispatchTransaction(cell: Cell, envelope: Envelope): Envelope | Postpon
     )
   else if (name === lockedName) return participant.hold()
   else if (name === stepName) participant.receive(envelope)
-  else if (origin !== undefined) return participant.grant(Object(payload) as LockRequest, origin)
+  else if (origin !== undefined) return participant.request(Object(payload) as LockRequest, origin)
   return 'taken'
 }

@@ -1,5 +1,6 @@
 // Reserved system message names, and parsers for their untrusted payloads.
 import { callName } from '../messaging/call-message.ts'
+import type { StuckFault } from '../contracts/stuck.ts'
 
 /** A reliable message. */
 export const reliableName = '$reliable'
@@ -11,6 +12,8 @@ export const onceName = '$once'
 export const reminderName = '$beat'
 /** Triggers a commit of received acknowledgements. */
 export const arrivedName = '$arrived'
+/** Retries or discards the stuck work that an actor holds. */
+export const stuckName = '$stuck'
 /** Answered by every actor, after the messages before it. */
 export const pingName = '$ping'
 
@@ -28,6 +31,8 @@ export interface ReliablePayload {
   readonly settled: number
   readonly name: string
   readonly payload: unknown
+  /** An operator has asked for this attempt. */
+  readonly isForced?: boolean
 }
 
 export interface AckMessage {
@@ -37,6 +42,8 @@ export interface AckMessage {
   readonly upTo: number
   /** The receiver saw an out-of-order message. */
   readonly hasGap: boolean
+  /** The message after `upTo` is stuck. Versions before 0.4.0 ignore this, and repeat the message. */
+  readonly fault?: StuckFault
 }
 
 export interface OnceMessage {
@@ -57,6 +64,8 @@ export interface ReminderPayload {
   readonly key: string
   /** Identifies the firing, so that stale ones can be ignored. */
   readonly dueMs: number
+  /** An operator has asked for this attempt. */
+  readonly isForced?: boolean
 }
 
 export function parseReliable(payload: unknown): ReliablePayload | undefined {
@@ -73,7 +82,9 @@ export function parseReliable(payload: unknown): ReliablePayload | undefined {
 }
 
 export function parseAck(payload: unknown): AckMessage | undefined {
-  const { by, sender, upTo, hasGap } = fieldsOf(payload)
+  const { by, sender, upTo, hasGap, fault } = fieldsOf(payload)
+  const { code, message, line = '' } = fieldsOf(fault)
+  if (fault !== undefined && ![code, message, line].every((text) => typeof text === 'string')) return undefined
   const isOne = isText(by) && isText(sender) && isCount(upTo) && typeof hasGap === 'boolean'
   return isOne ? (payload as AckMessage) : undefined
 }

@@ -45,11 +45,13 @@ export interface Receipt {
   readonly id: string
   /** Nothing is recorded if the handler has no effect. */
   readonly isOptional?: boolean
+  /** An entity recognizes a duplicate before the record is durable, so it may begin its next message. */
+  readonly mayRunAhead: boolean
   /** If true, a failed delivery is not a dead letter. */
   readonly willBeRedelivered: boolean
   /** Every attempt failed, so there is no redelivery. */
   readonly isPoisoned: boolean
-  /** Whether the running attempt at a redelivered message is the last that `triesMax` allows. */
+  /** Whether the running attempt at a redelivered message is the last before it is quarantined or stuck. */
   readonly isLastTry?: boolean
   /** Counts the running attempt before its actor is killed. */
   abandon?(): void

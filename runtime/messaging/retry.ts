@@ -1,5 +1,5 @@
 // Repeats an idempotent request while its receiver restarts, moves or fails over.
-import { isTransientFault } from '../durable/transient-fault.ts'
+import { mayRetry } from './outage.ts'
 import { Fault } from '../fault.ts'
 import { pause } from '../scheduling/pause.ts'
 import { timeoutOf } from './ask.ts'
@@ -9,36 +9,6 @@ import type { Timers } from '../contracts/clock.ts'
 /** How long a request is retried through a failover, in milliseconds. */
 export const retryMsDefault = 30_000
 const retryDelayMs = 200
-
-/** Outages of the journal, the cluster or a thread, which an actor can also report as the cause of its failure. */
-const outageCodes: ReadonlySet<string> = new Set([
-  'connection-lost',
-  'home-stale',
-  'home-unsettled',
-  'journal-busy',
-  'journal-closed',
-  'journal-conflict',
-  'journal-failed',
-  'journal-fenced',
-  'journal-proxy-busy',
-  'journal-unreachable',
-  'node-draining',
-  'node-expelled',
-  'node-silent',
-  'records-unreachable',
-  'sender-elsewhere',
-  'service-unavailable',
-  'service-unreachable',
-  'start-abandoned',
-  'store-unavailable',
-])
-
-const finalCodes: ReadonlySet<string> = new Set([
-  'ask-cancelled',
-  'client-closed',
-  'command-cancelled',
-  'handler-failed',
-])
 
 /** @throws {Fault} a permanent fault at once · `service-unavailable` with the last fault as its cause */
 export async function retryOn<T>(
@@ -61,13 +31,4 @@ export async function retryOn<T>(
     }
     await pause(timers, retryDelayMs)
   }
-}
-
-/** A handler that threw would throw again, and a failed actor is worth waiting for only if an outage made it fail. */
-export function mayRetry(fault: Fault): boolean {
-  const { code, details } = fault
-  if (finalCodes.has(code) || details?.['isTransient'] === false) return false
-  const failure = code === 'actor-failed' || code === 'entity-cooling' ? details?.['failure'] : undefined
-  if (typeof failure === 'string') return mayRetry(new Fault(failure, fault.message, { hint: fault.hint }))
-  return details?.['isTransient'] === true || outageCodes.has(code) || isTransientFault(fault)
 }

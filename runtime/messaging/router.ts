@@ -8,6 +8,7 @@ import { unsentReply } from './late-fault.ts'
 import { Fault } from '../fault.ts'
 import { notQueued } from '../scheduling/scheduler.ts'
 import { isControl, messageName, taskName } from './call-message.ts'
+import { reliableName } from '../durable/system-messages.ts'
 import type { Cell, Host } from '../cell.ts'
 import type { DeadReason } from './dead-letters.ts'
 import type { Addressable, Origin } from './envelope.ts'
@@ -17,6 +18,7 @@ const slowDelivery = closed | ended | traced | paused | detached | enlisted
 /** Puts a message into a mailbox, or refuses it. Never throws and never runs an actor's code. */
 export function deliver(cell: Cell, envelope: Envelope): void {
   if ((cell.flags & slowDelivery) !== 0 && !isOpen(cell, envelope)) return
+  if (envelope.name === reliableName && cell.extrasIfAny?.inbox?.absorbsRepeat(envelope) === true) return
   if (cell.mailbox.count >= cell.definition.messagesMax && !makeRoom(cell, envelope)) return
   envelope.origin?.operation?.reached(cell)
   cell.accepted++

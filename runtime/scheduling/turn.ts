@@ -19,7 +19,7 @@ import {
 import { inNewContextOf, outOfContext } from '../context.ts'
 import { endIncarnation } from '../lifecycle/termination.ts'
 import { noteGate } from '../durable/gate-of.ts'
-import { Fault } from '../fault.ts'
+import { handlerFault } from '../durable/failure-kind.ts'
 import { afterStoredWrites } from '../messaging/late-fault.ts'
 import { admitOffers } from '../messaging/offer.ts'
 import { deadLetterFault, drop, sendReply } from '../messaging/router.ts'
@@ -32,6 +32,7 @@ import { dispatchReserved, handleQueuedControls, takeQueuedReads } from '../work
 import { invoke } from '../work/invoke.ts'
 import { runReadOnly } from '../work/read-only.ts'
 import { flushReplies, undoDeferral } from '../work/replies.ts'
+import type { Fault } from '../fault.ts'
 import type { Self } from '../actor.ts'
 import type { Handler } from '../definition.ts'
 import type { Cell } from '../cell.ts'
@@ -250,7 +251,7 @@ function runsAhead(cell: Cell, envelope: Envelope, result: unknown): boolean {
   const { gate, atomic } = cell
   const { durable } = cell.extras
   if (gate === undefined || durable?.mayRunAhead !== true) return false
-  const isRecorded = origin?.receipt === undefined || (atomic !== undefined && origin.isAsk)
+  const isRecorded = origin?.receipt === undefined || (atomic !== undefined && origin.receipt.mayRunAhead)
   if (!isRecorded || (cell.flags & (stashing | traced | replying)) !== 0) return false
   if (origin !== undefined) {
     if (cell.extras.work?.deferred.has(envelope) === true) return false
@@ -315,7 +316,7 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   host.latencies?.end(cell, 'failed')
   const hasFatalFault = cell.extrasIfAny?.durable?.fatalFault !== undefined
   const directive = hasFatalFault ? 'restart' : host.supervision.directive(cell, error)
-  const fault = Fault.wrap(error, 'handler-failed', `Cannot handle "${envelope.name}" in "${cell.path}"`)
+  const fault = handlerFault(error, envelope.name, cell.path)
   flushReplies(cell, fault)
   undoDeferral(cell, envelope)
   envelope.origin?.receipt?.failed(error, directive)

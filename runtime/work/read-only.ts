@@ -1,6 +1,6 @@
 // Runs read-only handlers, which do not hold the actor and may overlap any other handler.
 import { traced } from '../cell-flags.ts'
-import { Fault } from '../fault.ts'
+import { handlerFault } from '../durable/failure-kind.ts'
 import { runHook } from '../lifecycle/hook.ts'
 import { drop, sendReply } from '../messaging/router.ts'
 import { isThenable, whenSettled } from '../thenable.ts'
@@ -8,6 +8,7 @@ import { addActivity, capacityFault, readerFinished, removeActivity, workOf } fr
 import { streamInterrupted } from './incoming-call.ts'
 import { invoke } from './invoke.ts'
 import { undoDeferral } from './replies.ts'
+import type { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
 import type { Handler } from '../definition.ts'
 import type { Envelope, Outcome } from '../messaging/envelope.ts'
@@ -74,12 +75,13 @@ function complete(cell: Cell, envelope: Envelope, outcome: Outcome, sinceMs: num
   const tookMs =
     sinceMs === undefined ? undefined : cell.host.latencies?.record(cell, sinceMs, 'error' in outcome)
   workOf(cell).reading.delete(envelope)
+  cell.atomic?.readerEnded(name)
   if ('reply' in outcome) {
     cell.host.operations.handled(cell, envelope, tookMs)
     if (origin !== undefined) sendReply(cell, envelope, origin, outcome.reply)
     return
   }
-  const fault = Fault.wrap(outcome.error, 'handler-failed', `Cannot handle "${name}" in "${cell.path}"`)
+  const fault = handlerFault(outcome.error, name, cell.path)
   undoDeferral(cell, envelope)
   cell.extras.faults++
   cell.extras.lastRefusal = fault

@@ -17,7 +17,7 @@ export interface Activity {
   /** The incarnation has ended. */
   abort(fault: Fault): void
   /** The actor is about to move. Returns the message that continues the work or reports its end. */
-  handOver(): HandOverMessage | undefined
+  handOver(): HandOverMessage | HandOverMessage[] | undefined
 }
 
 export class Work {

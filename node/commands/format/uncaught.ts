@@ -1,6 +1,6 @@
 // Formats uncaught errors from actor code.
 import { describeThrown } from '../../../runtime/thrown.ts'
-import { stackHead } from '../../platform/stack-head.ts'
+import { stackHead } from '../../../runtime/diagnostics/stack-head.ts'
 import type { Style } from './style.ts'
 
 /** Stack frames shown. */

@@ -6,6 +6,7 @@ import { argumentInvalid } from '../input.ts'
 import { idFrom, withThreadId, deadLetterView } from './dead-letter-view.ts'
 import { acrossNodes, count, option, optional, optionOr, path, text } from '../parameters.ts'
 import { listedDefault } from './scan.ts'
+import { isReplayable } from './replayable.ts'
 import type { DeadLetter } from '../../../runtime/messaging/dead-letters.ts'
 import type { DeadLetterView } from './dead-letter-view.ts'
 import type { ThreadContext } from '../context.ts'
@@ -41,7 +42,7 @@ export const dead: Command<DeadInput, DeadLetterList> = defineCommand({
   summary: 'List dead letters, or resend them with --replay.',
   details:
     'A replayed message is sent as a tell and removed from the list. "all" skips messages whose actor no longer exists ' +
-    'and quarantined messages (message-poisoned), which must be replayed by id. An id refers to this node, or to the one given by --node.',
+    'and quarantined messages (message-poisoned), which must be replayed by id. A message that its sender repeats by itself, such as an ask with a key or from a workflow, is never replayed. An id refers to this node, or to the one given by --node.',
   risk: 'medium',
   role: 'operate',
   parameters: {
@@ -134,6 +135,10 @@ async function send(local: ThreadContext, which: string, fits: readonly DeadLett
     throw argumentInvalid({ command: 'dead', name: 'replay' }, which, 'an id from the list, or "all"')
   const letter = fits.find((kept) => kept.id === id)
   if (letter === undefined) throw letterUnknown(which)
+  if (!isReplayable(local, letter))
+    throw new Fault('retry-conflict', `Cannot replay ${which}: the message could take effect twice`, {
+      hint: 'Repeat an ask with its idempotency key. For a reliable message, timer or run, see "stuck ls".',
+    })
   if (!(await mayExist(local, letter.envelope.to.path))) throw actorUnknown(local, letter.envelope.to.path)
   resend(local, letter)
   return [id]
@@ -144,7 +149,7 @@ async function sendAll(local: ThreadContext, fits: readonly DeadLetter[]): Promi
   const isThere = await Promise.all(receivers.map((receiver) => mayExist(local, receiver)))
   const living = new Set(receivers.filter((_, index) => isThere[index]))
   const wanted = fits.filter(
-    ({ reason, envelope }) => reason !== 'message-poisoned' && living.has(envelope.to.path),
+    (letter) => letter.reason !== 'message-poisoned' && living.has(letter.envelope.to.path) && isReplayable(local, letter),
   )
   for (const letter of wanted) resend(local, letter)
   return wanted.map(({ id }) => id)

@@ -1,6 +1,7 @@
 // Checks whether a workflow function can replay a stored history, without running any step.
-import { isBug, patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
+import { patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
 import { Replayer } from './replayer.ts'
+import { isBug } from '../../../runtime/durable/failure-kind.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { History } from './history.ts'

@@ -46,7 +46,7 @@ export function uncertainStep(
 function mayHaveEffect({ attempts, fault }: StepRecord, { stepErrorIsRefusal }: Behaviour): boolean {
   if (attempts === 0) return false
   if (fault === undefined || fault.outcome === 'unknown') return true
-  return fault.code === 'workflow-broken' && !stepErrorIsRefusal
+  return fault.code === 'workflow-broken' && fault.details?.['hasNoEffect'] !== true && !stepErrorIsRefusal
 }
 
 /** The unfinished compensation of the step that took effect last. A run that completes undoes what its function has not seen. */

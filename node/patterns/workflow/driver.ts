@@ -6,14 +6,17 @@ import { rejectionLine } from '../../../runtime/lifecycle/actor-owner.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { endAfterCompensation, needsNoResult, nextCompensation, uncertainStep } from './compensation.ts'
-import { isBug, patchMissing, stepUncertain, workflowBroken, workflowDiverged } from './faults.ts'
-import { hasEnded, isActive, isOpen } from './history.ts'
+import { patchMissing, stepUncertain, workflowBroken, workflowDiverged } from './faults.ts'
+import { awaitsFix, hasEnded, isActive, isOpen } from './history.ts'
 import { reopened } from './reopen.ts'
 import { Replayer } from './replayer.ts'
 import { RunLog } from './run-log.ts'
 import { SignalTaker } from './signal-taker.ts'
 import { StepRunner } from './step-runner.ts'
 import { checkQueued, requestRepeatMs } from './tickets.ts'
+import { isBug } from '../../../runtime/durable/failure-kind.ts'
+import { brokenRetryMs, codeIdOf } from '../code-id.ts'
+import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
 import type { Owner } from '../../../runtime/context.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Execution } from './execution.ts'
@@ -24,15 +27,11 @@ import type { WorkflowBody } from './replayer.ts'
 
 /** While a workflow step runs, a durable timer with this delay reactivates the run after a crash. */
 export const workflowResumeMsMax = 5_000
-/** How often a run that is paused by its code tries again, in case the code was fixed. */
-const brokenRetryMs = 60_000
 
 /** One load of a workflow's function. */
 export interface WorkflowCode {
   readonly body: WorkflowBody
   readonly options: RunOptions
-  /** Random, and chosen by the first run. */
-  ids?: WeakMap<object, string>
 }
 
 export class RunDriver {
@@ -50,10 +49,9 @@ export class RunDriver {
 
   constructor(self: WorkflowSelf, code: WorkflowCode) {
     const { host } = localRef(self.ref)
-    const { clock, random } = host
+    const { clock } = host
     const owner = ownerOfRun(self)
-    const codeId = code.ids?.get(host) ?? randomId(random)
-    ;(code.ids ??= new WeakMap()).set(host, codeId)
+    const codeId = codeIdOf(code, host)
     this.#self = self
     this.#options = code.options
     this.log = new RunLog(self)
@@ -132,7 +130,7 @@ export class RunDriver {
       return (await this.#signals.keepNeededLoan(execution)) || this.#continue(outcome.result)
     if (outcome !== undefined) return this.#finish(outcome)
     if (steps.begin(pending) || steps.recordAttempt()) return true
-    return (await this.#signals.take(execution)) || steps.fireDue(pending)
+    return (await this.#signals.take(execution, this.#self.now())) || steps.fireDue(pending)
   }
 
   /** What a run waits for after its function has returned. */
@@ -279,10 +277,9 @@ export class RunDriver {
   #nextDelayMs(): number {
     const { steps, divergence, abort } = this.log.history
     const nowMs = this.#self.now()
-    const awaitsFix = divergence?.code === 'workflow-broken' || divergence?.code === 'workflow-diverged'
     if (this.#hasContinued) return 0
     if (hasEnded(this.log.history)) return Math.max(0, this.expiresMs - nowMs)
-    let delayMs = awaitsFix ? brokenRetryMs : Infinity
+    let delayMs = awaitsFix(this.log.history) ? brokenRetryMs : Infinity
     if (this.steps.tickets.awaitsAnswer(this.log.history)) delayMs = requestRepeatMs
     if (this.log.history.isQueued === true) return delayMs
     for (const step of steps.values()) {
@@ -301,7 +298,7 @@ export class RunDriver {
       )
         delayMs = Math.min(delayMs, dueMs - nowMs)
     }
-    return Math.max(0, delayMs)
+    return delayMs === Infinity ? delayMs : Math.min(durableDelayMsMax, Math.max(0, delayMs))
   }
 }
 

@@ -3,7 +3,7 @@ import { transactStep } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
 import { askStep } from './step-ask.ts'
-import { asOwner } from '../../../runtime/context.ts'
+import { asOwner, contextOwner } from '../../../runtime/context.ts'
 import { durableDelayMsMax } from '../../../runtime/durable/timers/durable-timer.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { checkRetry } from '../retry.ts'
@@ -45,10 +45,14 @@ export class Execution {
   readonly #racedTurns = new Set<number>()
   /** The turn in which the function returned. */
   #lastTurn = Infinity
+  /** Undefined where an earlier version of Troupe has recorded no time. */
+  #nowMs: number | undefined
+  readonly #senders = new Map<string, string | undefined>()
 
   /** @param parent receives the rejections that the function has not awaited yet */
   constructor(history: History, parent: Owner, body: (flow: Flow) => unknown) {
     this.#history = history
+    this.#nowMs = history.generation === undefined ? history.startedMs : history.continuedMs
     const owner = { ...parent }
     watchRaces(owner, () => {
       const turn = this.delivered
@@ -65,6 +69,11 @@ export class Execution {
           options,
         }),
       sleep: (name, delayMs) => this.#request({ kind: 'sleep', name, options: { timeoutMs: delayMs } }),
+      sleepUntil: (name, time) =>
+        this.#request({ kind: 'sleep', name, untilMs: timeOf(name, time), options: { timeoutMs: 0 } }),
+      now: () => this.#now(),
+      uuid: (name = '') => this.#uuid(name),
+      senderOf: (signal) => this.#senders.get(signal),
       waitFor: (name, options = {}) => this.#request({ kind: 'signal', name, options }),
       waitForAny: (names, options = {}) => this.#request({ kind: 'signal', ...waitOf(names), options }),
       child: (workflow, key, ...[input, options]) =>
@@ -116,6 +125,9 @@ export class Execution {
       hasReturned && hasCompensation(request) && request.isChild !== true && !this.unstarted.includes(request)
     this.#pending.delete(request)
     this.delivered++
+    this.#nowMs = step.atMs === undefined ? undefined : Math.max(step.atMs, this.#nowMs ?? 0)
+    if (step.kind === 'signal' && fault === undefined)
+      this.#senders.set(step.signal ?? step.name, step.caller)
     if (isAbandoned) this.abandoned.add(step.key)
     else if (fault === undefined) resolvers?.resolve(result)
     else resolvers?.reject(Fault.from(fault))
@@ -136,19 +148,44 @@ export class Execution {
   }
 
   #request<T>(step: Omit<StepRequest, 'key'>): Promise<T> {
+    contextOwner()?.usedFlow?.(`the ${step.kind} "${step.name}"`)
     checkStep(step)
     if (this.requests.size >= workflowStepsMax) throw workflowFull('steps')
     const prefix =
       step.anyOf === undefined ? `${step.kind}:${step.name}` : `any:${JSON.stringify(step.anyOf)}`
-    const occurrence = (this.#occurrences.get(prefix) ?? 0) + 1
-    this.#occurrences.set(prefix, occurrence)
-    const request = { ...step, key: `${prefix}:${occurrence}` }
+    const request = { ...step, key: this.#nextKey(prefix) }
     const resolvers = Promise.withResolvers<unknown>()
     this.requests.set(request.key, request)
     this.#pending.set(request, { ...resolvers, turn: this.delivered })
     // The function may await this step only after it has failed.
     resolvers.promise.catch(() => undefined)
     return resolvers.promise as Promise<T>
+  }
+
+  #nextKey(prefix: string): string {
+    const occurrence = (this.#occurrences.get(prefix) ?? 0) + 1
+    this.#occurrences.set(prefix, occurrence)
+    return `${prefix}:${occurrence}`
+  }
+
+  #now(): number {
+    if (this.#nowMs !== undefined) return this.#nowMs
+    // Unlike a Fault, this pauses the run.
+    throw new TypeError(
+      'flow.now has no time here, because an earlier version of Troupe recorded none. Guard the call with flow.patched.',
+    )
+  }
+
+  #uuid(name: string): string {
+    // A replay skips the step, so counting this call would change the ids after it.
+    if (contextOwner()?.usedFlow !== undefined)
+      throw new TypeError(
+        'flow.uuid was called inside a step. Call it before the step, or use the idempotencyKey of the step.',
+      )
+    const hex = process
+      .getBuiltinModule('node:crypto')
+      .hash('sha256', `${this.#history.runId} ${this.#nextKey(`uuid:${name}`)}`)
+    return hex.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5')
   }
 
   /** A run takes the new path unless its history already goes past this point without the patch. */
@@ -163,6 +200,15 @@ export class Execution {
     this.patches.set(name, isPatched)
     return isPatched
   }
+}
+
+function timeOf(name: string, time: unknown): number {
+  const ms = time instanceof Date ? time.getTime() : time
+  if (typeof ms === 'number' && Number.isFinite(ms)) return ms
+  // Unlike a Fault, this pauses the run.
+  throw new TypeError(
+    `The time of the sleep "${name}" is ${String(time)}, not a Date or milliseconds since 1970`,
+  )
 }
 
 function waitOf(names: readonly string[]): Pick<StepRequest, 'name' | 'anyOf'> {
@@ -183,6 +229,8 @@ function checkStep({ kind, name, run, options, anyOf = [name] }: Omit<StepReques
   checkRetry(name, options.compensationRetry)
   const { timeoutMs } = options
   if (timeoutMs === undefined && kind !== 'sleep') return
-  if (typeof timeoutMs === 'number' && timeoutMs >= 0 && timeoutMs <= durableDelayMsMax) return
+  // A wait until a date is computed again in a replay, when that date may have passed.
+  if (typeof timeoutMs === 'number' && (timeoutMs >= 0 || kind !== 'step') && timeoutMs <= durableDelayMsMax)
+    return
   throw workflowInvalid(`the time of "${name}" is ${String(timeoutMs)}, not 0 to ${durableDelayMsMax} ms`)
 }

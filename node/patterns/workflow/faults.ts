@@ -1,7 +1,7 @@
 // The limits and faults of workflows, and which errors are bugs in their code.
 import { Fault } from '../../../runtime/fault.ts'
 import { describeThrown } from '../../../runtime/thrown.ts'
-import { stackHead } from '../../platform/stack-head.ts'
+import { stackHead, thrownLine } from '../../../runtime/diagnostics/stack-head.ts'
 import type { WorkflowStep } from './types.ts'
 
 /** Steps, sleeps and waits of one workflow run, and also its stored signals. */
@@ -48,20 +48,7 @@ export function patchMissing(path: string, name: string): Fault {
   return workflowDiverged(path, `it has taken the patch "${name}", which the code does not have`)
 }
 
-export function isBug(error: unknown): boolean {
-  if (!(error instanceof Error)) return false
-  // `fetch` reports a network failure as a TypeError with a cause, which the engine's own errors never have.
-  if (error instanceof TypeError) return error.cause === undefined
-  if (error instanceof ReferenceError || String(Reflect.get(error, 'code')).endsWith('MODULE_NOT_FOUND'))
-    return true
-  if (!(error instanceof RangeError || error instanceof SyntaxError)) return false
-  // These are also thrown on purpose, and by `JSON.parse` for bad data.
-  const [top = ''] = stackHead(error)
-  return (
-    error.message.includes('call stack') ||
-    (/\((<anonymous>\)|node:)/.test(top) && !top.includes('JSON.parse'))
-  )
-}
+const brokenHint = 'Roll back or fix the code, and the run continues. To give up and compensate, cancel it.'
 
 /** @param subject the code that failed: `its function` */
 export function workflowBroken(path: string, subject: string, error: unknown): Fault {
@@ -70,9 +57,17 @@ export function workflowBroken(path: string, subject: string, error: unknown): F
     ? `returned a result that cannot be recorded. ${message}`
     : `threw ${name}: ${message}`
   return new Fault('workflow-broken', `Cannot continue "${path}": ${subject} ${problem}`, {
-    hint: 'Roll back or fix the code, and the run continues. To give up and compensate, cancel it.',
-    details: { stack: Fault.is(error) ? [] : stackHead(error) },
+    hint: brokenHint,
+    details: { stack: Fault.is(error) ? [] : stackHead(error), line: thrownLine(error) },
     cause: error,
+  })
+}
+
+/** A handler that a step has asked has a bug, or does not exist in the loaded release. */
+export function receiverBroken(path: string, subject: string, fault: Fault): Fault {
+  return new Fault('workflow-broken', `Cannot continue "${path}": ${subject} met a bug. ${fault.message}`, {
+    hint: brokenHint,
+    details: { failure: fault.code, line: fault.details?.['line'], hasNoEffect: fault.outcome === 'known' },
   })
 }
 

@@ -37,6 +37,8 @@ export interface StepRecord extends WorkflowStep {
   readonly result?: unknown
   /** The name of the signal that a `waitForAny` consumed. */
   readonly signal?: string
+  /** Who sent the signal that a wait has received. */
+  readonly caller?: string
   /** Attempts before the last `resume` or `retry`, which do not count against the retry policy. */
   readonly attemptsBefore?: number | undefined
   /** A waiting step that pauses its run: it took effect without a recorded result, or this load of the code has a bug. */
@@ -49,6 +51,10 @@ export interface StepRecord extends WorkflowStep {
 export interface WaitingParent extends Pick<StepRecord, 'key' | 'attempts'> {
   readonly path: string
   readonly runId: string
+}
+
+export interface StoredSignal extends WorkflowSignal {
+  readonly caller?: string
 }
 
 export interface Loan {
@@ -80,7 +86,7 @@ export interface History {
   /** An outcome was taken back, so the function may no longer reach all of its patches. */
   isRewound?: boolean
   /** Unconsumed signals. */
-  readonly signals: WorkflowSignal[]
+  readonly signals: StoredSignal[]
   /** Waits that have lost a race and received a signal which is still stored, as they were before. One per name. */
   loans?: readonly Loan[]
   /** See `signalIdOf`. */
@@ -90,6 +96,8 @@ export interface History {
   /** Those that it must tell of its end. */
   parents?: readonly WaitingParent[]
   generation?: number
+  /** When the current generation began. Absent before version 0.4.0. */
+  continuedMs?: number | undefined
   startedMs?: number | undefined
   endedMs?: number | undefined
   /** For a run in a queue. It waits while `isQueued`, and then holds the slot until it ends. */
@@ -99,10 +107,10 @@ export interface History {
 
 export interface HistoryEvents {
   started: Pick<History, 'input' | 'runId' | 'startedMs' | 'metadata'>
-  continued: Pick<History, 'input' | 'runId'>
+  continued: Pick<History, 'input' | 'runId' | 'continuedMs'>
   queued: Ticket
   admitted: undefined
-  signalled: WorkflowSignal
+  signalled: StoredSignal
   stepChanged: StepRecord
   /** Completes a wait without consuming its signal. */
   lent: StepRecord
@@ -165,7 +173,8 @@ export const historyEvents: Events<History, HistoryEvents> = {
     history.runId = runId
     history.startedMs = startedMs
   },
-  continued(history, { input, runId }) {
+  continued(history, { input, runId, continuedMs }) {
+    history.continuedMs = continuedMs
     history.input = input
     history.runId = runId
     history.generation = (history.generation ?? 0) + 1
@@ -310,6 +319,11 @@ export function isOpen({ status }: WorkflowStep): boolean {
 
 export function isActive({ status }: Pick<History, 'status'>): boolean {
   return status === 'running' || status === 'compensating'
+}
+
+/** Whether the run is paused until other code is loaded. */
+export function awaitsFix({ divergence }: History): boolean {
+  return divergence?.code === 'workflow-broken' || divergence?.code === 'workflow-diverged'
 }
 
 export function hasEnded(history: Pick<History, 'status'>): boolean {

@@ -1,6 +1,7 @@
 // Keeps an execution of the workflow function in step with the history.
 import { Execution } from './execution.ts'
 import { copyHistory, historyEvents } from './history.ts'
+import { drainMicrotasks } from '../../../runtime/scheduling/drain-microtasks.ts'
 import type { Owner } from '../../../runtime/context.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { StepRecord } from './history.ts'
@@ -77,13 +78,4 @@ export class Replayer {
     await drainMicrotasks(this.#clock)
     return true
   }
-}
-
-/** Lets the workflow function run until it waits again, without starving I/O during a long replay. */
-async function drainMicrotasks(clock: Clock): Promise<void> {
-  if (clock.afterMicrotasks !== undefined)
-    return await new Promise((resolve) => clock.afterMicrotasks?.(resolve))
-  await new Promise<void>((resolve) => clock.later(resolve))
-  // A simulated clock may call back within a microtask. A tick queued from one runs only when none are left.
-  await new Promise<void>((resolve) => process.nextTick(resolve))
 }

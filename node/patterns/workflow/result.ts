@@ -1,5 +1,5 @@
 // Waits for the end of a workflow run, through restarts and failover.
-import { isTransientFault } from '../../../runtime/durable/transient-fault.ts'
+import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import type { AskOptions, Ref } from '../../../runtime/actor.ts'
@@ -47,7 +47,7 @@ export async function finalStatus(
         return current
       continue
     } catch (error) {
-      if (signal?.aborted === true || !isTransientFault(error)) throw error
+      if (signal?.aborted === true || !isOutage(error)) throw error
       cause = error
     }
     await new Promise<void>(

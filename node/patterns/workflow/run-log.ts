@@ -66,9 +66,12 @@ export class RunLog {
   #stamped(name: keyof HistoryEvents, payload: unknown): unknown {
     const nowMs = this.#self.now()
     if (name === 'ended') return { ...(payload as HistoryEvents['ended']), endedMs: nowMs }
+    if (name === 'continued') return { ...(payload as HistoryEvents['continued']), continuedMs: nowMs }
     if (name !== 'stepChanged' && name !== 'lent') return payload
     const { startedMs: _, tries: __, ...step } = payload as HistoryEvents['stepChanged']
-    return { ...step, atMs: nowMs }
+    // A signal is tried before it is recorded, and `flow.now` must give the same time in a replay.
+    const isReceipt = step.kind === 'signal' && step.status === 'completed'
+    return { ...step, atMs: isReceipt ? (step.atMs ?? nowMs) : nowMs }
   }
 
   /** Defers an effect until the events before it are durable. */

@@ -16,9 +16,10 @@ import {
   workflowStepsMax,
   workflowUnknown,
 } from './faults.ts'
-import { hasEnded, isActive, newHistory, signalIdOf } from './history.ts'
+import { awaitsFix, hasEnded, isActive, newHistory, signalIdOf } from './history.ts'
 import { reopened, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
+import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
 import type { Durable } from '../../../runtime/durable/durable.ts'
 import type { ChildReport } from './child.ts'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -100,7 +101,8 @@ export class WorkflowRun {
     if (!takesSignals(state)) throw workflowEnded('signal', path, state.status)
     if (Math.max(state.signals.length, state.signalIds.size) >= workflowStepsMax)
       throw workflowFull('signals')
-    const stored = driver.log.copy({ name, payload, id })
+    const { caller } = this.#self.metadata
+    const stored = driver.log.copy({ name, payload, id, ...(caller !== undefined && { caller }) })
     let isStored = false
     await this.advance(async () => {
       // A timeout that expired while the run was down comes first.
@@ -304,14 +306,24 @@ export class WorkflowRun {
   async advance(change?: () => unknown): Promise<void> {
     const hadFailed = hasFailed(this.#self.state)
     const hadEnded = hasEnded(this.#self.state)
+    const wasStuck = awaitsFix(this.#self.state)
     await this.#driver.advance(change)
     const { host, cell } = localRef(this.#self.ref)
+    if (wasStuck || awaitsFix(this.#self.state)) this.#reportStuck()
     if (!hadFailed && hasFailed(this.#self.state)) countFailure(host, this.#self.path)
     if (!hadFailed && !hadEnded && cell !== undefined) countRun(cell, this.#self.state)
     if (!hasEnded(this.#self.state)) return
     this.answerPolls()
     for (const id of this.#waiters.splice(0)) this.#self.reply(id, this.status())
     if (!hadEnded && cell !== undefined) host.passivateSoon(cell)
+  }
+
+  #reportStuck(): void {
+    const { state, ref } = this.#self
+    const { stuck } = localRef(ref).cell?.extras.durable ?? {}
+    if (!awaitsFix(state) || state.divergence === undefined) return stuck?.remove('run', '')
+    const name = state.steps.values().find(({ blocked }) => blocked !== undefined)?.name ?? '(function)'
+    stuck?.add({ kind: 'run', key: '', number: 0, name, fault: stuckFaultOf(Fault.from(state.divergence)) })
   }
 
   /** Deleting the run would drop its reliable messages. */

@@ -6,10 +6,12 @@
 // to depend on the loan.
 import type { Execution } from './execution.ts'
 import type { StepRequest } from './step-request.ts'
-import type { StepRecord } from './history.ts'
+import type { StepRecord, StoredSignal } from './history.ts'
 import type { Replayer } from './replayer.ts'
 import type { RunLog } from './run-log.ts'
-import type { WorkflowSignal } from './types.ts'
+
+/** A stored signal with the time at which a wait would receive it. */
+type OfferedSignal = StoredSignal & { readonly atMs: number }
 
 interface Choice {
   /** The receipts that let the function continue, in order. */
@@ -30,11 +32,12 @@ export class SignalTaker {
   }
 
   /** Records the oldest signal that a wait accepts, and returns whether the caller must replay again. */
-  async take(execution: Execution): Promise<boolean> {
+  async take(execution: Execution, atMs: number): Promise<boolean> {
     const [log, replayer] = [this.#log, this.#replayer]
-    const { signals, loans = [] } = log.history
-    if (signals.length === 0) return false
+    const { signals: stored, loans = [] } = log.history
+    if (stored.length === 0) return false
     if (this.#refused?.execution === execution && this.#refused.size === this.#size) return false
+    const signals = stored.map((signal) => ({ ...signal, atMs }))
     if (candidates(execution.waits, signals).next().done === true) return false
     if (await this.keepNeededLoan(execution)) return true
     const lent = loans.map(({ wait }) => wait.key)
@@ -86,7 +89,7 @@ export class SignalTaker {
 }
 
 /** Leaves the replayer's execution with only the taken receipts delivered, or discards it. */
-async function choose(replayer: Replayer, signals: readonly WorkflowSignal[]): Promise<Choice> {
+async function choose(replayer: Replayer, signals: readonly OfferedSignal[]): Promise<Choice> {
   const execution = await replayer.replay()
   const ignored: StepRecord[] = []
   for (const receipt of candidates(execution.waits, signals)) {
@@ -131,7 +134,7 @@ async function neededBy(
 function withSignals(
   { requests }: Execution,
   receipts: readonly StepRecord[],
-  signals: readonly WorkflowSignal[],
+  signals: readonly OfferedSignal[],
 ): StepRecord[] {
   const stored = [...signals]
   const paired = receipts.map((receipt) => {
@@ -156,7 +159,7 @@ function signalOf({ name, signal = name }: StepRecord): string {
 /** Pairs each wait with the oldest signal that it accepts, in the order in which the signals arrived. */
 function* candidates(
   waits: readonly StepRequest[],
-  signals: readonly WorkflowSignal[],
+  signals: readonly OfferedSignal[],
 ): Generator<StepRecord> {
   const left = new Set(waits)
   const seen = new Set<string>()
@@ -170,8 +173,17 @@ function* candidates(
   }
 }
 
-function receiptOf({ key, name, kind, anyOf }: StepRequest, signal: WorkflowSignal): StepRecord {
-  const step = { key, name, kind, status: 'completed', attempts: 0 } as const
+function receiptOf({ key, name, kind, anyOf }: StepRequest, signal: OfferedSignal): StepRecord {
+  const { atMs, caller } = signal
+  const step = {
+    key,
+    name,
+    kind,
+    status: 'completed',
+    attempts: 0,
+    atMs,
+    ...(caller !== undefined && { caller }),
+  } as const
   if (anyOf === undefined) return { ...step, result: signal.payload }
   return { ...step, signal: signal.name, result: { name: signal.name, payload: signal.payload } }
 }

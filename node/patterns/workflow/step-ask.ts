@@ -2,9 +2,8 @@
 import { compiled } from '../../../runtime/definition.ts'
 import { digestOf } from '../../../runtime/durable/keys/digest.ts'
 import { entityPath } from '../../../runtime/entity-key.ts'
-import { Fault } from '../../../runtime/fault.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
-import { mayRetry } from '../../../runtime/messaging/retry.ts'
+import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { AppClock } from '../../platform/app-clock.ts'
 import type { Log, Ref } from '../../../runtime/actor.ts'
 import type { StepRequest } from './step-request.ts'
@@ -12,17 +11,10 @@ import type { StepRecord, WorkflowSelf } from './history.ts'
 import type { StepContext, StepOptions } from './types.ts'
 
 const delaysMs = { first: 100, longest: 5_000, warning: 30_000 }
-/** These end once an operator or a release has removed their cause. */
-const repairable = /^(actor-failed|entity-cooling|entity-unhosted|journal-(full|damaged))$/
 
 type Ask = (entity: unknown, key: string, message: string, payload?: unknown) => Promise<unknown>
 export type AskStepOptions = Omit<StepOptions, 'compensate'> & {
   readonly compensate?: string | StepOptions['compensate']
-}
-
-/** Whether Troupe could not deliver or answer a request, as opposed to an application's refusal. */
-export function isOutage(error: unknown): error is Fault {
-  return Fault.is(error) && (mayRetry(error) || repairable.test(error.code))
 }
 
 /** Repeats an idempotent request until it is answered. Rejects with the reason of `stopped` once that aborts. */

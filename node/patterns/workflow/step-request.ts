@@ -21,6 +21,8 @@ export interface StepRequest extends Pick<StepRecord, 'key' | 'name' | 'kind' | 
   /** Takes the place of `options.compensate`. */
   readonly undo?: (context: StepContext, step: StepRecord) => unknown
   readonly options: StepOptions
+  /** The end of a `sleepUntil`, as Unix time. */
+  readonly untilMs?: number
   readonly isChild?: true
   /** The names that a `waitForAny` accepts. */
   readonly anyOf?: readonly string[]

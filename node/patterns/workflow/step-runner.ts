@@ -1,19 +1,24 @@
 // Runs the individual steps of a workflow: attempts, retries, timeouts and sleeps.
+//
+// An attempt's start is committed before its function runs, so that a recovery knows of every effect that may have
+// happened. Its result waits in memory until the driver records it. A step that the history shows as running, and that
+// has no attempt here, was interrupted by a crash or a move, or waits for its child.
 import { behaviourOf } from '../../../runtime/compatibility.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
-import { isOutage, stepAsk } from './step-ask.ts'
+import { stepAsk } from './step-ask.ts'
 import { ancestorsMetadata, childDueMs, parentMetadata } from './child.ts'
 import { slotLeaseMs } from '../queue.ts'
 import { withMetadata } from '../../../runtime/work/tasks.ts'
 import { withOwner } from '../../../runtime/context.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { retryDelayMs } from '../retry.ts'
-import { isBug, stepUnrecorded, workflowBroken } from './faults.ts'
 import { keepingSlot } from './slot-keeper.ts'
 import { Tickets } from './tickets.ts'
-import type { Behaviour } from '../../../runtime/compatibility.ts'
+import { invariant } from '../../../runtime/invariant.ts'
+import { brokenRetryMs } from '../code-id.ts'
+import { afterFailure, stepFault, thrownBy, unrecorded } from './step-failure.ts'
+import type { AttemptEvidence } from './step-failure.ts'
 import type { ChildReport } from './child.ts'
 import type { StepContext } from './types.ts'
 import type { Owner } from '../../../runtime/context.ts'
@@ -29,30 +34,16 @@ export interface AttemptResult {
   readonly fault?: Fault
 }
 
+/** `recorded`: its start is not committed yet. `returned`: its result is not committed yet. */
+type AttemptPhase = 'recorded' | 'running' | 'returned'
+
 /** An attempt that this incarnation has begun. */
-interface Attempt {
-  readonly request: StepRequest
-  readonly controller: AbortController
-  /** Its start is committed. */
-  isStarted: boolean
-  /** Its function has read the idempotency key. */
-  isKeyed?: boolean
-  /** One of its asks has succeeded, so a later Fault does not refuse the whole step. */
-  hasEffect?: boolean
-  /** The step's `isRefusal` has accepted its error, which is therefore no bug, whatever its class. */
-  hasDeclaredRefusal?: boolean
+interface Attempt extends AttemptEvidence {
+  phase: AttemptPhase
   /** See `AttemptFacts.leaveTo`. */
   child?: string
   result?: AttemptResult
 }
-
-/** These faults of an ask say that it has taken effect. */
-const effectCodes: ReadonlySet<string> = new Set(['reply-lost', 'key-reused'])
-
-/** The faults of a step's own asks that are due to Troupe, and neither to its code nor to an outside service. */
-const clusterOutages =
-  /^(ask-expired|actor-killed|council-unreachable|entities-full|entity-(cooling|unhosted)|handler-abandoned|home-(stale|unsettled)|journal-(busy|closed|conflict|failed|fenced|full|unreachable)|mailbox-full|node-(draining|expelled|lost|silent)|records-un(available|reachable)|store-unavailable|thread-lost|wire-full)$/
-const outageRetry = { attemptsMax: Infinity, delayMsMax: 15_000 }
 
 export class StepRunner {
   readonly #self: WorkflowSelf
@@ -90,9 +81,10 @@ export class StepRunner {
   attemptEnded(result: AttemptResult): void {
     const attempt = this.#attempts.get(result.key)
     const step = this.#log.history.steps.get(result.key)
-    if (attempt === undefined || step?.attempts !== result.context) return
+    if (attempt?.phase !== 'running' || step?.attempts !== result.context) return
     if (result.fault?.code === 'task-interrupted') this.#attempts.delete(result.key)
     else {
+      attempt.phase = 'returned'
       attempt.result = result
       if (step.ticket !== undefined) this.tickets.finished(step.ticket)
     }
@@ -141,24 +133,33 @@ export class StepRunner {
 
   /** Forgets the attempts whose start was not committed. */
   rollBack(): void {
-    for (const [key, { isStarted }] of this.#attempts) if (!isStarted) this.#attempts.delete(key)
+    for (const [key, { phase }] of this.#attempts) if (phase === 'recorded') this.#attempts.delete(key)
   }
 
   /** Records the end of one attempt that has finished or timed out, and returns whether there was one. */
   recordAttempt(): boolean {
     for (const [key, attempt] of this.#attempts) {
-      const { request, result, isStarted } = attempt
+      const { request, result, phase } = attempt
       const step = this.#log.history.steps.get(key)
-      if (!isStarted || step?.status !== 'running' || (result === undefined && !this.#isDue(step))) continue
+      if (phase === 'recorded' || step?.status !== 'running' || (result === undefined && !this.#isDue(step)))
+        continue
       if (result !== undefined && attempt.child !== undefined) {
         this.#log.record('stepChanged', { ...step, child: attempt.child })
         return this.#attempts.delete(key)
       }
       const ended = { ...step, dueMs: undefined, ticket: undefined }
+      const run = {
+        path: this.#self.path,
+        nowMs: this.#self.now(),
+        codeId: this.#codeId,
+        isAborted: this.#log.history.abort !== undefined,
+      }
       const fault = result === undefined ? stepTimeout(request) : result.fault
       this.#end(
         step,
-        fault === undefined ? this.#completed(ended, result?.value) : this.#failed(attempt, ended, fault),
+        fault === undefined
+          ? this.#completed(ended, result?.value)
+          : afterFailure(attempt, ended, fault, run),
       )
       return true
     }
@@ -215,9 +216,12 @@ export class StepRunner {
     return true
   }
 
-  /** Whether the step was blocked by a bug in other code than what runs now. */
-  mayBeFixed({ blocked }: StepRecord): boolean {
-    return typeof blocked === 'object' && blocked.codeId !== this.#codeId
+  /** Whether the bug that has blocked the step may be gone. That of an entity can be fixed on another node alone. */
+  mayBeFixed({ blocked, target, atMs = 0 }: StepRecord): boolean {
+    if (typeof blocked !== 'object') return false
+    return (
+      blocked.codeId !== this.#codeId || (target !== undefined && this.#self.now() >= atMs + brokenRetryMs)
+    )
   }
 
   #end({ key, ticket }: StepRecord, ended: StepRecord): void {
@@ -234,7 +238,7 @@ export class StepRunner {
   #rejoinChild(request: StepRequest): void {
     const step = this.#log.history.steps.get(request.key)
     if (step?.child === undefined || this.#attempts.has(step.key)) return
-    const attempt = { request, controller: new AbortController(), isStarted: false }
+    const attempt: Attempt = { request, controller: new AbortController(), phase: 'recorded' }
     this.#attempts.set(step.key, attempt)
     this.#log.afterCommit(() => {
       if (this.#self.state.steps.get(step.key)?.status === 'running') this.#start(attempt, step.attempts)
@@ -247,36 +251,6 @@ export class StepRunner {
     } catch (error) {
       return unrecorded(step, stepFault(error, step.name))
     }
-  }
-
-  #failed({ request, isKeyed, hasDeclaredRefusal }: Attempt, step: StepRecord, fault: Fault): StepRecord {
-    const self = this.#self
-    const { retry } = request.options
-    if (effectCodes.has(fault.code)) return unrecorded(step, fault)
-    // An outage says nothing about the attempts before it.
-    const isInDoubt = step.attempts > 1 && isOutage(fault)
-    const failed = {
-      ...step,
-      status: 'failed',
-      fault: { ...fault.toJSON(), ...(isInDoubt && { outcome: 'unknown' as const }) },
-    } as const
-    if (step.kind !== 'compensation' && this.#log.history.abort !== undefined) return failed
-    const { attempts, attemptsBefore = 0, outages = 0 } = step
-    // Without a key, each repetition of an unanswered ask could take effect again.
-    const mayWait =
-      request.isChild !== true &&
-      clusterOutages.test(fault.code) &&
-      fault.details?.['isTransient'] !== false &&
-      (isKeyed === true || fault.outcome === 'known')
-    if (mayWait) {
-      const dueMs = self.now() + (retryDelayMs(outageRetry, outages + 1, fault) ?? 0)
-      return { ...failed, status: 'waiting', outages: outages + 1, dueMs }
-    }
-    const delayMs = retryDelayMs(retry, attempts - attemptsBefore - outages, fault)
-    if (delayMs !== undefined) return { ...failed, status: 'waiting', dueMs: self.now() + delayMs }
-    if (fault.code !== 'step-failed' || hasDeclaredRefusal === true || !isBug(fault.cause)) return failed
-    const broken = workflowBroken(self.path, `the ${step.kind} "${step.name}"`, fault.cause)
-    return { ...step, status: 'waiting', fault: broken.toJSON(), blocked: { codeId: this.#codeId } }
   }
 
   #attempt(request: StepRequest, previous: StepRecord | undefined): void {
@@ -302,7 +276,7 @@ export class StepRunner {
       return
     }
     const attempts = (previous?.attempts ?? 0) + 1
-    const attempt = { request, controller: new AbortController(), isStarted: false }
+    const attempt: Attempt = { request, controller: new AbortController(), phase: 'recorded' }
     const dueMs = this.#deadline(request)
     this.#log.record('stepChanged', {
       ...kept,
@@ -345,6 +319,7 @@ export class StepRunner {
         log,
         entity: self.entity.bind(self),
         lookup: self.lookup.bind(self),
+        query: self.query.bind(self),
         transact: stepTransact(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
         ask: stepAsk(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
       }
@@ -358,9 +333,7 @@ export class StepRunner {
           leaveTo: (child) => (attempt.child = child),
         })
       } catch (error) {
-        attempt.hasDeclaredRefusal = isDeclaredRefusal(request, error)
-        const failure = stepFault(error, name)
-        throw isRefusal(attempt, error, behaviour) ? failure : inDoubt(failure)
+        throw thrownBy(attempt, error, behaviour)
       }
     }
     const slots = {
@@ -371,15 +344,20 @@ export class StepRunner {
       keepingSlot(self, slots, { signal, dueMs }, () => body(signal))
     // Whoever woke the run, it acts as the caller that started it.
     const { [parentMetadata]: _, [ancestorsMetadata]: __, ...metadata } = history.metadata ?? {}
+    const usedFlow = (call: string): void =>
+      log.warn(
+        `The ${kind} "${name}" has called flow for ${call}, which a replay cannot repeat. Move that call out of the ${kind}, or use its own ask and transact.`,
+      )
     self.task(
       (signal) =>
-        withOwner({ ...this.#owner, round: number }, () =>
+        withOwner({ ...this.#owner, round: number, usedFlow }, () =>
           withMetadata(history.metadata && metadata, () => task(signal)),
         ),
       { key, done: 'attemptEnded', failed: 'attemptEnded', context: number },
     )
     if (ticket !== undefined) this.tickets.started(ticket)
-    attempt.isStarted = true
+    invariant(attempt.phase === 'recorded', 'An attempt of a step started twice')
+    attempt.phase = 'running'
   }
 
   /** An ask whose payload cannot be stored fails, or succeeds, by itself. */
@@ -395,54 +373,14 @@ export class StepRunner {
     return status === 'waiting' && ticket !== undefined && ticket.id === this.tickets.offered
   }
 
-  #deadline({ options }: StepRequest): number | undefined {
-    return options.timeoutMs === undefined ? undefined : this.#self.now() + options.timeoutMs
+  #deadline({ options, untilMs }: StepRequest): number | undefined {
+    const nowMs = this.#self.now()
+    return options.timeoutMs === undefined ? undefined : Math.max(nowMs, untilMs ?? nowMs + options.timeoutMs)
   }
 
   #isDue({ dueMs = Infinity }: StepRecord): boolean {
     return dueMs <= this.#self.now()
   }
-}
-
-/** A retry would repeat the effect and fail in the same way, and a failure would leave the effect uncompensated. */
-function unrecorded(step: StepRecord, cause: Fault): StepRecord {
-  return {
-    ...step,
-    status: 'waiting',
-    fault: stepUnrecorded(step.name, cause).toJSON(),
-    blocked: 'unrecorded',
-  }
-}
-
-/** Whether an error says that the attempt had no effect. A dropped connection or an abort leaves the outcome open. */
-function isRefusal(attempt: Attempt, error: unknown, { stepErrorIsRefusal }: Behaviour): boolean {
-  const { signal } = attempt.controller
-  if (attempt.hasEffect === true || (signal.aborted && error === signal.reason)) return false
-  // Libraries report an abort with errors of their own.
-  return Fault.is(error) || attempt.hasDeclaredRefusal === true || (stepErrorIsRefusal && !signal.aborted)
-}
-
-/** Only `true` counts, so that the promise of an async function does not declare every error a refusal. */
-function isDeclaredRefusal({ options }: StepRequest, error: unknown): boolean {
-  try {
-    return options.isRefusal?.(error) === true
-  } catch {
-    return false
-  }
-}
-
-function stepFault(error: unknown, name: string): Fault {
-  return Fault.wrap(error, 'step-failed', `Cannot finish the step "${name}"`)
-}
-
-function inDoubt({ code, message, hint, details, cause }: Fault): Fault {
-  // An unknown outcome alone would make the run's callers take it for an outage.
-  return new Fault(code, message, {
-    hint,
-    cause,
-    details: { ...details, isTransient: false },
-    outcome: 'unknown',
-  })
 }
 
 function parentEnded(path: string): Fault {

@@ -56,6 +56,7 @@ export interface StepContext extends Pick<Self, 'node' | 'log'> {
   readonly signal: AbortSignal
   readonly entity: Self['entity']
   readonly lookup: Self['lookup']
+  readonly query: Self['query']
   /** Runs a transaction like `flow.transact`. Every attempt must run the same ones. */
   transact<const L extends EntityList, T>(
     this: void,
@@ -173,7 +174,16 @@ export interface Flow<S = unknown> {
     run: (context: StepContext) => T,
     options?: StepOptions<Awaited<T>>,
   ): Promise<Awaited<T>>
+  /** A negative delay counts as zero. Once the sleep is recorded, its end no longer depends on `delayMs`. */
   sleep(name: string, delayMs: number): Promise<void>
+  /** Sleeps until a date, or milliseconds since 1970. It can replace a `sleep` of the same name in open runs. */
+  sleepUntil(name: string, time: Date | number): Promise<void>
+  /** When the run started or its latest step, sleep or wait ended, in milliseconds since 1970. The same in every replay. */
+  now(): number
+  /** A UUID that is the same in every replay, and differs for each call and run. Make secrets in a step instead. */
+  uuid(name?: string): string
+  /** Who sent the signal of this name that the function has received last; undefined if no client did. */
+  senderOf(signal: string): string | undefined
   readonly waitFor: Waits<S>['waitFor']
   readonly waitForAny: Waits<S>['waitForAny']
   /** Starts another workflow's run and returns its result. Cancelling this run cancels it. @throws {Fault} the child's */

@@ -1,7 +1,7 @@
 // Faults for each way in which a worker thread can be lost.
 import { Fault } from '../../../runtime/fault.ts'
 import { describeThrown } from '../../../runtime/thrown.ts'
-import { stackHead } from '../../platform/stack-head.ts'
+import { stackHead } from '../../../runtime/diagnostics/stack-head.ts'
 
 /** An uncaught exception or unhandled rejection. */
 export function crashedFault(thread: number, thrown: unknown): Fault {

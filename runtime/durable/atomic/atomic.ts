@@ -1,4 +1,7 @@
 // Makes each message of an entity all or nothing: collects its changes, and appends them as one record or undoes them.
+//
+// An entity owns its state. A handler may put a constant or a payload into a state without events, or keep a reference
+// to it, so each commit replaces that state with a copy. With events, the payloads are copied instead.
 import { checkNotDeferred } from '../../work/replies.ts'
 import { inContextOf } from '../../context.ts'
 import { Fault } from '../../fault.ts'
@@ -6,14 +9,16 @@ import { invariant } from '../../invariant.ts'
 import { copyData } from '../state/copy-data.ts'
 import { appliedTo } from '../state/replay.ts'
 import { OpenMessage } from './open-message.ts'
-import { isTransactionTimer } from '../transaction/protocol.ts'
+import { isTransactionTimer, lockedName } from '../transaction/protocol.ts'
 import { WriteAhead } from '../writes/write-ahead.ts'
-import type { StoredState } from '../state/stored-state.ts'
+import { LentState } from './lent-state.ts'
+import { MutationCheck } from './mutation-check.ts'
+import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
 import type { VolatileEffect } from './volatile-effect.ts'
 import type { Cell } from '../../cell.ts'
-import type { JournalEvent } from '../../contracts/commit.ts'
+import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope, Outcome } from '../../messaging/envelope.ts'
 import type { AtomicContext, Staged } from '../durable-context.ts'
 import type { Gate, OutputGate } from '../output-gate.ts'
@@ -25,6 +30,8 @@ interface StateChange {
   readonly saved?: Uint8Array | undefined
   /** All that was stored before is deleted. */
   readonly forgets?: boolean
+  /** The new state as the handler has left it. The entity goes on with a copy, so `index` may have this object. */
+  readonly retired?: unknown
 }
 
 export class Atomic implements AtomicContext, WriteMode {
@@ -37,12 +44,15 @@ export class Atomic implements AtomicContext, WriteMode {
   #committed: Uint8Array | undefined = undefined
   /** A frozen copy of the committed state, for code that runs beside the handler. */
   #view: { readonly state: unknown } | undefined = undefined
+  #lent: LentState | undefined = undefined
+  readonly #mutations: MutationCheck | undefined
 
   constructor(cell: Cell, stored: StoredState, gate: OutputGate) {
     this.#cell = cell
     this.#log = stored.log
     this.#stored = stored
     this.gate = gate
+    this.#mutations = cell.host.isStrict && !cell.definition.keepsState ? new MutationCheck(cell) : undefined
   }
 
   get mayRunAhead(): boolean {
@@ -75,13 +85,20 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   begin(envelope: Envelope): Gate {
-    if (this.open !== undefined && this.isLocked) return Object.assign(this.open, { envelope })
+    ownPayload(envelope)
+    if (this.open !== undefined && this.isLocked) {
+      this.#checkHandler(this.open)
+      // The next handler of the transaction must not change what the last one has put into the state.
+      if (this.open.envelope.name !== lockedName) this.#ownState()
+      return Object.assign(this.open, { envelope })
+    }
+    this.#mutations?.check('Code that shares an object with this entity', this.#cell.state)
     invariant(this.open === undefined, 'An entity began a message before the last one had ended')
     const open = new OpenMessage(this, envelope)
     this.open = open
     this.#log.owner.beginCommitting()
     try {
-      if (this.#cell.definition.keepsState) this.#committed ??= new Uint8Array(this.#encode())
+      if (this.#cell.definition.keepsState) this.#committed ??= new Uint8Array(this.#encode(this.#ownState()))
     } catch (error) {
       open.failure = { error }
     }
@@ -95,11 +112,15 @@ export class Atomic implements AtomicContext, WriteMode {
   stateFor(envelope: Envelope | undefined): unknown {
     const { definition, state, host } = this.#cell
     if (this.isOpenFor(envelope)) return state
-    // A state with events may be too large to copy for each read, and a reader that does not wait cannot see it change.
+    // A reader that does not wait cannot see later events change its copy.
     const handler = envelope && definition.on.handlers.get(envelope.name)
     if (!definition.keepsState && !this.#hasAppliedEvents && host.hooks > 0 && handler?.mayWait === false)
-      return state
+      return this.#borrow()
     return this.mayRead ? this.#committedView() : state
+  }
+
+  readerEnded(name: string): void {
+    if (this.#lent !== undefined && !this.#hasAppliedEvents) this.#takeBack(`The read-only handler "${name}"`)
   }
 
   onCommit(effect: () => void, described?: VolatileEffect): void {
@@ -116,6 +137,7 @@ export class Atomic implements AtomicContext, WriteMode {
         hint: 'Persist in a later message.',
       })
     this.#beforeEvents()
+    this.#checkHandler(open)
     open.events ??= []
     try {
       for (const [name, payload, version] of events) {
@@ -138,6 +160,7 @@ export class Atomic implements AtomicContext, WriteMode {
       open.failure ??= { error }
       throw error
     }
+    this.#mutations?.accept()
     return Promise.resolve()
   }
 
@@ -168,11 +191,14 @@ export class Atomic implements AtomicContext, WriteMode {
     open.forgets = true
     open.events = undefined
     cell.state = cell.definition.spec.state?.(...cell.args)
+    this.#lent = undefined
+    this.#mutations?.accept()
     if (cell.definition.keepsState) open.emptyState = new Uint8Array(this.#encode())
   }
 
   stateReplaced(): void {
-    this.#committed = this.#view = undefined
+    this.#committed = this.#view = this.#lent = undefined
+    this.#mutations?.accept()
   }
 
   /** The open change in a form that can be stored, unless there is none. @throws {Fault} it cannot be committed */
@@ -196,16 +222,20 @@ export class Atomic implements AtomicContext, WriteMode {
     let reply: unknown
     try {
       if (envelope.origin?.isAsk === true) reply = this.gate.copy(result)
-      const saved = this.#changedState()
+      this.#checkHandler(open)
+      const retired = this.#ownState()
+      const saved = this.#changedState(retired)
       const receipt = envelope.origin?.receipt
       if (receipt !== undefined && (receipt.isOptional !== true || saved !== undefined || open.hasEffects)) {
         checkNotDeferred(this.#cell, envelope)
         receipt.stageReply?.(reply)
       }
-      this.#appendChange({ events, saved, forgets })
+      if (events !== undefined) this.#lent?.follow(this.#log.appendedSeq + 1, events)
+      this.#appendChange({ events, saved, forgets, retired: retired?.data })
       this.#committed = saved ?? open.emptyState ?? this.#committed
       if (forgets || (saved ?? events) !== undefined) this.#view = undefined
     } catch (error) {
+      this.#lent = undefined
       return (open.failure = { error })
     }
     this.open = undefined
@@ -239,9 +269,9 @@ export class Atomic implements AtomicContext, WriteMode {
     if (outcome !== undefined && 'error' in outcome) throw outcome.error
   }
 
-  write(record: NewRecord, done?: WriteDone): void {
+  write(record: NewRecord, done?: WriteDone, retired?: unknown): void {
     new WriteAhead(this.#stored, this.gate, record, done).noteState(
-      this.#stored.indexFields(this.#cell.state),
+      this.#indexFields(retired),
     )
   }
 
@@ -253,25 +283,25 @@ export class Atomic implements AtomicContext, WriteMode {
       commit: { timers },
       staged: { timers },
     })
-    if (this.open === undefined) write.noteState(this.#stored.indexFields(this.#cell.state))
+    if (this.open === undefined) write.noteState(this.#indexFields(undefined))
   }
 
   /** Appends the change with what is staged, unless both are empty. @throws {Fault} nothing was appended */
   #appendChange(change: StateChange): void {
-    const { events, saved, forgets = false } = change
+    const { events, saved, forgets = false, retired } = change
     const [log, stored] = [this.#log, this.#stored]
     if (log.fatalFault !== undefined) throw log.fatalFault
     if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
     const staged = log.owner.takeStaged()
     if (!forgets && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged)))
-      return this.write(this.#recordOf(change, staged))
+      return this.write(this.#recordOf(change, staged), undefined, retired)
     // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
     const duties = log.staging.dutiesAfter(staged) ?? {}
     const hasDuties = Object.keys(duties).length > 0
     const hasState = saved !== undefined || (!forgets && log.willHaveData !== false)
     const commit = hasState ? { state: stored.current(), ...duties } : duties
     const kind = hasState || hasDuties ? 'whole' : 'end'
-    this.write({ kind, commit, staged, body: hasDuties ? undefined : saved })
+    this.write({ kind, commit, staged, body: hasDuties ? undefined : saved }, undefined, retired)
     stored.snapshotSeq = log.appendedSeq
     if (forgets) stored.noteInitial()
   }
@@ -292,6 +322,42 @@ export class Atomic implements AtomicContext, WriteMode {
     } else if (this.#committed !== undefined) cell.state = this.#decode(this.#committed)
     else if (definition.keepsState) cell.state = definition.spec.state?.(...cell.args)
     this.open = undefined
+    this.#mutations?.accept()
+  }
+
+  /** Replaces a state without events with a copy. @returns the replaced state, for the codec */
+  #ownState(): Commit['state'] {
+    const cell = this.#cell
+    if (!cell.definition.keepsState) return undefined
+    const [retired, facts] = [this.#stored.current(), { values: 0, mayRepeat: false }]
+    try {
+      cell.state = copyData(cell.state, { facts })
+    } catch {
+      // The codec explains what is wrong with this state.
+      return retired
+    }
+    // This saves the codec its own search for repeated objects, which costs as much as the copy.
+    return facts.mayRepeat ? retired : { ...retired, shared: [] }
+  }
+
+  #checkHandler({ envelope }: OpenMessage): void {
+    this.#mutations?.check(`The handler "${envelope.name}"`, this.#cell.state)
+  }
+
+  #indexFields(retired: unknown): NotedFields {
+    if (this.#cell.definition.spec.index === undefined) return undefined
+    const fields = this.#stored.indexFields(retired ?? this.#borrow())
+    this.#takeBack('The function "index"')
+    return fields
+  }
+
+  #borrow(): unknown {
+    return (this.#lent ??= new LentState(this.#cell)).borrow()
+  }
+
+  #takeBack(borrower: string): void {
+    const copy = this.#lent?.takeBack()
+    if (copy !== undefined && this.#mutations?.check(borrower, copy.state) === true) this.#lent = undefined
   }
 
   get #opened(): OpenMessage {
@@ -320,21 +386,21 @@ export class Atomic implements AtomicContext, WriteMode {
     return this.#view.state
   }
 
-  #changedState(): Uint8Array | undefined {
+  #changedState(state?: Commit['state']): Uint8Array | undefined {
     const before = this.open?.emptyState ?? this.#committed
     if (before === undefined) return undefined
-    const bytes = this.#encode()
+    const bytes = this.#encode(state)
     return Buffer.compare(bytes, before) === 0 ? undefined : new Uint8Array(bytes)
   }
 
-  #encode(): Uint8Array {
+  #encode(state = this.#stored.current()): Uint8Array {
     const { durability } = this.#log.owner
-    const { host, path, state } = this.#cell
+    const { host, path } = this.#cell
     try {
-      return durability.codec.encode({ state: this.#stored.current() }, `store the state of "${path}"`)
+      return durability.codec.encode({ state }, `store the state of "${path}"`)
     } catch (error) {
       const problem =
-        Fault.is(error) && error.code === 'payload-unencodable' && host.findPayloadProblem(state)
+        Fault.is(error) && error.code === 'payload-unencodable' && host.findPayloadProblem(state.data)
       if (!problem) throw error
       const field = problem.path.replace(/^\$/, 'state')
       throw new Fault(
@@ -359,6 +425,15 @@ export class Atomic implements AtomicContext, WriteMode {
     } catch (error) {
       this.#cell.self?.log.error(`Cannot start a timer or task of "${envelope.name}"`, error)
     }
+  }
+}
+
+/** A payload from this thread is still its sender's object, or that of a stored timer or message that may be retried. */
+function ownPayload(envelope: { payload: unknown }): void {
+  try {
+    envelope.payload = copyData(envelope.payload)
+  } catch {
+    // What cannot be copied cannot be stored either.
   }
 }
 

@@ -6,12 +6,13 @@ import { payloadDigest } from './digest.ts'
 import { copyOfReply } from '../copy-reply.ts'
 import { afterStoredWrites } from '../../messaging/late-fault.ts'
 import { drop } from '../../messaging/router.ts'
-import { Envelope } from '../../messaging/envelope.ts'
+import { CallEnvelope, Envelope } from '../../messaging/envelope.ts'
 import { Fault } from '../../fault.ts'
 import { entryOf } from './recent-keys.ts'
-import { isTransientFault } from '../transient-fault.ts'
+import { isOutage } from '../../messaging/outage.ts'
 import { lostReply } from './key-archive.ts'
 import { parseOnce } from '../system-messages.ts'
+import { handlerFault } from '../failure-kind.ts'
 import type { CachedResult, KeyEntry, KeyRow } from './recent-keys.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -37,7 +38,7 @@ export function receiveIdempotentAsk(
   if (once === undefined || origin?.isAsk !== true || cell.behaviour.find(once.name) === undefined) {
     drop(
       cell,
-      once ? new Envelope(cell, once.name, once.payload, outer.from, origin) : outer,
+      once ? new CallEnvelope(new Envelope(cell, once.name, once.payload, outer.from, origin), { wrapper: outer }) : outer,
       'message-unknown',
     )
     return 'dropped'
@@ -102,6 +103,7 @@ class IdempotentAsk implements Origin, Receipt {
   /** Retrying is up to the caller. */
   readonly willBeRedelivered = false
   readonly isPoisoned = false
+  readonly mayRunAhead = true
   readonly #cell: Cell
   readonly #durable: DurableContext
   readonly #request: Request
@@ -238,13 +240,12 @@ class IdempotentAsk implements Origin, Receipt {
 
   /** Expected failures are stored like replies, unless a retry may succeed. */
   #isAnswer(error: unknown): boolean {
-    if (Fault.is(error) && (error.code.startsWith('journal-') || isTransientFault(error))) return false
+    if (Fault.is(error) && (/^(journal-|handler-failed$)/.test(error.code) || isOutage(error))) return false
     return this.#cell.host.supervision.directive(this.#cell, error) === 'resume'
   }
 
   #faultOf(error: unknown): Fault {
-    const attempt = `Cannot handle "${this.#request.name}" in "${this.#cell.path}"`
-    return Fault.wrap(afterStoredWrites(this.#cell, error), 'handler-failed', attempt)
+    return handlerFault(afterStoredWrites(this.#cell, error), this.#request.name, this.#cell.path)
   }
 }
 

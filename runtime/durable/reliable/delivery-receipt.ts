@@ -1,11 +1,15 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
-import { Fault } from '../../fault.ts'
+import { failureKind, handlerFault } from '../failure-kind.ts'
+import { stuckFaultOf } from './stuck-work.ts'
+import type { Fault } from '../../fault.ts'
+import type { StuckFault } from '../../contracts/stuck.ts'
+import type { FailureKind } from '../failure-kind.ts'
 import type { Cell } from '../../cell.ts'
 import type { Receipt, Origin, Outcome } from '../../messaging/envelope.ts'
 import type { Directive } from '../../supervision.ts'
 import type { DurableContext, Staged } from '../durable-context.ts'
 
-/** Default attempts for a reliable message or durable timer firing. */
+/** Failed attempts after which a reliable message or durable timer of `defineActor` is stuck, unless it sets `triesMax`. */
 export const dutyTriesDefault = 3
 /** Attempt counters per actor; the least recently failed is evicted. */
 export const dutiesTriedMax = 1_000
@@ -14,6 +18,11 @@ export const dutiesTriedMax = 1_000
 export interface Mark {
   /** Key of the receiver's attempt counter. */
   readonly key: string
+  /** The name of the handler. */
+  readonly name: string
+  readonly mayRunAhead: boolean
+  /** Whether the message is delivered again after its handler has met an outage. */
+  readonly retriesOutages: boolean
   /** Adds the mark to a durable actor's next commit. */
   stage(staged: Staged): void
   /** Records the mark for a non-durable actor. */
@@ -21,14 +30,20 @@ export interface Mark {
   readonly isRecorded: boolean
   /** The message was handled or quarantined. */
   done(): void
-  /** Whether an expected failure of the handler leads to redelivery. Default false. */
-  shouldRetry?(error: unknown): boolean
-  /** The message must be redelivered. */
-  failed(): void
+  /** The message must be redelivered soon. */
+  failed(outage: Fault | undefined): void
+  /** The message waits for a fix. */
+  stuck(fault: StuckFault): void
 }
 
-/** Attempt counts of unfinished messages; survives restarts. */
-export type Tries = Map<string, number>
+/** The failures of unfinished messages. They survive restarts, but not a passivation or a move. */
+export type Tries = Map<string, { readonly count: number; readonly atMs: number; readonly stuck: StuckFault | undefined }>
+
+/** What becomes of a message whose handler has failed. */
+type Verdict =
+  | { readonly type: 'refused' | 'poisoned' }
+  | { readonly type: 'retried'; readonly outage?: Fault }
+  | { readonly type: 'stuck'; readonly fault: StuckFault }
 
 export class DeliveryReceipt implements Origin, Receipt {
   readonly isAsk = false
@@ -39,9 +54,7 @@ export class DeliveryReceipt implements Origin, Receipt {
   readonly #tries: Tries
   readonly #incarnation: number
   readonly #durable: DurableContext | undefined
-  /** Marked as handled because every attempt failed. */
-  #isGivenUp = false
-  #isCounted = false
+  #verdict: Verdict | undefined = undefined
 
   constructor(cell: Cell, mark: Mark, tries: Tries) {
     this.#cell = cell
@@ -60,22 +73,26 @@ export class DeliveryReceipt implements Origin, Receipt {
     return this.#mark.key
   }
 
+  get mayRunAhead(): boolean {
+    return this.#mark.mayRunAhead
+  }
+
   get willBeRedelivered(): boolean {
     return !this.#mark.isRecorded
   }
 
   get isPoisoned(): boolean {
-    return this.#isGivenUp
+    return this.#verdict?.type === 'poisoned'
   }
 
   get isLastTry(): boolean {
-    const tries = (this.#tries.get(this.#mark.key) ?? 0) + 1
+    const tries = (this.#tries.get(this.#mark.key)?.count ?? 0) + 1
     return tries >= (this.#cell.definition.spec.triesMax ?? dutyTriesDefault)
   }
 
   abandon(): void {
-    if (!this.#isCounted) this.#countTry(this.#mark.key)
-    this.#isCounted = true
+    if (this.#verdict === undefined) this.#countTry(undefined)
+    this.#verdict ??= { type: 'retried' }
   }
 
   stage(): void {
@@ -89,9 +106,13 @@ export class DeliveryReceipt implements Origin, Receipt {
     if (!('error' in outcome)) return outcome.reply
     const { error } = outcome
     if (durable === undefined || cell.incarnation !== this.#incarnation) throw error
-    if (this.#isFinalFailure(error, cell.host.supervision.directive(cell, error))) {
+    const directive = cell.host.supervision.directive(cell, error)
+    if (this.#isFinalFailure(error, directive)) {
       this.stage()
       await durable.settle(false)
+    } else if (this.#hasUnsavedChanges(error, directive)) {
+      durable.saveRefused(error)
+      await durable.settle(true)
     }
     throw error
   }
@@ -110,37 +131,58 @@ export class DeliveryReceipt implements Origin, Receipt {
   }
 
   #end(): void {
-    if (!this.#mark.isRecorded) {
-      this.#mark.failed()
-      return
-    }
-    this.#tries.delete(this.#mark.key)
-    this.#mark.done()
+    const verdict = this.#verdict
+    if (this.#mark.isRecorded) {
+      this.#tries.delete(this.#mark.key)
+      this.#mark.done()
+    } else if (verdict?.type === 'stuck') this.#mark.stuck(verdict.fault)
+    else this.#mark.failed(verdict?.type === 'retried' ? verdict.outage : undefined)
   }
 
-  /** An expected failure is final; others are retried up to the limit. */
+  /** An actor that is not restarted would make the changes of the failed attempt a second time. */
+  #hasUnsavedChanges(error: unknown, directive: Directive): error is Fault {
+    const { definition } = this.#cell
+    if (!definition.keepsState || definition.isAtomic || !definition.understands(this.#mark.name)) return false
+    return directive === 'resume' && !this.#mark.isRecorded && this.#kindOf(error, directive) === 'bug'
+  }
+
   #isFinalFailure(error: unknown, directive: Directive): boolean {
-    if (this.#mark.isRecorded || this.#isCounted) return false
-    this.#isCounted = true
-    if (isJournalFault(error)) return false
-    if (directive === 'resume') return this.#mark.shouldRetry?.(error) !== true
-    const tries = this.#countTry(this.#mark.key)
-    this.#isGivenUp = tries >= (this.#cell.definition.spec.triesMax ?? dutyTriesDefault)
-    return this.#isGivenUp
+    if (this.#mark.isRecorded || this.#verdict !== undefined) return false
+    this.#verdict = this.#judge(error, directive)
+    return this.#verdict.type === 'refused' || this.#verdict.type === 'poisoned'
   }
 
-  #countTry(key: string): number {
-    const tries = (this.#tries.get(key) ?? 0) + 1
+  #judge(error: unknown, directive: Directive): Verdict {
+    const { definition, path } = this.#cell
+    const kind = this.#kindOf(error, directive)
+    if (kind === 'refusal') return { type: 'refused' }
+    const fault = handlerFault(error, this.#mark.name, path)
+    if (fault.code.startsWith('journal-')) return { type: 'retried' }
+    if (kind === 'outage') return this.#mark.retriesOutages ? { type: 'retried', outage: fault } : { type: 'refused' }
+    const { isLastTry } = this
+    // An entity has undone the attempt, so it need not limit them.
+    const isStuck = definition.spec.triesMax === undefined && (isLastTry || definition.isAtomic)
+    const stuck = isStuck ? stuckFaultOf(fault) : undefined
+    this.#countTry(stuck)
+    if (stuck !== undefined) return { type: 'stuck', fault: stuck }
+    return { type: isLastTry ? 'poisoned' : 'retried' }
+  }
+
+  #kindOf(error: unknown, directive: Directive): FailureKind {
+    const { definition, behaviour } = this.#cell
+    const { name } = this.#mark
+    // A behaviour that lacks a message of its definition declines it on purpose.
+    const isDeclined = directive === 'resume' && definition.understands(name) && behaviour.find(name) === undefined
+    return isDeclined ? 'refusal' : failureKind(error, directive)
+  }
+
+  #countTry(stuck: StuckFault | undefined): void {
+    const { key } = this.#mark
+    const count = (this.#tries.get(key)?.count ?? 0) + 1
     // Reinsert to refresh the LRU position.
     this.#tries.delete(key)
-    this.#tries.set(key, tries)
+    this.#tries.set(key, { count, atMs: this.#cell.host.clock.now(), stuck })
     const [oldest] = this.#tries.keys()
     if (this.#tries.size > dutiesTriedMax && oldest !== undefined) this.#tries.delete(oldest)
-    return tries
   }
-}
-
-/** Journal faults are not the message's fault and do not count as attempts. */
-function isJournalFault(error: unknown): boolean {
-  return Fault.is(error) && error.code.startsWith('journal-')
 }

@@ -1,9 +1,8 @@
 // Receives reliable messages: deduplication, ordering and batched acknowledgements.
-import { oldestFormatLevel } from '../../format-level.ts'
+import { formatLevels } from '../../format-level.ts'
 import { formerPeers, recentPeersMax } from '../delivery-state.ts'
 import { KeyArchive } from '../keys/key-archive.ts'
-import { Fault } from '../../fault.ts'
-import { mayRetry } from '../../messaging/retry.ts'
+import { messageName } from '../../messaging/call-message.ts'
 import { ackName, parseReliable, reliableName } from '../system-messages.ts'
 import { detached, ended } from '../../cell-flags.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
@@ -12,11 +11,13 @@ import { DeliveryReceipt } from './delivery-receipt.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { outsideOfActors } from '../../context.ts'
 import { refAt } from '../../messaging/ref.ts'
+import type { StuckFault } from '../../contracts/stuck.ts'
+import type { Fault } from '../../fault.ts'
 import type { Postponed } from '../../messaging/envelope.ts'
 import type { Cell } from '../../cell.ts'
 import type { AckMessage, ReliablePayload } from '../system-messages.ts'
 import type { Handled } from '../delivery-state.ts'
-import type { Mark } from './delivery-receipt.ts'
+import type { Mark, Tries } from './delivery-receipt.ts'
 import type { DurableContext, HandledMark, ReliableInbox, Staged } from '../durable-context.ts'
 
 /** Reliable senders of an actor that is not durable. A durable one archives the older ones, and has no limit. */
@@ -28,13 +29,16 @@ const ackDelayMs = 10
 
 /** Survives restarts. Also holds a non-durable actor's marks, which move with it. */
 export class Inbox implements ReliableInbox {
-  readonly tries: Map<string, number> = new Map()
+  readonly tries: Tries = new Map()
   readonly #cell: Cell
   readonly #marks = new Map<string, Handled>()
   #acks = new Map<string, AckMessage>()
   /** Messages handled since the last flush. */
   #pendingAcks = 0
   #isDue = false
+  /** Each sender's first unacknowledged message, if it waits in the mailbox, with its place in the order of arrival. */
+  readonly #queued = new Map<string, { readonly key: string; readonly place: number }>()
+  #absorbed = 0
   readonly #flushTimer: Deadline = new Deadline(() => this.#flushAcks())
 
   constructor(cell: Cell) {
@@ -46,11 +50,45 @@ export class Inbox implements ReliableInbox {
     return this.#cell.extrasIfAny?.durable?.duties.handled ?? this.#marks
   }
 
-  /** An entity has undone a message that met an outage, and gets it again. */
-  shouldRetry(error: unknown): boolean {
-    if (!this.#cell.definition.isAtomic || !Fault.is(error) || !mayRetry(error)) return false
-    this.#cell.self?.log.warn(`A reliable message is retried: ${error.message}`)
+  /** A sender's mark, including the records in flight. */
+  latest(from: string): Handled | undefined {
+    const { ahead = [] } = this.#cell.extrasIfAny?.durable ?? {}
+    const mark = ahead.findLast(({ handled }) => handled?.[0]?.[0] === from)?.handled?.[0]
+    return mark === undefined ? this.handled().get(from) : { sender: mark[1], upTo: mark[2] }
+  }
+
+  absorbsRepeat({ payload }: Envelope): boolean {
+    const cell = this.#cell
+    const { count } = cell.mailbox
+    if (count === 0) this.#queued.clear()
+    const message = parseReliable(payload)
+    if (message === undefined || message.number !== message.settled + 1 || message.isForced === true)
+      return false
+    const [key, place] = [triesKey(message), cell.accepted - this.#absorbed]
+    const earlier = this.#queued.get(message.from)
+    // The place shows whether the mailbox can still hold it, in whichever way messages have left.
+    if (earlier?.key !== key || place - earlier.place > count) {
+      if (count < cell.definition.messagesMax) this.#queued.set(message.from, { key, place })
+      return false
+    }
+    this.#absorbed++
+    cell.accepted++
+    cell.handled++
     return true
+  }
+
+  dequeued(from: string): void {
+    this.#queued.delete(from)
+  }
+
+  /**
+   * Each crash of an actor uses up its restart budget, so its stuck work is not run again by this activation.
+   * @param periodMs allows one attempt in each period
+   */
+  withheldFor(key: string, periodMs = Infinity): StuckFault | undefined {
+    const { definition, host } = this.#cell
+    const tried = definition.isAtomic ? undefined : this.tries.get(key)
+    return tried !== undefined && host.clock.now() - tried.atMs < periodMs ? tried.stuck : undefined
   }
 
   /** Records a mark for a non-durable actor. */
@@ -69,10 +107,11 @@ export class Inbox implements ReliableInbox {
   }
 
   /** Acknowledges promptly if the mailbox is empty, otherwise in a batch. */
-  acknowledge(from: string, sender: string, { upTo, hasGap }: Pick<AckMessage, 'upTo' | 'hasGap'>): void {
+  acknowledge(from: string, sender: string, ack: Omit<AckMessage, 'by' | 'sender'>): void {
+    const { upTo, hasGap } = ack
     const waiting = this.#acks.get(from)
     const isOlder = waiting?.sender === sender && waiting.upTo > upTo
-    if (!isOlder) this.#acks.set(from, { by: this.#cell.path, sender, upTo, hasGap })
+    if (!isOlder) this.#acks.set(from, { by: this.#cell.path, sender, ...ack })
     this.#pendingAcks++
     const { mailbox, host } = this.#cell
     if (hasGap || mailbox.isEmpty || this.#pendingAcks >= acksTogetherMax) this.#flushSoon()
@@ -112,10 +151,14 @@ export function receiveReliable(cell: Cell, outer: Envelope): Envelope | Postpon
     drop(cell, outer, 'message-unknown')
     return 'dropped'
   }
-  const marks = inboxOf(cell).handled()
-  const known = marks.get(message.from)
+  const inbox = inboxOf(cell)
+  inbox.dequeued(message.from)
+  const marks = inbox.handled()
+  const known = inbox.latest(message.from)
   const durable = cell.extrasIfAny?.durable
-  const isFull = marks.size >= recentPeersMax && cell.host.formatLevel() > oldestFormatLevel
+  const isFull =
+    marks.size + (durable?.ahead.length ?? 0) >= recentPeersMax &&
+    cell.host.formatLevel() >= formatLevels.archivedPeers
   if (known === undefined && durable !== undefined && (isFull || marks.has(formerPeers)))
     return findFormer(cell, durable, message.from).then(
       (former) => () => receiveInOrder(cell, outer, message, former),
@@ -130,13 +173,15 @@ export function receiveReliable(cell: Cell, outer: Envelope): Envelope | Postpon
 /** Returns a sender's archived mark, and makes room for it. */
 async function findFormer(
   cell: Cell,
-  { duties, durability }: DurableContext,
+  { duties, durability, ahead, gate }: DurableContext,
   from: string,
 ): Promise<Handled | undefined> {
   const archive = new KeyArchive(cell.path, durability)
   const former = duties.handled.has(formerPeers) ? await archive.findMark(from) : undefined
+  // Each record in flight may add a mark, or advance one past what would be archived.
+  if (duties.handled.size + ahead.length >= recentPeersMax) await gate?.opened()
   if (duties.handled.size >= recentPeersMax) {
-    const older = [...duties.handled].filter(([path]) => path !== formerPeers).slice(0, -recentPeersMax / 2)
+    const older = [...duties.handled].filter(([path]) => path !== formerPeers).slice(0, -recentPeersMax / 4)
     await archive.addMarks(older, cell.host.clock.wall())
     duties.dropSenders(older.map(([path]) => path))
   }
@@ -157,20 +202,37 @@ function receiveInOrder(
     const hasGap = number > upTo
     // Do not report a gap while the missing message is being retried.
     const isTried = inbox.tries.has(triesKey({ from, sender, number: upTo + 1 }))
-    if (!hasGap || !isTried) inbox.acknowledge(from, sender, { upTo, hasGap })
+    if (hasGap && isTried) return 'taken'
+    // Behind a gate, the mark may not be durable yet.
+    if (cell.gate === undefined) inbox.acknowledge(from, sender, { upTo, hasGap })
+    else cell.gate.hold((fault) => fault ?? inbox.acknowledge(from, sender, { upTo, hasGap }))
     return 'taken'
   }
-  const receipt = new DeliveryReceipt(cell, new ReliableMark(inbox, message), inbox.tries)
+  const mark = new ReliableMark(cell, message)
+  const withheld = message.isForced === true ? undefined : inbox.withheldFor(mark.key)
+  if (withheld !== undefined) {
+    mark.stuck(withheld)
+    return 'taken'
+  }
+  const receipt = new DeliveryReceipt(cell, mark, inbox.tries)
   return new Envelope(cell, message.name, message.payload, outer.from, receipt)
 }
 
 class ReliableMark implements Mark {
   readonly key: string
+  readonly name: string
+  readonly mayRunAhead = true
+  /** Only an entity has undone the attempt. */
+  readonly retriesOutages: boolean
+  readonly #cell: Cell
   readonly #inbox: Inbox
   readonly #message: ReliablePayload
 
-  constructor(inbox: Inbox, message: ReliablePayload) {
-    this.#inbox = inbox
+  constructor(cell: Cell, message: ReliablePayload) {
+    this.name = messageName(message)
+    this.retriesOutages = cell.definition.isAtomic
+    this.#cell = cell
+    this.#inbox = inboxOf(cell)
     this.#message = message
     this.key = triesKey(message)
   }
@@ -193,15 +255,18 @@ class ReliableMark implements Mark {
     this.#inbox.acknowledge(from, sender, { upTo: number, hasGap: false })
   }
 
-  shouldRetry(error: unknown): boolean {
-    const isRetried = this.#inbox.shouldRetry(error)
+  /** The sender tries again, after its backoff. */
+  failed(outage: Fault | undefined): void {
+    if (outage === undefined) return
+    this.#cell.self?.log.warn(`A reliable message is retried: ${outage.message}`)
     // Later messages then report no gap, which would make the sender repeat this one without a delay.
-    if (isRetried && !this.#inbox.tries.has(this.key)) this.#inbox.tries.set(this.key, 0)
-    return isRetried
+    const { tries } = this.#inbox
+    if (!tries.has(this.key)) tries.set(this.key, { count: 0, atMs: 0, stuck: undefined })
   }
 
-  failed(): void {
-    // The sender tries again, after its backoff.
+  stuck(fault: StuckFault): void {
+    const { from, sender, number } = this.#message
+    this.#inbox.acknowledge(from, sender, { upTo: number - 1, hasGap: false, fault })
   }
 
   get #handled(): HandledMark {

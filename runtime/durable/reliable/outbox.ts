@@ -1,5 +1,5 @@
 // A transactional outbox: retries a durable actor's reliable messages until they are acknowledged.
-import { oldestFormatLevel } from '../../format-level.ts'
+import { formatLevels } from '../../format-level.ts'
 import { parseAck, arrivedName, reliableName } from '../system-messages.ts'
 import { detached, closed, down, ended } from '../../cell-flags.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
@@ -8,6 +8,7 @@ import { deliver } from '../../messaging/router.ts'
 import { Fault } from '../../fault.ts'
 import { checkInHandler } from '../handler-check.ts'
 import { SendWindow } from './send-window.ts'
+import { messageName } from '../../messaging/call-message.ts'
 import type { AckMessage, ReliablePayload } from '../system-messages.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, ReliableMessage } from '../../contracts/commit.ts'
@@ -85,15 +86,17 @@ export class Outbox implements ReliableOutbox {
 
   applied({ sent, arrived }: Commit): void {
     const { unacked: messages } = this.#durable.duties
-    for (const [to] of arrived ?? []) {
+    for (const [to, upTo] of arrived ?? []) {
       const sendWindow = this.#windows.get(to)
+      // An operator has discarded a message. The next one tells the receiver so, through `settled`.
+      if (sendWindow !== undefined && upTo > sendWindow.acked) sendWindow.acknowledge(upTo, false)
       if (sendWindow === undefined || sendWindow.unwritten > 0) continue
       this.#dirty.delete(sendWindow)
       if (messages.has(to)) continue
       sendWindow.stop()
       this.#windows.delete(to)
     }
-    if (this.#cell.host.formatLevel() > oldestFormatLevel) this.#durable.duties.dropIdleReceivers()
+    if (this.#cell.host.formatLevel() >= formatLevels.archivedPeers) this.#durable.duties.dropIdleReceivers()
     const receivers = new Set(sent?.map(({ to }) => to))
     for (const to of receivers) this.#windowFor(to).push()
   }
@@ -118,10 +121,28 @@ export class Outbox implements ReliableOutbox {
     if (this.#dirty.size > 0) this.#durable.stage().arrived ??= []
   }
 
-  #acked({ by, upTo, hasGap }: AckMessage): void {
+  firstPending(to: string): number | undefined {
+    return this.#windows.get(to)?.first?.number
+  }
+
+  retry(to: string, isForced: boolean): void {
+    this.#windows.get(to)?.resendFirst(isForced)
+  }
+
+  discard(to: string): void {
+    const number = this.firstPending(to)
+    if (number !== undefined) (this.#durable.stage().arrived ??= []).push([to, number])
+  }
+
+  #acked({ by, upTo, hasGap, fault }: AckMessage): void {
     const sendWindow = this.#windows.get(by)
     if (sendWindow === undefined) return
     sendWindow.acknowledge(upTo, hasGap)
+    const { first } = sendWindow
+    if (fault !== undefined && first?.number === upTo + 1) {
+      sendWindow.stall()
+      this.#durable.stuck.add({ kind: 'message', key: by, number: first.number, name: messageName(first), fault })
+    }
     if (sendWindow.unwritten === 0) return
     this.#dirty.add(sendWindow)
     let unwritten = 0
@@ -147,8 +168,8 @@ export class Outbox implements ReliableOutbox {
     const sendWindow = new SendWindow(this.#cell, to, {
       unacked: () => this.#durable.duties.unacked.get(to) ?? none,
       isOver: () => this.#cell.extrasIfAny?.durable !== this.#durable,
-      send: (ref, message, settled) =>
-        ref.tellFrom(this.#cell, reliableName, this.#message(message, settled)),
+      send: (ref, message, settled, isForced) =>
+        ref.tellFrom(this.#cell, reliableName, { ...this.#message(message, settled), ...(isForced && { isForced }) }),
     })
     this.#windows.set(to, sendWindow)
     return sendWindow

@@ -3,6 +3,7 @@ import { Operation } from '../../diagnostics/operations.ts'
 import { messageName } from '../../messaging/call-message.ts'
 import { detached, ended } from '../../cell-flags.ts'
 import { refAt } from '../../messaging/ref.ts'
+import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
 import type { Cell } from '../../cell.ts'
 import type { ReliableMessage } from '../../contracts/commit.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
@@ -20,7 +21,7 @@ export interface SendWindowDeps {
   /** Consecutively numbered messages without a committed acknowledgement. */
   unacked(): readonly ReliableMessage[]
   isOver(): boolean
-  send(ref: LocalRef, message: ReliableMessage, settled: number): void
+  send(ref: LocalRef, message: ReliableMessage, settled: number, isForced: boolean): void
 }
 
 /**
@@ -41,6 +42,8 @@ export class SendWindow implements TimerEntry {
   #attempt = 0
   /** The last reported gap that triggered a retransmission. */
   #gapAt = -1
+  /** The first message has met a bug. Nothing else is sent until it is acknowledged, and the node paces its retries. */
+  #isStalled = false
   #sinceMs: number
   #waitMs: number = letterRetryMsBounds.min
 
@@ -59,11 +62,34 @@ export class SendWindow implements TimerEntry {
     return Math.max(0, this.acked - this.#written)
   }
 
+  /** The first message without an acknowledgement. */
+  get first(): ReliableMessage | undefined {
+    return this.#deps.unacked()[this.unwritten]
+  }
+
+  stall(): void {
+    const { timers, clock } = this.#cell.host
+    this.#isStalled = true
+    this.#attempt = 0
+    // The receiver has discarded the later messages.
+    this.#sent = this.acked + 1
+    // In case the node has no entry for it.
+    timers.remove(this)
+    timers.add(this, clock.now() + 2 * stuckRetryMsBounds.max)
+  }
+
+  resendFirst(isForced: boolean): void {
+    // Otherwise an attempt is under way.
+    if (!this.#isStalled && !isForced) return
+    this.#send(this.acked + 1, isForced)
+    this.#arm()
+  }
+
   /** Sends as many messages as the window allows. */
   push(): void {
     const messages = this.#deps.unacked()
     const last = Math.min(messages.at(-1)?.number ?? 0, this.acked + lettersUnderWayMax)
-    if (this.#isAway || last <= this.acked) return
+    if (this.#isAway || this.#isStalled || last <= this.acked) return
     if (this.#sent <= this.acked) this.#sinceMs = this.#cell.host.clock.now()
     while (this.#sent < last) this.#send(++this.#sent)
     if (this.heapIndex < 0) this.#arm()
@@ -80,7 +106,8 @@ export class SendWindow implements TimerEntry {
       this.acked = upTo
       this.#sent = isAlone ? upTo : Math.max(this.#sent, upTo)
       this.#attempt = 0
-      this.#waitMs = bounded(2 * (nowMs - this.#sinceMs))
+      if (!this.#isStalled) this.#waitMs = bounded(2 * (nowMs - this.#sinceMs))
+      this.#isStalled = false
       this.#sinceMs = nowMs
       timers.remove(this)
     } else if (upTo < this.acked) return
@@ -127,11 +154,11 @@ export class SendWindow implements TimerEntry {
     if (this.#attempt === overdueAttempt) events.emit('log', this.#cell, { level: 'warn', message })
   }
 
-  #send(number: number): void {
+  #send(number: number, isForced = false): void {
     const messages = this.#deps.unacked()
     const [first] = messages
     const message = first === undefined ? undefined : messages[number - first.number]
-    if (message !== undefined) this.#deps.send(this.#ref, message, this.acked)
+    if (message !== undefined) this.#deps.send(this.#ref, message, this.acked, isForced)
   }
 
   #arm(): void {

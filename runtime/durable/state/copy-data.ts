@@ -5,6 +5,15 @@ export interface CopyOptions {
   readonly isFrozen?: boolean
   /** Receives each function and class instance, such as a ref. They are not copied. */
   readonly kept?: (value: object) => void
+  /** Receives what the copy has met. */
+  readonly facts?: CopyFacts
+}
+
+export interface CopyFacts {
+  /** Members of all objects and lists. */
+  values: number
+  /** False if it is certain that no object occurs twice. */
+  mayRepeat: boolean
 }
 
 const readOnly: PropertyDescriptor = {
@@ -17,17 +26,18 @@ const collectionWriters = { set: readOnly, add: readOnly, delete: readOnly, clea
 /** An object that occurs twice is one object in the copy too. */
 export function copyData<T>(root: T, options: CopyOptions = {}): T {
   if (typeof root !== 'object' || root === null) return root
-  const { isFrozen = false, kept } = options
+  const { isFrozen = false, kept, facts = { values: 0, mayRepeat: false } } = options
   const copies = new Map<object, object>()
   const copy = (value: unknown): unknown => {
+    facts.values++
     if (typeof value === 'function') kept?.(value)
     if (typeof value !== 'object' || value === null) return value
     const known = copies.get(value)
-    if (known !== undefined) return known
-    const made = shellOf(value)
+    const made = known === undefined ? shellOf(value) : undefined
     if (made === undefined) {
-      kept?.(value)
-      return value
+      facts.mayRepeat = true
+      if (known === undefined) kept?.(value)
+      return known ?? value
     }
     copies.set(value, made)
     if (ArrayBuffer.isView(made)) return made

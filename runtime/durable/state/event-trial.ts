@@ -17,6 +17,7 @@ export class EventTrial {
   readonly #of: ReplayOf
   /** Follows the state event by event. It can be made again, so it need not double the actor's memory. */
   #copy: WeakRef<Copy> | undefined = undefined
+  /** False once the state has held something that cannot be copied. */
   #isPossible = true
   /** Events that passed, and that the state does not reflect yet; one list for each record. */
   readonly unapplied: (readonly JournalEvent[])[] = []
@@ -29,15 +30,17 @@ export class EventTrial {
   problemWith(state: unknown, seq: number, events: readonly JournalEvent[]): Fault | undefined {
     if (!this.#isPossible) return undefined
     const kept = this.#copy?.deref()
+    let copy = kept
     try {
-      const copy = kept ?? { state: copyData(state, onlyData) }
+      copy ??= { state: copyData(state, onlyData) }
       for (const event of kept === undefined ? [...this.unapplied.flat(), ...events] : events)
         copy.state = appliedTo(copy.state, this.#of, seq, [event[0], copyData(event[1], onlyData), event[2]])
       if (kept === undefined) this.#copy = new WeakRef(copy)
       return undefined
     } catch (error) {
       this.discard()
-      this.#isPossible = Fault.is(error)
+      // A payload that cannot be copied is refused by the codec, and says nothing about later events.
+      this.#isPossible = copy !== undefined
       if (!Fault.is(error)) return undefined
       // A handler may have changed the state outside an event, so only a new copy can refuse.
       return kept === undefined ? error : this.problemWith(state, seq, events)

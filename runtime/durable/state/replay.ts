@@ -70,6 +70,20 @@ export async function rebuildState(
   return (!quick.hasGap && (full.lacksFields || full.hasGap) ? quick : full).check()
 }
 
+/** An actor's stored timers, messages and keys, which can be read without its definition. */
+export async function storedDeliveryState(
+  journal: Journal,
+  codec: CommitCodec,
+  id: string,
+): Promise<DeliveryState> {
+  const duties = new DeliveryState()
+  await journalSource(journal, id)('snapshot', (record) => {
+    if (record.kind !== 'commit') duties.clear()
+    duties.apply(commitOf(codec, record))
+  })
+  return duties
+}
+
 /** A replica's tombstone has no body. */
 export function commitOf(codec: CommitCodec, { body }: StoredRecord): Commit {
   return body.byteLength === 0 ? {} : codec.decode(body)

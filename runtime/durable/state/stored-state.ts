@@ -1,6 +1,6 @@
 // Decides in which form an actor's state is stored: the initial state, whole states, snapshots and index fields.
 import { Fault } from '../../fault.ts'
-import { oldestFormatLevel } from '../../format-level.ts'
+import { formatLevels } from '../../format-level.ts'
 import { copyData } from './copy-data.ts'
 import { indexFieldsOf } from './index-fields.ts'
 import { journalSource, rebuildState } from './replay.ts'
@@ -71,7 +71,7 @@ export class StoredState {
     const record = { kind: 'commit', commit: { events, ...staged }, staged } as const
     const { host, definition } = this.#cell
     if (this.log.willHaveData !== false || definition.spec.checksEvents === true) return record
-    if (host.formatLevel() <= oldestFormatLevel) return record
+    if (host.formatLevel() < formatLevels.initialStates) return record
     const data = this.#initial?.state ?? this.initialState()
     // An actor whose state cannot be stored works without snapshots too.
     if (data === undefined || host.findPayloadProblem(data) !== undefined) return record
@@ -82,7 +82,7 @@ export class StoredState {
   isWholeDue(saved: Uint8Array | undefined, staged: Staged | undefined): boolean {
     const { owner, staging, appendedSeq } = this.log
     // Version 0.2.0 expects a saved state in the last record.
-    if (this.#cell.host.formatLevel() <= oldestFormatLevel) return true
+    if (this.#cell.host.formatLevel() < formatLevels.statesInCommits) return true
     if (owner.duties.isEmpty && staged === undefined && staging.ahead.length === 0) return true
     const records = this.#recordsSinceSnapshot(appendedSeq + 1)
     return records >= betweenWholes.records || records * (saved?.byteLength ?? 0) >= betweenWholes.bytes

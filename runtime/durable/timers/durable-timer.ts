@@ -3,6 +3,9 @@ import { isTransactionTimer } from '../transaction/protocol.ts'
 import { cancelTimer } from '../../scheduling/actor-timer.ts'
 import { checkInHandler } from '../handler-check.ts'
 import { Fault } from '../../fault.ts'
+import { starting } from '../../cell-flags.ts'
+import { payloadDigest } from '../keys/digest.ts'
+import type { DurableTimer } from '../delivery-state.ts'
 import type { CatchUp } from '../../contracts/commit.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -49,8 +52,10 @@ export function startDurableTimer(
     )
   }
   const { key, name, payload } = message
-  const dueMs = cell.host.clock.wall() + time.delayMs
+  const kept = (cell.flags & starting) === 0 ? undefined : redeclared(cell, timerOf(durable, key), name, time)
+  const dueMs = kept?.dueMs ?? cell.host.clock.wall() + time.delayMs
   const timer = { key, name, payload, dueMs, periodMs: time.periodMs, catchUp }
+  if (kept !== undefined && cell.definition.isAtomic && payloadDigest(kept) === payloadDigest(timer)) return
   cell.host.durability?.codec.encode({ timers: [timer] }, `start durable timer "${key}" of "${cell.path}"`)
   if (durable.atomic === undefined) cancelTimer(cell, key)
   else durable.atomic.onCommit(() => cancelTimer(cell, key), { type: 'replace', key })
@@ -61,17 +66,28 @@ export function startDurableTimer(
 /** Returns whether the timer existed. */
 export function cancelDurableTimer(cell: Cell, key: string): boolean {
   const durable = cell.extrasIfAny?.durable
-  if (durable === undefined || !hasTimer(durable, key)) return false
+  if (durable === undefined || timerOf(durable, key) === undefined) return false
   checkInHandler(cell, `Cannot cancel durable timer "${key}" of "${cell.path}"`)
   const staged = durable.stage()
   ;(staged.timers ??= []).push({ key })
   return true
 }
 
-function hasTimer({ duties, ahead, staged }: DurableContext, key: string): boolean {
+/**
+ * The stored timer, if a start hook only declares it again. An entity is activated because its timer is due, so a new
+ * due time at each start would mean that the timer never fires.
+ */
+function redeclared(cell: Cell, stored: DurableTimer | undefined, name: string, { periodMs }: TimerSchedule): DurableTimer | undefined {
+  if (stored?.name !== name || stored.periodMs !== periodMs) return undefined
+  return periodMs !== undefined || stored.dueMs <= cell.host.clock.wall() ? stored : undefined
+}
+
+/** The timer after all changes that are staged or in flight. */
+function timerOf({ duties, ahead, staged }: DurableContext, key: string): DurableTimer | undefined {
   const changes = [...ahead, ...(staged === undefined ? [] : [staged])].flatMap(({ timers = [] }) => timers)
   const last = changes.findLast((change) => change.key === key)
-  return last === undefined ? duties.timers.has(key) : last.name !== undefined
+  if (last === undefined) return duties.timers.get(key)
+  return last.name === undefined ? undefined : last
 }
 
 function checkMessage(cell: Cell, attempt: string, { key, name }: TimerMessage): void {

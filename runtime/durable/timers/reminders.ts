@@ -7,7 +7,8 @@ import { deliver, drop } from '../../messaging/router.ts'
 import { DeliveryReceipt } from '../reliable/delivery-receipt.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { inboxOf } from '../reliable/inbox.ts'
-import { isTransientFault } from '../transient-fault.ts'
+import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
+import type { StuckFault } from '../../contracts/stuck.ts'
 import type { ReminderHandler, DurableContext, Staged } from '../durable-context.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableTimer } from '../delivery-state.ts'
@@ -40,14 +41,6 @@ export class Reminders implements TimerEntry, ReminderHandler {
   constructor(cell: Cell, durable: DurableContext) {
     this.#cell = cell
     this.#durable = durable
-  }
-
-  get isQuiet(): boolean {
-    this.#prune()
-    // An entity that was activated for a timer must stay until the timer has fired.
-    const wallMs = this.#cell.host.clock.wall()
-    for (const { dueMs } of this.#durable.duties.timers.values()) if (dueMs <= wallMs) return false
-    return this.#sent.size === 0
   }
 
   /** Applies the `skip` policy at activation; the changes commit with the start hooks. */
@@ -123,12 +116,33 @@ export class Reminders implements TimerEntry, ReminderHandler {
       this.#durable.participant?.complete(timer.payload).catch(() => undefined)
       return 'taken'
     }
-    const receipt = new DeliveryReceipt(
-      cell,
-      new ReminderMark(this, this.#durable, timer),
-      inboxOf(cell).tries,
-    )
+    const [inbox, mark] = [inboxOf(cell), new ReminderMark(this, this.#durable, timer)]
+    const withheld = firing.isForced === true ? undefined : inbox.withheldFor(mark.key, timer.periodMs)
+    if (withheld !== undefined) {
+      this.stall(timer, withheld)
+      return 'taken'
+    }
+    const receipt = new DeliveryReceipt(cell, mark, inbox.tries)
     return new Envelope(cell, timer.name, timer.payload, cell, receipt)
+  }
+
+  stall({ key, name, dueMs, periodMs }: DurableTimer, fault: StuckFault): void {
+    // The node asks for the retries. This one is in case it has no entry for the timer.
+    const resendMs = this.#cell.host.clock.wall() + 2 * stuckRetryMsBounds.max
+    this.#sent.set(key, { dueMs, resendMs, failures: 0 })
+    this.#durable.stuck.add({ kind: 'timer', key, number: dueMs, name, periodMs, fault })
+  }
+
+  retryStuck(key: string, isForced: boolean): void {
+    const cell = this.#cell
+    const firing = { key, dueMs: this.#durable.duties.timers.get(key)?.dueMs, isForced }
+    // Otherwise this activation is about to make its first attempt.
+    if (this.#sent.has(key) || isForced) deliver(cell, new Envelope(cell, reminderName, firing, cell, undefined))
+  }
+
+  discard(key: string): void {
+    const timer = this.#durable.duties.timers.get(key)
+    if (timer !== undefined) (this.#durable.stage().timers ??= []).push(this.nextOf(timer).timer ?? { key })
   }
 
   countSkipped(skipped: number): void {
@@ -173,13 +187,16 @@ export class Reminders implements TimerEntry, ReminderHandler {
 
 class ReminderMark implements Mark {
   readonly key: string
+  readonly name: string
+  readonly mayRunAhead = false
+  readonly retriesOutages = true
   readonly #beats: Reminders
   readonly #durable: DurableContext
   readonly #timer: DurableTimer
   readonly #next: ReturnType<typeof afterFiring>
-  #outage: Fault | undefined = undefined
 
   constructor(beats: Reminders, durable: DurableContext, timer: DurableTimer) {
+    this.name = timer.name
     this.#beats = beats
     this.#durable = durable
     this.#timer = timer
@@ -204,12 +221,11 @@ class ReminderMark implements Mark {
     this.#beats.countSkipped(this.#next.skipped)
   }
 
-  shouldRetry(error: unknown): boolean {
-    this.#outage = isTransientFault(error) ? error : undefined
-    return this.#outage !== undefined
+  failed(outage: Fault | undefined): void {
+    this.#beats.retry(this.#timer, outage)
   }
 
-  failed(): void {
-    this.#beats.retry(this.#timer, this.#outage)
+  stuck(fault: StuckFault): void {
+    this.#beats.stall(this.#timer, fault)
   }
 }

@@ -4,13 +4,16 @@ import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
 import { checkPayload } from '../../messaging/ref.ts'
-import { mayRetry, retryOn } from '../../messaging/retry.ts'
+import { retryOn } from '../../messaging/retry.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
 import { lockName, stepName, transactionAborted, transactionInvalid, transactionMsMax } from './protocol.ts'
+import { formatLevels } from '../../format-level.ts'
+import { mayRetry } from '../../messaging/outage.ts'
+import { drainMicrotasks } from '../../scheduling/drain-microtasks.ts'
 import type { Host } from '../../cell.ts'
 import type { Errand } from '../../context.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
-import type { LockRequest, Step } from './protocol.ts'
+import type { LockRequest, Step, StoredResult } from './protocol.ts'
 
 export type Body = (
   ...entities: { path: string; ask(name: string, payload?: unknown): Promise<unknown> }[]
@@ -23,6 +26,8 @@ export const meteredAs: ConstructorParameters<typeof Operation>[1] = {
 }
 
 const probeMs = 100
+/** How long a transaction first waits for a lock before it turns those that it holds into reservations. */
+const patienceMs = 75
 
 export class Coordinator {
   readonly #host: Host
@@ -35,7 +40,9 @@ export class Coordinator {
   readonly #asks = new Map<string, Promise<unknown>>()
   /** Settles with the body, or at the first failure, even one that the body catches. */
   readonly #outcome = Promise.withResolvers<unknown>()
-  #lockCount = 0
+  /** The entities that have been asked for their lock. */
+  readonly #requested = new Set<LocalRef>()
+  #hasReturned = false
   #isOver = false
 
   constructor(host: Host, given: readonly LocalRef[], request: Omit<LockRequest, 'id' | 'decider'>) {
@@ -54,9 +61,10 @@ export class Coordinator {
     try {
       const known = await this.#lockAll()
       if (known !== undefined) {
-        for (const ref of this.#refs.slice(0, this.#lockCount - 1)) this.#tell(ref, { type: 'abort' })
+        for (const ref of this.#requested) this.#tell(ref, { type: 'abort' })
         // The attempt that stored the key may not have reached the others, whose changes a query must see now.
         await this.#ask(decider, { type: 'flush' }).catch(() => undefined)
+        this.#checkInput(known)
         return known.result
       }
       result = await this.#runBody(body)
@@ -86,24 +94,63 @@ export class Coordinator {
   }
 
   /** @returns the stored result, if the key is known */
-  async #lockAll(): Promise<{ readonly result: unknown } | undefined> {
-    const { clock, operations } = this.#host
+  async #lockAll(): Promise<StoredResult | undefined> {
+    const { clock, timers, operations, formatLevel } = this.#host
     const waiting = new Operation(operations, meteredAs, 'lock', this.#startMs)
+    const missing = [...this.#refs]
+    const held: LocalRef[] = []
+    const impatience = new Deadline(() => {
+      for (const ref of held) this.#tell(ref, { type: 'reserve' })
+      missing.push(...held.splice(0))
+    })
+    let waitMs = patienceMs
     try {
-      for (const ref of this.#refs) {
-        const request =
-          this.#lockCount++ === 0 || this.#sharesKey ? this.#request : { ...this.#request, once: undefined }
-        const known = await ref.startAsk(
-          lockName,
-          request,
-          Math.max(1, this.#startMs + transactionMsMax - clock.now()),
-        ).promise
-        if (known !== undefined) return known as { readonly result: unknown }
+      for (let ref = missing.shift(); ref !== undefined; ref = missing.shift()) {
+        const [isRetaken, heldBefore] = [this.#requested.has(ref), held.length]
+        if (heldBefore > 0 && formatLevel() >= formatLevels.transactionReservations)
+          timers.add(impatience, clock.now() + waitMs)
+        const known = await this.#lock(ref)
+        timers.remove(impatience)
+        if (known !== undefined) return known
+        // Entities that are merely busy would otherwise take turns at being reserved.
+        if (isRetaken && held.length < heldBefore) waitMs *= 4
+        held.push(ref)
       }
       return undefined
     } finally {
+      timers.remove(impatience)
       waiting.end()
     }
+  }
+
+  #lock(ref: LocalRef): Promise<StoredResult | undefined> {
+    this.#requested.add(ref)
+    const request = ref === this.#refs[0] || this.#sharesKey ? this.#request : { ...this.#request, once: undefined }
+    const timeoutMs = Math.max(1, this.#startMs + transactionMsMax - this.#host.clock.now())
+    return ref.startAsk(lockName, request, timeoutMs).promise as Promise<StoredResult | undefined>
+  }
+
+  #checkInput(stored: StoredResult): void {
+    const { input, once } = this.#request
+    if (input === undefined || (stored.input ?? input) === input) return
+    throw new Fault('key-reused', `A transaction with the key "${once?.key}" has already taken effect, with another input`, {
+      hint: 'Retry with the same input, or use a new key for a new request.',
+    })
+  }
+
+  /** Work that the body has started and not awaited still belongs to the transaction, as far as it can be seen. */
+  async #drainAsks(): Promise<void> {
+    this.#hasReturned = true
+    if (this.#asks.size > 0) this.#report('warn', 'The body of a transaction returned before its asks were answered')
+    do {
+      await Promise.all(this.#asks.values())
+      await drainMicrotasks(this.#host.clock)
+    } while (this.#asks.size > 0)
+  }
+
+  #report(level: 'warn' | 'error', problem: string): void {
+    const details = { code: 'transaction-invalid', holder: this.#request.holder }
+    this.#host.events.emit('log', this.#refs[0], { level, message: `${problem}. Await every ask in the body.`, details })
   }
 
   async #runBody(body: Body): Promise<unknown> {
@@ -126,7 +173,7 @@ export class Coordinator {
     }))
     const run = async (): Promise<unknown> => {
       const result = await withErrand(errand, () => body(...entities))
-      while (this.#asks.size > 0) await Promise.all(this.#asks.values())
+      await this.#drainAsks()
       this.#isOver = true
       return result
     }
@@ -149,6 +196,7 @@ export class Coordinator {
 
   #enqueue(ref: LocalRef, name: string, payload: unknown, options: unknown): Promise<unknown> {
     const { path } = ref
+    if (this.#hasReturned && this.#isOver) this.#report('error', `"${path}" was asked for "${name}" after the end of its transaction`)
     const send = async (): Promise<unknown> => {
       if (this.#isOver)
         throw transactionInvalid(`"${path}" was asked after its end`, 'Await every ask in the body.')
@@ -179,14 +227,14 @@ export class Coordinator {
   async #abort(error: unknown): Promise<unknown> {
     const [decider, ...others] = this.#refs
     const isOutage = Fault.is(error) && mayRetry(error)
-    for (const ref of others.slice(0, this.#lockCount - 1)) this.#tell(ref, { type: 'abort' })
+    for (const ref of others) if (this.#requested.has(ref)) this.#tell(ref, { type: 'abort' })
     // A workflow acts on a refusal for good, so an attempt that a lost node has left behind must not succeed later.
     if (this.#request.once?.isLasting === true && this.#isOver && Fault.is(error) && !isOutage)
       await this.#ask(decider, { type: 'abort', refusal: error })
     else this.#tell(decider, { type: 'abort' })
     if (!isOutage || error.code === 'transaction-aborted') return error
     // Until the decider has looked up the key, an earlier attempt may have taken effect.
-    const isKeyUnchecked = this.#request.once !== undefined && this.#lockCount === 1 && !this.#isOver
+    const isKeyUnchecked = this.#request.once !== undefined && this.#requested.size === 1 && !this.#isOver
     return isKeyUnchecked ? error : transactionAborted(error.message)
   }
 

@@ -1,6 +1,9 @@
 // One transaction's hold on one entity. Its messages share one open change, which is prepared, committed or undone.
+//
+// Until it has prepared, a lock may end by itself, and the coordinator then learns of that at its next step. A prepared
+// change is stored, and only the decider's verdict ends it. If its lock yields to a move or a stop, the entity takes a
+// new lock, which starts as `prepared`, before it handles anything else.
 import { closed, paused, stashing } from '../../cell-flags.ts'
-import { Fault } from '../../fault.ts'
 import { CallEnvelope, Envelope } from '../../messaging/envelope.ts'
 import { deadLetterFault } from '../../messaging/router.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
@@ -18,6 +21,10 @@ import {
   transactionMsMax,
 } from './protocol.ts'
 import { askStep } from './send-step.ts'
+import { invariant } from '../../invariant.ts'
+import { handlerFault } from '../failure-kind.ts'
+import { Reservation } from './reservation.ts'
+import type { Fault } from '../../fault.ts'
 import type { Cell } from '../../cell.ts'
 import type { TimerChange } from '../../contracts/commit.ts'
 import type { Origin, Postponed, Receipt } from '../../messaging/envelope.ts'
@@ -27,6 +34,19 @@ import type { LockRequest, Prepared, Step } from './protocol.ts'
 
 /** How often a lock checks whether it must yield to a move or stop and, once prepared, asks for the verdict. */
 const checkMs = 250
+
+type Phase = 'checking-key' | 'granted' | 'changing' | 'prepared' | 'undoing' | 'released'
+
+const nextPhases: Readonly<Record<Phase, readonly Phase[]>> = {
+  // The lookup may archive keys, so nothing interrupts it.
+  'checking-key': ['granted', 'released'],
+  // No handler has run yet, so the lock can still become a reservation.
+  granted: ['changing', 'prepared', 'undoing', 'released'],
+  changing: ['changing', 'prepared', 'undoing', 'released'],
+  prepared: ['undoing', 'released'],
+  undoing: ['released'],
+  released: [],
+}
 
 export interface LockOwner {
   readonly cell: Cell
@@ -49,7 +69,7 @@ export class Lock {
   readonly #nextCheck = new Deadline(() => this.#check())
   readonly #expiresMs: number
   #key: Receipt | undefined = undefined
-  #isEnding = false
+  #phase: Phase
 
   /** @param origin the ask for the lock; none for a prepared one that is taken again */
   constructor(owner: LockOwner, request: LockRequest, origin: Origin | undefined) {
@@ -59,6 +79,8 @@ export class Lock {
     this.#durable = owner.durable
     this.#atomic = owner.durable.atomic as Atomic
     this.#origin = origin
+    if (origin === undefined) this.#phase = 'prepared'
+    else this.#phase = request.once === undefined ? 'granted' : 'checking-key'
     this.#expiresMs = owner.cell.host.clock.now() + transactionMsMax + checkMs
   }
 
@@ -81,6 +103,7 @@ export class Lock {
   async take(step: Step, envelope?: Envelope): Promise<unknown> {
     if (step.type === 'verdict')
       return (this.#atomic.open?.envelope.name ?? lockedName) === lockedName ? 'pending' : 'running'
+    if (step.type === 'reserve') return this.#reserve()
     // The sender may be on this stack.
     await Promise.resolve()
     if (this.#isOver) throw this.#givenUp()
@@ -105,16 +128,26 @@ export class Lock {
     return reply
   }
 
+  /** Whether the lock cannot take a step, because it has not been granted or is ending. */
   get #isOver(): boolean {
-    return this.#isEnding || this.#cell.extras.durable !== this.#durable
+    return !nextPhases[this.#phase].includes('undoing') || this.#cell.extras.durable !== this.#durable
+  }
+
+  #enter(phase: Phase): void {
+    invariant(nextPhases[this.#phase].includes(phase), `A lock went from ${this.#phase} to ${phase}`)
+    this.#phase = phase
+  }
+
+  #reserve(): void {
+    if (this.#phase !== 'granted') return
+    new Reservation(this.#cell, this.request.id).begin(this.#expiresMs)
+    this.#release()
   }
 
   async #grantUnlessKnown(once: NonNullable<LockRequest['once']>, origin: Origin): Promise<void> {
-    // The lookup may archive keys, which nothing else may do meanwhile.
-    this.#isEnding = true
     this.#key = await checkKey(this.#cell, this.#durable, once, origin)
     if (this.#key === undefined) return this.#release()
-    this.#isEnding = false
+    this.#enter('granted')
     this.#schedule()
     origin.settle(undefined)
   }
@@ -129,6 +162,7 @@ export class Lock {
     )
     const handler = cell.behaviour.find(name)
     if (handler === undefined || self === undefined) throw deadLetterFault(envelope, 'message-unknown')
+    this.#enter('changing')
     noteGate(cell, envelope)
     const { open } = this.#atomic
     try {
@@ -139,7 +173,7 @@ export class Lock {
         throw transactionInvalid(`"${cell.path}" has stashed "${name}"`, 'Refuse the message instead.')
       return this.#atomic.gate.copy(reply)
     } catch (error) {
-      const fault = Fault.wrap(error, 'handler-failed', `Cannot handle "${name}" in "${cell.path}"`)
+      const fault = handlerFault(error, name, cell.path)
       if (fault !== error && !this.#isOver) self.log.error(fault.message, fault)
       throw fault
     } finally {
@@ -161,6 +195,7 @@ export class Lock {
     const prepared = { id, decider, holder, ...change, ...(effects && { effects, metadata }) }
     this.#atomic.appendAside([this.#timer(preparedTimer, preparedTimer, prepared)])
     this.#owner.prepared = prepared
+    this.#enter('prepared')
     return true
   }
 
@@ -175,7 +210,8 @@ export class Lock {
   #stageKey(result: unknown): void {
     if (this.#key === undefined) return
     this.#begin()
-    this.#key.stageReply?.({ result })
+    const { input } = this.request
+    this.#key.stageReply?.({ result, ...(input !== undefined && { input }) })
   }
 
   #commitPrepared(): void {
@@ -207,7 +243,7 @@ export class Lock {
   /** Drops the change from memory. A prepared one stays in the journal. A failure makes the entity recover. */
   async #undo(refusal?: Fault): Promise<void> {
     if (this.#isOver) return
-    this.#isEnding = true
+    this.#enter('undoing')
     this.#cell.flags &= ~stashing
     flushReplies(this.#cell, refusal ?? this.#givenUp())
     const stored = refusal && this.#key?.complete({ error: refusal })
@@ -216,7 +252,7 @@ export class Lock {
   }
 
   #release(): void {
-    this.#isEnding = true
+    this.#enter('released')
     this.#owner.lock = undefined
     this.#cell.host.timers.remove(this.#nextCheck)
     this.#durable.endCommitting()
@@ -226,7 +262,7 @@ export class Lock {
   #check(): void {
     const { flags, host } = this.#cell
     if (this.#isOver) return
-    const isPrepared = this.#owner.prepared !== undefined
+    const isPrepared = this.#phase === 'prepared'
     const mustYield = (flags & (paused | closed)) !== 0 || this.#durable.fatalFault !== undefined
     if (mustYield || (!isPrepared && host.clock.now() >= this.#expiresMs)) return void this.#undo()
     if (isPrepared) this.#askVerdict()

@@ -6,6 +6,7 @@ import { Envelope } from '../../messaging/envelope.ts'
 import { Lock } from './lock.ts'
 import { decidedTimer, lockedName, preparedTimer, transactionAborted } from './protocol.ts'
 import { askStep } from './send-step.ts'
+import { reservationOf } from './reservation.ts'
 import type { Cell } from '../../cell.ts'
 import type { Origin, Postponed } from '../../messaging/envelope.ts'
 import type { Durable } from '../durable.ts'
@@ -27,14 +28,24 @@ export class Participant implements TransactionParticipant, LockOwner {
     cell.flags |= enlisted
   }
 
+  request(request: LockRequest, origin: Origin): Envelope | 'taken' {
+    const reservation = reservationOf(this.cell)
+    if (reservation !== undefined && reservation.id !== request.id) {
+      reservation.defer(request, origin)
+      return 'taken'
+    }
+    reservation?.end()
+    return this.#grant(request, origin)
+  }
+
   /** Takes the lock. @returns the message that keeps the entity busy until it ends */
-  grant(request: LockRequest, origin: Origin | undefined): Envelope {
+  #grant(request: LockRequest, origin: Origin | undefined): Envelope {
     this.lock = new Lock(this, request, origin)
     return new Envelope(this.cell, lockedName, undefined, undefined, undefined)
   }
 
   relock(): Envelope | undefined {
-    return this.prepared && this.grant(this.prepared, undefined)
+    return this.prepared && this.#grant(this.prepared, undefined)
   }
 
   hold(): Postponed | 'taken' {
@@ -74,6 +85,8 @@ export class Participant implements TransactionParticipant, LockOwner {
     if (step.type === 'finish') return durable.atomic?.appendAside([{ key }])
     if (step.type === 'flush') return await this.#flush()
     if (lock?.request.id === step.id) return await lock.take(step, envelope)
+    if (step.type === 'reserve') return undefined
+    if (step.type === 'abort' && reservationOf(this.cell)?.id === step.id) reservationOf(this.cell)?.end()
     if (step.type === 'abort' && step.refusal === undefined) return undefined
     if (step.type !== 'verdict' && step.type !== 'commit')
       throw transactionAborted(`"${this.cell.path}" has given up its lock`)

@@ -5,7 +5,7 @@ import type { Metadata } from '../../messaging/call-message.ts'
 import type { OnceMessage } from '../system-messages.ts'
 
 /** Entities in one transaction. */
-export const participantsMax = 16
+export const participantsMax = 100
 /** How long a transaction may take to get its locks and run its body. */
 export const transactionMsMax = 5_000
 
@@ -25,10 +25,14 @@ export interface LockRequest {
   readonly metadata?: Metadata | undefined
   /** The idempotency key. An entity that knows it replies `{ result }` and stays unlocked. */
   readonly once?: OnceMessage | undefined
+  /** The digest of the option `input`, which is stored beside the result. */
+  readonly input?: string | undefined
 }
 
 export type Step =
   | { readonly type: 'ask'; readonly name: string; readonly payload: unknown }
+  /** Turns a lock that has not been used into a reservation, until it is requested again. */
+  | { readonly type: 'reserve' }
   /** Replies whether the entity has a change, and so waits for the decision. */
   | { readonly type: 'prepare'; readonly result?: unknown }
   | { readonly type: 'decide'; readonly result: unknown; readonly prepared: readonly string[] }
@@ -42,6 +46,12 @@ export type Step =
   | { readonly type: 'finish' }
   /** Replies once the transactions that this entity has decided no longer need its records. */
   | { readonly type: 'flush' }
+
+/** What an entity replies to a lock request whose key it knows. */
+export interface StoredResult {
+  readonly result: unknown
+  readonly input?: string
+}
 
 export type StepMessage = Step & { readonly id: string }
 /** The last two say that the entity still has the lock, with or without a running handler. */

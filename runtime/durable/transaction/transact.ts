@@ -1,5 +1,5 @@
 // Checks a call of `transact`, and runs its attempts.
-import { contextMessage, contextOwner, inheritedMetadata, outOfContext } from '../../context.ts'
+import { contextErrand, contextMessage, contextOwner, inheritedMetadata, outOfContext } from '../../context.ts'
 import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
 import { formatLevels, requireFormatLevel } from '../../format-level.ts'
@@ -11,6 +11,7 @@ import { gateOf } from '../gate-of.ts'
 import { isKey, keyCharactersMax } from '../system-messages.ts'
 import { Coordinator, meteredAs } from './coordinator.ts'
 import { participantsMax, stepName, transactionInvalid } from './protocol.ts'
+import { payloadDigest } from '../keys/digest.ts'
 import type { Host } from '../../cell.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
 import type { Body } from './coordinator.ts'
@@ -49,8 +50,10 @@ async function transact(
       }
     : undefined
   const holder = `${cause?.to.path ?? metadata?.['caller'] ?? 'a program'} on ${host.name}`
+  const input = options.input === undefined ? undefined : payloadDigest(options.input)
+  const releaseKey = claimCommandKey(idempotencyKey, refs)
   const attempt = (): Promise<unknown> =>
-    outOfContext(() => new Coordinator(host, refs, { holder, metadata, once }).run(body))
+    outOfContext(() => new Coordinator(host, refs, { holder, metadata, once, input }).run(body))
   if (cause !== undefined) await gateOf(cause)?.forRequest('run a transaction').opened()
   const operation = new Operation(host.operations, meteredAs, 'commit', host.clock.now())
   try {
@@ -58,17 +61,36 @@ async function transact(
     operation.end()
     return result
   } catch (error) {
+    releaseKey?.()
     operation.end(Fault.wrap(error, 'handler-failed', 'Cannot run a transaction'))
     throw error
   }
 }
 
+/**
+ * A second transaction of one command with that command's key would be taken for a retry of the first, and skipped.
+ * @returns a function to call if the transaction fails, so that the command may repeat it
+ */
+function claimCommandKey(key: string | undefined, refs: readonly LocalRef[]): (() => void) | undefined {
+  const errand = contextErrand()
+  if (key === undefined || errand?.idempotencyKey !== key) return undefined
+  const used = (errand.keyedEntities ??= new Set<string>())
+  const repeated = refs.find(({ path }) => used.has(path))
+  if (repeated !== undefined)
+    throw transactionInvalid(
+      `this command has already used its idempotencyKey for a transaction on "${repeated.path}"`,
+      'Make it one transaction, or give each its own key by appending a name to that of the command.',
+    )
+  for (const { path } of refs) used.add(path)
+  return () => refs.forEach(({ path }) => used.delete(path))
+}
+
 function checked(entities: unknown, body: unknown, options: TransactOptions): LocalRef[] {
   const usage =
-    'Call transact([node.entity(…), …], async (first, …) => …, { idempotencyKey, retry, metadata }).'
+    'Call transact([node.entity(…), …], async (first, …) => …, { idempotencyKey, input, retry, metadata }).'
   if (!Array.isArray(entities) || !entities.every(isRef) || typeof body !== 'function')
     throw transactionInvalid('it needs a list of refs and a function', usage)
-  const unknown = Object.keys(options).find((name) => !/^(idempotencyKey|retry|metadata)$/.test(name))
+  const unknown = Object.keys(options).find((name) => !/^(idempotencyKey|input|retry|metadata)$/.test(name))
   if (unknown !== undefined) throw transactionInvalid(`there is no option "${unknown}"`, usage)
   if (!isKey(options.idempotencyKey ?? 'none'))
     throw transactionInvalid(

@@ -2,7 +2,7 @@
 import { QueueRates } from './queue-rates.ts'
 import { AcknowledgedWrites } from './acknowledged-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { mayRetry } from '../../../runtime/messaging/retry.ts'
+import { mayRetry } from '../../../runtime/messaging/outage.ts'
 import { defineApp } from '../../../node/apps/app.ts'
 import { checkKeys, checkQueries, checkWatches } from './data-checks.ts'
 import { OutsideServices } from './outside-services.ts'

@@ -8,6 +8,7 @@ import { storeLeaseMsDefault } from '../../../node/postgres/store-options.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { DatabaseModel } from './database-model.ts'
+import { compareWakeTimes } from '../../../runtime/contracts/journal.ts'
 import type { Cluster } from '../../../node/cluster/cluster.ts'
 import type { CouncilBackend } from '../../../node/postgres/council/council-backend.ts'
 import type { JournalBackend } from '../../../node/postgres/journal/journal-backend.ts'
@@ -133,7 +134,7 @@ function journalBackend(connection: DatabaseConnection): JournalBackend {
   }
 }
 
-/** The workload has no projections and no timers, so the model has no feed. */
+/** The workload has no projections, so the model has no feed. */
 class ModelJournal extends StoreJournal implements Journal {
   readonly tip = 1
   readonly #connection: DatabaseConnection
@@ -155,8 +156,15 @@ class ModelJournal extends StoreJournal implements Journal {
     return () => {}
   }
 
-  wakes(): Promise<readonly WakeTime[]> {
-    return Promise.resolve([])
+  wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
+    return this.#connection.query((model) =>
+      model
+        .heads()
+        .filter(({ wakeMs }) => wakeMs <= untilMs && wakeMs < Infinity)
+        .filter((head) => after === undefined || compareWakeTimes(head, after) > 0)
+        .toSorted(compareWakeTimes)
+        .slice(0, countMax),
+    )
   }
 
   heads(after: string | undefined, countMax: number): Promise<readonly JournalHead[]> {

@@ -30,6 +30,7 @@ export const durableActor = defineActor('keeper', {
       state.taken.push(id)
     },
   },
+  triesMax: 3,
   snapshots: { every: 20 },
   child: { restart: 'permanent', backoff: { minMs: 50, maxMs: 1_000 } },
   on: {
@@ -55,3 +56,6 @@ export const durableActor = defineActor('keeper', {
     letters: (self): MessageLog => ({ sent: self.state.sent, taken: self.state.taken }),
   },
 })
+
+// Only reliable messages get those attempts. A plain write that was repeated would break the register's history.
+Object.assign(durableActor, { triesMax: 1 })

@@ -6,6 +6,7 @@ import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
 import { afterFiring, afterActivation, catchUpBeatsMax } from '../../../runtime/durable/catch-up.ts'
 import { durableDelayMsMax, durableTimersMax } from '../../../runtime/durable/timers/durable-timer.ts'
 import { clockwork, trouble } from './timer-actor.ts'
+import { givingUp } from './giving-up.ts'
 import type { CatchUp } from '../../../runtime/contracts/commit.ts'
 
 async function started(catchUp: CatchUp, how: 'after' | 'every', ms: number): Promise<MemoryJournal> {
@@ -155,9 +156,9 @@ test('stores the wake time even if the first write was rejected', async () => {
   expect(await journal.wakes(Infinity, 10)).toEqual([{ id: 's', wakeMs: node.clock.wall() + 500 }])
 })
 
-test('retries a failing firing up to the limit', async () => {
+test('retries a failing firing up to triesMax', async () => {
   await using node = await startTestNode()
-  const ref = await node.spawn(clockwork, 'c')
+  const ref = await node.spawn(givingUp(clockwork), 'c')
   trouble.failures = 2
   await ref.ask('every', { ms: 1_000 })
   await node.advance(1_500)

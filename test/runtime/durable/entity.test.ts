@@ -89,7 +89,10 @@ describe.each(['saved', 'events'])('an entity with %s', (kind) => {
           .catch(() => {})
       },
     })
-    await expect(t.ref.ask('late')).rejects.toMatchObject({ code: 'ask-after-change', hint: /reliable/ })
+    await expect(t.ref.ask('late')).rejects.toMatchObject({
+      code: 'ask-after-change',
+      hint: expect.stringMatching(/reliable/),
+    })
     expect(await t.ref.ask('get')).toBe(0)
   })
 

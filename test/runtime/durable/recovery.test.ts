@@ -106,7 +106,10 @@ test('an unknown event is named in the fault', async () => {
   const journal = new MemoryJournal(new ManualClock())
   await added(journal)
   await using node = await startTestNode({ journal })
-  await expect(node.spawn(next, 'c')).rejects.toMatchObject({ code: 'event-unknown', message: /"added"/ })
+  await expect(node.spawn(next, 'c')).rejects.toMatchObject({
+    code: 'event-unknown',
+    message: expect.stringMatching(/"added"/),
+  })
 })
 
 test('an event of another version without an upcast is a fault', async () => {

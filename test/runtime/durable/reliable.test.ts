@@ -8,6 +8,7 @@ import { outboxLettersMax } from '../../../runtime/durable/reliable/outbox.ts'
 import { lettersUnderWayMax } from '../../../runtime/durable/reliable/send-window.ts'
 import { sendersMax } from '../../../runtime/durable/reliable/inbox.ts'
 import { listener, saver, teller, tried } from './bank.ts'
+import { givingUp } from './giving-up.ts'
 import type { Append } from '../../../runtime/contracts/journal.ts'
 import type { Ref } from '../../../index.ts'
 import type { TestNode } from '../../../scenarios/testing/index.ts'
@@ -196,8 +197,9 @@ describe('a handler that fails', () => {
     await node[Symbol.asyncDispose]()
   })
 
-  test('on every attempt is quarantined, unblocking later messages', async () => {
-    const { node, ada, bob, owes } = await bank()
+  test('on every attempt is quarantined with triesMax, unblocking later messages', async () => {
+    const { node, ada, owes } = await bank()
+    const bob = await node.spawn(givingUp(teller), 'bank/cy')
     await ada.ask('transfer', { to: bob, id: 'a', amount: 5, failures: 99, how: 'early' })
     await ada.ask('transfer', { to: bob, id: 'b', amount: 7 })
     await node.advance(20_000)
@@ -316,7 +318,7 @@ test('rejects stashing a reliable message', async () => {
   await node[Symbol.asyncDispose]()
 })
 
-test('an unknown message becomes a dead letter without blocking later ones', async () => {
+test('an unknown message stays stored without blocking other receivers', async () => {
   const { node, ada, bob, owes } = await bank()
   const deaf = defineActor('deaf', { state: () => 0, events: {}, on: { hi: () => 'hi' } })
   const odd = await node.spawn(deaf, 'odd')
@@ -324,8 +326,8 @@ test('an unknown message becomes a dead letter without blocking later ones', asy
   await ada.ask('notify', { to: bob, ids: ['b'] })
   await node.advance(20_000)
   expect(await bob.ask('log')).toEqual(['+b'])
-  expect(node.runtime.host.deadLetters.list()[0]).toMatchObject({ fault: { code: 'message-unknown' } })
-  expect(owes('bank/ada')).toBe(0)
+  expect(node.entityManager.stuck.itemsOf('bank/ada')).toMatchObject([{ fault: { code: 'message-unknown' } }])
+  expect(owes('bank/ada')).toBe(1)
   await node[Symbol.asyncDispose]()
 })
 
@@ -348,9 +350,9 @@ describe('to a non-durable actor', () => {
     await node[Symbol.asyncDispose]()
   })
 
-  test('retries a failing message up to the limit', async () => {
+  test('retries a failing message up to triesMax', async () => {
     const { node, ada, owes } = await bank()
-    const ear = await node.spawn(listener, 'ear')
+    const ear = await node.spawn(givingUp(listener), 'ear')
     await ada.ask('transfer', { to: ear as never, id: 'a', amount: 0, failures: 2 })
     await ada.ask('transfer', { to: ear as never, id: 'b', amount: 0, failures: 99 })
     await ada.ask('transfer', { to: ear as never, id: 'c', amount: 0, how: 'refused' })

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { defineActor, defineWorkflow, Fault } from 'troupe'
 import { ManualClock, startTestNode } from 'troupe/testing'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
-import { isTransientFault } from '../../../runtime/durable/transient-fault.ts'
+import { isOutage } from '../../../runtime/messaging/outage.ts'
 
 async function start() {
   const journal = new MemoryJournal(new ManualClock())
@@ -65,7 +65,7 @@ test.each([
 ])('a failure of %s does not claim that nothing happened', async (_, name, payload, idempotencyKey) => {
   await using scene = await start()
   const fault = await scene.ref.ask(name, payload, { idempotencyKey, retry: true }).catch((error) => error)
-  expect([fault.outcome, isTransientFault(fault)]).toEqual(['unknown', false])
+  expect([fault.outcome, isOutage(fault)]).toEqual(['unknown', false])
   expect(await scene.ref.ask('items')).toEqual([1])
 })
 

@@ -184,7 +184,7 @@ test('misuse gets a fault, and changes nothing', async () => {
     () => node.transact([], () => 1),
     () =>
       node.transact(
-        Array.from({ length: 17 }, (_, key) => node.entity(account, `${key}`)),
+        Array.from({ length: 101 }, (_, key) => node.entity(account, `${key}`)),
         move(1),
       ),
     () => after((from) => from.ask('add', 1, { idempotencyKey: 'k' })),

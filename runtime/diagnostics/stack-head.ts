@@ -14,6 +14,14 @@ export function stackHead(thrown: unknown): string[] {
   return (first > 0 ? calls.slice(0, first) : calls).slice(0, linesMax)
 }
 
+/** Where the app's code threw, such as `model.ts:41`. The folder is left out, because callers see this too. */
+export function thrownLine(thrown: unknown): string | undefined {
+  const frames = stackHead(thrown).filter((frame) => !isOwn(frame) && /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame))
+  const frame = frames.find((one) => !one.includes('node_modules')) ?? frames[0] ?? ''
+  const [, file, line] = /([^/\\( ?]+)(?:\?[^:]*)?:(\d+):\d+\)?$/.exec(frame) ?? []
+  return file === undefined ? undefined : `${file}:${line}`
+}
+
 function stackOf(error: Error): string {
   try {
     const { stack } = error

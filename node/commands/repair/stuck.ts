@@ -1,0 +1,101 @@
+// stuck ls, stuck retry and stuck discard: the stored work that waits for a fix of the app, on all nodes.
+import { Fault } from '../../../runtime/fault.ts'
+import { defineCommand } from '../define.ts'
+import { acrossNodes, count, option, optional, optionOr, path, text } from '../parameters.ts'
+import { actOnItems, describeItem, matchingItems } from './stuck-items.ts'
+import type { Command } from '../define.ts'
+import type { StuckFilter, StuckLine } from './stuck-items.ts'
+
+const rowsDefault = 50
+
+export interface StuckList {
+  /** The oldest first. */
+  readonly items: readonly StuckLine[]
+  readonly total: number
+}
+
+export interface StuckActed {
+  readonly action: 'retry' | 'discard'
+  readonly count: number
+}
+
+type Selection = StuckFilter & { readonly node: string | undefined }
+
+const selection = {
+  path: optional(path('only work that this entity or type holds or receives')),
+  id: option(text('only the item with this id')),
+  node: acrossNodes('all'),
+}
+
+export const stuckLs: Command<Selection & { readonly limit: number }, StuckList> = defineCommand({
+  name: 'stuck ls',
+  summary: 'List the reliable messages, timers, runs and cron occurrences that have met a bug.',
+  details:
+    'They stay stored, and continue by themselves after a fix or a rollback. After a restart, an item is listed once it has failed again.',
+  role: 'operate',
+  parameters: {
+    ...selection,
+    limit: optionOr(
+      count(`maximum number of rows; default ${rowsDefault}`, { min: 1, max: 1_000 }),
+      rowsDefault,
+    ),
+  },
+  examples: ['stuck ls', 'stuck ls account/ada'],
+  across: {
+    unasked: () => 'all',
+    merge(parts, { limit }) {
+      const all = parts.flatMap(({ data }) => data.items).toSorted((a, b) => a.since.localeCompare(b.since))
+      // For a while after a move, two nodes list the same item.
+      const items = [...new Map(all.map((item) => [item.id, item])).values()]
+      const total = parts.reduce((sum, { data }) => sum + data.total, items.length - all.length)
+      return { items: items.slice(0, limit), total }
+    },
+  },
+  view: async () => (await import('../views/inspect/stuck.ts')).stuckLs,
+  async run(input, { node }) {
+    const matching = matchingItems(node, input)
+    const oldest = matching.toSorted(([, a], [, b]) => a.sinceMs - b.sinceMs).slice(0, input.limit)
+    const lines = await Array.fromAsync(oldest, (entry) => describeItem(node, entry))
+    const items = lines.filter((line) => line !== undefined)
+    return { items, total: matching.length - lines.length + items.length }
+  },
+})
+
+export const stuckActions: readonly Command[] = [
+  actionCommand('retry', {
+    summary: 'Try stuck work again now.',
+    details: 'Use it after a fix that needed no restart, such as a corrected setting or entity.',
+    risk: 'medium',
+  }),
+  actionCommand('discard', {
+    summary: 'Give up stuck work for good.',
+    details:
+      'The messages behind a discarded one continue, and a periodic timer or cron job goes on with its next time. An attempt that is under way may still succeed.',
+    risk: 'high',
+  }),
+]
+
+function actionCommand(
+  action: StuckActed['action'],
+  description: { summary: string; details: string; risk: 'medium' | 'high' },
+): Command<Selection, StuckActed> {
+  return defineCommand({
+    name: `stuck ${action}`,
+    ...description,
+    role: 'operate',
+    parameters: selection,
+    examples: [`stuck ${action} account/ada`],
+    across: {
+      unasked: () => 'all',
+      merge: (parts) => ({ action, count: parts.reduce((sum, { data }) => sum + data.count, 0) }),
+    },
+    view: async () => (await import('../views/inspect/stuck.ts')).stuckActed,
+    async run(input, { node, signal }) {
+      if (action === 'discard' && (input.path ?? input.id) === undefined)
+        throw new Fault('argument-invalid', 'Cannot discard stuck work: neither a path nor --id is given', {
+          hint: 'Take one from "stuck ls".',
+        })
+      return { action, count: await actOnItems(node, action, matchingItems(node, input), signal) }
+    },
+  })
+}

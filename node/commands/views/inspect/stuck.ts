@@ -1,0 +1,31 @@
+// Console output for the `stuck` commands.
+import { valueLine } from '../../format/value.ts'
+import type { Style } from '../../format/style.ts'
+import type { View } from '../../format/view.ts'
+import type { StuckLine } from '../../repair/stuck-items.ts'
+import type { StuckActed, StuckList } from '../../repair/stuck.ts'
+
+export const stuckLs: View<StuckList> = {
+  print({ items, total }, style) {
+    if (total === 0) return style.paint('good', `${style.characters.ok} nothing is stuck`)
+    const shown = items.length < total ? `; ${items.length} are shown` : ''
+    return [...items.flatMap((item) => itemLines(item, style)), `${total} stuck${shown}`].join('\n')
+  },
+}
+
+export const stuckActed: View<StuckActed> = {
+  print: ({ action, count }) =>
+    count === 0 ? 'No stuck work matches.' : `${count} ${action === 'retry' ? 'retried' : 'discarded'}`,
+}
+
+function itemLines(item: StuckLine, style: Style): string[] {
+  const { id, kind, holder, path, message, payload, behind, since, error, line } = item
+  const place = kind === 'message' ? `from ${holder} to ${path}` : `of ${path}`
+  return [
+    `${id}  ${style.paint('strong', style.safe(`${kind} "${message}" ${place}`, 300))}`,
+    `  since    ${since}${behind === 0 ? '' : `, with ${behind} more behind it`}`,
+    ...(payload === null ? [] : [`  payload  ${valueLine(payload, style, 200)}`]),
+    `  error    ${style.paint('bad', style.safe(error, 500))}`,
+    ...(line === null ? [] : [`  line     ${style.safe(line, 200)}`]),
+  ]
+}

@@ -1,0 +1,36 @@
+// Stored work that has met a bug, as its holder reports it to the node.
+
+/** The delay between retries doubles from `min` to `max`. */
+export const stuckRetryMsBounds = { min: 1_000, max: 300_000 } as const
+
+export interface StuckFault {
+  readonly code: string
+  readonly message: string
+  /** Where the app's code threw, such as `model.ts:41`. */
+  readonly line?: string | undefined
+}
+
+export interface StuckItem {
+  /** A `run` or `cron` occurrence keeps a timer of its own for its retries. The node retries the other kinds. */
+  readonly kind: 'message' | 'timer' | 'run' | 'cron'
+  /** The receiver of a message, or the key of a timer. */
+  readonly key: string
+  /** The number of a message, or the due time of a timer or occurrence. */
+  readonly number: number
+  /** The name of the handler or step. */
+  readonly name: string
+  readonly periodMs?: number | undefined
+  readonly fault: StuckFault
+}
+
+export interface StuckReport {
+  readonly items: readonly StuckItem[]
+  /** When the holder must be active for its other work, as Unix time. */
+  readonly wakeMs: number
+}
+
+/** The payload of the message `$stuck`. */
+export type StuckRequest =
+  /** An operator's request, `isForced`, also reaches an actor that has crashed on the item three times. */
+  | { readonly action: 'retry'; readonly isForced: boolean }
+  | { readonly action: 'discard'; readonly item: Pick<StuckItem, 'kind' | 'key' | 'number'> }

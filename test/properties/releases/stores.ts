@@ -1,0 +1,31 @@
+// Runs successive releases of an app in simulated time, on each of the three stores.
+import { DatabaseConnection, DatabaseServer } from '../../../scenarios/sim/database/database-connection.ts'
+import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+
+export const storeKinds = ['one node', 'mirrors', 'database'] as const
+
+export function simulatedStore(kind: (typeof storeKinds)[number], seed: number) {
+  const server = new DatabaseServer()
+  const cluster = new TestCluster({
+    seed,
+    ...(kind === 'database'
+      ? { store: (process) => new DatabaseConnection(server, process) }
+      : { journal: 'disk' }),
+  })
+  const names = kind === 'one node' ? ['a'] : ['a', 'b', 'c']
+  return {
+    names,
+    nodes: () => cluster.running.map(({ node }) => node),
+    through: <T>(work: Promise<T>) => cluster.through(work, 600_000),
+    advance: (ms: number) => cluster.advance(ms),
+    /** Kills these nodes, and starts them with the app. */
+    async deploy(app, some = names) {
+      const options = { apps: [app] }
+      if (cluster.running.length === 0) return void (await cluster.startAll(names, options))
+      for (const name of some) cluster.kill(name)
+      await cluster.through(Promise.all(some.map((name) => cluster.begin(name, options))))
+      await cluster.advance(3_000)
+    },
+    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+  }
+}
