@@ -223,44 +223,43 @@ const journals: readonly Mutant[] = [
 const actors: readonly Mutant[] = [
   {
     name: 'events are applied before they are durable',
-    file: 'runtime/durable/durable.ts',
-    find: 'else if (commit.events !== undefined) this.#trial?.unapplied.push(commit.events)',
-    plant:
-      'else (this.#applyEvents(seq, commit.events), (appended.early = { fault: undefined, writeSnapshot: undefined }))',
+    file: 'runtime/durable/writes/actor-writes.ts',
+    find: "const events = kind === 'commit' ? record.commit.events : undefined",
+    plant: 'const events = void this.applyEvents(0, record.commit.events)',
     tests: tests.persist,
   },
   {
     name: 'a handler is over before its commits are durable',
-    file: 'runtime/durable/durable.ts',
-    find: 'if (this.#inFlight > 0) await this.#whenDrained()\n    this.#isSettling',
-    plant: 'if (this.#inFlight < 0) await this.#whenDrained()\n    this.#isSettling',
+    file: 'runtime/durable/writes/actor-writes.ts',
+    find: 'if (!log.isDrained) await log.whenDrained()',
+    plant: '',
     tests: tests.persist,
   },
   {
     name: 'an incarnation continues after an unknown commit outcome',
-    file: 'runtime/durable/durable.ts',
+    file: 'runtime/durable/writes/commit-log.ts',
     find: "fault.outcome === 'unknown' ||",
     plant: '',
     tests: tests.persist,
   },
   {
     name: 'a snapshot uses an uncommitted sequence number',
-    file: 'runtime/durable/durable.ts',
-    find: 'this.#captureSnapshot(this.seq,',
-    plant: 'this.#captureSnapshot(this.#nextSeq,',
+    file: 'runtime/durable/state/stored-state.ts',
+    find: 'this.#captureSnapshot(seq, owner',
+    plant: 'this.#captureSnapshot(this.log.appendedSeq, owner',
     tests: tests.snapshot,
   },
   {
     name: 'a snapshot omits pending deliveries',
-    file: 'runtime/durable/durable.ts',
-    find: 'commit: { state: this.storedState, ...duties }',
-    plant: 'commit: { state: this.storedState }',
+    file: 'runtime/durable/state/stored-state.ts',
+    find: '{ state: this.current(), ...duties }',
+    plant: '{ state: this.current() }',
     tests: tests.snapshot,
   },
   {
     name: 'the wake time of a record that was refused is taken for written',
-    file: 'runtime/durable/durable.ts',
-    find: 'this.#wakeMs = Number.NaN',
+    file: 'runtime/durable/writes/commit-log.ts',
+    find: 'this.wakeMs = undefined',
     plant: '',
     tests: tests.timer,
   },
@@ -283,17 +282,16 @@ const actors: readonly Mutant[] = [
 const letters: readonly Mutant[] = [
   {
     name: 'a delivery receipt is not committed with the state change',
-    file: 'runtime/durable/durable.ts',
-    find: "const staged = this.#takeStaged()\n    return this.#append('commit', this.#withEvents(events, staged), staged)",
-    plant: "return this.#append('commit', { events }, undefined)",
+    file: 'runtime/durable/writes/actor-writes.ts',
+    find: 'withEvents(events, this.log.owner.takeStaged())',
+    plant: 'withEvents(events, undefined)',
     tests: tests.reliable,
   },
   {
     name: 'a reliable message is acknowledged before its commit',
     file: 'runtime/durable/reliable/inbox.ts',
-    find: 'const receipt = new DeliveryReceipt(cell, new ReliableMark(inbox, message), inbox.tries)',
-    plant:
-      'inbox.acknowledge(from, sender, { upTo: number, hasGap: false })\n  const receipt = new DeliveryReceipt(cell, new ReliableMark(inbox, message), inbox.tries)',
+    find: 'const receipt = new',
+    plant: 'inbox.acknowledge(from, sender, { upTo: number, hasGap: false })\n  const receipt = new',
     tests: tests.reliable,
   },
   {
@@ -391,7 +389,7 @@ const transactions: readonly Mutant[] = [
   {
     name: 'a decider answers without writing',
     file: 'runtime/durable/transaction/participant.ts',
-    find: 'durable.appendAside([])',
+    find: 'durable.atomic?.appendAside([])',
     plant: '',
   },
 ].map((mutant) => ({ ...mutant, tests: ['test/runtime/durable/transaction.test.ts'] }))

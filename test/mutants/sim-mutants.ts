@@ -177,8 +177,8 @@ const journals: readonly Mutant[] = [
   {
     name: 'a reliable message that fails each time is tried for ever',
     file: 'runtime/durable/reliable/delivery-receipt.ts',
-    find: 'this.#isGivenUp = tries >= (',
-    plant: 'this.#isGivenUp = tries >= 50 * (',
+    find: 'return tries >= (',
+    plant: 'return tries >= 50 * (',
   },
   {
     name: 'a reliable message is taken twice',
