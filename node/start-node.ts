@@ -8,6 +8,8 @@ import { requireNodeJs } from './platform/require-node.ts'
 import { SystemClock } from './platform/system-clock.ts'
 import { SystemRandom } from './platform/system-random.ts'
 import { monitorMainHeap, systemHeapMonitor } from './threads/system-heap.ts'
+import { compiled } from '../runtime/definition.ts'
+import { loadedApps } from './apps/app.ts'
 import type { Compatibility } from '../runtime/compatibility.ts'
 import type { HeapMonitor } from './threads/heap-monitor.ts'
 import type { Clock } from '../runtime/contracts/clock.ts'
@@ -61,6 +63,8 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
       await enterCluster(node, options.cluster, clock)
     } else if (store !== undefined) {
       const { attachCluster } = await import('./enter-cluster.ts')
+      const types = loadedApps(node.definitions).flatMap(({ entities }) => entities)
+      await node.queries.rebuild(types.map(({ definition }) => compiled(definition)))
       await attachCluster(node, clock, store.openCluster)
     }
     await node.compatibility.open(node.cluster)

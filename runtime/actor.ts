@@ -568,6 +568,11 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
   readonly snapshots?: SnapshotOptions
   /** The fields by which `query` finds the entities of a durable definition. Return undefined to leave one out. */
   index?(state: NoInfer<S>): F | null | undefined
+  /**
+   * The index is rebuilt only when this number or the names of its fields change. Raise it when `index` computes other
+   * values. Without it, any change of `version` or of the functions that produce the state rebuilds the index.
+   */
+  readonly indexVersion?: number
   /** What a client that watches a durable entity sees. It must depend only on its arguments, and change neither. */
   view?(state: NoInfer<S>, viewer: Viewer): V
   /**

@@ -262,6 +262,7 @@ function checkDurability(name: string, spec: ActorSpec<unknown[], unknown, unkno
     if (spec[part] !== undefined && durable === undefined && events === undefined)
       refuse(name, `${part} requires events or durable`)
   if (events !== undefined) checkTable(name, 'events', events)
+  checkRange(name, 'indexVersion', spec.indexVersion, Number.MAX_SAFE_INTEGER)
   checkRange(name, 'keepKeysMs', spec.keepKeysMs, Number.MAX_SAFE_INTEGER)
   checkRange(name, 'snapshots.every', spec.snapshots?.every, snapshotEveryMax)
   for (const [event, version] of Object.entries<number>(spec.eventVersions ?? {})) {

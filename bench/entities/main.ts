@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { defineActor, defineEntity, startNode } from '../../index.ts'
 import { median } from '../quantile.ts'
 import { storedWork } from './stored-work.ts'
+import { releases } from './releases.ts'
 import type { Definition, Ref } from '../../index.ts'
 import type { Workloads } from '../standalone.ts'
 
@@ -63,6 +64,7 @@ async function measure(
 
 export const workloads: Workloads = {
   ...storedWork,
+  ...releases,
   async state(report) {
     for (const kilobytes of [0, 1, 10, 100]) {
       const peers = Object.entries(definitions(kilobytes)).map(([peer, definition]) => ({

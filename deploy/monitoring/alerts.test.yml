@@ -7,6 +7,7 @@ tests:
       - { series: 'up{job="troupe"}', values: '1x90' }
       - { series: 'troupe_cluster_quorum{job="troupe"}', values: '1x90' }
       - { series: 'troupe_impaired{job="troupe"}', values: '0x90' }
+      - { series: 'troupe_index_failed_entities{job="troupe"}', values: '0x90' }
       - { series: 'troupe_stuck_items{job="troupe"}', values: '0x90' }
       - { series: 'troupe_disk_free_bytes{job="troupe",folder="journal"}', values: '50x90' }
       - { series: 'troupe_disk_size_bytes{job="troupe",folder="journal"}', values: '100x90' }
@@ -28,6 +29,7 @@ tests:
       - { series: 'up{job="troupe"}', values: '0x90' }
       - { series: 'troupe_cluster_quorum{job="troupe"}', values: '0x90' }
       - { series: 'troupe_impaired{job="troupe"}', values: '1x90' }
+      - { series: 'troupe_index_failed_entities{job="troupe"}', values: '1x90' }
       - { series: 'troupe_stuck_items{job="troupe"}', values: '1x90' }
       - { series: 'troupe_disk_free_bytes{job="troupe",folder="journal"}', values: '5x90' }
       - { series: 'troupe_disk_size_bytes{job="troupe",folder="journal"}', values: '100x90' }
@@ -50,6 +52,7 @@ tests:
           - { labels: '{alertname="TroupeNodeDown"}', value: 1 }
           - { labels: '{alertname="TroupeNoQuorum"}', value: 1 }
           - { labels: '{alertname="TroupeNodeImpaired"}', value: 1 }
+          - { labels: '{alertname="TroupeEntitiesUnindexed"}', value: 1 }
           - { labels: '{alertname="TroupeWorkStuck"}', value: 1 }
           - { labels: '{alertname="TroupeDiskLow"}', value: 1 }
           - { labels: '{alertname="TroupeRootsNotRecovered"}', value: 1 }

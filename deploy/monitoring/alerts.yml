@@ -29,6 +29,12 @@ groups:
         annotations:
           summary: 'Stored work on {{ $labels.instance }} waits for a fix of the app'
           description: '"troupe stuck ls" shows the line that throws. The work continues after a fix or a rollback.'
+      - alert: TroupeEntitiesUnindexed
+        expr: troupe_index_failed_entities > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'Queries on {{ $labels.definition }} lack entities that cannot be indexed'
+          description: '"troupe check" names the entities and the line that throws.'
       - alert: TroupeDiskLow
         expr: min by (job, instance) (troupe_disk_free_bytes / troupe_disk_size_bytes) < 0.1
         for: 2m

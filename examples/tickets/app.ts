@@ -39,6 +39,7 @@ export const checkout = defineWorkflow(
     accepts: { start: seatLabels },
     view: ({ status, steps, fault }) => ({ status, step: steps.at(-1)?.name, problem: fault?.message }),
     index: ({ key, input }) => ({ org: orgOf(key), seats: input }),
+    indexVersion: 1,
   },
 )
 

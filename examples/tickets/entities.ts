@@ -14,6 +14,7 @@ export const org = defineEntity('org', {
   state: () => ({ members: [] as string[] }),
   view: ({ members }, viewer) => ({ members, seatPrice, me: viewer.id }),
   index: ({ members }) => ({ members }),
+  indexVersion: 1,
   accepts: { invite: z.string().min(1).max(100), remove: z.string() },
   readOnly: ['members'],
   on: {
@@ -35,6 +36,7 @@ export const org = defineEntity('org', {
 export const seat = defineEntity('seat', {
   state: (key: string) => ({ org: key.split('/')[0], order: '', holder: '' }),
   index: (state) => (state.order === '' ? undefined : state),
+  indexVersion: 1,
   on: {
     hold({ state, metadata }, order: string) {
       if (state.order !== '') throw new Fault('seat-taken', 'Somebody else has this seat')
@@ -52,6 +54,7 @@ export const wallet = defineEntity('wallet', {
   state: () => ({ credit: 0 }),
   view: (state) => state,
   index: (state) => state,
+  indexVersion: 1,
   on: {
     deposit: ({ state }, amount: number) => (state.credit += amount),
     /** Returns how much of the amount the credit covers. */

@@ -11,6 +11,7 @@ import { inputOf } from '../commands/input.ts'
 import { matchCommand, matchSynonym } from '../commands/names.ts'
 import { familyNames } from '../modules/families.ts'
 import { targetOf } from './target.ts'
+import type { CliCommand } from '../apps/app-command.ts'
 import type { OfflineGroup, SessionOptions, Lookups, Target } from './target.ts'
 import type { ProgramInput } from '../service/program.ts'
 import type { Command } from '../commands/define.ts'
@@ -135,6 +136,7 @@ function systemLookups(groups: readonly OfflineGroup[]): Lookups {
     cliCommands: async () => await (await import('./family-commands.ts')).cliCommands(),
     appCommands: async (family, isNeeded) =>
       await (await import('./family-commands.ts')).appCommands(family, isNeeded),
+    isAppCheck: async (options) => await (await import('./check.ts')).isAppCommand(options),
     isFile: (path) => existsSync(path) && statSync(path).isFile(),
     async hasDefaultService() {
       const { runningService } = await import('../service/service-file.ts')
@@ -171,10 +173,7 @@ async function runProgram(name: string, args: readonly string[], options: Sessio
     }
     default: {
       const { runWithoutNode } = await import('./local.ts')
-      const command =
-        name === 'init'
-          ? (await import('./init.ts')).init
-          : (await import('../service/doctor/doctor.ts')).doctor
+      const command = await programCommand(name)
       const own = flags.filter(({ text }) => text !== '--color' && text !== '--no-color')
       return await runWithoutNode(
         { ...options, words: [...tokensFrom([name]), ...own] },
@@ -183,6 +182,12 @@ async function runProgram(name: string, args: readonly string[], options: Sessio
       )
     }
   }
+}
+
+async function programCommand(name: string): Promise<CliCommand> {
+  if (name === 'init') return (await import('./init.ts')).init
+  if (name === 'check') return (await import('./check.ts')).check
+  return (await import('../service/doctor/doctor.ts')).doctor
 }
 
 /** Runs a console session. The kernel is imported lazily to keep `--help` fast. */

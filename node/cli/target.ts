@@ -37,6 +37,8 @@ export interface Lookups {
   /** None if the family's optional libraries are missing, unless it is needed. */
   appCommands(family: string, isNeeded: boolean): Promise<readonly Command[]>
   isFile(path: string): boolean
+  /** Whether a line that begins with "check" means a command of the app. */
+  isAppCheck(options: SessionOptions): Promise<boolean>
   /** Whether a service runs on the default data folder. */
   hasDefaultService(): Promise<boolean>
 }
@@ -57,6 +59,9 @@ export type Target = { readonly options: SessionOptions } & (
     }
 )
 
+/** Apps could use these names before Troupe did, so the service decides whose command is meant. */
+const sharedWithApps = /^(export|migrate|stuck)( |$)/
+
 interface FamilyCommand {
   readonly family: string
   readonly command: Command
@@ -75,6 +80,7 @@ export async function targetOf(options: SessionOptions, lookups: Lookups): Promi
   const isForNode = group?.nodeOption !== undefined && (namesService || input[group.nodeOption] !== undefined)
   const hasNodeWord = group?.nodeWords?.includes(words[1]?.text ?? '') ?? false
   if (group !== undefined && !isForNode && !hasNodeWord) return { kind: 'offline', group, options }
+  if (first === 'check' && (await lookups.isAppCheck(options))) return await commandTarget(options, lookups)
   const isProgram = first !== undefined && Object.hasOwn(programCommands, first)
   if (isProgram && (first !== 'up' || input.cluster === undefined))
     return { kind: 'program', name: first, options }
@@ -84,7 +90,7 @@ export async function targetOf(options: SessionOptions, lookups: Lookups): Promi
 async function commandTarget(given: SessionOptions, lookups: Lookups): Promise<Target> {
   const { words } = given
   const first = words[0]?.text
-  const builtIns = await lookups.builtIns()
+  const builtIns = (await lookups.builtIns()).filter(({ name }) => !sharedWithApps.test(name))
   const isBuiltIn = first === undefined || firstWords(builtIns).includes(first)
   const searchesFamilies = !isBuiltIn && given.input.load.length === 0
   const hasUrl = given.input.url !== undefined || words.some(({ text }) => /^--url(=|$)/.test(text))
@@ -111,7 +117,7 @@ async function commandTarget(given: SessionOptions, lookups: Lookups): Promise<T
   if (found !== undefined || hasData) return { kind: 'data', found, options }
   // A user's app has commands that only its service knows.
   if (searchesFamilies && !isHelp && (await lookups.hasDefaultService())) return { kind: 'data', options }
-  const isUnknown = searchesFamilies && builtIn === undefined
+  const isUnknown = searchesFamilies && builtIn === undefined && !sharedWithApps.test(first ?? '')
   return isUnknown || (first === 'help' && !hasOwnNode)
     ? { kind: 'help', options }
     : { kind: 'console', options: given }

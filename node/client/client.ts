@@ -1,6 +1,6 @@
 // The client API: commands, typed actor messages, streams, topic subscriptions and live data.
 import { timeoutMsMax } from '../../runtime/messaging/ask.ts'
-import { retryOn } from '../../runtime/messaging/retry.ts'
+import { retryKeySuffix, retryOn } from '../../runtime/messaging/retry.ts'
 import { entityPath } from '../../runtime/entity-key.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { fromExactJson, toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
@@ -282,7 +282,7 @@ export class Client {
       idempotencyKey: options?.idempotencyKey,
       retryKey:
         options?.retry && options.idempotencyKey === undefined
-          ? this.#connection.platform.randomKey()
+          ? this.#connection.platform.randomKey() + retryKeySuffix(options.retry, options.timeoutMs)
           : undefined,
     })
     const fullPath = (): string => (key === undefined ? path : entityPath({ name: path }, key))

@@ -5,6 +5,8 @@ export interface Platform extends Timers {
   /** From 0 to 1. */
   random(): number
   randomKey(): string
+  /** Unix time, which also passes while the machine sleeps. */
+  wall?(): number
   openSocket(url: string): Pick<WebSocket, 'addEventListener' | 'close' | 'readyState' | 'send'>
   /** Only in a page: whether its cookies belong to a user of the service. False if that cannot be found out. */
   readonly isSignedIn?: (url: string) => Promise<boolean>
@@ -18,6 +20,7 @@ export const systemPlatform: Platform = {
   },
   random: () => Math.random(),
   // `crypto.randomUUID` is missing on pages without HTTPS.
+  wall: () => Date.now(),
   randomKey: () =>
     Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join('-'),
   openSocket: (url) => new WebSocket(url),

@@ -56,6 +56,8 @@ import { why } from './inspect/why.ts'
 import { scheduleLs, workflowCounts, workflowLs } from './workflows/list.ts'
 import { workflowActions, workflowShow } from './workflows/actions.ts'
 import { stuckActions, stuckLs } from './repair/stuck.ts'
+import { exportStates } from './journal/export-states.ts'
+import { migrate } from './journal/migrate.ts'
 import type { Command } from './define.ts'
 
 export const builtInCommands: readonly Command[] = [
@@ -119,6 +121,8 @@ export const builtInCommands: readonly Command[] = [
   workflowShow,
   ...workflowActions,
   scheduleLs,
+  exportStates,
+  migrate,
   stuckLs,
   ...stuckActions,
   load,

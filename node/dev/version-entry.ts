@@ -15,6 +15,7 @@ import { devVariables } from '../service/env-file.ts'
 import { serviceOptionsOf } from '../service/settings.ts'
 import { listenForDebugger } from './debug-address.ts'
 import { stampOf } from './file-watcher.ts'
+import { findingLines } from '../release/findings.ts'
 import type { Socket } from 'node:net'
 import type { Service, ServiceOptions } from '../service/service-options.ts'
 import type { DevSession, Report, Request, Started } from './protocol.ts'
@@ -86,11 +87,30 @@ async function start(): Promise<Started> {
   const listener = await Listener.open({ ...options.http, listen: '127.0.0.1:0' }, session.address)
   const service = await openService(options, { ...session, listener })
   running = { service, listener }
+  void checkData(service)
   return {
     url: service.url,
     apps: service.node.apps.specs.map(({ name }) => name),
     hasFrontEnd: service.node.apps.specs.some(({ web }) => web !== undefined),
     hasThreads: options.threads !== 0,
+  }
+}
+
+/** Runs `troupe check` beside the service, so that a reload does not wait for it. */
+async function checkData({ node }: Service): Promise<void> {
+  const { durability, clock } = node.runtime.host
+  if (durability === undefined) return
+  try {
+    const { checkRelease } = await import('../release/check-release.ts')
+    const store = { ...durability, indexes: await node.queries.database() }
+    const findings = await checkRelease(node.definitions, [store], { clock })
+    const lines = findingLines(
+      findings.filter(({ example, type }) => example !== undefined && type !== '(actors)'),
+    )
+    if (lines.length > 0)
+      process.stderr.write(`This version and the stored data differ:\n${lines.join('\n')}\n`)
+  } catch (error) {
+    if (running !== undefined) process.stderr.write(`Cannot check the stored data: ${inspect(error)}\n`)
   }
 }
 

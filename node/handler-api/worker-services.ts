@@ -2,6 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { tolerateUncaught } from '../platform/stray-errors.ts'
 import { LifecycleFeed } from './lifecycle-feed.ts'
+import { drainMicrotasks } from '../platform/drain-microtasks.ts'
 import type { NodeRequest, NodeServices } from '../../runtime/contracts/node-services.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Definitions } from '../modules/definitions.ts'
@@ -9,6 +10,7 @@ import type { Endpoint } from '../threads/endpoint.ts'
 
 export class WorkerServices implements NodeServices {
   readonly tolerate: NodeServices['tolerate'] = tolerateUncaught
+  readonly drainMicrotasks: NodeServices['drainMicrotasks'] = drainMicrotasks
   readonly #endpoint: Endpoint
   readonly #definitions: Definitions
   readonly #feed: LifecycleFeed

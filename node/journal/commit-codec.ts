@@ -39,6 +39,7 @@ export class BodyCodec implements CommitCodec {
     try {
       const commit = parseCommit(row)
       restoreSharedObjects(commit.state?.data, commit.state?.shared)
+      restoreSharedObjects(commit.converted?.data, commit.converted?.shared)
       return commit
     } catch (error) {
       const { message } = describeThrown(error)
@@ -50,7 +51,7 @@ export class BodyCodec implements CommitCodec {
   }
 
   #row(commit: Commit, attempt: string): unknown[] {
-    const { events, state, timers, sender, sent, arrived, handled, replies } = commit
+    const { events, state, timers, sender, sent, arrived, handled, replies, converted } = commit
     const row: unknown[] = events === undefined ? [] : [this.#events(events, attempt)]
     if (state !== undefined) row[1] = this.#state(state, attempt)
     if (timers !== undefined) row[2] = timers.map((timer) => this.#all(timerRow(timer), attempt))
@@ -59,6 +60,7 @@ export class BodyCodec implements CommitCodec {
     if (arrived !== undefined) row[5] = this.#admit(arrived, attempt)
     if (handled !== undefined) row[6] = this.#admit(handled, attempt)
     if (replies !== undefined) row[7] = replies.map((reply) => this.#all(reply, attempt))
+    if (converted !== undefined) row[8] = this.#state(converted, attempt)
     for (let index = 0; index < row.length; index++) row[index] ??= null
     return row
   }

@@ -7,7 +7,7 @@ import type {
   TimerChange,
 } from '../../runtime/contracts/commit.ts'
 
-const fieldCount = 8
+const fieldCount = 9
 /** The version of the list that follows a state with shared objects. It fixes how the objects are numbered. */
 export const sharedObjectsFormat = 1
 
@@ -16,7 +16,7 @@ type Row = readonly unknown[]
 /** @throws {Error} describing the first violation */
 export function parseCommit(row: Row): Commit {
   check(row.length <= fieldCount, `it has ${row.length} fields, there are ${fieldCount}`)
-  const [events, state, timers, sender, sent, arrived, handled, replies] = row
+  const [events, state, timers, sender, sent, arrived, handled, replies, converted] = row
   return {
     ...(isGiven(events) && { events: rowsOf(events, 'events').map(eventOf) }),
     ...(isGiven(state) && { state: stateOf(rowOf(state, 'the state')) }),
@@ -26,6 +26,7 @@ export function parseCommit(row: Row): Commit {
     ...(isGiven(arrived) && { arrived: rowsOf(arrived, 'acknowledgements').map(arrivedOf) }),
     ...(isGiven(handled) && { handled: rowsOf(handled, 'receipts').map(handledOf) }),
     ...(isGiven(replies) && { replies: rowsOf(replies, 'replies').map(replyOf) }),
+    ...(isGiven(converted) && { converted: stateOf(rowOf(converted, 'the converted state')) }),
   }
 }
 

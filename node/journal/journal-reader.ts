@@ -146,9 +146,12 @@ export class JournalReader {
     const from = Math.max(fromSeq, head?.floor ?? 0)
     // Copied before any wait, because the owner's list grows by records that are not durable yet.
     const rest = safe.filter(({ seq }) => seq >= from).map(copyRecord)
-    const paged = await some(index.pages(id, from), most)
-    const wholes = await some(index.wholes(id, from), most)
-    const records = [...paged, ...wholes, ...rest]
+    const newest = head && safe.length === 0 ? await index.newestFrom(id, head, from) : undefined
+    const indexed = newest?.map(copyRecord) ?? [
+      ...(await some(index.pages(id, from), most)),
+      ...(await some(index.wholes(id, from), most)),
+    ]
+    const records = [...indexed, ...rest]
       .toSorted((a, b) => a.seq - b.seq || a.position - b.position)
       .slice(0, most)
     if (head) checkContiguous(records, { id, from, most }, head)

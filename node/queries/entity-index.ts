@@ -1,7 +1,7 @@
 // Keeps the table of one entity type's index in step with the journal.
 import { decodeKey } from '../../runtime/entity-key.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
-import { digestOf } from '../../runtime/durable/keys/digest.ts'
+import { indexSignature, initialFields } from './index-signature.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { indexFieldsMax } from './index-table.ts'
 import { indexFieldsOf } from '../../runtime/durable/state/index-fields.ts'
@@ -17,13 +17,11 @@ import type { IndexFields, IndexUpdate } from '../../runtime/contracts/query.ts'
 import type { IndexRow, IndexTable } from './index-table.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 
-/** Changes when the layout of the tables or of sort keys does, which rebuilds every index. */
-const format = 2
 const readAttempts = 3
 /** A bug in `index` may fail every entity. */
 const problemsLogged = 100
 const listedAtOnce = 2_000
-const replayedAtOnce = 64
+const replayedAtOnce = 256
 /** Updates that wait for the database. Further ones are replayed from the journal. */
 const updatesMax = 50_000
 
@@ -44,6 +42,10 @@ export interface Backlog {
   readonly isListing: boolean
   /** Why one of them cannot be indexed. */
   readonly problem: string | null
+  /** The definition cannot index its type, as opposed to some odd entities. */
+  readonly isUnusable?: boolean
+  /** Some waiting entities have the rows that an earlier release computed. */
+  readonly hasOldRows?: boolean
 }
 
 /** Whether waiting would not help: all entities that can be indexed are. */
@@ -117,20 +119,17 @@ export class EntityIndex {
   async #open(): Promise<IndexTable> {
     if (this.#table !== undefined) return this.#table
     const { database, durability, clock, random } = this.#deps
-    const { name: type, version, spec } = this.definition
-    const fields = this.#initialFields()
-    const code = [spec.index, spec.state, spec.upcast, spec.upgrade, ...this.definition.events.values()].map(
-      String,
-    )
+    const { name: type } = this.definition
     await durability.journal.refreshTip?.()
     const table = await openIndexTable(database, {
       type,
-      signature: digestOf([format, version, ...fields, ...code].join('\n')),
+      signature: indexSignature(this.definition),
       name: `query_${Math.floor(random.next() * 2 ** 52).toString(36)}`,
       position: durability.journal.tip,
       nowMs: clock.wall(),
+      fields: initialFields(this.definition),
+      fieldsOf: (id) => this.#fieldsOf(id),
     })
-    await table.addFields(fields)
     this.#stored.clear()
     this.#position = 0
     this.#isListed = false
@@ -138,10 +137,9 @@ export class EntityIndex {
     return table
   }
 
-  /** Makes the fields known before any entity exists, if the initial state has them. */
-  #initialFields(): string[] {
+  async #fieldsOf(id: string): Promise<string[]> {
     try {
-      return Object.keys(indexFieldsOf(this.definition, this.definition.spec.state?.('key')) ?? {})
+      return Object.keys(indexFieldsOf(this.definition, (await this.#storedState(id)).state) ?? {})
     } catch {
       return []
     }
@@ -212,7 +210,8 @@ export class EntityIndex {
       const problem = `"${id}" cannot be indexed: ${describeThrown(error).message}`
         .toWellFormed()
         .replaceAll('\0', '')
-      await table.fail(id, wanted, problem)
+      const isDefinitionWrong = Fault.is(error) && /^definition-(differs|invalid)$/.test(error.code)
+      await table.fail(id, wanted, problem, isDefinitionWrong ? definition.version : undefined)
       if (this.#problemsLogged++ < problemsLogged)
         this.#deps.warn(`Queries on "${definition.name}" are incomplete: ${problem}`)
       return []
@@ -250,5 +249,5 @@ function hasColumns(table: IndexTable, fields: IndexFields | null): boolean {
 
 async function addColumns(table: IndexTable, fields: IndexFields | null): Promise<void> {
   if (!(await table.addFields(Object.keys(fields ?? {}))))
-    throw new Error(`an index has at most ${indexFieldsMax} fields`)
+    throw new Fault('definition-invalid', `an index has at most ${indexFieldsMax} fields`)
 }

@@ -20,6 +20,8 @@ export interface Matches {
   readonly fields: readonly string[]
   /** By condition, the `typesOf` its field. Empty where a match shows that the condition fits. */
   readonly types?: readonly (readonly string[])[]
+  /** No entity at all is in its index. */
+  readonly hasNoRows?: boolean
   /** Null if it is complete. */
   readonly backlog: Backlog | null
 }
@@ -56,7 +58,9 @@ export class IndexReader {
     shards: readonly number[],
     untilMs: number,
   ): Promise<Matches> {
-    const backlog = await this.#catchUp(table, plan.staleMs, shards, untilMs)
+    let backlog = await this.#catchUp(table, plan, shards, untilMs)
+    if (backlog?.isUnusable === true && (await table.retryFailedBefore(this.index.definition.version)))
+      backlog = await this.#catchUp(table, plan, shards, untilMs)
     const used = [
       ...plan.conditions.map(({ field }) => field),
       ...(plan.orderBy === null ? [] : [plan.orderBy]),
@@ -75,12 +79,13 @@ export class IndexReader {
     if (found.slice(0, plan.limit).reduce((bytes, { data }) => bytes + data.byteLength, 0) > queryBytesMax)
       throw queryTooLarge(this.index.definition.name, `its fields take more than ${queryBytesMax} bytes`)
     const rows = plan.orderBy === null ? found.map(({ id, data }) => ({ id, data, sort: missingKey })) : found
-    return { rows, total, fields, types, backlog }
+    const hasNoRows = isEmpty && (await table.anyRow()) === undefined
+    return { rows, total, fields, types, backlog, hasNoRows }
   }
 
   async #catchUp(
     table: IndexTable,
-    staleMs: number,
+    { staleMs, allowIncomplete }: QueryPlan,
     shards: readonly number[],
     untilMs: number,
   ): Promise<Backlog | null> {
@@ -91,7 +96,11 @@ export class IndexReader {
     await durability.journal.refreshTip?.()
     const position = durability.journal.tip
     if (checked?.position !== position) {
-      while (!(await this.index.advance(shards, position)) && clock.now() < untilMs);
+      let isDone = await this.index.advance(shards, position)
+      // A caller that accepts old rows need not wait for a rebuild.
+      if (!isDone && allowIncomplete)
+        isDone = (await this.index.backlog(shards, position)).hasOldRows === true
+      while (!isDone && clock.now() < untilMs) isDone = await this.index.advance(shards, position)
       const backlog = await this.index.backlog(shards, position)
       if (backlog.waiting > 0 || backlog.isListing) return backlog
     }

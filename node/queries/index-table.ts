@@ -8,7 +8,7 @@ import type { Place, QueryPlan } from './query-plan.ts'
 /** Fields of one index. */
 export const indexFieldsMax = 16
 
-/** The `dirty` of an entity that cannot be indexed. */
+/** The `dirty` of an entity that cannot be indexed. If that is the fault of a definition, its version is subtracted. */
 const failed = -1
 const idsAtOnce = 500
 const fieldColumns = Array.from({ length: indexFieldsMax }, (_, place) => `f${place}`)
@@ -32,6 +32,8 @@ interface Lag {
   readonly waiting: number
   readonly failed: number
   readonly problem: string | null
+  readonly isUnusable?: boolean
+  readonly hasOldRows?: boolean
 }
 
 export interface Progress {
@@ -203,8 +205,8 @@ export class IndexTable {
   }
 
   /** @param wanted the row is left alone if it has changed since this was read */
-  async fail(id: string, wanted: number, problem: string): Promise<void> {
-    const sql = `update ${this.#table} set dirty = ${failed}, problem = $3 where id = $1 and wanted = $2 and dirty > 0`
+  async fail(id: string, wanted: number, problem: string, wrongVersion = 0): Promise<void> {
+    const sql = `update ${this.#table} set dirty = ${failed - wrongVersion}, problem = $3 where id = $1 and wanted = $2 and dirty > 0`
     await this.#database.all(sql, [id, wanted, problem])
   }
 
@@ -212,6 +214,41 @@ export class IndexTable {
     await this.#database.all(
       `update ${this.#table} set dirty = 1, problem = null where dirty <> 0 and dirty < 0`,
     )
+  }
+
+  /** On a shared store, a node of the previous release may have given up on what this one has written. @returns whether it had */
+  async retryFailedBefore(version: number): Promise<boolean> {
+    const sql = `update ${this.#table} set dirty = 1, problem = null where dirty <> 0 and dirty < ${failed} and dirty > $1 returning 1`
+    return (await this.#database.all(sql, [failed - version])).length > 0
+  }
+
+  /** The path of any entity that is in the index. */
+  async anyRow(): Promise<string | undefined> {
+    const sql = `select id from ${this.#table} where data is not null and problem is null limit 1`
+    return (await this.#database.all<{ id: string }>(sql))[0]?.id
+  }
+
+  /** The current rows of some entities. */
+  rowsOf(ids: readonly string[]): Promise<Pick<IndexRow, 'id' | 'seq' | 'data'>[]> {
+    const sql = `select id, seq, data from ${this.#table} where dirty = 0 and id in (${ids.map((_, index) => `$${index + 1}`).join()})`
+    return this.#database.all(sql, ids)
+  }
+
+  /** Copies the rows of an earlier table as outdated ones, for the queries that accept those. */
+  async seedFrom(old: IndexTable): Promise<void> {
+    const moves = [...this.fields].flatMap(([name, to]) =>
+      old.fields.has(name) ? { from: old.fields.get(name), to } : [],
+    )
+    await this.#database.all(
+      `insert into ${this.#table} (id, shard, wanted, dirty, data${moves.map(({ to }) => `, f${to}`).join('')})
+      select id, shard, seq, 1, data${moves.map(({ from }) => `, f${from}`).join('')} from ${old.#table}
+      where data is not null order by id on conflict do nothing`,
+    )
+    for (const { from, to } of moves)
+      await this.#database.all(
+        `insert into ${this.#items} (table_name, id, seq, place, item) select '${this.#name}', id, 0, ${to}, item from ${this.#items}
+        where table_name = '${old.#name}' and place = ${from} and (id, seq) in (select id, seq from ${old.#table}) on conflict do nothing`,
+      )
   }
 
   /** Rows of these shards that may lack a record before the position. */
@@ -225,10 +262,13 @@ export class IndexTable {
   }
 
   async backlog(shards: readonly number[], position: number): Promise<Lag> {
-    const sql = `select count(*) as waiting, count(problem) as failed, min(problem) as problem
+    const sql = `select count(*) as waiting, count(problem) as failed, min(problem) as problem, min(dirty) as least,
+      count(case when seq = 0 and data is not null then 1 end) as seeded
       from ${this.#table} where ${dirtyIn(shards)} and dirty < $1`
-    const [row] = await this.#database.all<Lag>(sql, [position])
-    return row ?? { waiting: 0, failed: 0, problem: null }
+    const [row] = await this.#database.all<Lag & { least: number; seeded: number }>(sql, [position])
+    if (row === undefined || row.waiting === 0) return { waiting: 0, failed: 0, problem: null }
+    const { least, seeded, ...lag } = row
+    return { ...lag, isUnusable: least < failed, hasOldRows: seeded > 0 }
   }
 
   /** Returns one row more than the limit, if there is one. */

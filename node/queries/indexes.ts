@@ -4,9 +4,10 @@ import { EntityIndex } from './entity-index.ts'
 import { IndexReader } from './index-reader.ts'
 import { shardCount } from '../../runtime/cluster/placement/shard-of.ts'
 import { tablesOf } from './index-catalog.ts'
+import { allShards } from './shard-owners.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
-import type { EntityIndexDeps } from './entity-index.ts'
+import type { Backlog, EntityIndexDeps } from './entity-index.ts'
 import type { IndexUpdate } from '../../runtime/contracts/query.ts'
 
 /** Long enough that a busy entity is stored once for many writes. A query does not wait for it. */
@@ -14,12 +15,12 @@ const roundMs = 1_000
 /** Until then, queries on other nodes must replay what this node has written. */
 const sharedFlushMs = 20
 const retryMs = 5_000
-
-export const allShards: readonly number[] = Array.from({ length: shardCount }, (_, shard) => shard)
+const progressMs = 5_000
 
 export interface IndexesDeps extends EntityIndexDeps {
   /** The shards of a type that this node serves. */
   ownShards(type: string): readonly number[]
+  inform(message: string): void
 }
 
 export class Indexes {
@@ -32,11 +33,17 @@ export class Indexes {
   #flush: Alarm | undefined = undefined
   #running: Promise<void> | undefined = undefined
   #isClosed = false
+  /** When each index that is behind has last reported its progress. */
+  readonly #reportedMs = new Map<EntityIndex, number>()
 
   constructor(deps: IndexesDeps) {
     this.#deps = deps
     this.#position = deps.durability.journal.tip
     this.#unsubscribe = deps.durability.journal.onTip(() => this.#schedule(roundMs))
+  }
+
+  get database(): IndexesDeps['database'] {
+    return this.#deps.database
   }
 
   /** Starts to build the index, if it is new. */
@@ -60,6 +67,24 @@ export class Indexes {
       // What is not stored now is replayed later.
       void Promise.allSettled(flushes).then(() => (this.#flush = undefined))
     })
+  }
+
+  /** What each type's index lacks of this node's entities. */
+  backlogs(): Promise<(Backlog & { readonly type: string })[]> {
+    return Array.fromAsync(this.#readers, async ([type, { index }]) => ({
+      type,
+      ...(await index.backlog(this.#deps.ownShards(type), this.#position)),
+    }))
+  }
+
+  /** Finishes an index that replaces the one of an earlier release. A first index is built in the background. */
+  async rebuild(definition: ActorDefinition): Promise<void> {
+    const { index } = this.readerOf(definition)
+    const { journal } = this.#deps.durability
+    await journal.refreshTip?.()
+    const position = journal.tip
+    if ((await index.backlog(allShards, position)).hasOldRows !== true) return
+    while (!this.#isClosed && !(await this.#advanceReporting(index, allShards, position)));
   }
 
   /** Covers the tables of other versions and of types that are not loaded, too. */
@@ -114,10 +139,25 @@ export class Indexes {
     if (delayMs !== Infinity) this.#schedule(delayMs)
   }
 
+  async #advanceReporting(index: EntityIndex, shards: readonly number[], position: number): Promise<boolean> {
+    const isDone = await index.advance(shards, position)
+    const [nowMs, reportedMs] = [this.#deps.clock.now(), this.#reportedMs.get(index)]
+    if (isDone) this.#reportedMs.delete(index)
+    else if (reportedMs === undefined) this.#reportedMs.set(index, nowMs)
+    else if (nowMs - reportedMs >= progressMs) {
+      this.#reportedMs.set(index, nowMs)
+      const { waiting, isListing } = await index.backlog(shards, position)
+      this.#deps.inform(
+        `Building the index of "${index.definition.name}": ${isListing ? 'at least ' : ''}${waiting} entities are waiting`,
+      )
+    }
+    return isDone
+  }
+
   /** Replicas get one batch in each round, so that a failover finds little to do. @returns when there is more work */
   async #advance(index: EntityIndex, position: number): Promise<number> {
     const own = this.#deps.ownShards(index.definition.name)
-    if (!(await index.advance(own, position))) return 0
+    if (!(await this.#advanceReporting(index, own, position))) return 0
     if (own.length === shardCount || this.#deps.database.isShared) return Infinity
     return (await index.advance(allShards, position)) ? Infinity : roundMs
   }

@@ -1,5 +1,8 @@
 // Loads the code of indexes when the first one is used, so that other nodes pay nothing for it.
 import { anyInput, rpcMethod } from '../rpc/rpc-table.ts'
+import type { IndexDatabase } from './index-database.ts'
+import type { Backlog } from './entity-index.ts'
+import type { EntityPage, ShardWalk, WalkRequest } from './entity-walk.ts'
 import type { QueryAccess } from './queries.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -28,6 +31,37 @@ export class LazyQueries implements Indexer {
     const read = async (request: unknown): Promise<unknown> =>
       (await this.#load()).readOwn(request as ShardQuery)
     peerRpc.extraMethods.set('query', rpcMethod('trusted', anyInput, read))
+    const walk = async (request: unknown): Promise<unknown> =>
+      (await this.#load()).walk.ownPage(request as ShardWalk)
+    peerRpc.extraMethods.set('walk', rpcMethod('trusted', anyInput, walk))
+  }
+
+  /** The pages of a type's stored entities, active or not. @throws {Fault} those of `EntityWalk.page` */
+  async *walk(request: WalkRequest): AsyncGenerator<EntityPage> {
+    const { walk } = await this.#load()
+    for (let after: string | undefined | null = request.after; after !== null;) {
+      const page: EntityPage = await walk.page({ ...request, after })
+      yield page
+      after = page.next
+    }
+  }
+
+  /** The database of the indexes once their tables are open; undefined if no type has one. */
+  async database(): Promise<IndexDatabase | undefined> {
+    const { indexes } = (await this.#loading) ?? {}
+    await indexes?.backlogs()
+    return indexes?.database
+  }
+
+  async backlogs(): Promise<(Backlog & { readonly type: string })[]> {
+    return (await this.#loaded?.indexes?.backlogs().catch(() => [])) ?? []
+  }
+
+  /** On a shared store, call before joining: the nodes of the previous release answer exact queries meanwhile. */
+  async rebuild(definitions: readonly ActorDefinition[]): Promise<void> {
+    for (const definition of definitions.filter(({ spec }) => spec.index !== undefined))
+      // The background work repeats what fails here, and reports it.
+      await (await this.#load()).indexes?.rebuild(definition).catch(() => undefined)
   }
 
   /** @param scope a second `where` that must hold too */

@@ -1,13 +1,12 @@
 // Connects queries to a node's journal and cluster.
 import { behaviourOf } from '../../runtime/compatibility.ts'
 import { formatLevels, requireFormatLevel } from '../../runtime/format-level.ts'
-import { allShards, Indexes } from './indexes.ts'
+import { Indexes } from './indexes.ts'
 import { BodyCodec } from '../journal/commit-codec.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { groupOf, shardCount, shardOf } from '../../runtime/cluster/placement/shard-of.ts'
-import { holdersOf, replicaSetsVersion, shardKey, writerOf } from '../../runtime/cluster/state/replica-set.ts'
-import { recordsUnavailable } from '../rpc/unavailable.ts'
+import { allShards, servesShard, shardOwners, whileServing } from './shard-owners.ts'
+import { EntityWalk } from './entity-walk.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { runQuery } from './queries.ts'
 import { SqliteDatabase } from './sqlite-database.ts'
@@ -20,7 +19,6 @@ import type { IndexDatabase } from './index-database.ts'
 import type { Matches } from './index-reader.ts'
 import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
 import type { QueryPlan } from './query-plan.ts'
-import type { Shard } from '../../runtime/cluster/state/cluster-facts.ts'
 
 export interface NodeQueriesDeps {
   readonly host: Host
@@ -42,6 +40,7 @@ export interface ShardQuery {
 export class NodeQueries {
   /** Undefined on a node that stores no records. */
   readonly indexes: Indexes | undefined
+  readonly walk: EntityWalk
   readonly #deps: NodeQueriesDeps
   readonly #codec: BodyCodec
 
@@ -49,6 +48,7 @@ export class NodeQueries {
     const { host, folder } = deps
     const { durability, clock, random } = host
     this.#deps = deps
+    this.walk = new EntityWalk(deps)
     this.#codec = new BodyCodec((path) => refAt(host, path))
     const isLocal = durability !== undefined && durability.journal.isShared !== true
     const database = isLocal ? new SqliteDatabase(durability.journal, folder) : deps.database
@@ -58,7 +58,8 @@ export class NodeQueries {
       durability,
       clock,
       random: random.fork('indexes'),
-      ownShards: (type) => allShards.filter((shard) => this.#serves(type, shard)),
+      ownShards: (type) => allShards.filter((shard) => servesShard(deps.cluster(), type, shard)),
+      inform: (message) => host.events.emit('log', { path: host.name }, { level: 'info', message }),
       warn: (message) => host.events.emit('log', { path: host.name }, { level: 'warn', message }),
     })
   }
@@ -75,22 +76,9 @@ export class NodeQueries {
     return await runQuery(source, type, query, access)
   }
 
-  /** Answers for shards of which this node is the owner and an in-sync replica, before and after the read. */
-  async readOwn({ type, plan, shards }: ShardQuery): Promise<Matches> {
-    const check = (): void => {
-      if (shards.every((shard) => this.#serves(type, shard))) return
-      throw new Fault(
-        'shard-moved',
-        `Cannot query "${type}": some of its entities are moving between nodes`,
-        {
-          hint: 'Retry, or raise timeoutMs.',
-        },
-      )
-    }
-    check()
-    const matches = await this.#readLocal({ type, plan, shards })
-    check()
-    return matches
+  readOwn(request: ShardQuery): Promise<Matches> {
+    const isShared = this.#deps.host.durability?.journal.isShared === true
+    return whileServing(isShared ? undefined : this.#deps.cluster(), request, () => this.#readLocal(request))
   }
 
   async #read(type: string, plan: QueryPlan): Promise<readonly Matches[]> {
@@ -103,20 +91,11 @@ export class NodeQueries {
         'query with "contains"',
       )
     if (cluster === undefined || this.#deps.host.durability?.journal.isShared === true)
-      return [await this.#readLocal({ type, plan, shards: allShards })]
+      return [await this.#readWhole(cluster, { type, plan, shards: allShards })]
     // An outdated view of the cluster would ask a former owner, which may not know that it has been replaced.
     if (plan.staleMs === 0) await cluster.councilClient.council.read()
-    const { facts } = cluster
-    requireFormatLevel({ formatLevel: facts.language }, replicaSetsVersion, `query "${type}"`)
-    const used = allShards
-      .flatMap((shard) => this.#shardOf(cluster, type, shard) ?? [])
-      .filter(({ shard }) => holdersOf(facts.replicas(shardKey(shard))).length > 0)
-    for (const { shard } of used) {
-      const unavailable = recordsUnavailable(facts, shardKey(shard), `${type}/*`)
-      if (unavailable !== undefined) throw unavailable
-    }
-    const reads = Array.from(Map.groupBy(used, writerOf), async ([member, some]) => {
-      const request = { type, plan, shards: some.map(({ shard }) => shard % shardCount) }
+    const reads = shardOwners(cluster, type).map(async ([member, shards]) => {
+      const request = { type, plan, shards }
       return member === cluster.member
         ? await this.readOwn(request)
         : ((await cluster.call(member, 'query', request)) as Matches)
@@ -136,16 +115,16 @@ export class NodeQueries {
     })
   }
 
-  #serves(type: string, position: number): boolean {
-    const cluster = this.#deps.cluster()
-    if (cluster === undefined) return true
-    const shard = this.#shardOf(cluster, type, position)
-    if (shard === undefined || !cluster.mayAct || writerOf(shard) !== cluster.member) return false
-    return cluster.mirrors?.sets.has(shardKey(shard.shard), cluster.member) ?? true
-  }
-
-  #shardOf({ facts }: Cluster, type: string, position: number): Shard | undefined {
-    return facts.shards()[groupOf(shardOf(`${type}/`, facts.shardGroups)) * shardCount + position]
+  /** During a rolling release on a shared store, only the upgraded nodes can index the states that they have written. */
+  async #readWhole(cluster: Cluster | undefined, request: ShardQuery): Promise<Matches> {
+    const own = await this.#readLocal(request)
+    if (cluster === undefined || own.backlog?.isUnusable !== true) return own
+    const newestFirst = [...cluster.facts.members()].map(({ number }) => number).toSorted((a, b) => b - a)
+    for (const member of newestFirst.filter((number) => number !== cluster.member)) {
+      const other = (await cluster.call(member, 'query', request).catch(() => own)) as Matches
+      if (other.backlog?.isUnusable !== true) return other
+    }
+    return own
   }
 
   #definitionOf(type: string): ActorDefinition {

@@ -52,7 +52,8 @@ export async function runQuery(
   const parts = await readParts(source, type, mayShow === undefined ? plan : candidates)
   const isComplete = parts.every(({ backlog }) => backlog === null)
   const isCurrent = parts.every(({ backlog }) => isCaughtUp(backlog))
-  const mayBeIncomplete = query.allowIncomplete ?? (isCurrent && source.failsIncompleteQuery !== true)
+  const mayBeIncomplete =
+    query.allowIncomplete ?? (isCurrent && !isUnusable(parts) && source.failsIncompleteQuery !== true)
   if (!isComplete && !mayBeIncomplete) throw incomplete(type, parts)
   if (isCurrent) checkFields(type, plan, parts)
   checkTypes(plan, parts)
@@ -81,6 +82,14 @@ export async function runQuery(
     isComplete,
     ...(!isComplete && { waiting: waitingIn(parts) }),
   }
+}
+
+/** A result may leave out some odd entities, but a release that cannot index its type must not look like an empty list. */
+function isUnusable(parts: readonly Matches[]): boolean {
+  return (
+    parts.some(({ backlog }) => backlog?.isUnusable === true) ||
+    parts.every(({ hasNoRows }) => hasNoRows === true)
+  )
 }
 
 /** The first rows that the caller may see. @throws {Fault} `query-too-large` */
@@ -121,7 +130,9 @@ async function readParts(
         clock.now() >= untilMs ||
         parts.every(
           ({ backlog }) =>
-            isCaughtUp(backlog) || (backlog?.failed === undefined && backlog?.problem !== null),
+            isCaughtUp(backlog) ||
+            (plan.allowIncomplete && backlog?.hasOldRows === true) ||
+            (backlog?.failed === undefined && backlog?.problem !== null),
         )
       )
         return parts

@@ -84,6 +84,7 @@ const json = flag('print each result as one line of JSON')
 export const programCommands: Readonly<Record<string, readonly [usage: string, summary: string]>> = {
   init: ['DIR', 'Create a small app with a test'],
   dev: ['--app FILE', 'Run a service, and reload it when a file changes'],
+  check: ['--app FILE', 'Try a release on stored data before you deploy it'],
   serve: ['--app APP', 'Run a service with the HTTP API and the inspector'],
   attach: ['URL', 'Open the console on a running service'],
   up: ['--nodes N', 'Start a cluster on this machine'],
@@ -93,11 +94,11 @@ export const programCommands: Readonly<Record<string, readonly [usage: string, s
 /** The console's main commands by purpose. `troupe help` lists all. */
 export const commandGroups: Readonly<Record<string, string>> = {
   'spawn tell ask stop kill restart suspend resume': 'Control actors',
-  'tree ls info state mailbox why entities dead': 'Inspect actors',
+  'tree ls info state mailbox why entities dead stuck': 'Inspect actors',
   'top tail trace watch events': 'Follow activity',
   'threads move spread rebalance drain': 'Place actors',
   'cluster nodes homes mirrors views': 'Manage a cluster',
-  'journal replay projections': 'Manage stored data',
+  'journal replay projections migrate export': 'Manage stored data',
 }
 
 /** What `troupe --help` prints: one screen, made without loading the kernel. */

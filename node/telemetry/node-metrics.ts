@@ -21,6 +21,7 @@ type Values = AppMetric['values']
 
 export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
   const statistics = await node.admin.statistics()
+  const backlogs = await node.queries.backlogs()
   const status = node.cluster && (await execute(node, clusterStatus, {}, new AbortController()))
   return [
     metric('build_info', 'The version and the node name.', [
@@ -38,6 +39,19 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
       'stuck_items',
       'Reliable messages, timers, runs and cron occurrences that wait for a fix of the app.',
       node.entityManager.stuck.count,
+    ),
+    metric(
+      'index_waiting_entities',
+      'Entities that an index has yet to take in.',
+      backlogs.map(({ type, waiting, failed = 0 }) => ({
+        labels: { definition: type },
+        value: waiting - failed,
+      })),
+    ),
+    metric(
+      'index_failed_entities',
+      'Entities that cannot be indexed.',
+      backlogs.map(({ type, failed = 0 }) => ({ labels: { definition: type }, value: failed })),
     ),
     ...threadMetrics(statistics),
     ...definitionMetrics(statistics),

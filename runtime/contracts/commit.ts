@@ -51,6 +51,11 @@ export interface Commit {
   readonly handled?: readonly (readonly [from: string, sender: string, upTo: number])[]
   /** Idempotency keys with their results; see `RecentKeys`. */
   readonly replies?: readonly (readonly [key: string, reply?: unknown])[]
+  /**
+   * The state as a newer release has converted it, in a record of its own. A definition that cannot use its version
+   * skips it, so reading an entity does not prevent a rollback.
+   */
+  readonly converted?: NonNullable<Commit['state']>
 }
 
 /** Serializes commits, preserving refs and faults. */

@@ -1,4 +1,5 @@
 // Interface through which handlers in any thread reach their node.
+import type { Clock } from './clock.ts'
 import type { StuckReport } from './stuck.ts'
 import type { ActorDefinition } from '../definition.ts'
 import type { IndexUpdate } from './query.ts'
@@ -35,6 +36,8 @@ export interface NodeServices {
   registerEntity(definition: ActorDefinition): void
   /** Runs a request on the main thread. */
   call(request: NodeRequest): Promise<unknown>
+  /** Resolves when all code that only awaits settled promises has run. */
+  drainMicrotasks(clock: Clock): Promise<void>
   /** Calls `report` instead of ending the thread if `error` is never caught. */
   tolerate(error: Error, report: () => void): void
 }

@@ -108,6 +108,8 @@ export interface AtomicContext {
   isOpenFor(envelope: Envelope | undefined): boolean
   /** `self.state` for code that runs on behalf of this message. */
   stateFor(envelope: Envelope | undefined): unknown
+  /** Between messages, appends what is staged, in a record that replaces all earlier ones unless those have events. */
+  rewrite(): void
   /** A read-only handler has returned. */
   readerEnded(name: string): void
   /** Runs an effect if the open message commits. */

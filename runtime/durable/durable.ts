@@ -139,6 +139,16 @@ export class Durable implements DurableContext, LogOwner {
     this.stored.snapshotSeq = this.#log.appendedSeq
   }
 
+  /** Stores a state that the loaded release has converted, so that its new values stay the same. Call between messages. */
+  storeConversion(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const record = this.stored.conversion()
+      this.#mode.stateReplaced()
+      if (record === undefined) resolve()
+      else this.#mode.write(record, (fault) => (fault === undefined ? resolve() : reject(fault)))
+    })
+  }
+
   snapshot(recordsMin: number = 1): void {
     if (this.atomic?.open === undefined) this.stored.snapshot(recordsMin)
   }

@@ -24,7 +24,7 @@ export async function recoverActor(cell: Cell): Promise<void> {
   const { host, incarnation } = cell
   const { spec } = cell.definition
   const durability = durabilityOf(cell)
-  const { durable, state } = await recovered(cell, durability)
+  const { durable, state, isConverted } = await recovered(cell, durability)
   if (cell.incarnation !== incarnation) {
     durability.journal.release(cell.path, durable.epoch)
     return
@@ -32,6 +32,8 @@ export async function recoverActor(cell: Cell): Promise<void> {
   cell.state = state
   cell.extras.durable = durable
   durable.stored.noteInitial()
+  if (isConverted) await durable.storeConversion()
+  if (cell.incarnation !== incarnation) return
   const hasWrites = (): boolean =>
     (spec.recovered ?? spec.started) !== undefined ||
     durable.duties.timers.values().some(({ catchUp }) => catchUp === 'skip')
@@ -113,7 +115,11 @@ export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
  * Claims the replicated records of an actor that moved from another node, fencing the previous writer.
  * @throws {Fault} `journal-conflict` some are missing · those of `Journal.recover`
  */
-export async function claimJournal(cell: Cell, captured: CapturedDurable): Promise<void> {
+export async function claimJournal(
+  cell: Cell,
+  captured: CapturedDurable,
+  isConverted: boolean,
+): Promise<void> {
   const { journal } = durabilityOf(cell)
   const claim = await journal.recover(cell.path, undefined, () => undefined)
   const shift = claim.seq - captured.seq
@@ -129,6 +135,7 @@ export async function claimJournal(cell: Cell, captured: CapturedDurable): Promi
   const durable = restoreDurable(cell, { ...captured, ...claim, snapshotSeq })
   cell.extras.durable = durable
   if (captured.isReshaped === true) await saveDowngradedState(cell, durable)
+  else if (isConverted) await durable.storeConversion()
 }
 
 /** Saves the state so that recovery can skip records of newer code. If this fails, recovery may need that code. */
@@ -144,7 +151,7 @@ async function saveDowngradedState(cell: Cell, durable: Durable): Promise<void> 
 async function recovered(
   cell: Cell,
   durability: Durability,
-): Promise<{ readonly durable: Durable; readonly state: unknown }> {
+): Promise<{ readonly durable: Durable; readonly state: unknown; readonly isConverted: boolean }> {
   const { journal, codec } = durability
   const { host, definition, path } = cell
   const actor = {
@@ -162,7 +169,11 @@ async function recovered(
     // Deleted records do not count towards the next snapshot.
     const snapshotSeq = replay.seq === 0 ? source.claim.seq : replay.snapshotSeq
     const found = { ...source.claim, snapshotSeq, wakeMs: duties.wakeMsAfter([]), duties: {}, hasData }
-    return { durable: withTransactions(cell, new Durable(cell, durability, found, duties)), state }
+    return {
+      durable: withTransactions(cell, new Durable(cell, durability, found, duties)),
+      state,
+      isConverted: replay.conversion !== 'none',
+    }
   } catch (error) {
     if (source.claim !== undefined) journal.release(path, source.claim.epoch)
     throw error

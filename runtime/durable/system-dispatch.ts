@@ -10,11 +10,16 @@ import {
   reliableName,
   onceName,
   pingName,
+  convertName,
+  releaseName,
   stuckName,
 } from './system-messages.ts'
 import { drop } from '../messaging/router.ts'
 import { receiveReliable } from './reliable/inbox.ts'
 import { receiveIdempotentAsk } from './keys/idempotent-ask.ts'
+import { expireKeys, isKeyExpiry, releaseKey } from './keys/key-expiry.ts'
+import { convert } from './state/convert.ts'
+import type { Durable } from './durable.ts'
 import type { StuckRequest } from '../contracts/stuck.ts'
 import type { LockRequest } from './transaction/protocol.ts'
 import type { Cell } from '../cell.ts'
@@ -25,14 +30,15 @@ export function dispatchSystemMessage(
   cell: Cell,
   envelope: Envelope,
 ): Envelope | Postponed | 'taken' | 'dropped' {
-  const durable = cell.extrasIfAny?.durable
+  const durable = cell.extrasIfAny?.durable as Durable | undefined
   switch (envelope.name) {
     case reliableName:
       return receiveReliable(cell, envelope)
     case onceName:
       return receiveIdempotentAsk(cell, envelope)
     case reminderName:
-      return durable === undefined ? 'taken' : durable.reminders.take(envelope)
+      if (durable === undefined) return 'taken'
+      return isKeyExpiry(envelope.payload) ? expireKeys(cell, durable) : durable.reminders.take(envelope)
     case ackName:
       // A non-durable successor at this path has nothing outstanding.
       if (durable === undefined || durable.outbox.take(envelope.payload)) return 'taken'
@@ -49,6 +55,13 @@ export function dispatchSystemMessage(
     case stuckName:
       if (durable === undefined || envelope.call?.isUntrusted === true) break
       return durable.stuck.take(Object(envelope.payload) as StuckRequest, envelope.origin)
+    case convertName:
+      if (durable === undefined || envelope.call?.isUntrusted === true) break
+      return convert(cell, durable, envelope)
+    case releaseName:
+      if (durable !== undefined && envelope.call?.isUntrusted !== true)
+        releaseKey(cell, durable, envelope.payload)
+      return 'taken'
     case pingName:
       envelope.origin?.settle(undefined)
       return 'taken'

@@ -14,6 +14,10 @@ export const reminderName = '$beat'
 export const arrivedName = '$arrived'
 /** Retries or discards the stuck work that an actor holds. */
 export const stuckName = '$stuck'
+/** Stores the converted state of an entity. */
+export const convertName = '$convert'
+/** A workflow will not repeat the ask with this key, so the key may expire. */
+export const releaseName = '$release'
 /** Answered by every actor, after the messages before it. */
 export const pingName = '$ping'
 
@@ -84,7 +88,8 @@ export function parseReliable(payload: unknown): ReliablePayload | undefined {
 export function parseAck(payload: unknown): AckMessage | undefined {
   const { by, sender, upTo, hasGap, fault } = fieldsOf(payload)
   const { code, message, line = '' } = fieldsOf(fault)
-  if (fault !== undefined && ![code, message, line].every((text) => typeof text === 'string')) return undefined
+  if (fault !== undefined && ![code, message, line].every((text) => typeof text === 'string'))
+    return undefined
   const isOne = isText(by) && isText(sender) && isCount(upTo) && typeof hasGap === 'boolean'
   return isOne ? (payload as AckMessage) : undefined
 }

@@ -45,6 +45,8 @@ export interface Receipt {
   readonly id: string
   /** Nothing is recorded if the handler has no effect. */
   readonly isOptional?: boolean
+  /** Its sender repeats the message for a few minutes at most. */
+  readonly isBrief?: boolean
   /** An entity recognizes a duplicate before the record is durable, so it may begin its next message. */
   readonly mayRunAhead: boolean
   /** If true, a failed delivery is not a dead letter. */

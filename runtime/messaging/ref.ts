@@ -14,7 +14,7 @@ import { makeOffer } from './offer.ts'
 import { freezeDeep } from './payload.ts'
 import { gateOf } from '../durable/gate-of.ts'
 import { isKey, keyCharactersMax, onceName } from '../durable/system-messages.ts'
-import { retryOn } from './retry.ts'
+import { retryKeySuffix, retryOn } from './retry.ts'
 import { deadLetterFault, deliver } from './router.ts'
 import { lastExit, observe, withLastKnownExit } from '../lifecycle/watches.ts'
 import { callName, mergeMetadata, messageName, streamWindowDefault, withHeader } from './call-message.ts'
@@ -252,7 +252,10 @@ export class LocalRef implements Ref {
     if (options?.retry) {
       const { random } = this.#host
       const { retry, ...rest } = options
-      const once = { ...rest, retryKey: rest.retryKey ?? randomId(random) + randomId(random) }
+      const once = {
+        ...rest,
+        retryKey: rest.retryKey ?? randomId(random) + randomId(random) + retryKeySuffix(retry, timeoutMs),
+      }
       const attempt = (): Promise<unknown> => this.#askWithOptions(given, timeoutMs, cause, once)
       return retryOn(this.#host.clock, attempt, retry === true ? {} : retry)
     }

@@ -10,25 +10,40 @@ import type { Timers } from '../contracts/clock.ts'
 export const retryMsDefault = 30_000
 const retryDelayMs = 200
 
+/** How long an entity keeps a reply that it has stored only for `retry`, if the retries end within half of this. */
+export const briefKeyMsMax = 600_000
+/** Ends a `retryKey` whose reply may expire that soon. */
+export const briefKeySuffix = '~'
+
+/** What to append to the random key of an ask with these options. */
+export function retryKeySuffix(retry: true | RetryOptions, timeoutMs = 0): string {
+  const { forMs = retryMsDefault } = retry === true ? {} : retry
+  return forMs + timeoutMs <= briefKeyMsMax / 2 ? briefKeySuffix : ''
+}
+
 /** @throws {Fault} a permanent fault at once · `service-unavailable` with the last fault as its cause */
 export async function retryOn<T>(
-  timers: Timers,
+  timers: Timers & { wall?(): number },
   request: () => Promise<T>,
   options: RetryOptions,
 ): Promise<T> {
-  const deadlineMs = timers.now() + timeoutOf({ timeoutMs: options.forMs ?? retryMsDefault })
+  const forMs = timeoutOf({ timeoutMs: options.forMs ?? retryMsDefault })
+  const deadlineMs = timers.now() + forMs
+  // The monotonic clock stops while a laptop sleeps, and the request's key may expire meanwhile.
+  const lastWallMs = (timers.wall?.() ?? 0) + forMs + briefKeyMsMax / 4
   for (;;) {
     try {
       return await request()
     } catch (error) {
       if (!Fault.is(error) || !mayRetry(error)) throw error
-      if (options.signal?.aborted === true || timers.now() + retryDelayMs > deadlineMs)
+      const isOver = options.signal?.aborted === true || timers.now() + retryDelayMs > deadlineMs
+      if (!isOver) await pause(timers, retryDelayMs)
+      if (isOver || (timers.wall?.() ?? 0) > lastWallMs)
         throw new Fault('service-unavailable', error.message, {
           hint: error.hint,
           cause: error,
           outcome: 'unknown',
         })
     }
-    await pause(timers, retryDelayMs)
   }
 }

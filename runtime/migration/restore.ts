@@ -55,7 +55,9 @@ export function restore(
       return own
     })
     restoreWatches(cells, plans, context)
-    return new RestoredSubtree(captured, cells, ticks)
+    const restored = new RestoredSubtree(captured, cells, ticks)
+    restored.converted = new Set(cells.filter((_, index) => plans[index]?.isConverted))
+    return restored
   } catch (error) {
     // The capture is malformed: roll back the partial restore.
     const half = cells[populated.length]
@@ -79,7 +81,9 @@ function planOf({ host, path }: Attempt, data: CapturedCell, context: RestoreCon
   const isOld = checkVersion(attempt, data, definition)
   restoreSharedObjects(data.state, data.durable?.shared)
   const state = isOld && data.isAlive ? runHook(host, () => upgraded(attempt, data, definition)) : data.state
-  if (!isOld && data.durable !== undefined && data.durable.isReshaped !== true)
+  const hasNewFields =
+    data.durable !== undefined &&
+    data.durable.isReshaped !== true &&
     addNewFields(
       state,
       runHook(host, () => definition.spec.state?.(...data.args)),
@@ -95,7 +99,7 @@ function planOf({ host, path }: Attempt, data: CapturedCell, context: RestoreCon
       },
     )
   }
-  return { data, definition, behaviour, state }
+  return { data, definition, behaviour, state, isConverted: isOld || hasNewFields }
 }
 
 /** Returns whether the state needs an upgrade. */
@@ -195,6 +199,7 @@ export interface Plan {
   readonly definition: ActorDefinition
   readonly behaviour: Behaviour
   readonly state: unknown
+  readonly isConverted: boolean
 }
 
 /** The origin of an expired or cancelled message. */

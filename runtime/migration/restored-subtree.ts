@@ -17,6 +17,8 @@ export interface RestoredTimer {
 export class RestoredSubtree {
   readonly root: Cell
   readonly captured: Captured
+  /** The cells whose state this node's release has converted. */
+  converted: ReadonlySet<Cell> = new Set()
   readonly #cells: readonly Cell[]
   readonly #ticks: readonly RestoredTimer[]
   #isOver = false
@@ -54,7 +56,7 @@ export class RestoredSubtree {
     await Promise.all(
       this.#cells.map(async (cell, index) => {
         const durable = this.captured.cells[index]?.durable
-        if (durable !== undefined) await claimJournal(cell, durable)
+        if (durable !== undefined) await claimJournal(cell, durable, this.converted.has(cell))
       }),
     )
   }

@@ -195,8 +195,9 @@ async function handlePostponed(cell: Cell, envelope: Envelope, postponed: Postpo
   else {
     const taken = proceed()
     if (taken !== 'taken') outOfContext(() => handle(cell, taken))
-    else if (cell.extrasIfAny?.durable?.fatalFault === undefined) cell.handled++
-    // An earlier message's write failed meanwhile, and the actor has to recover.
+    else if ((cell.extrasIfAny?.durable?.fatalFault ?? cell.extrasIfAny?.durable?.staged) === undefined)
+      cell.handled++
+    // Something is left to write, or an earlier message's write has failed and the actor has to recover.
     else awaitHandler(cell, envelope, settled(cell, envelope, { reply: undefined }))
   }
   if ((cell.flags & busy) === 0 && !runIdleCallback(cell)) cell.wake()

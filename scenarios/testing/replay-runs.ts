@@ -4,10 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { bodyOfWorkflow } from '../../node/patterns/workflow/workflow.ts'
 import { compiled } from '../../runtime/definition.ts'
-import { decodeKey } from '../../runtime/entity-key.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { headsBelow } from '../../node/journal/heads-below.ts'
-import { journalSource, rebuildState } from '../../runtime/durable/state/replay.ts'
+import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../../node/journal/walk.ts'
 import { replayFault } from '../../node/patterns/workflow/check-replay.ts'
 import { startNode } from '../../node/start-node.ts'
 import { workflowInvalid } from '../../node/patterns/workflow/faults.ts'
@@ -41,16 +39,16 @@ export async function replayRuns(workflow: Pick<Definition, 'name'>, file: strin
     codec.decode(codec.encode({ events: [['', value, 1]] }, 'copy a value').slice()).events?.[0]?.[1] as T
   const failures: ReplayedRuns['failures'][number][] = []
   let replayed = 0
-  for await (const { id } of headsBelow(durability.journal, `${definition.name}/`)) {
-    const key = decodeKey(id.slice(definition.name.length + 1))
-    if (key === undefined) continue
-    const run = { definition, id, fresh: () => definition.spec.state?.(key) }
-    const replay = await rebuildState(run, codec, journalSource(durability.journal, id))
-    if (!replay.hasData) continue
-    replayed++
-    const fault = await replayFault(body, { path: id, history: replay.state as History, copy }, clock)
-    if (fault !== undefined) failures.push({ key, fault })
-  }
+  for await (const heads of walkHeads(durability.journal, `${definition.name}/`))
+    for (const { id } of heads) {
+      const key = entityKeyOf(id)
+      if (key === undefined) continue
+      const replay = await readEntity(durability, storedEntity(definition, id))
+      if (!replay.hasData) continue
+      replayed++
+      const fault = await replayFault(body, { path: id, history: replay.state as History, copy }, clock)
+      if (fault !== undefined) failures.push({ key, fault })
+    }
   if (replayed > 0) return { replayed, failures }
   throw new Fault('workflow-unknown', `Cannot replay "${definition.name}": "${file}" has none of its runs`, {
     hint: 'Export a journal that has runs of this workflow.',

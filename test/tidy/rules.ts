@@ -20,6 +20,7 @@ const nodeLayers = [
   'handler-api operator.ts sampler.ts',
   'commands',
   'apps',
+  'release',
   'node.ts start-node.ts enter-cluster.ts worker-thread.ts',
   'console',
   'http client telemetry inspector service front-end mcp',

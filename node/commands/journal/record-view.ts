@@ -35,7 +35,8 @@ export type RecordEntry =
 export function commitEntries(commit: Commit): RecordEntry[] {
   const {
     events = [],
-    state,
+    converted,
+    state = converted,
     timers = [],
     sender,
     sent = [],

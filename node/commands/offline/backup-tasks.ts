@@ -183,8 +183,8 @@ export const restoreTask: Command = defineCommand<RestoreInput, Restored>({
 })
 
 /** Undefined for a backup that is not continuous. */
-async function downloadCut(
-  input: RestoreInput,
+export async function downloadCut(
+  input: Pick<RestoreInput, 'backup' | 'at' | 'node' | 'wholeCluster' | 'passphraseFile'>,
   context: TrustContext,
   signal: AbortSignal,
 ): Promise<Download | undefined> {
@@ -214,7 +214,10 @@ function keyFileBeside({ journal = '' }: RestoreInput): string | undefined {
   return basename(journal) === 'journal' && !existsSync(keyFile) ? keyFile : undefined
 }
 
-async function passphraseOf(context: TrustContext, { passphraseFile }: CommonInput): Promise<string> {
+async function passphraseOf(
+  context: TrustContext,
+  { passphraseFile }: Pick<CommonInput, 'passphraseFile'>,
+): Promise<string> {
   return await passphraseFrom(
     { passphraseFile: passphraseFile ?? context.passphraseFile },
     context.disk,

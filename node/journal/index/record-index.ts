@@ -105,6 +105,17 @@ export class RecordIndex {
     return heads.map((_, place) => [values[place * 2], values[place * 2 + 1]])
   }
 
+  /** The records from a number on, if the newest full state and the last page hold them all. That takes no range scan. */
+  async newestFrom(id: string, head: Head, fromSeq: number): Promise<JournalRecord[] | undefined> {
+    if (fromSeq < head.snapshotSeq || head.brokenSeq !== 0 || head.isEnded) return undefined
+    const [values = []] = await this.newest([[id, head]])
+    const found = values
+      .flatMap((value) => (value === undefined ? [] : records(id, value)))
+      .filter(({ seq }) => seq >= fromSeq)
+    const count = found.filter(({ kind }) => kind !== 'snapshot').length
+    return count === head.seq + 1 - Math.max(fromSeq, head.firstSeq, 1) ? found : undefined
+  }
+
   /** Commits and ends of an actor from a number on, a page at a time. */
   async *pages(id: string, fromSeq: number): AsyncGenerator<readonly JournalRecord[]> {
     const upTo = { gte: pageKey(id, 0), lte: pageKey(id, fromSeq), reverse: true, limit: 1 }

@@ -34,6 +34,7 @@ export async function replayFault(
     workflowDiverged(
       path,
       `its history has the ${missing.kind} "${missing.name}", which the code does not reach`,
+      `the ${missing.kind} "${missing.name}"`,
     )
   )
 }

@@ -38,14 +38,19 @@ export function workflowEnded(attempt: string, path: string, status: string): Fa
   })
 }
 
-export function workflowDiverged(path: string, problem: string): Fault {
+export function workflowDiverged(path: string, problem: string, place?: string): Fault {
   return new Fault('workflow-diverged', `Cannot continue "${path}": ${problem}`, {
     hint: 'Deploy code that matches the history and has all its effects in steps. The run then continues.',
+    details: place === undefined ? undefined : { place },
   })
 }
 
 export function patchMissing(path: string, name: string): Fault {
-  return workflowDiverged(path, `it has taken the patch "${name}", which the code does not have`)
+  return workflowDiverged(
+    path,
+    `it has taken the patch "${name}", which the code does not have`,
+    `the patch "${name}"`,
+  )
 }
 
 const brokenHint = 'Roll back or fix the code, and the run continues. To give up and compensate, cancel it.'

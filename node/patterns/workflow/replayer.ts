@@ -1,7 +1,7 @@
 // Keeps an execution of the workflow function in step with the history.
 import { Execution } from './execution.ts'
 import { copyHistory, historyEvents } from './history.ts'
-import { drainMicrotasks } from '../../../runtime/scheduling/drain-microtasks.ts'
+import { drainMicrotasks } from '../../platform/drain-microtasks.ts'
 import type { Owner } from '../../../runtime/context.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { StepRecord } from './history.ts'

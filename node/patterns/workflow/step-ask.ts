@@ -5,6 +5,7 @@ import { entityPath } from '../../../runtime/entity-key.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { AppClock } from '../../platform/app-clock.ts'
+import { releaseName } from '../../../runtime/durable/system-messages.ts'
 import type { Log, Ref } from '../../../runtime/actor.ts'
 import type { StepRequest } from './step-request.ts'
 import type { StepRecord, WorkflowSelf } from './history.ts'
@@ -43,7 +44,7 @@ export function stepAsk(
   self: WorkflowSelf,
   stepKey: string,
   stopped: AbortSignal,
-  tookEffect: () => void,
+  tookEffect: (releaseKey: () => void) => void,
 ): StepContext['ask'] {
   const counts = new Map<string, number>()
   const ask: Ask = async (entity, key, message, payload) => {
@@ -57,7 +58,8 @@ export function stepAsk(
     const reply = await persistently({ ref, log: self.log, stopped }, () =>
       ref.ask(message, payload, { idempotencyKey }),
     )
-    if (writes) tookEffect()
+    if (writes)
+      tookEffect(() => localRef(ref).tellFrom(undefined, releaseName, { key: idempotencyKey, name: message }))
     return reply
   }
   return ask as StepContext['ask']

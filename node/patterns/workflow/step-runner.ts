@@ -18,6 +18,7 @@ import { Tickets } from './tickets.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { brokenRetryMs } from '../code-id.ts'
 import { afterFailure, stepFault, thrownBy, unrecorded } from './step-failure.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
 import type { AttemptEvidence } from './step-failure.ts'
 import type { ChildReport } from './child.ts'
 import type { StepContext } from './types.ts'
@@ -43,6 +44,9 @@ interface Attempt extends AttemptEvidence {
   /** See `AttemptFacts.leaveTo`. */
   child?: string
   result?: AttemptResult
+  hasQueried?: true
+  /** One for each ask that has stored a key. */
+  releases?: (() => void)[]
 }
 
 export class StepRunner {
@@ -226,8 +230,11 @@ export class StepRunner {
 
   #end({ key, ticket }: StepRecord, ended: StepRecord): void {
     const attempt = this.#attempts.get(key)
-    this.#log.record('stepChanged', ended)
+    this.#log.record('stepChanged', { ...ended, ...(attempt?.hasQueried && { hasQueried: true }) })
+    const releases =
+      ended.status === 'completed' && attempt?.releases !== undefined && this.#isJob ? attempt.releases : []
     this.#log.afterCommit(() => {
+      for (const release of releases) release()
       if (ticket !== undefined) this.tickets.finished(ticket)
       this.#self.cancel(key)
       if (this.#attempts.get(key) === attempt) this.#attempts.delete(key)
@@ -319,9 +326,15 @@ export class StepRunner {
         log,
         entity: self.entity.bind(self),
         lookup: self.lookup.bind(self),
-        query: self.query.bind(self),
+        query(definition, query) {
+          attempt.hasQueried = true
+          return self.query(definition, query)
+        },
         transact: stepTransact(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
-        ask: stepAsk(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
+        ask: stepAsk(self, idempotencyKey, stopped, (release) => {
+          attempt.hasEffect = true
+          ;(attempt.releases ??= []).push(release)
+        }),
       }
       try {
         return await run?.(context, {
@@ -367,6 +380,16 @@ export class StepRunner {
     } catch {
       return undefined
     }
+  }
+
+  /**
+   * A completed step is never repeated, so its keys may expire. Releasing one takes two more writes, which pays only in
+   * a run that would otherwise leave a key in every entity each night.
+   */
+  get #isJob(): boolean {
+    const { generation, steps } = this.#log.history
+    if (this.#self.node.formatLevel < formatLevels.briefKeys) return false
+    return generation !== undefined || steps.values().some(({ hasQueried }) => hasQueried === true)
   }
 
   #isAdmitted({ status, ticket }: StepRecord): boolean {

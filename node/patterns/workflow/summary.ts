@@ -100,5 +100,5 @@ export function indexWith(own: (run: RunDetails) => unknown): (history: History)
     return { ...added, ...fields }
   }
   // An index is rebuilt when the text of its function changes.
-  return Object.assign(index, { toString: () => String(runFields) + String(own) })
+  return Object.assign(index, { toString: () => `[${String(runFields)}, ${String(own)}]` })
 }

@@ -21,6 +21,8 @@ export interface WorkflowOptions<I = unknown, R = unknown, F = unknown, V = unkn
   extends RunOptions<I>, RunExposure<I, R, F, V> {
   /** Raise it when the steps change, so that a cluster keeps runs off older code. Default 1. */
   readonly version?: number
+  /** As for an entity: the index of runs is rebuilt only when this changes. */
+  readonly indexVersion?: number
 }
 
 /**
@@ -38,7 +40,14 @@ export function defineWorkflow<
 >(
   name: N,
   body: (flow: Flow<S>, input: I) => Promise<R>,
-  { version = 1, accepts, view, index, ...options }: WorkflowOptions<NoInfer<I>, NoInfer<R>, F, V> = {},
+  {
+    version = 1,
+    accepts,
+    view,
+    index,
+    indexVersion,
+    ...options
+  }: WorkflowOptions<NoInfer<I>, NoInfer<R>, F, V> = {},
 ): Definition<[key: string], unknown, WorkflowHandlers<I, R, S>, unknown, RunFields & F, N, V | null> {
   if (typeof body !== 'function') throw workflowInvalid(`"${name}" has no function`)
   const unknown = Object.keys(options).find((one) => !['queue', 'key', 'priority', 'retainMs'].includes(one))
@@ -67,6 +76,7 @@ export function defineWorkflow<
     retriesAsks: true,
     checksEvents: true,
     index: index === undefined ? runFields : indexWith(index as never),
+    ...(indexVersion !== undefined && { indexVersion }),
     ...(view && {
       view: (history: History, viewer: Viewer) =>
         history.runId === '' ? null : view(runDetails(history) as never, viewer),

@@ -81,7 +81,7 @@ export async function* actorsOf(source: Source): AsyncGenerator<ActorCopy, void,
   }
 }
 
-async function newestCopy({ nodes, facts }: Source, id: string): Promise<SourceNode | undefined> {
+export async function newestCopy({ nodes, facts }: Source, id: string): Promise<SourceNode | undefined> {
   if (facts === undefined) return nodes[0]
   const inSync = inSyncNodes(facts, id)
   let newest: SourceNode | undefined

@@ -133,13 +133,22 @@ export async function checkApps({
   config = {},
   configSources = {},
 }: ServiceOptions): Promise<Outcome> {
-  const definitions = new Definitions()
-  for (const file of [...load, ...apps.filter((app) => typeof app === 'string').map(appModule)])
-    await definitions.load(file)
+  const definitions = await loadDefinitions({ apps, load })
   for (const app of loadedApps(definitions)) await validateConfig(app, config[app.name] ?? {}, configSources)
   return definitions.apps.size === 0
     ? 'none given'
     : `loaded and configured: ${[...definitions.apps.keys()].join(', ')}`
+}
+
+/** Imports the apps that are given as files or names, without starting them. */
+export async function loadDefinitions({
+  apps = [],
+  load = [],
+}: Pick<ServiceOptions, 'apps' | 'load'>): Promise<Definitions> {
+  const definitions = new Definitions()
+  for (const file of [...load, ...apps.filter((app) => typeof app === 'string').map(appModule)])
+    await definitions.load(file)
+  return definitions
 }
 
 async function checkAddress(http: HttpOptions): Promise<Outcome> {

@@ -13,6 +13,7 @@ import { isTransactionTimer, lockedName } from '../transaction/protocol.ts'
 import { WriteAhead } from '../writes/write-ahead.ts'
 import { LentState } from './lent-state.ts'
 import { MutationCheck } from './mutation-check.ts'
+import { isKeyExpiry } from '../keys/key-expiry.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
@@ -30,6 +31,8 @@ interface StateChange {
   readonly saved?: Uint8Array | undefined
   /** All that was stored before is deleted. */
   readonly forgets?: boolean
+  /** The record must replace all earlier ones. */
+  readonly isWhole?: boolean
   /** The new state as the handler has left it. The entity goes on with a copy, so `index` may have this object. */
   readonly retired?: unknown
 }
@@ -178,8 +181,9 @@ export class Atomic implements AtomicContext, WriteMode {
 
   forget(): Promise<void> {
     const { staging, owner } = this.#log
-    for (const { key } of staging.dutiesAfter(staging.now)?.timers ?? [])
-      if (!isTransactionTimer({ key })) (owner.stage().timers ??= []).push({ key })
+    for (const timer of staging.dutiesAfter(staging.now)?.timers ?? [])
+      if (!isTransactionTimer(timer) && !isKeyExpiry(timer))
+        (owner.stage().timers ??= []).push({ key: timer.key })
     this.forgetState()
     return Promise.resolve()
   }
@@ -270,9 +274,11 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   write(record: NewRecord, done?: WriteDone, retired?: unknown): void {
-    new WriteAhead(this.#stored, this.gate, record, done).noteState(
-      this.#indexFields(retired),
-    )
+    new WriteAhead(this.#stored, this.gate, record, done).noteState(this.#indexFields(retired))
+  }
+
+  rewrite(): void {
+    this.#appendChange({ isWhole: this.#cell.definition.keepsState || this.#log.willHaveData === false })
   }
 
   /** Appends a record that has nothing of the open message. @throws {Fault} nothing was appended */
@@ -288,12 +294,12 @@ export class Atomic implements AtomicContext, WriteMode {
 
   /** Appends the change with what is staged, unless both are empty. @throws {Fault} nothing was appended */
   #appendChange(change: StateChange): void {
-    const { events, saved, forgets = false, retired } = change
+    const { events, saved, forgets = false, isWhole = forgets, retired } = change
     const [log, stored] = [this.#log, this.#stored]
     if (log.fatalFault !== undefined) throw log.fatalFault
     if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
     const staged = log.owner.takeStaged()
-    if (!forgets && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged)))
+    if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged)))
       return this.write(this.#recordOf(change, staged), undefined, retired)
     // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
     const duties = log.staging.dutiesAfter(staged) ?? {}

@@ -2,6 +2,7 @@
 import { transactionInvalid } from '../transaction/protocol.ts'
 import { digestOf, payloadDigest } from '../keys/digest.ts'
 import { Fault } from '../../fault.ts'
+import { briefKeySuffix } from '../../messaging/retry.ts'
 import type { VolatileEffect } from './volatile-effect.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope } from '../../messaging/envelope.ts'
@@ -90,7 +91,10 @@ export class OpenMessage implements Gate {
     const digest = payloadDigest(ask)
     const count = (this.#asks?.get(digest) ?? 0) + 1
     ;(this.#asks ??= new Map()).set(digest, count)
-    return digestOf(`${to.path} ${origin.receipt.id} ${digest} ${count}`)
+    return (
+      digestOf(`${to.path} ${origin.receipt.id} ${digest} ${count}`) +
+      (origin.receipt.isBrief === true ? briefKeySuffix : '')
+    )
   }
 
   close(status: 'committed' | 'undone'): void {

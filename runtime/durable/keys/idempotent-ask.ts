@@ -13,6 +13,8 @@ import { isOutage } from '../../messaging/outage.ts'
 import { lostReply } from './key-archive.ts'
 import { parseOnce } from '../system-messages.ts'
 import { handlerFault } from '../failure-kind.ts'
+import { briefKeySuffix } from '../../messaging/retry.ts'
+import { briefExpiry } from './key-expiry.ts'
 import type { CachedResult, KeyEntry, KeyRow } from './recent-keys.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -38,7 +40,11 @@ export function receiveIdempotentAsk(
   if (once === undefined || origin?.isAsk !== true || cell.behaviour.find(once.name) === undefined) {
     drop(
       cell,
-      once ? new CallEnvelope(new Envelope(cell, once.name, once.payload, outer.from, origin), { wrapper: outer }) : outer,
+      once
+        ? new CallEnvelope(new Envelope(cell, once.name, once.payload, outer.from, origin), {
+            wrapper: outer,
+          })
+        : outer,
       'message-unknown',
     )
     return 'dropped'
@@ -50,10 +56,18 @@ export function receiveIdempotentAsk(
   }
   const id = keyId(cell, once, outer.call?.metadata?.['caller'])
   const request = { ...once, origin, id, digest: payloadDigest(once.payload) }
-  const proceed = (entries: readonly KeyEntry[]): Envelope | 'taken' =>
-    answerIfKnown(cell, request, entries)
-      ? 'taken'
-      : new Envelope(cell, once.name, once.payload, outer.from, new IdempotentAsk(cell, durable, request))
+  const proceed = (entries: readonly KeyEntry[]): Envelope | 'taken' => {
+    if (!answerIfKnown(cell, request, entries))
+      return new Envelope(
+        cell,
+        once.name,
+        once.payload,
+        outer.from,
+        new IdempotentAsk(cell, durable, request),
+      )
+    if (request.isAutomatic === true) renewKey(cell, durable, [request.key, entries[0]])
+    return 'taken'
+  }
   const found = lookUpKey(cell, durable, request)
   if (Array.isArray(found)) return proceed(found)
   return found.then(
@@ -80,6 +94,14 @@ export async function checkKey(
     origin.refuse(keysUnreadable(cell, error))
     return undefined
   }
+}
+
+/** The handler of a stuck message repeats its asks for as long as it is stuck, so their keys must not expire meanwhile. */
+function renewKey(cell: Cell, durable: DurableContext, row: KeyRow): void {
+  const entry = entryOf(row)
+  const [nowMs, keepMs] = [cell.host.clock.wall(), keepKeysMs(cell)]
+  if (entry?.isBrief !== true && (entry?.expiresMs ?? Infinity) < nowMs + keepMs / 2)
+    durable.stage().replies = [[row[0], { ...entry, expiresMs: nowMs + keepMs }]]
 }
 
 function keysUnreadable(cell: Cell, error: unknown): Fault {
@@ -151,6 +173,10 @@ class IdempotentAsk implements Origin, Receipt {
     return this.#request.isAutomatic === true
   }
 
+  get isBrief(): boolean {
+    return this.isOptional && this.#request.key.endsWith(briefKeySuffix)
+  }
+
   stageReply(reply: unknown): void {
     const durable = this.#durable
     const { codec } = durable.durability
@@ -158,7 +184,10 @@ class IdempotentAsk implements Origin, Receipt {
     const isLarge =
       !isSmall && codec.encode({ replies: [['', reply]] }, 'store a reply').byteLength > replyBytesMax
     durable.stage().replies = archivingRows(durable)
-    this.#stage({ reply: copyData(reply), ...(isLarge && { isLarge }) })
+    // Deleting a reply takes an activation and a write, which a number or a boolean is not worth.
+    const hasText = typeof reply === 'string' || (typeof reply === 'object' && reply !== null)
+    const expiry = hasText && this.isBrief ? briefExpiry(this.#cell, durable) : undefined
+    this.#stage({ reply: copyData(reply), ...(isLarge && { isLarge }), ...expiry })
   }
 
   settle(reply: unknown): void {
@@ -218,10 +247,10 @@ class IdempotentAsk implements Origin, Receipt {
     return entry?.expiresMs === this.#expiresMs && entry.round === undefined
   }
 
-  #stage(result: CachedResult): void {
+  #stage(result: KeyEntry): void {
     const { key, id, digest } = this.#request
     const staged = this.#durable.stage()
-    const row: KeyRow = [key, { ...result, id, digest, expiresMs: this.#expiresMs }]
+    const row: KeyRow = [key, { ...result, id, digest, expiresMs: result.expiresMs ?? this.#expiresMs }]
     staged.replies = [...(staged.replies ?? []).filter((other) => entryOf(other)?.id !== id), row]
   }
 

@@ -13,8 +13,8 @@ import type { JournalRecord } from '../../contracts/journal.ts'
 import type { Archived, KeyEntry, KeyRow, RecentKeys } from './recent-keys.ts'
 import type { Durability } from '../durable-context.ts'
 
-/** `timed` expires from its start. `lasting` is never trimmed. */
-const streams = ['timed', 'lasting'] as const
+/** `timed` and `brief` expire from their start. `lasting` is never trimmed. */
+const streams = ['timed', 'brief', 'lasting'] as const
 type Stream = (typeof streams)[number]
 
 /**
@@ -27,7 +27,7 @@ const sectionsTrimmedAtOnce = 4
 
 export const onlyLasting: Archived = { timed: false, lasting: true, unscoped: false }
 
-const streamSuffix = /\/keys\$(timed|lasting)$/
+const streamSuffix = /\/keys\$(timed|brief|lasting)$/
 
 /** Longest id of a journal stream, in ASCII bytes. */
 export const journalIdBytesMax: number = pathBytesMax + '/keys$lasting'.length
@@ -65,7 +65,7 @@ export class KeyArchive {
   /** The newest entry with this id in each stream, expired or not. @throws {Fault} those of `Journal.find` */
   async find(archived: Archived, id: string): Promise<KeyEntry[]> {
     const { journal, codec } = this.#durability
-    const used = streams.filter((stream) => archived[stream])
+    const used = streams.filter((stream) => hasStream(archived, stream))
     const records = await Promise.all(used.map((stream) => journal.find(this.#idOf(stream), tagOf(id))))
     return records
       .flatMap((record) => (record === undefined ? [] : (codec.decode(record.body).replies ?? [])))
@@ -79,7 +79,7 @@ export class KeyArchive {
    * @throws {Fault} those of `Journal.recover` and `Journal.append`
    */
   async add(recent: RecentKeys, nowMs: number, keepMs: number): Promise<Archived> {
-    const rows: Record<Stream, KeyRow[]> = { timed: [], lasting: [] }
+    const rows: Record<Stream, KeyRow[]> = { timed: [], brief: [], lasting: [] }
     let unscoped = recent.archived?.unscoped === true
     for (const row of recent.rows()) {
       const { expiresMs, ...result } = entryOf(row) ?? { fault: lostReply }
@@ -88,12 +88,22 @@ export class KeyArchive {
         // It may be the key of a workflow step, which is honoured after it has expired.
         rows.lasting.push([row[0], { ...result, id: this.unscopedId(row[0]), expiresMs: nowMs + keepMs }])
         unscoped = true
-      } else if (expiresMs > nowMs) rows.timed.push(row)
+      } else if (expiresMs > nowMs) rows[result.isBrief === true ? 'brief' : 'timed'].push(row)
     }
-    for (const row of [...rows.timed, ...rows.lasting]) recent.filter?.add(entryOf(row)?.id ?? '')
+    for (const row of Object.values(rows).flat()) recent.filter?.add(entryOf(row)?.id ?? '')
     await Promise.all(streams.map((stream) => this.#append(stream, rows[stream], nowMs)))
-    const has = (stream: Stream): boolean => recent.archived?.[stream] === true || rows[stream].length > 0
-    return { timed: has('timed'), lasting: has('lasting'), unscoped }
+    const has = (stream: 'timed' | 'lasting'): boolean =>
+      recent.archived?.[stream] === true || rows[stream].length > 0
+    const briefUntilMs = Math.max(
+      recent.archived?.briefUntilMs ?? 0,
+      ...rows.brief.map((row) => entryOf(row)?.expiresMs ?? 0),
+    )
+    return {
+      timed: has('timed'),
+      lasting: has('lasting'),
+      unscoped,
+      ...(briefUntilMs > 0 && { briefUntilMs }),
+    }
   }
 
   /** Adds the archived keys to a filter, which `add` keeps current. @throws {Fault} those of `Journal.read` */
@@ -122,7 +132,7 @@ export class KeyArchive {
 
   /** Deletes all keys. @throws {Fault} those of `Journal.recover` and `Journal.append` */
   async clear(archived: Archived, nowMs: number): Promise<void> {
-    for (const stream of streams.filter((one) => archived[one]))
+    for (const stream of streams.filter((one) => hasStream(archived, one)))
       await endStream(this.#durability, this.#idOf(stream), nowMs)
   }
 
@@ -134,7 +144,7 @@ export class KeyArchive {
     const { epoch, seq } = await journal.recover(id, undefined, (records) => last.push(...records))
     try {
       const isNewSection = isSectionOver(last, atMs)
-      const keepFrom = isNewSection && stream === 'timed' ? await this.#firstUnexpired(id, atMs) : undefined
+      const keepFrom = isNewSection && stream !== 'lasting' ? await this.#firstUnexpired(id, atMs) : undefined
       const appended: Promise<void>[] = []
       for (const replies of recordsFor(rows)) {
         appended.push(
@@ -180,6 +190,10 @@ export class KeyArchive {
   #idOf(stream: Stream): string {
     return `${this.#path}/keys$${stream}`
   }
+}
+
+function hasStream(archived: Archived, stream: Stream): boolean {
+  return stream === 'brief' ? archived.briefUntilMs !== undefined : archived[stream]
 }
 
 /** A large reply may need a record of its own. */

@@ -20,12 +20,16 @@ export type KeyEntry = CachedResult & {
   readonly round?: number
   /** The reply is too large to be repeated in the actor's snapshots, so it is archived with the next key. */
   readonly isLarge?: boolean
+  /** A timer deletes it when it expires. Any other expired key stays until the actor stores new ones. */
+  readonly isBrief?: boolean
 }
 
 /** What an actor's archive holds, so that a lookup can skip the rest. */
 export interface Archived {
   readonly timed: boolean
   readonly lasting: boolean
+  /** When the last of the archived brief keys expires. */
+  readonly briefUntilMs?: number
   /** Keys of version 0.1.0, which have no scope. */
   readonly unscoped: boolean
   /** How many of the archived rows also stay in the actor's own records. Default 0. */
@@ -76,6 +80,22 @@ export class RecentKeys {
     }
     const id = entryOf(row)?.id
     this.#rows.set(id === undefined ? row[0] : `\n${id}`, row)
+  }
+
+  /** Forgets what has expired of the brief keys. @returns when the last of the others expires */
+  dropBrief(nowMs: number): number | undefined {
+    let lastMs = this.archived?.briefUntilMs ?? 0
+    if (this.archived !== undefined && lastMs <= nowMs) {
+      const { briefUntilMs: _, ...rest } = this.archived
+      this.archived = rest.timed || rest.lasting ? rest : undefined
+    }
+    for (const [id, row] of this.#rows) {
+      const { isBrief = false, expiresMs = 0 } = entryOf(row) ?? {}
+      if (isBrief && expiresMs <= nowMs) this.#rows.delete(id)
+      else if (isBrief) lastMs = Math.max(lastMs, expiresMs)
+    }
+    this.justArchived = undefined
+    return lastMs > nowMs ? lastMs : undefined
   }
 
   /** The rows that rebuild this state from empty. */

@@ -35,7 +35,7 @@ export async function downgradeStored(
   try {
     const replay = await rebuildState(actor, codec, (from, take) =>
       source.read(from, (record, isChecked) => {
-        const { state, events } = commitOf(codec, record)
+        const { converted, state = converted, events } = commitOf(codec, record)
         const continues = record.kind === 'commit' || record.kind === 'snapshot'
         found.newerState = (continues && found.newerState) || (state?.version ?? 0) > version
         found.events = (continues && found.events) || events !== undefined

@@ -4,10 +4,10 @@ import { recordsOf } from './records-of.ts'
 import { DeliveryState } from '../delivery-state.ts'
 import { Fault } from '../../fault.ts'
 import { escapeText } from '../../escape.ts'
-import { addNewFields, initialState } from './state-fields.ts'
+import { addNewFields, pickFields, fieldsOf, initialState } from './state-fields.ts'
 import type { ActorDefinition } from '../../definition.ts'
 import type { Commit, CommitCodec, JournalEvent } from '../../contracts/commit.ts'
-import type { Claim, Journal, JournalRecord, RecordKind } from '../../contracts/journal.ts'
+import type { Claim, Journal, JournalHead, JournalRecord, RecordKind } from '../../contracts/journal.ts'
 
 /** The actor being replayed. */
 export interface ReplayOf {
@@ -18,6 +18,8 @@ export interface ReplayOf {
 export interface StoredActor extends ReplayOf {
   /** Calls the state factory. */
   fresh(): unknown
+  /** Converts the original state again, if it is still stored. */
+  readonly ignoresConversions?: boolean
 }
 
 export type StoredRecord = Pick<JournalRecord, 'kind' | 'seq' | 'body'>
@@ -31,11 +33,11 @@ export type RecordSource = (
   take: (record: StoredRecord, isChecked?: boolean) => void,
 ) => Promise<void>
 
-/** Reads records without claiming them. */
-export function journalSource(journal: Journal, id: string): RecordSource {
+/** Reads records without claiming them. @param listed the actor's head, if the caller has just read it */
+export function journalSource(journal: Journal, id: string, listed?: JournalHead): RecordSource {
   return async (from, take) => {
-    const start = from === 'start' ? 0 : ((await journal.head(id))?.snapshotSeq ?? 0)
-    for await (const record of recordsOf(journal, id, start)) take(record)
+    const head = from === 'start' ? undefined : (listed ?? (await journal.head(id)))
+    for await (const record of recordsOf(journal, id, head?.snapshotSeq ?? 0, head?.seq)) take(record)
   }
 }
 
@@ -113,11 +115,17 @@ export class Replay {
   lacksFields = false
   /** A record is missing, and no usable state has followed. */
   hasGap = false
+  /** How the loaded definition has changed the last stored state. Until that is stored, each replay may give another result. */
+  conversion: 'none' | 'added-fields' | 'upgraded' = 'none'
+  /** The factory's fields that the last stored state had removed. */
+  removed: readonly string[] | undefined = undefined
   readonly duties: DeliveryState = new DeliveryState()
   readonly #actor: StoredActor
   readonly #from: 'snapshot' | 'start'
   /** Kept rather than thrown, since a later state makes the failed record irrelevant. */
   #failure: { readonly error: unknown } | undefined = undefined
+  /** No record is missing from `duties`. Unlike the state, they can be read from a snapshot of any version. */
+  #hasAllDuties = true
 
   /** @param from with `start`, a snapshot is used only if the records before it are not */
   constructor(actor: StoredActor, from: 'snapshot' | 'start') {
@@ -128,16 +136,24 @@ export class Replay {
 
   take({ kind, seq }: Pick<StoredRecord, 'kind' | 'seq'>, commit: Commit, isChecked = false): void {
     if (this.seq === 0) this.snapshotSeq = seq - 1
-    if (kind === 'commit') this.hasGap ||= !isChecked && seq !== this.seq + 1
-    else if (kind !== 'snapshot' || this.#usesSnapshot(seq, commit)) this.#restartAt(seq)
+    if (kind === 'commit') {
+      this.#hasAllDuties &&= isChecked || seq === this.seq + 1
+      this.hasGap ||= !this.#hasAllDuties
+    } else if (kind !== 'snapshot' || this.#usesSnapshot(seq, commit)) this.#restartAt(seq)
+    else if (seq <= this.seq) return
     else {
-      this.hasGap ||= seq > this.seq
-      this.seq = Math.max(this.seq, seq)
-      return
+      this.hasGap = this.#hasAllDuties = true
+      this.duties.clear()
     }
     this.seq = seq
+    if (kind === 'end') return
+    this.duties.apply(commit)
+    // A saved state does not depend on the states before it.
+    if (commit.state !== undefined && commit.events === undefined && kind === 'commit')
+      this.#failure = undefined
     try {
-      if (!this.hasGap && this.#failure === undefined && kind !== 'end') this.#apply(kind, commit)
+      if (commit.converted !== undefined) this.#takeConverted(commit.converted)
+      else if (!this.hasGap && this.#failure === undefined) this.#apply(kind, commit)
     } catch (error) {
       this.#failure = { error }
     }
@@ -170,6 +186,8 @@ export class Replay {
     if (this.hasData) this.state = this.#actor.fresh()
     this.hasData = this.hasGap = this.lacksFields = false
     this.#failure = undefined
+    this.#hasAllDuties = true
+    this.conversion = 'none'
     this.snapshotSeq = seq
     this.duties.clear()
   }
@@ -184,14 +202,40 @@ export class Replay {
     // A new version without an `upgrade` declares that its events rebuild the state from the new factory.
     if (state !== undefined && (events === undefined || isUsable(actor.definition, state.version))) {
       const fresh = isFresh ? this.state : actor.fresh()
-      this.state = restoredState(actor, this.seq, state)
+      const hasNewFields = this.#restore(state, fresh)
       if (events !== undefined) this.state = initialState(this.state, fresh)
-      // An `upgrade` decides the shape of its own result.
-      else if (state.version === actor.definition.version)
-        this.lacksFields = addNewFields(this.state, fresh, state.removed) && kind === 'snapshot'
+      else this.lacksFields = hasNewFields && kind === 'snapshot'
     }
     for (const event of events ?? []) this.state = appliedTo(this.state, actor, this.seq, event)
-    this.duties.apply(commit)
+  }
+
+  /** @returns whether the factory has added fields */
+  #restore(stored: NonNullable<Commit['state']>, fresh: unknown): boolean {
+    this.state = restoredState(this.#actor, this.seq, stored)
+    this.removed = stored.removed
+    const hasNewFields = addNewFields(this.state, fresh, stored.removed)
+    if (stored.version !== this.#actor.definition.version) this.conversion = 'upgraded'
+    else this.conversion = hasNewFields ? 'added-fields' : 'none'
+    return hasNewFields
+  }
+
+  #takeConverted(converted: NonNullable<Commit['state']>): void {
+    const { definition, ignoresConversions = false } = this.#actor
+    if (ignoresConversions || !this.#hasAllDuties || !isUsable(definition, converted.version)) return
+    const isReplayed = !this.hasGap && this.#failure === undefined && !definition.keepsState
+    const { state: replayed, conversion } = this
+    const defaults = this.#actor.fresh()
+    this.hasGap = false
+    this.hasData = true
+    this.#failure = undefined
+    // A field that is newer than the conversion has gone through the events before it.
+    const hasNewFields = this.#restore(
+      converted,
+      isReplayed ? pickFields(replayed, fieldsOf(defaults)) : defaults,
+    )
+    this.lacksFields = hasNewFields && (this.lacksFields || !isReplayed)
+    // After a rollback, no event function keeps the newer release's fields current, so a snapshot must not store them.
+    if (isReplayed && conversion !== 'upgraded') this.state = pickFields(this.state, fieldsOf(replayed))
   }
 }
 

@@ -23,6 +23,13 @@ export function addNewFields(state: unknown, initial: unknown, removed: readonly
   return added.length > 0
 }
 
+/** A state with only these of its fields, if it is a plain object. */
+export function pickFields(state: unknown, fields: readonly string[]): unknown {
+  if (!isRecord(state)) return state
+  const kept = new Set(fields)
+  return Object.fromEntries(Object.entries(state).filter(([field]) => kept.has(field)))
+}
+
 /**
  * The state that an actor's events start from: the values that it began with, in the shape that the factory has now.
  * Fields are added at any depth, and one that has another type, or is a ref, comes from the factory.
@@ -40,6 +47,6 @@ export function initialState(stored: unknown, current: unknown): unknown {
     : current
 }
 
-function isRecord(value: unknown): value is Record<string, unknown> {
+export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
 }

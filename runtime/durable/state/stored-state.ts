@@ -18,6 +18,11 @@ const betweenWholes = { records: 64, bytes: 262_144 }
 /** Null if the entity is left out of its index; undefined if the index has to find the fields by a replay. */
 export type NotedFields = IndexFields | null | undefined
 
+/** A workflow's history has one format, whatever the version of its function. */
+export function storesConversions({ spec }: Cell['definition']): boolean {
+  return spec.checksEvents !== true
+}
+
 export class StoredState {
   readonly log: CommitLog
   /**
@@ -29,6 +34,8 @@ export class StoredState {
   /** A copy of what the factory returned, until it is stored with the first events. */
   #initial: { readonly state: unknown } | undefined = undefined
   #initialFields: readonly string[] | undefined = undefined
+  /** A snapshot because of this record would be the write that prevents a rollback. */
+  #conversionSeq = 0
 
   constructor(cell: Cell, log: CommitLog, snapshotSeq: number) {
     this.#cell = cell
@@ -51,9 +58,14 @@ export class StoredState {
   }
 
   /** Reads the state from the journal again. @throws {Fault} those of `rebuildState` */
-  reread(): Promise<Replay> {
+  reread(ignoresConversions = false): Promise<Replay> {
     const { id, owner } = this.log
-    const actor = { definition: this.#cell.definition, id, fresh: () => this.initialState() }
+    const actor = {
+      definition: this.#cell.definition,
+      id,
+      fresh: () => this.initialState(),
+      ignoresConversions,
+    }
     return rebuildState(actor, owner.durability.codec, journalSource(owner.durability.journal, id))
   }
 
@@ -64,6 +76,21 @@ export class StoredState {
       commit: { state: this.current(), ...this.log.staging.dutiesAfter(staged) },
       staged,
     }
+  }
+
+  /** The record that keeps the state in memory as a conversion, if it can be stored. */
+  conversion(): NewRecord | undefined {
+    const { host, definition, state } = this.#cell
+    if (host.formatLevel() < formatLevels.storedConversions || !storesConversions(definition))
+      return undefined
+    if (
+      this.log.willHaveData === false ||
+      this.snapshotSeq === 'forgotten' ||
+      host.findPayloadProblem(state) !== undefined
+    )
+      return undefined
+    this.#conversionSeq = this.log.appendedSeq + 1
+    return { kind: 'commit', commit: { converted: this.current() }, staged: undefined }
   }
 
   /** The first events are stored with the state that they apply to, so that a later factory cannot change it. */
@@ -133,7 +160,11 @@ export class StoredState {
   }
 
   #isSnapshotDue(seq: number, recordsMin: number): boolean {
-    return !this.#cell.definition.keepsState && this.#recordsSinceSnapshot(seq) >= recordsMin
+    return (
+      !this.#cell.definition.keepsState &&
+      seq !== this.#conversionSeq &&
+      this.#recordsSinceSnapshot(seq) >= recordsMin
+    )
   }
 
   #captureSnapshot(seq: number, duties: Commit | undefined): (() => void) | undefined {

@@ -5,6 +5,7 @@ import { checkInHandler } from '../handler-check.ts'
 import { Fault } from '../../fault.ts'
 import { starting } from '../../cell-flags.ts'
 import { payloadDigest } from '../keys/digest.ts'
+import { isKeyExpiry } from '../keys/key-expiry.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { CatchUp } from '../../contracts/commit.ts'
 import type { Cell } from '../../cell.ts'
@@ -39,7 +40,8 @@ export function startDurableTimer(
   checkMessage(cell, attempt, message)
   checkTime(attempt, time, catchUp)
   const { duties } = durable
-  const countOwn = (): number => [...duties.timers.values()].filter((one) => !isTransactionTimer(one)).length
+  const countOwn = (): number =>
+    [...duties.timers.values()].filter((one) => !isTransactionTimer(one) && !isKeyExpiry(one)).length
   if (
     duties.timers.size >= durableTimersMax &&
     countOwn() >= durableTimersMax &&
@@ -77,7 +79,12 @@ export function cancelDurableTimer(cell: Cell, key: string): boolean {
  * The stored timer, if a start hook only declares it again. An entity is activated because its timer is due, so a new
  * due time at each start would mean that the timer never fires.
  */
-function redeclared(cell: Cell, stored: DurableTimer | undefined, name: string, { periodMs }: TimerSchedule): DurableTimer | undefined {
+function redeclared(
+  cell: Cell,
+  stored: DurableTimer | undefined,
+  name: string,
+  { periodMs }: TimerSchedule,
+): DurableTimer | undefined {
   if (stored?.name !== name || stored.periodMs !== periodMs) return undefined
   return periodMs !== undefined || stored.dueMs <= cell.host.clock.wall() ? stored : undefined
 }

@@ -9,7 +9,6 @@ import { Deadline } from '../../scheduling/timer-queue.ts'
 import { lockName, stepName, transactionAborted, transactionInvalid, transactionMsMax } from './protocol.ts'
 import { formatLevels } from '../../format-level.ts'
 import { mayRetry } from '../../messaging/outage.ts'
-import { drainMicrotasks } from '../../scheduling/drain-microtasks.ts'
 import type { Host } from '../../cell.ts'
 import type { Errand } from '../../context.ts'
 import type { LocalRef } from '../../messaging/ref.ts'
@@ -125,7 +124,8 @@ export class Coordinator {
 
   #lock(ref: LocalRef): Promise<StoredResult | undefined> {
     this.#requested.add(ref)
-    const request = ref === this.#refs[0] || this.#sharesKey ? this.#request : { ...this.#request, once: undefined }
+    const request =
+      ref === this.#refs[0] || this.#sharesKey ? this.#request : { ...this.#request, once: undefined }
     const timeoutMs = Math.max(1, this.#startMs + transactionMsMax - this.#host.clock.now())
     return ref.startAsk(lockName, request, timeoutMs).promise as Promise<StoredResult | undefined>
   }
@@ -133,24 +133,33 @@ export class Coordinator {
   #checkInput(stored: StoredResult): void {
     const { input, once } = this.#request
     if (input === undefined || (stored.input ?? input) === input) return
-    throw new Fault('key-reused', `A transaction with the key "${once?.key}" has already taken effect, with another input`, {
-      hint: 'Retry with the same input, or use a new key for a new request.',
-    })
+    throw new Fault(
+      'key-reused',
+      `A transaction with the key "${once?.key}" has already taken effect, with another input`,
+      {
+        hint: 'Retry with the same input, or use a new key for a new request.',
+      },
+    )
   }
 
   /** Work that the body has started and not awaited still belongs to the transaction, as far as it can be seen. */
   async #drainAsks(): Promise<void> {
     this.#hasReturned = true
-    if (this.#asks.size > 0) this.#report('warn', 'The body of a transaction returned before its asks were answered')
+    if (this.#asks.size > 0)
+      this.#report('warn', 'The body of a transaction returned before its asks were answered')
     do {
       await Promise.all(this.#asks.values())
-      await drainMicrotasks(this.#host.clock)
+      await this.#host.services?.drainMicrotasks(this.#host.clock)
     } while (this.#asks.size > 0)
   }
 
   #report(level: 'warn' | 'error', problem: string): void {
     const details = { code: 'transaction-invalid', holder: this.#request.holder }
-    this.#host.events.emit('log', this.#refs[0], { level, message: `${problem}. Await every ask in the body.`, details })
+    this.#host.events.emit('log', this.#refs[0], {
+      level,
+      message: `${problem}. Await every ask in the body.`,
+      details,
+    })
   }
 
   async #runBody(body: Body): Promise<unknown> {
@@ -196,7 +205,8 @@ export class Coordinator {
 
   #enqueue(ref: LocalRef, name: string, payload: unknown, options: unknown): Promise<unknown> {
     const { path } = ref
-    if (this.#hasReturned && this.#isOver) this.#report('error', `"${path}" was asked for "${name}" after the end of its transaction`)
+    if (this.#hasReturned && this.#isOver)
+      this.#report('error', `"${path}" was asked for "${name}" after the end of its transaction`)
     const send = async (): Promise<unknown> => {
       if (this.#isOver)
         throw transactionInvalid(`"${path}" was asked after its end`, 'Await every ask in the body.')

@@ -1,12 +1,18 @@
 // Checks a call of `transact`, and runs its attempts.
-import { contextErrand, contextMessage, contextOwner, inheritedMetadata, outOfContext } from '../../context.ts'
+import {
+  contextErrand,
+  contextMessage,
+  contextOwner,
+  inheritedMetadata,
+  outOfContext,
+} from '../../context.ts'
 import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
 import { formatLevels, requireFormatLevel } from '../../format-level.ts'
 import { mergeMetadata, taskName } from '../../messaging/call-message.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
 import { isRef, keepsKeys } from '../../messaging/ref.ts'
-import { retryOn } from '../../messaging/retry.ts'
+import { retryKeySuffix, retryOn } from '../../messaging/retry.ts'
 import { gateOf } from '../gate-of.ts'
 import { isKey, keyCharactersMax } from '../system-messages.ts'
 import { Coordinator, meteredAs } from './coordinator.ts'
@@ -37,7 +43,8 @@ async function transact(
   const refs = checked(entities, body, options)
   requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.transactions, 'run a transaction')
   const { retry, idempotencyKey } = options
-  const key = idempotencyKey ?? (retry && randomId(host.random) + randomId(host.random))
+  const key =
+    idempotencyKey ?? (retry && randomId(host.random) + randomId(host.random) + retryKeySuffix(retry))
   const once = key
     ? {
         key,

@@ -35,6 +35,7 @@ const machine: Lookups = {
   appCommands: async (family) => ofFamilies[family as keyof typeof ofFamilies],
   isFile: (path) => path === 'file.csv',
   hasDefaultService: async () => false,
+  isAppCheck: async () => false,
 }
 
 async function targetFor(line: string, lookups: Partial<Lookups> = {}): Promise<Target> {

@@ -59,6 +59,11 @@ const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {
   'workflow cancel': ['workflow cancel order/a', { matched: 1 }],
   'workflow signal': ['workflow signal order/a --name review', { matched: 1 }],
   'workflow delete': ['workflow delete --type order', { matched: 0 }],
+  'stuck ls': ['stuck ls', { total: 0 }],
+  'stuck retry': ['stuck retry', { count: 0 }],
+  'stuck discard': ['stuck discard clicks', { count: 0 }],
+  export: ['export report', { key: 'a' }],
+  migrate: ['migrate report', { entities: 1, converted: 0 }],
   'schedule ls': ['schedule ls', { lines: [{ path: 'report/a' }] }],
   load: [
     `load ${new URL('../../../scenarios/hello/greeter.ts', import.meta.url).pathname}`,
@@ -109,7 +114,7 @@ async function openBusyHarness(command: string): Promise<TestConsole> {
     const order = defineWorkflow('order', (flow) => flow.waitFor('review'))
     await harness.node.entity(order, 'a').ask('start')
   }
-  if (command === 'schedule ls')
+  if (['schedule ls', 'export', 'migrate'].includes(command))
     await harness.node
       .entity(defineCron('report', { run() {} }), 'a')
       .ask('schedule', { pattern: '0 6 * * *' })

@@ -4,6 +4,13 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
 export const storeKinds = ['one node', 'mirrors', 'database'] as const
 
+export function seedsFor(kinds: readonly (typeof storeKinds)[number][]) {
+  const { TEST_SEED: first = 0, TEST_RUNS: runs = 2 } = process.env
+  return kinds.flatMap((kind, place) =>
+    Array.from({ length: Number(runs) }, (_, index) => ({ kind, seed: Number(first) + 100 * place + index })),
+  )
+}
+
 export function simulatedStore(kind: (typeof storeKinds)[number], seed: number) {
   const server = new DatabaseServer()
   const cluster = new TestCluster({
@@ -21,10 +28,13 @@ export function simulatedStore(kind: (typeof storeKinds)[number], seed: number) 
     /** Kills these nodes, and starts them with the app. */
     async deploy(app, some = names) {
       const options = { apps: [app] }
-      if (cluster.running.length === 0) return void (await cluster.startAll(names, options))
-      for (const name of some) cluster.kill(name)
-      await cluster.through(Promise.all(some.map((name) => cluster.begin(name, options))))
+      const isFirst = cluster.running.length === 0
+      for (const name of isFirst ? [] : some) cluster.kill(name)
+      if (isFirst) await cluster.startAll(names, options)
+      else await cluster.through(Promise.all(some.map((name) => cluster.begin(name, options))))
       await cluster.advance(3_000)
+      // Commands are imported on first use, which takes real time.
+      for (const { node } of cluster.running) await node.apps.describe('state')
     },
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   }

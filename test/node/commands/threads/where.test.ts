@@ -97,6 +97,11 @@ const decisions: Readonly<Record<string, readonly (readonly [input: object, wher
   'workflow cancel': [[{}, main]],
   'workflow signal': [[{}, main]],
   'workflow delete': [[{}, main]],
+  'stuck ls': [[{}, main]],
+  'stuck retry': [[{}, main]],
+  'stuck discard': [[{}, main]],
+  export: [[{ type: 'a' }, main]],
+  migrate: [[{ type: 'a' }, main]],
   'schedule ls': [[{}, main]],
   load: [[{}, main]],
 }

@@ -18,7 +18,7 @@ async function openSet(): Promise<TestConsole> {
 
 const places: readonly (readonly [line: string, word: string, offers: readonly string[]])[] = [
   ['spa', 'spa', ['spawn']],
-  ['  st', 'st', ['state', 'stop']],
+  ['  st', 'st', ['state', 'stop', 'stuck']],
   ['xyz', 'xyz', []],
   ['spawn ac', 'ac', ['account']],
   ['spawn counter cl', 'cl', ['clicks', 'clocks']],
@@ -61,7 +61,9 @@ test('without a word the first words of all commands are offered, each once', as
   const { offers } = await completion('', harness.console)
   expect(offers.filter((offer) => offer === 'journal')).toHaveLength(1)
   const single = harness.console.commands.filter(({ name }) => !name.includes(' '))
-  expect(offers).toEqual([...single.map(({ name }) => name), 'journal', 'schedule', 'workflow'].toSorted())
+  expect(offers).toEqual(
+    [...single.map(({ name }) => name), 'journal', 'stuck', 'schedule', 'workflow'].toSorted(),
+  )
 })
 
 test('actors without a name are offered below what is typed', async () => {

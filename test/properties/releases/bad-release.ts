@@ -1,9 +1,8 @@
 // Generated apps go through a good, a broken and a good release, with kills. All acknowledged work takes effect once.
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
 import { z } from 'zod'
 import { defineApp, defineEntity, defineWorkflow } from 'troupe'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
-import { simulatedStore, storeKinds } from './stores.ts'
 
 const breaks = ['throws', 'throws after its change', 'renamed', 'stricter schema', 'unstorable', 'asks late']
 const handlers = ['h0', 'h1', 'h2']
@@ -47,23 +46,14 @@ function release(hasEvents: boolean, broken: Record<string, string>) {
   return { list, job, app: defineApp({ name: 'lists', entities: [list, job] }) }
 }
 
-const firstSeed = Number(process.env['TEST_SEED'] ?? 0)
-const cases = storeKinds.flatMap((kind, place) =>
-  Array.from({ length: Number(process.env['TEST_RUNS'] ?? 2) }, (_, index) => ({
-    kind,
-    seed: firstSeed + 100 * place + index,
-  })),
-)
-
-test.each(cases)('on $kind, seed $seed', async ({ kind, seed }) => {
+export async function playBadRelease(store, seed: number) {
   const random = seededRandom(`bad release ${seed}`)
   const pick = <T>(all: readonly T[]) => all[random.integer(all.length)]!
-  await using store = simulatedStore(kind, seed)
   const requests: any[] = []
   let current
   const ask = (type, key, name, payload?, idempotencyKey?) =>
-    store.through<any>(
-      (pick(store.nodes()).entity(current[type], key) as any).ask(name, payload, {
+    store.through(
+      (pick<any>(store.nodes()).entity(current[type], key) as any).ask(name, payload, {
         retry: true,
         idempotencyKey,
       }),
@@ -121,4 +111,4 @@ test.each(cases)('on $kind, seed $seed', async ({ kind, seed }) => {
   for (const { id } of requests.filter((one) => ['ask', 'transact'].includes(one.kind)))
     expect(await ask('job', id, 'status')).toMatchObject({ status: 'completed' })
   expect(countStuck()).toBe(0)
-})
+}

@@ -1,5 +1,5 @@
 // Waits until all code that only awaits settled promises has run.
-import type { Clock } from '../contracts/clock.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 
 /** Does not starve I/O when it is called in a loop. */
 export async function drainMicrotasks(clock: Clock): Promise<void> {

@@ -1,0 +1,42 @@
+// export: writes the current states of a type's entities as JSON Lines.
+import { entityPath } from '../../../runtime/entity-key.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { isRef } from '../../../runtime/messaging/ref.ts'
+import { toExactJson } from '../../../transports/codec/exact-json.ts'
+import { defineCommand } from '../define.ts'
+import { option, text } from '../parameters.ts'
+import type { Command } from '../define.ts'
+
+export interface ExportedState {
+  readonly key: string
+  readonly state: unknown
+}
+
+export const exportStates: Command<
+  { readonly type: string; readonly after: string | undefined },
+  ExportedState
+> = defineCommand({
+  name: 'export',
+  summary: "Write the current state of each of a type's entities as a line of JSON.",
+  details:
+    'It activates no entity. It is no snapshot: each state is read when its turn comes. Dates, maps, sets and bytes are written as over HTTP, such as {"$date":"…"}. An entity that cannot be read ends it with a fault.',
+  role: 'operate',
+  parameters: { type: text('entity type'), after: option(text('continue after the entity with this key')) },
+  examples: ['export account', 'export account --after ada'],
+  answers: 'stream',
+  view: { print: (record) => JSON.stringify(record) },
+  async *run({ type, after }, { node, signal }) {
+    const request = {
+      type,
+      withStates: true,
+      after: after === undefined ? undefined : entityPath({ name: type }, after),
+    }
+    for await (const { entities } of node.queries.walk(request)) {
+      signal.throwIfAborted()
+      for (const { key, state, fault } of entities) {
+        if (fault !== undefined) throw Fault.from(fault)
+        yield { key, state: toExactJson(state, isRef) }
+      }
+    }
+  },
+})

@@ -1,0 +1,45 @@
+// Decides which releases can share the table of an index.
+import { parse, tokenizer } from 'acorn'
+import { digestOf } from '../../runtime/durable/keys/digest.ts'
+import { indexFieldsOf } from '../../runtime/durable/state/index-fields.ts'
+import type { ActorDefinition } from '../../runtime/definition.ts'
+
+/** Changes when the layout of the tables or of sort keys does, which rebuilds every index. */
+const format = 2
+const syntax = { ecmaVersion: 'latest', sourceType: 'module' } as const
+
+/** The fields that are known before any entity exists, because the initial state has them. */
+export function initialFields(definition: ActorDefinition): string[] {
+  try {
+    return Object.keys(indexFieldsOf(definition, definition.spec.state?.('key')) ?? {})
+  } catch {
+    return []
+  }
+}
+
+export function indexSignature(definition: ActorDefinition): string {
+  const { version, spec, events } = definition
+  const fields = initialFields(definition).toSorted()
+  const code = [spec.index, spec.state, spec.upcast, spec.upgrade, ...events.values()]
+  const source = spec.indexVersion ?? [version, ...code.map((one) => withoutFormatting(String(one)))]
+  return digestOf(JSON.stringify([format, fields, source]))
+}
+
+/** A function's syntax tree, which has no comments, spaces, optional punctuation or style of quotes. */
+function withoutFormatting(text: string): string {
+  const readings = [
+    () => parse(`(${text})`, syntax),
+    () => parse(`({${text}})`, syntax),
+    () => Array.from(tokenizer(text, syntax), ({ start, end }) => text.slice(start, end)),
+  ]
+  for (const read of readings) {
+    try {
+      return JSON.stringify(read(), (key, value: unknown) =>
+        key === 'start' || key === 'end' || key === 'raw' || typeof value === 'bigint' ? undefined : value,
+      )
+    } catch {
+      // A method is no expression, and a bound function has no source.
+    }
+  }
+  return text
+}

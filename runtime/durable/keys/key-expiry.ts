@@ -1,0 +1,77 @@
+// Deletes idempotency keys that nobody will repeat, with their replies, even if their entity is never used again.
+import { formatLevels } from '../../format-level.ts'
+import { briefKeyMsMax } from '../../messaging/retry.ts'
+import { parseOnce, parseReminder } from '../system-messages.ts'
+import { KeyArchive } from './key-archive.ts'
+import { keyId } from './key-lookup.ts'
+import { entryOf } from './recent-keys.ts'
+import type { Cell } from '../../cell.ts'
+import type { TimerChange } from '../../contracts/commit.ts'
+import type { Postponed } from '../../messaging/envelope.ts'
+import type { DurableContext } from '../durable-context.ts'
+
+const expiryTimer = '$keys expire 1'
+
+/** Whether a timer, or the payload of its firing, is the one that deletes keys. */
+export function isKeyExpiry(timer: unknown): boolean {
+  return parseReminder(timer)?.key === expiryTimer
+}
+
+/** Stages the timer if there is none. @returns the fields of a brief key, unless this actor cannot have one */
+export function briefExpiry(
+  cell: Cell,
+  durable: DurableContext,
+): { isBrief: true; expiresMs: number } | undefined {
+  const { host, definition } = cell
+  if (!definition.isAtomic || host.formatLevel() < formatLevels.briefKeys) return undefined
+  const expiresMs = host.clock.wall() + briefKeyMsMax
+  if (!durable.duties.timers.has(expiryTimer)) (durable.stage().timers ??= []).push(timerAt(expiresMs))
+  return { isBrief: true, expiresMs }
+}
+
+/** The key stays for a while, against a delayed duplicate. One that is archived already stays for good. */
+export function releaseKey(cell: Cell, durable: DurableContext, payload: unknown): void {
+  const once = parseOnce(payload)
+  const row = once && durable.duties.keys?.get(keyId(cell, once))
+  const expiry = row && briefExpiry(cell, durable)
+  if (row !== undefined && expiry !== undefined)
+    durable.stage().replies = [[row[0], { ...entryOf(row), ...expiry }]]
+}
+
+/** Handles the timer. If this fails, the timer stays due and fires again. */
+export async function expireKeys(cell: Cell, durable: DurableContext): Postponed {
+  const { duties, durability } = durable
+  try {
+    await durable.settle(false)
+    const nowMs = cell.host.clock.wall()
+    const { briefUntilMs = Infinity } = duties.keys?.justArchived ?? duties.keys?.archived ?? {}
+    if (briefUntilMs <= nowMs && cell.extras.durable === durable)
+      await new KeyArchive(cell.path, durability).clear(
+        { timed: false, lasting: false, unscoped: false, briefUntilMs },
+        nowMs,
+      )
+    if (cell.extras.durable !== durable) return () => 'taken'
+    const nextMs = duties.keys?.dropBrief(nowMs)
+    if (duties.keys?.capture().length === 0) duties.keys = undefined
+    durable.stage().timers = [nextMs === undefined ? { key: expiryTimer } : timerAt(nextMs)]
+    durable.atomic?.rewrite()
+    await durable.settle(false)
+  } catch (error) {
+    cell.self?.log.warn('Cannot delete expired idempotency keys', error)
+  }
+  return () => {
+    if (cell.accepted === 1) cell.host.passivateSoon(cell)
+    return 'taken'
+  }
+}
+
+function timerAt(dueMs: number): TimerChange {
+  return {
+    key: expiryTimer,
+    name: expiryTimer,
+    payload: undefined,
+    dueMs,
+    periodMs: undefined,
+    catchUp: 'once',
+  }
+}
