@@ -37,7 +37,7 @@ function watch(node, definition, key: string) {
   const { promise, resolve, reject } = Promise.withResolvers()
   const watcher = {
     viewer: { id: 'ada', roles: [], kind: 'user' },
-    send: (members) => (resolve(JSON.parse(`{${members}}`).value), true),
+    send: (members) => (resolve(JSON.parse(`{${members}}`).patch[1]), true),
     stalled() {},
     fail: reject,
   }
