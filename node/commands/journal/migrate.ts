@@ -84,7 +84,8 @@ export const migrate: Command<{ readonly type: string; readonly redo: boolean },
         signal.throwIfAborted()
         await Promise.all(entities.slice(from, from + convertedAtOnce).map(convert))
       }
-      progress?.((result.entities += entities.length), 0)
+      result.entities += entities.length
+      progress?.(result.entities, 0)
     }
     return result
   },

@@ -15,7 +15,7 @@ import type { Command } from '../../commands/define.ts'
 import type { ResolvedCommand } from '../../commands/names.ts'
 import type { Token } from './tokens.ts'
 
-/** Maximum suggestions. */
+/** Maximum suggestions for a value. Commands are always offered in full. */
 export const offeredMax = 50
 /** How long Tab waits for other threads, in milliseconds. */
 const offerMsMax = 200
@@ -43,7 +43,9 @@ export async function completion(line: string, sources: CompletionSources): Prom
   const word = isNew ? '' : last.text
   const before = isNew ? tokens : tokens.slice(0, -1)
   const offers = await offersFor(word, before, sources)
-  return { word, offers: offers.filter((offer) => offer.startsWith(word)).slice(0, offeredMax) }
+  const matching = offers.filter((offer) => offer.startsWith(word))
+  const namesCommand = before.length === 0 || before[0]?.text === 'help'
+  return { word, offers: namesCommand ? matching : matching.slice(0, offeredMax) }
 }
 
 async function offersFor(
