@@ -14,7 +14,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
 import type { BackupLocation } from './backup-link.ts'
 
-interface ErasingNode {
+export interface ErasingNode {
   readonly name: string
   readonly journalFolder: string
   readonly clock: Clock
@@ -22,6 +22,18 @@ interface ErasingNode {
 }
 
 const recording = new Mutex()
+
+/**
+ * Data of version 0.3.0 has no token yet, and shows by its log files that it continues the backup. An erasure rewrites
+ * these files, so the data must get its token first.
+ * @throws {Fault} those of the backup; nothing is erased then
+ */
+export async function prepareOfflineErasure(node: ErasingNode): Promise<void> {
+  const link = new BackupLink(node.journalFolder)
+  const location = await link.location()
+  if (location === undefined || (await new Lineage(link, node.cluster).tokens()).length > 0) return
+  await recording.run(() => upload(node, link, location))
+}
 
 /**
  * Notes the path in the journal folder, and records it in the backup that the folder was last served with. If that fails,
@@ -75,8 +87,9 @@ async function upload(
   const { holder: last = holder } = await (await access.open()).latest()
   // An erasure must not make a restored copy the writer.
   if (last.folder !== holder.folder)
-    throw backupFailed('this folder is not its last writer', 'Start the service.')
+    throw backupFailed('this folder is not its last writer', `Start the service. If this data does not belong to that backup, delete ${link.locationFile}.`)
   const writer = new Writer({ access, holder, clock, lineage: new Lineage(link, cluster) })
+  await writer.hold()
   await flushErasures(link, (path) => writer.recordErasure(path))
   await writer.release()
 }

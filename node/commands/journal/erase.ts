@@ -13,6 +13,7 @@ import { journalAccess } from './journal-access.ts'
 import { kill } from '../actors/kill.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
+import { SystemClock } from '../../platform/system-clock.ts'
 import type { Command } from '../define.ts'
 import type { EndedStreams } from '../../journal/end-subtree.ts'
 import type { Erasure } from '../../mirrors/erasure/erasure-log.ts'
@@ -57,7 +58,10 @@ export const erase: Command<EraseInput, Erased> = defineCommand({
   view: async () => (await import('../views/journal/erase.ts')).erase,
   async run(input, context) {
     if (!isPath(input.actor)) throw nothingStored(input.actor)
-    if (!input.status) await context.node.apps.beforeErasure?.(input.actor)
+    if (!input.status) {
+await context.node.apps.beforeErasure?.(input.actor)
+await withoutService(context, 'prepareOfflineErasure', input.actor)
+}
     if (!input.children || input.status) return await eraseOne(input, context)
     const { levels, kept } = await (
       await import('../workflows/child-runs.ts')
@@ -98,17 +102,19 @@ async function eraseWithCopies(input: EraseInput, context: MainContext): Promise
   }
   if (input.status) return progress
   await apps.eraseCopies(input.actor, true)
-  await recordWithoutService(context, input.actor)
+  await withoutService(context, 'recordOfflineErasure', input.actor)
   return progress
 }
 
-/** A service with a backup sets `beforeErasure`, and records the erasure in its own hook. */
-async function recordWithoutService({ node }: MainContext, actor: string): Promise<void> {
+/** A service with a backup sets `beforeErasure`, and records the erasure in its own hook. Other nodes use these steps. */
+async function withoutService({ node }: MainContext, step: 'prepareOfflineErasure' | 'recordOfflineErasure', actor: string): Promise<void> {
   const { name, cluster, apps, runtime } = node
   const journalFolder = node.journalUpkeep?.folder
   if (apps.beforeErasure !== undefined || journalFolder === undefined) return
-  const { recordOfflineErasure } = await import('../../backup/continuous/offline-erasure.ts')
-  await recordOfflineErasure({ name, cluster, journalFolder, clock: runtime.host.clock }, actor)
+  // A simulated node must not wait for real files.
+  if (!(runtime.host.clock instanceof SystemClock)) return
+  const steps = await import('../../backup/continuous/offline-erasure.ts')
+  await steps[step]({ name, cluster, journalFolder, clock: runtime.host.clock }, actor)
 }
 
 /** For a node's only journal, or a shared store. */

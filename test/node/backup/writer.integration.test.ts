@@ -3,6 +3,7 @@ import { renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { BackupHealth } from '../../../node/service/recovery/backup-health.ts'
+import { linkToBackup } from '../../../node/service/recovery/recovery.ts'
 import { startMockS3 } from './mock-s3.ts'
 import { playSlips } from './operator-slips.ts'
 import { openSite } from './site.ts'
@@ -52,6 +53,11 @@ test('only its own data continues a backup without tokens, as version 0.3.0 wrot
   for (const name of ['position', 'location']) rmSync(join(old.data, `journal/backup-${name}.json`))
   for (const data of [undefined, site.copy(old.data)])
     expect((await site.serve(data)).problems()).toEqual(['refused'])
+  const node = await site.open(old.data)
+  await linkToBackup(node, { to: site.to, passphraseFile: site.passphrases[0] })
+  await node.admin.erase('account/ada')
+  await node.stop()
+  expect(await site.restoredNotes()).toMatchObject({ ada: '' })
   await (await site.serve(old.data)).save('new')
   expect(await site.restoredNotes()).toMatchObject({ ada: 'new' })
 })
