@@ -87,7 +87,10 @@ async function upload(
   const { holder: last = holder } = await (await access.open()).latest()
   // An erasure must not make a restored copy the writer.
   if (last.folder !== holder.folder)
-    throw backupFailed('this folder is not its last writer', `Start the service. If this data does not belong to that backup, delete ${link.locationFile}.`)
+    throw backupFailed(
+      'this folder is not its last writer',
+      `Start the service. If this data does not belong to that backup, delete ${link.locationFile}.`,
+    )
   const writer = new Writer({ access, holder, clock, lineage: new Lineage(link, cluster) })
   await writer.hold()
   await flushErasures(link, (path) => writer.recordErasure(path))

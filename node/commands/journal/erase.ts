@@ -59,9 +59,9 @@ export const erase: Command<EraseInput, Erased> = defineCommand({
   async run(input, context) {
     if (!isPath(input.actor)) throw nothingStored(input.actor)
     if (!input.status) {
-await context.node.apps.beforeErasure?.(input.actor)
-await withoutService(context, 'prepareOfflineErasure', input.actor)
-}
+      await context.node.apps.beforeErasure?.(input.actor)
+      await withoutService(context, 'prepareOfflineErasure', input.actor)
+    }
     if (!input.children || input.status) return await eraseOne(input, context)
     const { levels, kept } = await (
       await import('../workflows/child-runs.ts')
@@ -107,7 +107,11 @@ async function eraseWithCopies(input: EraseInput, context: MainContext): Promise
 }
 
 /** A service with a backup sets `beforeErasure`, and records the erasure in its own hook. Other nodes use these steps. */
-async function withoutService({ node }: MainContext, step: 'prepareOfflineErasure' | 'recordOfflineErasure', actor: string): Promise<void> {
+async function withoutService(
+  { node }: MainContext,
+  step: 'prepareOfflineErasure' | 'recordOfflineErasure',
+  actor: string,
+): Promise<void> {
   const { name, cluster, apps, runtime } = node
   const journalFolder = node.journalUpkeep?.folder
   if (apps.beforeErasure !== undefined || journalFolder === undefined) return

@@ -3,6 +3,10 @@ import { readCouncil } from '../../../runtime/cluster/council/council-store.ts'
 import { Replica } from '../../../runtime/cluster/council/replica.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { ClusterState } from '../../../runtime/cluster/state/cluster-state.ts'
+import {
+  clusterCompatibility,
+  setCompatibility,
+} from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { entityKey } from '../../../runtime/cluster/state/entity-setting.ts'
 import { prefixesOf } from '../../../runtime/cluster/state/home-table.ts'
 import { isTrusted, keepsJournal } from '../../../runtime/cluster/state/member.ts'
@@ -11,6 +15,7 @@ import { StateReplica } from '../../cluster/consensus/state-replica.ts'
 import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
 import type { Stored } from '../../../runtime/cluster/council/log-frame.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { Compatibility } from '../../../runtime/compatibility.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
 
 /** Replays the log that would win a Raft election. */
@@ -64,9 +69,11 @@ export function inSyncNodes(facts: ClusterFacts, id: string): readonly string[] 
 }
 
 /** A state without members, in which the roots that survive a node's loss wait for the first node. */
-export function initialStoreState(facts: ClusterFacts | undefined): ClusterState {
+export function initialStoreState(facts: ClusterFacts | undefined, ofLoneNode?: Compatibility): ClusterState {
   const state = new ClusterState()
-  const { homes } = state.ledger
+  const { homes, settings } = state.ledger
+  const compatibility = facts === undefined ? ofLoneNode : clusterCompatibility(facts)
+  if (compatibility === '0.2') settings.set(setCompatibility(compatibility).key, compatibility)
   for (const home of facts?.homes() ?? []) {
     if (home.onLoss === 'stop') continue
     const epoch = homes.nextEpoch()

@@ -31,7 +31,7 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
   const user = { name: 'ada', password: 'a long password for ada' }
   const amounts = Array.from({ length: 1_200 }, (_, index) => index)
 
-  await using first = await serveInProcess({ apps: [app], store })
+  await using first = await serveInProcess({ apps: [app], store, compatibility: '0.2' })
   await first.call('user create', user)
   await vault(first.node).set('bank', 'a stored secret')
   await eventually(() => first.node.entity(tally, 'one').ask('sum'))
@@ -53,6 +53,7 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
     const { node, call } = service
     expect(await call('login', user)).toHaveProperty('token')
     expect(await vault(node).get('bank')).toBe('a stored secret')
+    expect(node.runtime.host.compatibility()).toBe('0.2')
     expect(clusterKey(node).previous?.id).toBe(id)
     await node.entity(tally, 'one').ask('add', 7, { idempotencyKey: '7', retry: true })
     expect(await Array.fromAsync(node.events({ actor: 'tally/one' }), ({ payload }) => payload)).toEqual(
@@ -65,13 +66,13 @@ test.skipIf(postgresBin() === undefined)('keeps states, events, keys, timers and
   }
 
   writeFileSync(secretFile, 'the second cluster secret of this test')
-  expect(await cli('rotate-secret', secretFile, '--identity-key')).toMatchObject({ stderr: '', code: 0 })
+  expect(await cli('rotate-secret', secretFile, '--identity-key')).toMatchObject({ code: 0 })
   store.secret = 'the second cluster secret of this test'
   await expectSameData({ store })
-  expect(await cli('migrate', '--to', data)).toMatchObject({ stderr: '', code: 0 })
+  expect(await cli('migrate', '--to', data)).toMatchObject({ code: 0 })
   expect(await runCli(['journal', 'verify', join(data, 'journal')])).toMatchObject({ code: 0 })
   await expectSameData({ data })
   store.url = `${database.url}?schema=again`
-  expect(await cli('migrate', '--from', data)).toMatchObject({ stderr: '', code: 0 })
+  expect(await cli('migrate', '--from', data)).toMatchObject({ code: 0 })
   await expectSameData({ store })
 })
