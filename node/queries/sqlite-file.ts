@@ -1,5 +1,5 @@
 // Runs statements on the SQLite file of a node's indexes. A damaged file is deleted, because it can be rebuilt.
-import { rmSync } from 'node:fs'
+import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import type { StatementSync } from 'node:sqlite'
 import type { SqlValue } from './index-database.ts'
@@ -9,6 +9,10 @@ const statementsMax = 256
 const fileVersion = 1
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const damageCodes: ReadonlySet<number> = new Set([11, 26])
+/** SQLITE_FULL. */
+const diskFullCode = 13
+/** The largest query index that a node rebuilds in memory when its disk is full, in bytes. */
+const memoryIndexBytesMax = 268_435_456
 /** Rows written, at least, before the planner's statistics are renewed. */
 const analyzeRowsMin = 1_000
 
@@ -19,7 +23,7 @@ export interface SqliteRequest {
 }
 
 export class SqliteFile {
-  readonly #path: string
+  #path: string
   readonly #statements = new Map<string, StatementSync>()
   #database: DatabaseSync | undefined = undefined
   #written = 0
@@ -44,6 +48,7 @@ export class SqliteFile {
       // Closing also rolls back.
       this.close()
       if (damageCodes.has(((error as { errcode?: number }).errcode ?? 0) & 0xff)) this.#delete()
+      if ((error as { errcode?: number }).errcode === diskFullCode) this.#moveToMemory()
       throw error
     }
   }
@@ -52,6 +57,15 @@ export class SqliteFile {
     this.#statements.clear()
     this.#database?.close()
     this.#database = undefined
+  }
+
+  /** Until the next start. The file is emptied, because later erasures would not reach it. */
+  #moveToMemory(): void {
+    const path = this.#path
+    if (path === ':memory:' || statSync(path).size > memoryIndexBytesMax) return
+    this.#delete()
+    writeFileSync(path, '')
+    this.#path = ':memory:'
   }
 
   #delete(): void {

@@ -10,6 +10,7 @@ import { copyData } from '../state/copy-data.ts'
 import { appliedTo } from '../state/replay.ts'
 import { OpenMessage } from './open-message.ts'
 import { isTransactionTimer, lockedName } from '../transaction/protocol.ts'
+import { isDiskFull, refuseIfDiskFull } from '../writes/full-disk.ts'
 import { WriteAhead } from '../writes/write-ahead.ts'
 import { LentState } from './lent-state.ts'
 import { MutationCheck } from './mutation-check.ts'
@@ -59,7 +60,7 @@ export class Atomic implements AtomicContext, WriteMode {
   }
 
   get mayRunAhead(): boolean {
-    return !this.gate.isFull
+    return !this.gate.isFull && !isDiskFull(this.#log.owner.durability)
   }
 
   get needsSettling(): boolean {
@@ -230,6 +231,9 @@ export class Atomic implements AtomicContext, WriteMode {
       const retired = this.#ownState()
       const saved = this.#changedState(retired)
       const receipt = envelope.origin?.receipt
+      // A timer, a reliable message or a workflow's step could take a refusal as final.
+      if ((saved ?? events) !== undefined && envelope.origin?.isAsk === true && receipt?.keepsKeys !== true)
+        refuseIfDiskFull(this.#log.owner.durability, this.#cell.host.clock)
       if (receipt !== undefined && (receipt.isOptional !== true || saved !== undefined || open.hasEffects)) {
         checkNotDeferred(this.#cell, envelope)
         receipt.stageReply?.(reply)

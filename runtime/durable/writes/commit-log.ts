@@ -5,6 +5,7 @@
 // flight, and then the numbering continues after the last durable record. Any other failure is fatal, and the actor
 // has to recover.
 import { revertedEvent } from '../system-messages.ts'
+import { noteAppend } from './full-disk.ts'
 import { Staging } from './staging.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
@@ -159,6 +160,7 @@ export class CommitLog {
   #ended(seq: number, record: NewRecord, completion: Completion, failure: Fault | undefined): void {
     if (record.staged !== undefined) this.staging.ended(failure !== undefined)
     this.#inFlight--
+    noteAppend(this.owner.durability, failure, this.#cell.host.clock)
     if (failure !== undefined && !this.isReleased) this.#failed(failure)
     // After a record has failed to apply, later ones would see the wrong state.
     const mayApply = failure === undefined && !this.isReleased && this.fatalFault === undefined
