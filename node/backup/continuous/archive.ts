@@ -122,7 +122,12 @@ export class Archive {
   /** Oldest first. With a head, they end with its cut, even if that object is missing. */
   async cutNumbers(head?: Head): Promise<number[]> {
     const stored = Array.from((await this.store.list('cuts/')).keys(), cutNumberIn)
-    const numbers = head === undefined ? stored : [...stored.filter((cut) => cut < head.atMs), head.atMs]
+    // The head also names the first cut after each correction of a clock.
+    const named = head?.offsets?.map(([cut]) => cut).filter((cut) => cut >= head.expiredMs) ?? []
+    const numbers =
+      head === undefined
+        ? stored
+        : [...new Set([...stored, ...named, head.atMs])].filter((cut) => cut <= head.atMs)
     return numbers.filter((cut) => cut > 0).toSorted((a, b) => a - b)
   }
 

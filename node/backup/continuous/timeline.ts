@@ -58,8 +58,11 @@ export function lastCutUpTo(timeline: Timeline, cuts: readonly number[], timeMs:
   const last = early.at(-1)
   if (last === undefined) return undefined
   const nearest = early.reduce((best, cut) => (timeOf(cut) >= timeOf(best) ? cut : best))
-  if (nearest === last || timeOf(nearest) === timeMs) return nearest
-  const [before, after] = [nearest, last].map((cut) => new Date(timeOf(cut)).toISOString())
+  // A time before the oldest cut may mean a cut that has expired or is lost.
+  const [oldest = last] = cuts
+  const rival = timeOf(oldest) > timeMs ? oldest : nearest
+  if (rival === last || timeOf(nearest) === timeMs) return nearest
+  const [before, after] = [rival, last].map((cut) => new Date(timeOf(cut)).toISOString())
   throw new Fault(
     'record-unknown',
     `Cannot go back to that time: a clock was set back, so it may mean the cut of ${before} or the later cut of ${after}`,

@@ -101,7 +101,7 @@ export async function playSlips(site: Site, seed: number, rounds: number) {
       const restored = await site.restoredNotes(at).catch((error) => error.message)
       if (typeof restored !== 'string') expect(restored).toEqual(notes)
       else {
-        expect(restored).toMatch(/is missing|was altered/)
+        expect(restored).toMatch(/is missing|was altered|a clock was set back/)
         expect(writer.problems(), restored).toEqual(['damaged'])
       }
     }

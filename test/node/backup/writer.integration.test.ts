@@ -95,6 +95,8 @@ test('a wrong clock expires nothing, and its correction restores the times and t
   site.time.wrongByMs = -hourMs
   await service.save('behind')
   await expect(site.restoredNotes(justAfter(before))).rejects.toThrow(`it may mean the cut of ${before}`)
+  await site.store.remove(`cuts/${Date.parse(before)}`)
+  await expect(site.restoredNotes(before)).rejects.toThrow('a clock was set back')
   renameSync(site.to, `${site.to}.away`)
   await site.runFor(200_000, service)
   expect(service.backup.status.ageMs).toBeGreaterThan(180_000)
