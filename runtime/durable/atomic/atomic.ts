@@ -232,7 +232,11 @@ export class Atomic implements AtomicContext, WriteMode {
       const saved = this.#changedState(retired)
       const receipt = envelope.origin?.receipt
       // A timer, a reliable message or a workflow's step could take a refusal as final.
-      if ((saved ?? events) !== undefined && envelope.origin?.isAsk === true && receipt?.keepsKeys !== true)
+      if (
+        (saved ?? events) !== undefined &&
+        envelope.origin?.isAsk === true &&
+        envelope.origin.keepsKeys !== true
+      )
         refuseIfDiskFull(this.#log.owner.durability, this.#cell.host.clock)
       if (receipt !== undefined && (receipt.isOptional !== true || saved !== undefined || open.hasEffects)) {
         checkNotDeferred(this.#cell, envelope)
