@@ -1,5 +1,6 @@
 // Tracks the current message, and the owner of the running code, across `await` with AsyncLocalStorage.
 import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+import type { Clock } from './contracts/clock.ts'
 import type { Metadata } from './messaging/call-message.ts'
 import type { Envelope } from './messaging/envelope.ts'
 
@@ -10,6 +11,12 @@ export interface Owner {
   readonly round?: number | undefined
   /** Set within a workflow step: reports that it has called the `flow` of its run. */
   usedFlow?(call: string): void
+  /** The name of that step. */
+  readonly step?: string
+  /** Set for the body of a workflow, which must do the same at each replay. */
+  readonly isReplayed?: boolean
+  /** The clock of an actor's thread, from which a simulation supplies dates and timers. */
+  readonly clock?: Clock
   /** Called for a rejection that nothing has awaited yet. */
   rejected(reason: unknown): void
 }

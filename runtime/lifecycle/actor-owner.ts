@@ -11,6 +11,7 @@ import type { Owner } from '../context.ts'
 export function ownerOf(cell: Cell): Owner {
   const { incarnation } = cell
   return {
+    clock: cell.host.clock,
     get path() {
       return cell.path
     },

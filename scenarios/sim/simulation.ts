@@ -56,7 +56,7 @@ export async function runSimulation(plan: Plan, story: Story): Promise<Outcome> 
   let uninstall: (() => void) | undefined
   try {
     await simulation.load()
-    uninstall = installDeterminismGuard((what) => simulation.flaw(what))
+    uninstall = installDeterminismGuard((what) => simulation.flaw(what), story.substitutes?.(simulation))
     await simulation.run()
   } catch (error) {
     simulation.flaw(error instanceof Error ? String(error.stack) : String(error))

@@ -15,6 +15,7 @@ import { serveAdminCommands } from '../../node/commands/dispatch/node-command-se
 import { threadEpochs } from '../../node/threads/directory/cluster-directory.ts'
 import { ThreadClock } from './thread-clock.ts'
 import { preload } from './preload.ts'
+import { processClock } from './process-context.ts'
 import type { App } from '../../node/apps/app.ts'
 import type { ClusterDeps } from '../../node/cluster/cluster-deps.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
@@ -397,7 +398,7 @@ export class TestCluster implements AsyncDisposable {
     node.enter(cluster, liveServerOf)
     await node.compatibility.open(cluster)
     serveAdminCommands(node, cluster)
-    if (hasApps) await node.apps.start()
+    if (hasApps) await processClock.run(clock, () => node.apps.start())
     const started = { name, label, node, clock, cluster, threads }
     this.#running.set(name, started)
     return started

@@ -53,7 +53,7 @@ export class Execution {
   constructor(history: History, parent: Owner, body: (flow: Flow) => unknown) {
     this.#history = history
     this.#nowMs = history.generation === undefined ? history.startedMs : history.continuedMs
-    const owner = { ...parent }
+    const owner = { ...parent, isReplayed: true }
     watchRaces(owner, () => {
       const turn = this.delivered
       return { ended: () => void this.#racedTurns.add(turn), loserFulfilled: () => void this.lateEntrants++ }

@@ -363,7 +363,7 @@ export class StepRunner {
       )
     self.task(
       (signal) =>
-        withOwner({ ...this.#owner, round: number, usedFlow }, () =>
+        withOwner({ ...this.#owner, round: number, step: name, usedFlow }, () =>
           withMetadata(history.metadata && metadata, () => task(signal)),
         ),
       { key, done: 'attemptEnded', failed: 'attemptEnded', context: number },

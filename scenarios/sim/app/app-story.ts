@@ -4,6 +4,7 @@ import { AcknowledgedWrites } from './acknowledged-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { mayRetry } from '../../../runtime/messaging/outage.ts'
 import { defineApp } from '../../../node/apps/app.ts'
+import { AppSubstitutes } from '../substitutes/app-substitutes.ts'
 import { checkKeys, checkQueries, checkWatches } from './data-checks.ts'
 import { OutsideServices } from './outside-services.ts'
 import { watchQueues, settleRuns } from './run-checks.ts'
@@ -68,6 +69,7 @@ export class AppStory<A extends App, S> implements Story {
   readonly #writes = new AcknowledgedWrites()
   #rates: QueueRates | undefined = undefined
   #hasPlayed = false
+  #services!: OutsideServices
   #users!: SimulatedUsers
   #simulation!: AppSimulation<A> & { readonly state: S }
 
@@ -82,6 +84,13 @@ export class AppStory<A extends App, S> implements Story {
     return { apps: [identity, app], config: { [app.name]: config } }
   }
 
+  substitutes(arena: Arena): AppSubstitutes {
+    this.#services = new OutsideServices(arena)
+    return new AppSubstitutes(arena.cluster.clock, arena.random.fork('app'), (input, init) =>
+      this.#services.fetch(input, init),
+    )
+  }
+
   prepare({ node }: ClusterNode): void {
     const { durability } = node.runtime.host
     if (durability !== undefined)
@@ -89,7 +98,7 @@ export class AppStory<A extends App, S> implements Story {
   }
 
   async begin(arena: Arena): Promise<void> {
-    const services = new OutsideServices(arena)
+    const services = this.#services
     this.#users = new SimulatedUsers(arena)
     const simulation: AppSimulation<A> = {
       as: (user) => this.#users.clientOf(typeof user === 'string' ? { id: user } : user) as never,

@@ -1,6 +1,6 @@
 // Stands between a simulated app and the test's functions for its outside services.
-import { Cell } from '../../../runtime/cell.ts'
-import { contextMessage, outOfContext } from '../../../runtime/context.ts'
+import { outOfContext } from '../../../runtime/context.ts'
+import { callingClock, describeCaller } from '../substitutes/calling-code.ts'
 import { brief, note } from './timeline.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { Arena } from '../workloads/story.ts'
@@ -15,8 +15,6 @@ export class OutsideServices {
   constructor(arena: Arena) {
     this.#arena = arena
     this.#random = arena.random.fork('services')
-    // The determinism guard puts the real one back.
-    globalThis.fetch = (input, init) => this.#fetch(input, init)
   }
 
   serve(origin: string, respond: (request: Request) => Response | Promise<Response>): void {
@@ -27,8 +25,8 @@ export class OutsideServices {
     const arena = this.#arena
     return async (...args): Promise<Awaited<R>> => {
       // A node that dies meanwhile gets no reply.
-      const caller = contextMessage()?.to
-      const { clock } = caller instanceof Cell ? caller.host : arena.cluster
+      const clock = callingClock() ?? arena.cluster.clock
+      const caller = describeCaller()
       await arena.sleep(this.#delayMs())
       const isDown = arena.troubles.includes('service-down')
       const isLost = arena.troubles.includes('service-lossy') && this.#random.next() < 0.5
@@ -36,7 +34,7 @@ export class OutsideServices {
       const shown = (await reply?.then(brief, brief)) ?? 'unreachable'
       note(
         arena,
-        `service ${args.map(brief).join(', ')} → ${shown}${isLost && !isDown ? ', reply lost' : ''}`,
+        `${caller === undefined ? '' : `${caller}: `}service ${args.map(brief).join(', ')} → ${shown}${isLost && !isDown ? ', reply lost' : ''}`,
       )
       await new Promise<void>((resolve) => void clock.alarm(clock.now() + this.#delayMs(), resolve))
       if (reply !== undefined && !isLost) return await reply
@@ -45,7 +43,7 @@ export class OutsideServices {
     }
   }
 
-  #fetch(input: string | URL | Request, init: RequestInit | undefined): Promise<Response> {
+  fetch(input: string | URL | Request, init: RequestInit | undefined): Promise<Response> {
     return new Promise((resolve, reject) => {
       const request = new Request(input, init)
       const { signal, url } = request

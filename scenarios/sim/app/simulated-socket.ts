@@ -5,6 +5,7 @@ import { applyPatch } from '../../../node/client/patch.ts'
 import { heartbeatMs } from '../../../node/client/protocol.ts'
 import { SocketSession } from '../../../node/http/socket-session.ts'
 import { outOfContext } from '../../../runtime/context.ts'
+import { processClock } from '../../testing/process-context.ts'
 import { brief, note } from './timeline.ts'
 import type { ClientFrame, MessageRequest, ServerFrame } from '../../../node/client/protocol.ts'
 import type { HttpContext } from '../../../node/http/http-context.ts'
@@ -124,7 +125,8 @@ export class SimulatedSocket extends EventEmitter {
   }
 
   #toServer(event: string, data?: Buffer): void {
-    this.#travel(() => this.#server?.clock.enter(() => this.#serverEnd.emit(event, data)))
+    const clock = this.#server?.clock
+    this.#travel(() => clock?.enter(() => processClock.run(clock, () => this.#serverEnd.emit(event, data))))
   }
 
   #travel(arrive: () => void): void {

@@ -10,7 +10,10 @@ export function note({ recorder }: Arena, why: string): void {
 }
 
 export function brief(value: unknown): string {
-  if (value instanceof Request) return `${value.method} ${value.url}`
+  if (value instanceof Request) {
+    const key = value.headers.get('idempotency-key')
+    return `${value.method} ${value.url}${key === null ? '' : ` with key ${key}`}`
+  }
   if (value instanceof Response) return String(value.status)
   if (value === undefined || value instanceof Error) return value?.message ?? ''
   return inspect(value, { breakLength: Infinity, compact: true }).slice(0, 100)

@@ -2,6 +2,7 @@
 import type { InjectedFaultKind } from '../injected-fault.ts'
 import type { ClusterNode, ClusterNodeOptions, TestCluster } from '../../testing/test-cluster.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
+import type { Substitutes } from '../determinism-guard.ts'
 import type { Plan } from '../plan.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { RunRecorder } from '../run-recorder.ts'
@@ -37,6 +38,8 @@ export interface Story {
   readonly overtimeMs?: number
   /** @internal */
   nodeOptions?(isUpgraded: boolean): ClusterNodeOptions
+  /** Called before any node starts. Without it, nondeterministic calls are refused. @internal */
+  substitutes?(arena: Arena): Substitutes
   /** Called on each node start and restart. */
   prepare?(node: ClusterNode): void
   /** Runs before fault injection. */

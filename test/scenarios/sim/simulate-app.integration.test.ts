@@ -1,5 +1,6 @@
 // What simulateApp reports about an app and its test.
 import { queueLimits } from '../../../node/patterns/queue.ts'
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity, defineQueue, defineWorkflow } from 'troupe'
 import { simulateApp } from 'troupe/testing'
@@ -77,10 +78,10 @@ test('code that cannot be repeated is named', async () => {
   ).rejects.toThrow('is not repeatable')
   await expect(
     simulateApp(
-      appWith(() => Date.now()),
+      appWith(() => readFileSync(import.meta.filename)),
       once,
     ),
-  ).rejects.toThrow('Date.now was called')
+  ).rejects.toThrow('readFileSync was called')
   await expect(simulateApp(app, { ...once, seed: 3 })).rejects.toThrow('there is no option "seed"')
 })
 

@@ -1,0 +1,102 @@
+// Decides what a simulated app and its libraries get in place of each nondeterministic API.
+import { fileURLToPath } from 'node:url'
+import { contextOwner, trackTurns } from '../../../runtime/context.ts'
+import { callingClock } from './calling-code.ts'
+import { patchFetchDispatcher, patchHttpAgents } from './outgoing-http.ts'
+import { digest, randomSubstitutes, withCallback } from './randomness.ts'
+import { dateSubstitutes, patchUnguardedTimers, timerSubstitutes } from './time.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
+import type { GuardedCall, Ruling, Substitutes, SubstituteTable } from '../determinism-guard.ts'
+
+/** The kernel has its own clock and random source, so a call from there is a bug in Troupe. */
+const kernelFolders = ['runtime', 'supervisors', 'transports'].map((name) =>
+  fileURLToPath(new URL(`../../../${name}/`, import.meta.url)),
+)
+
+export class AppSubstitutes implements Substitutes {
+  readonly #clock: () => Clock
+  readonly #random: Random
+  readonly #fetch: typeof fetch
+  readonly #table: SubstituteTable
+  readonly #randomStreams = new Map<string, SubstituteTable>()
+
+  /** @param clock for the code that runs on no node, which is the test's */
+  constructor(clock: Clock, random: Random, send: typeof fetch) {
+    this.#clock = () => callingClock() ?? clock
+    this.#random = random
+    this.#fetch = send
+    this.#table = {
+      ...dateSubstitutes(this.#clock),
+      ...timerSubstitutes(this.#clock),
+      'crypto.subtle.digest': digest,
+      fetch: send,
+    }
+  }
+
+  install(undo: DisposableStack): void {
+    trackTurns()
+    patchUnguardedTimers(undo)
+    patchHttpAgents(undo, this.#fetch, this.#clock)
+    patchFetchDispatcher(undo, this.#fetch)
+  }
+
+  get isAppRunning(): boolean {
+    return callingClock() !== undefined
+  }
+
+  rule({ name, args, frames }: GuardedCall): Ruling {
+    const [caller = ''] = frames
+    if (kernelFolders.some((folder) => caller.includes(folder))) return { kind: 'refuse' }
+    const advice = adviceForReplayedCode(name, frames)
+    if (advice !== undefined) return { kind: 'refuse', advice }
+    if (/^node:https?\./.test(name)) return { kind: 'allow' }
+    const library = /.*node_modules[/\\]([^/\\]+)/.exec(caller)?.[1]
+    const isOutput = args[0] === 1 || args[0] === 2
+    const run =
+      this.#table[name] ??
+      (isOutput ? outputSubstitutes[name] : undefined) ??
+      this.#streamOf(name, library)[name]
+    if (run !== undefined) return { kind: 'substitute', run }
+    // SDKs look for optional files of settings, and go on without them.
+    if (library !== undefined && name.startsWith('node:fs')) return { kind: 'refuse', mayBeCaught: true }
+    return { kind: 'refuse', advice: 'Give the app a stand-in for this, made with service(fn).' }
+  }
+
+  /**
+   * A library may draw a value only the first time that it runs in a process. With a stream for each library and
+   * function, that draw does not change the other values of the first seed.
+   */
+  #streamOf(name: string, library = 'app'): SubstituteTable {
+    const label = `${library} ${name}`
+    const stream = this.#randomStreams.get(label) ?? randomSubstitutes(this.#random.fork(label))
+    this.#randomStreams.set(label, stream)
+    return stream
+  }
+}
+
+/** Code that is replayed would get another value each time, in production too. Undefined for all other code. */
+function adviceForReplayedCode(name: string, frames: readonly string[]): string | undefined {
+  if (frames.some((frame) => /^at (\S+\.)?appliedTo\b/.test(frame)))
+    return 'An event function is replayed: make this call in the handler, and put its result in the event.'
+  if (contextOwner()?.isReplayed !== true) return undefined
+  let call = 'flow.step()'
+  if (/Date|now|hrtime/i.test(name)) call = 'flow.now()'
+  else if (/setTimeout|setInterval|scheduler/.test(name)) call = 'flow.sleep()'
+  else if (name.endsWith('randomUUID')) call = 'flow.uuid()'
+  const forLibrary = frames[0]?.includes('node_modules') ? ', or call the library inside a step' : ''
+  return `The body of a workflow is replayed: use ${call}${forLibrary}.`
+}
+
+/** Loggers such as pino write to the descriptors of standard output and standard error. */
+const outputSubstitutes: SubstituteTable = {
+  'node:fs.writeSync': writeOutput,
+  'node:fs.write': withCallback(writeOutput),
+  'node:fs.fsyncSync': () => undefined,
+  'node:fs.fsync': withCallback(() => undefined),
+}
+
+function writeOutput(descriptor: number, data: string | Uint8Array): number {
+  process[descriptor === 1 ? 'stdout' : 'stderr'].write(data)
+  return Buffer.byteLength(data)
+}
