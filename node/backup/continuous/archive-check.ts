@@ -113,11 +113,15 @@ export class ArchiveCheck {
     const object = this.#objects.get(name)
     const isCut = name.startsWith('cuts/')
     if (object === undefined || (isCut && cutNumberIn(name) > head.atMs)) return
+    object.readNumber = ++this.#reads
+    if (name.startsWith('data/')) {
+      object.verdict = (await archive.isIntact(name)) ? 'intact' : 'altered'
+      return
+    }
     const { bytes } = await archive.find(name)
     object.verdict = bytes === undefined ? 'altered' : 'intact'
-    object.readNumber = ++this.#reads
     if (bytes === undefined) return
     if (isCut) this.learn(JSON.parse(String(bytes)) as Cut)
-    else if (name.startsWith('erasures/')) this.erasures.set(name, String(bytes))
+    else this.erasures.set(name, String(bytes))
   }
 }

@@ -12,7 +12,8 @@ import type { Timeline } from './timeline.ts'
 
 export { headerName } from './archive-keys.ts'
 
-const fastest = { params: { [constants.ZSTD_c_compressionLevel]: 1 } }
+/** Each chunk of output is a round trip to the thread pool, and the default is 16 KiB. */
+const fastest = { chunkSize: 524_288, params: { [constants.ZSTD_c_compressionLevel]: 1 } }
 
 export interface ShippedFile extends SnapshotFile {
   readonly node: string
@@ -92,6 +93,12 @@ export class Archive {
     if (stored === undefined) return {}
     const compressed = this.keys.decrypt(name, stored.bytes)
     return { version: stored.version, bytes: compressed && (await promisify(zstdDecompress)(compressed)) }
+  }
+
+  /** Authenticates an object without decompressing it. */
+  async isIntact(name: string): Promise<boolean> {
+    const stored = await this.store.get(name)
+    return stored !== undefined && this.keys.decrypt(name, stored.bytes) !== undefined
   }
 
   /** @throws {Fault} `backup-damaged` */

@@ -72,6 +72,10 @@ test('uploads lost data again for all its times, and reports a lost cut', async 
   await site.runFor(10_000, service)
   expect(service.problems()).toEqual([])
   expect(await site.restoredNotes(at)).toMatchObject({ ada: 'early' })
+  for (const name of (await site.store.list('data/')).keys())
+    await site.store.put(name, Buffer.from('altered'))
+  await service.backup.check()
+  expect(await site.restoredNotes()).toMatchObject({ ada: 'late' })
   await site.store.remove(`cuts/${Date.parse(at)}`)
   await service.backup.check()
   expect(service.backup.status.problems).toMatchObject([
