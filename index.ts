@@ -126,8 +126,11 @@ export type {
   IndexFields,
   IndexValue,
   Query,
+  QueryGroup,
   QueryResult,
   QueryRow,
   Where,
 } from './runtime/contracts/query.ts'
+export { defineRead } from './node/apps/app-read.ts'
+export type { ReadContext, ReadSpec } from './node/apps/app-read.ts'
 export type { Enlisted, Transact, TransactOptions } from './runtime/actor.ts'

@@ -10,6 +10,8 @@ export interface Measurement {
   readonly unit: string
   /** Default 1. */
   readonly runs?: number
+  /** The lowest and highest value of the runs, if `value` is their median. */
+  readonly range?: readonly [number, number]
 }
 
 export type Report = (measurement: Measurement) => void
@@ -29,12 +31,12 @@ export async function runStandalone(suite: string, args: readonly string[]): Pro
   }
   let code = 0
   for (const workload of names.length > 0 ? names : Object.keys(workloads)) {
-    const report: Report = ({ peer, metric, value, unit, runs = 1 }) => {
-      const shown = value.toLocaleString('en', { maximumSignificantDigits: 4 })
+    const report: Report = ({ peer, metric, value, unit, runs = 1, range }) => {
+      const shown = `${rounded(value)} ${unit}${range === undefined ? '' : ` (${range.map(rounded).join(' to ')})`}`
       console.log(
         args.includes('--json')
-          ? JSON.stringify({ suite, peer, workload, metric, value, unit, runs })
-          : `${`${workload}/${metric}`.padEnd(44)} ${peer.padEnd(18)} ${shown} ${unit}`,
+          ? JSON.stringify({ suite, peer, workload, metric, value, unit, runs, range })
+          : `${`${workload}/${metric}`.padEnd(44)} ${peer.padEnd(18)} ${shown}`,
       )
     }
     await workloads[workload]?.(report).catch((error: unknown) => {
@@ -43,4 +45,8 @@ export async function runStandalone(suite: string, args: readonly string[]): Pro
     })
   }
   return code
+}
+
+function rounded(value: number): string {
+  return value.toLocaleString('en', { maximumSignificantDigits: 4 })
 }

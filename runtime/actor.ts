@@ -573,6 +573,12 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
    * values. Without it, any change of `version` or of the functions that produce the state rebuilds the index.
    */
   readonly indexVersion?: number
+  /** Fields that queries filter by, followed by the one that they order by, such as `['tenant', 'createdAt']`. Up to eight. */
+  readonly orders?: readonly (readonly string[])[]
+  /** Fields of `index` that rows only return. They cannot be compared, cost less, and do not count towards its 16. */
+  readonly carries?: readonly string[]
+  /** The text in which a query's `words` are looked for. */
+  search?(state: NoInfer<S>): string
   /** What a client that watches a durable entity sees. It must depend only on its arguments, and change neither. */
   view?(state: NoInfer<S>, viewer: Viewer): V
   /**

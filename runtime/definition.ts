@@ -227,6 +227,7 @@ function checkDefinition(name: unknown, spec: ActorSpec<unknown[], unknown, unkn
     'upcast',
     'breakerKey',
     'index',
+    'search',
     'view',
   ] as const) {
     if (spec[hook] !== undefined && typeof spec[hook] !== 'function')
@@ -239,6 +240,7 @@ function checkDefinition(name: unknown, spec: ActorSpec<unknown[], unknown, unkn
   if (spec.concurrency !== undefined && spec.concurrency !== 'adaptive')
     refuse(name, `concurrency is ${escapeText(String(spec.concurrency), 40)}, not adaptive`)
   checkDurability(name, spec)
+  checkIndex(name, spec)
   if (spec.resources !== undefined) checkTable(name, 'resources', spec.resources)
   checkList(name, 'readOnly', spec.readOnly, 'string')
   if (spec.internal !== true) checkList(name, 'internal', spec.internal, 'string')
@@ -270,6 +272,20 @@ function checkDurability(name: string, spec: ActorSpec<unknown[], unknown, unkno
       refuse(name, `eventVersions.${escapeText(event, 40)} is not a declared event`)
     checkRange(name, `eventVersions.${event}`, version, Number.MAX_SAFE_INTEGER)
   }
+}
+
+function checkIndex(name: string, spec: ActorSpec<unknown[], unknown, unknown, unknown>): void {
+  const { orders = [], carries = [] } = spec
+  for (const part of ['orders', 'carries', 'search'] as const)
+    if (spec[part] !== undefined && spec.index === undefined) refuse(name, `${part} requires index`)
+  checkList(name, 'carries', carries, 'string')
+  const isOrder = (order: unknown): boolean =>
+    Array.isArray(order) &&
+    order.length >= 2 &&
+    order.length <= 4 &&
+    order.every((field) => typeof field === 'string' && !carries.includes(field))
+  if (!Array.isArray(orders) || orders.length > 8 || !orders.every(isOrder))
+    refuse(name, 'orders is not up to eight lists, each of two to four fields that are not carried')
 }
 
 /** These would see the state before it is durable, where the gate cannot hold what they send. */

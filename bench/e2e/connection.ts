@@ -20,11 +20,17 @@ export class Connection {
 
   /** One request at a time. Rejects unless the status is 2xx. */
   post(path: string, body: unknown, port: number = this.#port): Promise<unknown> {
+    return this.request('POST', path, body, port)
+  }
+
+  request(method: string, path: string, body?: unknown, port: number = this.#port): Promise<unknown> {
     const socket = this.#sockets.get(port) ?? this.#open(port)
     this.#current = socket
-    const json = JSON.stringify(body)
+    const json = body === undefined ? '' : JSON.stringify(body)
     this.#pending = Promise.withResolvers()
-    socket.write(`POST ${path} HTTP/1.1\r\n${this.#headers}content-length: ${json.length}\r\n\r\n${json}`)
+    socket.write(
+      `${method} ${path} HTTP/1.1\r\n${this.#headers}content-length: ${json.length}\r\n\r\n${json}`,
+    )
     return this.#pending.promise
   }
 

@@ -9,6 +9,7 @@ const versions = {
   '@dbos-inc/dbos-sdk': '5.3.0',
   '@restatedev/restate-sdk': '1.17.2',
   '@restatedev/restate-server': '1.8.1',
+  newman: '6.2.1',
   rivetkit: '3.0.0',
 } as const
 

@@ -40,7 +40,7 @@ interface TroupeVariant {
 
 type Start = (servers: Servers) => Promise<System>
 
-const cli = join(import.meta.dirname, '../../dist/troupe.js')
+export const cli = join(import.meta.dirname, '../../dist/troupe.js')
 const appPath = (name: string): string => join(import.meta.dirname, 'apps', `${name}.ts`)
 const account: NonNullable<System['account']> = (connection, key, action) =>
   connection.post(`/account/${key}/${action}`, 1)
@@ -63,6 +63,14 @@ export const systems: Readonly<Record<string, Start>> = {
   'bank-statements': (servers) => startBank(servers, 'statements'),
   'bank-function': (servers) => startBank(servers, 'function'),
   floor: async (servers) => ({ open: await startApp(servers, 'floor', {}), account }),
+  async 'floor-threads'(servers) {
+    const url = `127.0.0.1:${await listenApp(servers, 'floor-threads', {})}`
+    const { order: _, ...system } = throughClients(
+      Array.from({ length: 64 }, () => servers.use(connect(url))),
+      undefined,
+    )
+    return system
+  },
   'fastify-pg': async (servers) => ({ open: await startOnPostgres(servers, 'fastify'), account }),
   restate: startRestate,
   async dbos(servers) {
@@ -179,12 +187,18 @@ async function startOnPostgres(servers: Servers, app: string): Promise<System['o
 }
 
 async function startApp(servers: Servers, app: string, env: NodeJS.ProcessEnv): Promise<System['open']> {
+  const port = await listenApp(servers, app, env)
+  return () => new Connection(port)
+}
+
+/** @returns its port */
+export async function listenApp(servers: Servers, app: string, env: NodeJS.ProcessEnv): Promise<number> {
   const port = await freePort()
   servers.start(process.execPath, [appPath(app)], { ...env, PORT: String(port) })
   await eventually(
     async () => (await acceptsConnections(port)) || Promise.reject(new Error(`${app} does not listen`)),
   )
-  return () => new Connection(port)
+  return port
 }
 
 async function startRestate(servers: Servers): Promise<System> {
@@ -247,7 +261,7 @@ async function startRivet(servers: Servers): Promise<System> {
 }
 
 /** With a body, it is a POST. */
-async function untilOk(port: number, path: string, body?: unknown): Promise<void> {
+export async function untilOk(port: number, path: string, body?: unknown): Promise<void> {
   const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
   await eventually(async () => {
     const response = await fetch(`http://127.0.0.1:${port}${path}`, body === undefined ? {} : post)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { defineActor, startNode } from '../../index.ts'
+import { defineActor, defineEntity, startNode } from '../../index.ts'
 import { heapBytes } from '../heap.ts'
 import { median } from '../quantile.ts'
 import type { Node } from '../../index.ts'
@@ -39,6 +39,7 @@ const patiently = { timeoutMs: 3_600_000 }
 
 export const workloads: Workloads = {
   query: (report) => inFolder((journal) => query(journal, report)),
+  page: (report) => inFolder((journal) => page(journal, report)),
   async write(report) {
     const rates: Record<'plain' | 'indexed', number[]> = { plain: [], indexed: [] }
     for (let run = 0; run < 3; run++)
@@ -158,5 +159,47 @@ async function keys(journal: string, report: Report): Promise<void> {
     await node.entity(plain, 'busy').ask('place', state(), { idempotencyKey: 'k0' })
     report({ peer: 'troupe', metric: `${size}/recover`, value: performance.now() - startMs, unit: 'ms' })
     report({ peer: 'troupe', metric: `${size}/heap`, value: (await heapBytes()) / 1e6, unit: 'MB' })
+  }
+}
+
+/** The newest rows of one tenant or tag. Every query differs, so that none comes from the cache. */
+async function page(journal: string, report: Report): Promise<void> {
+  const post = defineEntity('post', {
+    state: (key) => ({ tenant: Number(key) % 20, tags: [Number(key) % 20, 20], at: -1 }),
+    index: (fields) => fields,
+    orders: [
+      ['tenant', 'at'],
+      ['tags', 'at'],
+    ],
+    on: { write: (self, at: number) => void (self.state.at = at) },
+  })
+  await using node = await startNode({ journal })
+  let [written, queries] = [0, 0]
+  for (const size of [10_000, 100_000]) {
+    while (written < size)
+      await Promise.all(
+        Array.from({ length: 250 }, () =>
+          node.entity(post, String(written)).ask('write', written++, patiently),
+        ),
+      )
+    for (const field of ['tenant', 'tags']) {
+      const timesMs = await Array.fromAsync({ length: 3_000 }, async (_, turn) => {
+        const where = {
+          [field]: field === 'tags' ? { contains: turn % 20 } : turn % 20,
+          at: { ne: --queries },
+        }
+        const startMs = performance.now()
+        const { rows } = await node.query(post, {
+          where,
+          orderBy: 'at',
+          descending: true,
+          limit: 20,
+          ...patiently,
+        })
+        if (rows[0]?.fields.at !== size - 20 + (turn % 20)) throw new Error('wrong page')
+        return performance.now() - startMs
+      })
+      report({ peer: 'troupe', metric: `${field}, ${size} entities`, value: median(timesMs), unit: 'ms' })
+    }
   }
 }

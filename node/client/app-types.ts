@@ -40,6 +40,10 @@ type Commands<A extends AppTypes> = Declared<A>['commands'] extends infer C
     : never
   : never
 type CommandName<A extends AppTypes> = Commands<A>['name']
+export type ReadName<A extends AppTypes> = Extract<Commands<A>, { input: unknown }>['name']
+export type ReadResult<A extends AppTypes, K> = Part<Commands<A>, K, 'result'>
+export type ReadArguments<A extends AppTypes, K> = InputArgument<Part<Commands<A>, K, 'input'>>
+type InputArgument<I> = Record<never, never> extends I ? [input?: I] : [input: I]
 
 type Given<T> = T extends FileContent
   ? string | { name: string; text: string } | { name: string; base64: string }
@@ -54,9 +58,11 @@ type OptionalKeys<P> = {
 type Input<P> = { readonly [K in Exclude<keyof P, OptionalKeys<P>>]: Given<InputOf<P>[K]> } & {
   readonly [K in OptionalKeys<P>]?: Given<InputOf<P>[K]> | undefined
 }
-type CommandArguments<P> = [keyof P] extends [OptionalKeys<P>]
-  ? [input?: Input<P>, options?: CommandOptions & { readonly render?: false }]
-  : [input: Input<P>, options?: CommandOptions & { readonly render?: false }]
+type CommandArguments<P> = [P] extends [{ readonly readInput: infer I }]
+  ? [...InputArgument<I>, options?: CommandOptions & { readonly render?: false }]
+  : [keyof P] extends [OptionalKeys<P>]
+    ? [input?: Input<P>, options?: CommandOptions & { readonly render?: false }]
+    : [input: Input<P>, options?: CommandOptions & { readonly render?: false }]
 
 /** A command's result as it arrives, which is as JSON. */
 type AsJson<T> = T extends Date | bigint
@@ -71,7 +77,7 @@ type Result<A extends AppTypes, K> = AsJson<Part<Commands<A>, K, 'result'>>
 /** A `Client` that accepts only the entity types, messages and commands of the app `A`. */
 export interface TypedClient<A extends AppTypes> extends Omit<
   Client,
-  'call' | 'stream' | 'entity' | 'query' | 'watchQuery'
+  'call' | 'stream' | 'entity' | 'query' | 'watchQuery' | 'watchRead'
 > {
   call<K extends CommandName<A>>(
     name: K,
@@ -90,6 +96,7 @@ export interface TypedClient<A extends AppTypes> extends Omit<
     query?: Query<FieldsOf<A, K>>,
     options?: RequestOptions,
   ): Promise<QueryResult<FieldsOf<A, K>>>
+  watchRead<K extends ReadName<A>>(name: K, ...input: ReadArguments<A, K>): Live<ReadResult<A, K>>
   watchQuery<K extends EntityName<A>>(
     type: K,
     query?: Query<FieldsOf<A, K>>,

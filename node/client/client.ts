@@ -8,6 +8,8 @@ import { Connection } from './connection.ts'
 import { Live, Presence } from './live.ts'
 import { MessageRouter } from './message-router.ts'
 import { streamWindow } from './protocol.ts'
+import { LivePages } from './live-pages.ts'
+import type { Page, PageBounds } from './live-pages.ts'
 import type { AnyProtocol, Ref, RetryOptions } from '../../runtime/actor.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/query.ts'
@@ -246,6 +248,22 @@ export class Client {
   watchQuery<F = IndexFields>(type: string, query: Query<F> = {}): Live<QueryResult<F>> {
     const input = { type, query: toExactJson(query), codec } as const
     return new Live(this.#connection, () => ({ type: 'watch-query', input }), this.#decode)
+  }
+
+  /** Calls a read of the app, and keeps its result current. */
+  watchRead<T = unknown>(name: string, input: object = {}): Live<T> {
+    return new Live(this.#connection, () => ({ type: 'watch-read', input: { name, input } }), this.#decode)
+  }
+
+  /**
+   * Keeps a list current that grows page by page.
+   * @example
+   * client.watchPages((page) => client.watchQuery('post', { orderBy: 'createdAt', limit: 20, ...page }))
+   */
+  watchPages<Row extends { readonly key: string }>(
+    watch: (page: PageBounds) => Live<Page<Row>>,
+  ): LivePages<Row> {
+    return new LivePages(watch)
   }
 
   #events(

@@ -42,6 +42,9 @@ export class Live<T> {
   #isClosed = false
   #nextTry: Alarm | undefined
   #refusals = 0
+  /** Callers of `caughtUp` that the next snapshot answers, and those that came after it was requested. */
+  #answered: (() => void)[] = []
+  #later: (() => void)[] = []
 
   /** @internal */
   constructor(connection: Connection, operation: () => Operation, decode: (json: unknown) => unknown) {
@@ -57,6 +60,18 @@ export class Live<T> {
   subscribe(listener: (state: LiveState<T>) => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
+  }
+
+  /**
+   * Resolves once `state` reflects every write that was acknowledged before this call, or the watch has failed or closed.
+   * It asks for a new snapshot, and keeps the current value meanwhile.
+   */
+  caughtUp(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#isClosed || this.#connection.status === 'closed') return resolve()
+      this.#later.push(resolve)
+      if (this.#answered.length === 0) this.#open()
+    })
   }
 
   /** Yields the latest value whenever there is a new one. Leaving the loop closes the watch. @throws its failure */
@@ -108,6 +123,7 @@ export class Live<T> {
   }
 
   #open(): void {
+    this.#answered.push(...this.#later.splice(0))
     this.#nextTry?.cancel()
     this.#connection.cancel(this.#id)
     this.#id = this.#connection.start(this.#operation, {
@@ -136,10 +152,13 @@ export class Live<T> {
     if (frame.type === 'subscribed') this.accepted(frame.value)
     else if (frame.type === 'stale') this.#stall(Fault.from(frame.error))
     else if (frame.type === 'patch') {
+      const answered = this.#answered.splice(0)
       this.#refusals = 0
       this.#json = applyPatch(this.#json, frame.patch)
       const value = this.#decode(this.#json) as T
       this.#set({ status: 'live', value, version: frame.version, error: undefined })
+      for (const resolve of answered) resolve()
+      if (this.#later.length > 0 && this.#answered.length === 0) this.#open()
     }
   }
 
@@ -150,6 +169,8 @@ export class Live<T> {
   #set(changes: Partial<LiveState<T>>): void {
     this.state = { ...this.state, ...changes }
     for (const listener of this.#listeners) listener(this.state)
+    if (this.#isClosed || this.state.status === 'failed')
+      for (const resolve of [...this.#answered.splice(0), ...this.#later.splice(0)]) resolve()
   }
 }
 

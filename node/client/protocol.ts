@@ -45,6 +45,7 @@ export type Operation =
       readonly idempotencyKey?: string | undefined
     }
   | MessageOperation
+  | { readonly type: 'watch-read'; readonly input: { readonly name: string; readonly input: object } }
   | {
       readonly type: 'query' | 'watch-query'
       readonly input: { readonly type: string; readonly query: unknown; readonly codec: Codec }

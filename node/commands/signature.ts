@@ -1,4 +1,5 @@
 // What describes a command to its callers: name, parameters, role and route.
+import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { AnyParameter, Parameters } from './parameters.ts'
 
 /** `low` reads a few actors · `medium` scans or streams · `high` changes state */
@@ -40,6 +41,8 @@ export interface CommandMetadata {
   readonly http?: HttpBinding
   /** Leaves the command out of help and completion. */
   readonly isHidden?: boolean
+  /** Made by `defineRead`, so it changes nothing and can be watched. */
+  readonly isRead?: boolean
 }
 
 /** Metadata and the parameters for input `I`. */
@@ -50,9 +53,12 @@ export interface Signature<I> extends CommandMetadata {
 /** A type-erased signature. */
 export interface AnySignature extends CommandMetadata {
   readonly parameters: Readonly<Record<string, AnyParameter>>
+  /** Validates the whole input. The parameters then only describe it. */
+  readonly inputSchema?: StandardSchemaV1 | undefined
 }
 
 /** A low risk alone does not promise that a command changes nothing. */
-export function isReadOnly({ risk, role, http }: CommandMetadata): boolean {
+export function isReadOnly({ risk, role, http, isRead }: CommandMetadata): boolean {
+  if (isRead === true) return true
   return risk === 'low' && (http === undefined ? role === 'view' : http.method === 'GET')
 }

@@ -6,6 +6,7 @@ import { LocalFile } from './parameters.ts'
 import { parseDuration } from './usage.ts'
 import { roundingIn } from '../platform/exact-numbers.ts'
 import { decodeText } from '../platform/text-encoding.ts'
+import { json } from './parameters.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { AnySignature } from './signature.ts'
 import type { ArgumentPlace } from './input.ts'
@@ -13,10 +14,16 @@ import type { AnyParameter, FileContent } from './parameters.ts'
 
 /** `null` counts as absent, except as a JSON value. @throws {Fault} those of `inputOf` */
 export async function validateInput(
-  signature: Pick<AnySignature, 'name' | 'parameters'>,
+  signature: Pick<AnySignature, 'name' | 'parameters' | 'inputSchema'>,
   given: object,
 ): Promise<Record<string, unknown>> {
-  const { parameters } = signature
+  const { parameters, inputSchema } = signature
+  if (inputSchema !== undefined)
+    return (await convert(
+      { command: signature.name, name: 'input' },
+      json('', inputSchema),
+      given,
+    )) as Record<string, unknown>
   const present = Object.entries(given).filter(
     ([name, value]) => value !== null || isJsonValue(parameters[name]),
   )

@@ -5,7 +5,6 @@ import type { NodeRequest } from '../../runtime/contracts/node-services.ts'
 
 type Updates = Extract<NodeRequest, { type: 'index' }>['updates']
 
-const batchMs = 5
 const updatesAtOnce = 1_000
 
 export class IndexUpdates implements Indexer {
@@ -20,7 +19,8 @@ export class IndexUpdates implements Indexer {
 
   update(update: IndexUpdate, version: number): void {
     const count = this.#updates.push([update, version])
-    if (count === 1) this.#clock.alarm(this.#clock.now() + batchMs, () => void this.#flush())
+    // An update that arrived after its reply would make the caller's next query replay the entity.
+    if (count === 1) this.#clock.soon(() => void this.#flush())
     else if (count === updatesAtOnce) void this.#flush()
   }
 

@@ -179,6 +179,7 @@ export class SocketSession {
         return this.#subscribe(operation, readName('topic', frame['topic']))
       case 'watch':
       case 'watch-query':
+      case 'watch-read':
       case 'presence':
       case 'events':
         operation.codec = 'exact'

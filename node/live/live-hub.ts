@@ -8,13 +8,14 @@ import { readEvents } from './event-feed.ts'
 import { RecordClient } from './record-client.ts'
 import { SharedValue } from './shared-value.ts'
 import { StateReplica } from './state-replica.ts'
-import type { QueryAccess } from '../queries/queries.ts'
+import { Dependencies } from './dependencies.ts'
+import type { ChangeSources } from './dependencies.ts'
+import type { LazyQueries } from '../queries/lazy-queries.ts'
 import type { LiveQuery } from './query-waker.ts'
 import type { FeedEvent, FeedRequest } from './event-feed.ts'
 import type { LiveEntity } from './state-replica.ts'
 import type { LiveNode } from './live-node.ts'
 import type { Presence } from './live-server.ts'
-import type { QueryResult } from '../../runtime/contracts/query.ts'
 import type { Source, Watcher } from './shared-value.ts'
 
 const presenceIntervalMs = 30
@@ -27,13 +28,21 @@ export interface Watch {
   end(): void
 }
 
-export interface WatchedQuery extends Pick<LiveQuery, 'conditions'> {
-  readonly type: string
-  /** Equal for queries that have the same result. */
-  readonly text: string
-  run(dependsOn: NonNullable<QueryAccess['dependsOn']>): Promise<QueryResult>
-  /** Reads rows of the type, whoever may see them. */
-  readRows(paths: readonly string[]): Promise<QueryResult>
+/** A live query, or a read of an app. */
+export interface Computed extends Pick<Source, 'isFinal'> {
+  /** Equal for those that have the same result, and different from any path. */
+  readonly name: string
+  compute(dependencies: Dependencies): Promise<unknown>
+}
+
+type HubNode = LiveNode & { readonly queries: LazyQueries }
+
+const hubs = new WeakMap<HubNode, LiveHub>()
+
+export function liveHubOf(node: HubNode): LiveHub {
+  const hub = hubs.get(node) ?? new LiveHub(node)
+  hubs.set(node, hub)
+  return hub
 }
 
 /** Returns a function that removes the listener. */
@@ -45,14 +54,14 @@ interface Entry {
   watchers: number
 }
 
-export class LiveHub {
-  readonly #node: LiveNode
+export class LiveHub implements ChangeSources {
+  readonly #node: HubNode
   readonly #monitor: ChangeMonitor
   readonly #records: RecordClient
   readonly #wakers = new Map<string, QueryWaker>()
   readonly #entries = new Map<string, Entry>()
 
-  constructor(node: LiveNode) {
+  constructor(node: HubNode) {
     this.#node = node
     this.#monitor = new ChangeMonitor(node)
     this.#records = new RecordClient(node, this.#monitor)
@@ -80,25 +89,45 @@ export class LiveHub {
     )
   }
 
-  watchQuery({ type, text, conditions, run, readRows }: WatchedQuery, watcher: Watcher): Watch {
-    const query: LiveQuery = { conditions, paths: undefined, missed: undefined }
-    let wake: () => void
-    const listen: Listen = (listener) => {
-      const waker = this.#wakers.get(type) ?? new QueryWaker(this.#monitor, type, readRows)
-      const remove = waker.add(query, (wake = listener))
-      this.#wakers.set(type, waker)
-      return () => (remove(), waker.isEmpty && this.#wakers.delete(type))
+  /** An entity's committed state, without activating it. Undefined if it has stored none. */
+  async stateOf(entity: LiveEntity): Promise<unknown> {
+    const { state, hasData } = await new StateReplica(
+      entity,
+      this.#records,
+      durabilityOf(this.#node).codec,
+    ).read()
+    return hasData ? state : undefined
+  }
+
+  watchComputed(computed: Computed, watcher: Watcher): Watch {
+    const dependencies = new Dependencies(this)
+    const listen: Listen = (wake) => {
+      dependencies.wake = wake
+      return () => dependencies.close()
     }
-    return this.#watch(`${type} ${text}`, listen, watcher, () => ({
+    return this.#watch(computed.name, listen, watcher, () => ({
+      ...computed,
       intervalMs: liveQueryIntervalMsMin,
       async read() {
-        const missed: ReadonlySet<string>[] = (query.missed = [])
-        query.paths = undefined
-        const result = await run((paths) => (query.paths = paths)).finally(() => (query.missed = undefined))
-        if (missed.some((changed) => query.paths?.isDisjointFrom(changed) !== true)) wake()
-        return { valueFor: () => result }
+        const value = await dependencies.recompute(() => computed.compute(dependencies))
+        return { valueFor: () => value }
       },
     }))
+  }
+
+  listenToQuery(type: string, query: LiveQuery, wake: () => void): () => void {
+    const waker =
+      this.#wakers.get(type) ??
+      new QueryWaker(this.#monitor, type, (paths) =>
+        this.#node.queries.query(type, { timeoutMs: 1_000 }, { paths }),
+      )
+    const remove = waker.add(query, wake)
+    this.#wakers.set(type, waker)
+    return () => (remove(), waker.isEmpty && this.#wakers.delete(type))
+  }
+
+  listenToEntity(path: string, wake: () => void): () => void {
+    return this.#monitor.listen(path, wake)
   }
 
   watchPresence(path: string, watcher: Watcher): Watch {

@@ -1,15 +1,16 @@
 // Wakes the live queries of one type that a write can affect: those that had the entity, and those that match it now.
 import { queryRowsMax } from '../queries/query-plan.ts'
-import { itemKeys, sortKey } from '../queries/sort-key.ts'
+import { entityPath } from '../../runtime/entity-key.ts'
+import { MatchedRow, MatcherSet } from '../queries/plan-matcher.ts'
+import type { PlanMatcher } from '../queries/plan-matcher.ts'
 import type { QueryResult } from '../../runtime/contracts/query.ts'
-import type { Condition } from '../queries/query-plan.ts'
 import type { ChangeMonitor } from './change-monitor.ts'
 
 /** The least time between two runs of a live query. */
 export const liveQueryIntervalMsMin = 100
 
 export interface LiveQuery {
-  readonly conditions: readonly Condition[]
+  readonly matcher: PlanMatcher
   /** The matching entities that its result depends on. Undefined if any may, as before its first result. */
   paths: ReadonlySet<string> | undefined
   /** Set while it runs, to collect what changes meanwhile. */
@@ -20,7 +21,8 @@ type Row = QueryResult['rows'][number]
 type ReadRows = (paths: readonly string[]) => Promise<QueryResult>
 
 export class QueryWaker {
-  readonly #queries = new Map<LiveQuery, { readonly wake: () => void; readonly wanted: string | undefined }>()
+  readonly #queries = new Map<LiveQuery, () => void>()
+  readonly #matchers = new MatcherSet<LiveQuery>()
   readonly #monitor: ChangeMonitor
   readonly #type: string
   readonly #readRows: ReadRows
@@ -41,9 +43,10 @@ export class QueryWaker {
   /** Returns a function that removes it. */
   add(query: LiveQuery, wake: () => void): () => void {
     if (this.isEmpty) this.#unlisten = this.#monitor.listen(this.#type, (paths) => this.#noted(paths))
-    const equality = query.conditions.find(({ operator }) => operator === '=' || operator === 'contains')
-    this.#queries.set(query, { wake, wanted: equality && labelOf(equality.field, equality.keys[0]) })
+    this.#queries.set(query, wake)
+    this.#matchers.add(query)
     return () => {
+      this.#matchers.delete(query)
       if (this.#queries.delete(query) && this.isEmpty) this.#unlisten?.()
     }
   }
@@ -79,30 +82,19 @@ export class QueryWaker {
   }
 
   #wakeAffected(changed: ReadonlySet<string>, rows: readonly Row[]): void {
-    const present = new Set<string>()
-    for (const { fields } of rows)
-      for (const [field, value] of Object.entries(fields))
-        for (const key of [sortKey(value), ...itemKeys(value)]) present.add(labelOf(field, key) ?? '')
-    for (const [{ conditions, paths, missed }, { wake, wanted }] of this.#queries) {
-      const mayMatch = wanted === undefined || present.has(wanted)
-      if (mayMatch && rows.some((row) => conditions.every((one) => holds(one, row)))) wake()
+    const matched = rows.map(
+      ({ key, fields }) => new MatchedRow(entityPath({ name: this.#type }, key), fields),
+    )
+    const including = new Set(matched.flatMap((row) => this.#matchers.including(row)))
+    for (const [query, wake] of this.#queries) {
+      const { paths, missed } = query
+      if (including.has(query)) wake()
       else if (missed !== undefined) missed.push(changed)
       else if (paths?.isDisjointFrom(changed) !== true) wake()
     }
   }
 
   #wakeAll(): void {
-    for (const { wake } of this.#queries.values()) wake()
+    for (const wake of this.#queries.values()) wake()
   }
-}
-
-/** Undefined for null, which also matches a row without the field. */
-function labelOf(field: string, key: Uint8Array | undefined): string | undefined {
-  return key === undefined || key.length === 0 ? undefined : `${key.toHex()} ${field}`
-}
-
-function holds({ field, operator, keys }: Condition, { fields }: Row): boolean {
-  const own = operator === 'contains' ? itemKeys(fields[field]) : [sortKey(fields[field])]
-  const allowed = operator === 'in' || operator === 'contains' ? '=' : operator
-  return own.some((one) => keys.some((key) => allowed.includes('<=>'.charAt(Buffer.compare(one, key) + 1))))
 }

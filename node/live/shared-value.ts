@@ -29,6 +29,8 @@ export interface Source {
   read(): Promise<Reading>
   /** The least time between reads. */
   readonly intervalMs?: number
+  /** Whether a fault ends the watches, and removes their value. */
+  isFinal?(fault: Fault): boolean
 }
 
 export interface Watcher {
@@ -101,7 +103,8 @@ export class SharedValue {
         const watchers = [...this.#current.keys(), ...this.#joining]
         // A query that was valid is refused because of the data, which may change again.
         const mayPass = this.#hasBeenRead && fault.code === 'query-invalid'
-        if (permanent.test(fault.code) && !mayPass) for (const watcher of watchers) this.#fail(watcher, fault)
+        if (this.#source.isFinal?.(fault) ?? (permanent.test(fault.code) && !mayPass))
+          for (const watcher of watchers) this.#fail(watcher, fault)
         else if (this.#clock.now() - outageSinceMs >= staleMs)
           for (const watcher of watchers.filter((one) => !warned.has(one))) {
             warned.add(watcher)

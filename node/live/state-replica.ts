@@ -17,6 +17,7 @@ export interface CommittedState {
   readonly version: number
   /** Valid until the next `read`. */
   readonly state: unknown
+  readonly hasData: boolean
 }
 
 export class StateReplica {
@@ -50,7 +51,7 @@ export class StateReplica {
               throw liveUnavailable(id, 'its records are incomplete')
           },
         )
-    return { version: this.#replay.seq, state: this.#replay.state }
+    return { version: this.#replay.seq, state: this.#replay.state, hasData: this.#replay.hasData }
   }
 
   /** Records that are written meanwhile wait for the next read. @returns false if the owner has fewer than expected */

@@ -3,8 +3,10 @@ import { decodeKey } from '../../runtime/entity-key.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { indexSignature, initialFields } from './index-signature.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { indexFieldsMax } from './index-table.ts'
-import { indexFieldsOf } from '../../runtime/durable/state/index-fields.ts'
+import { tablePrefix } from './index-table.ts'
+import { indexFieldsMax } from './query-sql.ts'
+import { ResultCache } from './result-cache.ts'
+import { comparedFields, indexFieldsOf, rowFields } from '../../runtime/durable/state/index-fields.ts'
 import { Mutex } from '../../runtime/scheduling/mutex.ts'
 import { openIndexTable } from './index-catalog.ts'
 import { journalSource, rebuildState } from '../../runtime/durable/state/replay.ts'
@@ -14,7 +16,7 @@ import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'
 import type { IndexDatabase } from './index-database.ts'
 import type { IndexFields, IndexUpdate } from '../../runtime/contracts/query.ts'
-import type { IndexRow, IndexTable } from './index-table.ts'
+import type { Found, IndexRow, IndexTable } from './index-table.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 
 const readAttempts = 3
@@ -24,6 +26,7 @@ const listedAtOnce = 2_000
 const replayedAtOnce = 256
 /** Updates that wait for the database. Further ones are replayed from the journal. */
 const updatesMax = 50_000
+const comparedRowsMost = 200
 
 export interface EntityIndexDeps {
   readonly database: IndexDatabase
@@ -55,6 +58,8 @@ export function isCaughtUp(backlog: Backlog | null): boolean {
 
 export class EntityIndex {
   readonly definition: ActorDefinition
+  /** Undefined on a shared store. */
+  readonly results: ResultCache<Found> | undefined
   readonly #deps: EntityIndexDeps
   readonly #mutex = new Mutex()
   #table: IndexTable | undefined = undefined
@@ -63,12 +68,22 @@ export class EntityIndex {
   readonly #stored = new Map<string, number>()
   /** Records before this position are marked. */
   #position = 0
+  #savedPosition = 0
   #isListed = false
   #problemsLogged = 0
+  /** No row of the table is dirty or has failed, which saves asking for them. Never set on a shared store. */
+  #isClean = false
 
   constructor(definition: ActorDefinition, deps: EntityIndexDeps) {
     this.definition = definition
     this.#deps = deps
+    this.results = deps.database.isShared ? undefined : new ResultCache()
+  }
+
+  /** Call after the table has changed in another way than through this class. */
+  forgetResults(): void {
+    this.results?.clear()
+    this.#isClean = false
   }
 
   update(update: IndexUpdate): void {
@@ -86,28 +101,38 @@ export class EntityIndex {
   }
 
   flush(): Promise<void> {
-    return this.#exclusively((table) => this.#flush(table))
+    return this.#exclusively(async (table) => {
+      await this.#flush(table)
+      await this.#savePosition(table)
+    })
   }
 
   /**
    * Does one batch of the work that brings these shards up to a position.
+   * @param isBackground also stores the updates beyond that position
    * @returns whether there was none left
    */
-  advance(shards: readonly number[], position: number): Promise<boolean> {
+  advance(shards: readonly number[], position: number, isBackground = false): Promise<boolean> {
     return this.#exclusively(async (table) => {
+      // An earlier caller has done the work meanwhile.
+      if (this.#isClean && this.#position >= position && !isBackground) return true
       await this.#flush(table)
       if (!(await this.#markChanges(table, position)) || !(await this.#markStored(table))) return false
+      if (isBackground) await this.#savePosition(table)
+      if (this.#isClean) return true
       const dirty = await table.dirty(shards, position, replayedAtOnce)
       const asOf = Math.max(position, this.#deps.durability.journal.tip)
       const rows = await Promise.all(dirty.map((row) => this.#replay(table, row, asOf)))
-      await table.put(rows.flat())
-      return dirty.length < replayedAtOnce
+      await this.#put(table, rows.flat())
+      if (dirty.length === replayedAtOnce) return false
+      this.#isClean = !this.#deps.database.isShared && (await table.isClean())
+      return true
     })
   }
 
   backlog(shards: readonly number[], position: number): Promise<Backlog> {
     return this.withTable(async (table) => ({
-      ...(await table.backlog(shards, position)),
+      ...(this.#isClean ? { waiting: 0, failed: 0, problem: null } : await table.backlog(shards, position)),
       isListing: !this.#isListed || this.#position < position,
     }))
   }
@@ -124,14 +149,16 @@ export class EntityIndex {
     const table = await openIndexTable(database, {
       type,
       signature: indexSignature(this.definition),
-      name: `query_${Math.floor(random.next() * 2 ** 52).toString(36)}`,
+      name: `${tablePrefix}${Math.floor(random.next() * 2 ** 52).toString(36)}`,
       position: durability.journal.tip,
       nowMs: clock.wall(),
       fields: initialFields(this.definition),
+      orders: this.definition.spec.orders,
       fieldsOf: (id) => this.#fieldsOf(id),
     })
+    this.forgetResults()
     this.#stored.clear()
-    this.#position = 0
+    this.#position = this.#savedPosition = 0
     this.#isListed = false
     this.#table = table
     return table
@@ -139,10 +166,36 @@ export class EntityIndex {
 
   async #fieldsOf(id: string): Promise<string[]> {
     try {
-      return Object.keys(indexFieldsOf(this.definition, (await this.#storedState(id)).state) ?? {})
+      return comparedFields(
+        this.definition,
+        indexFieldsOf(this.definition, (await this.#storedState(id)).state),
+      )
     } catch {
       return []
     }
+  }
+
+  async #addColumns(table: IndexTable, names: readonly string[]): Promise<void> {
+    if (!(await table.addFields(names)))
+      throw new Fault('definition-invalid', `an index has at most ${indexFieldsMax} fields`)
+  }
+
+  async #put(table: IndexTable, rows: readonly IndexRow[]): Promise<void> {
+    const { results } = this
+    if (rows.length === 0) return
+    if (results === undefined) return await table.put(rows)
+    await results.during(async () => {
+      // Comparing costs a read of each row, which a flood of writes does not repay.
+      if (rows.length > comparedRowsMost) results.clear()
+      if (results.isEmpty) return await table.put(rows)
+      const stored = await table.rowsOf(rows.map(({ id }) => id))
+      await table.put(rows, stored)
+      for (const { id, fields } of rows) {
+        const { data = null, dirty = 0 } = stored.get(id) ?? {}
+        const before = data && (this.#deps.durability.codec.decode(data).events?.[0]?.[1] as IndexFields)
+        results.changed(id, [dirty < 0 ? null : before, fields], [...table.fields.keys()])
+      }
+    })
   }
 
   async #flush(table: IndexTable): Promise<void> {
@@ -153,32 +206,44 @@ export class EntityIndex {
     for (const [id, seq, fields] of updates.values()) {
       if (this.#keyOf(id) === undefined) continue
       try {
-        if (!hasColumns(table, fields)) await addColumns(table, fields)
+        const names = comparedFields(this.definition, fields)
+        if (names.some((name) => !table.fields.has(name))) await this.#addColumns(table, names)
         rows.push(this.#rowOf(id, seq, fields, 0))
       } catch {
         // The replay meets the same problem, and reports it.
       }
     }
-    await table.put(rows)
+    await this.#put(table, rows)
     if (this.#stored.size > updatesMax) this.#stored.clear()
     for (const { id, seq } of rows) this.#stored.set(id, seq)
   }
 
   /** @returns whether all records before the position are marked */
   async #markChanges(table: IndexTable, position: number): Promise<boolean> {
-    const { database, clock } = this.#deps
+    const { database } = this.#deps
     if (this.#position < position && (database.isShared || this.#position === 0))
-      this.#position = (await table.progress()).position
+      this.#position = this.#savedPosition = (await table.progress()).position
     if (this.#position >= position) return true
     const { changes, next } = await database.changes(this.definition.name, this.#position, position)
-    await table.mark(
-      changes.filter(([id, seq]) => seq > (this.#stored.get(id) ?? 0) && this.#keyOf(id) !== undefined),
+    // Updates that have arrived meanwhile save replaying their entities.
+    await this.#flush(table)
+    const missed = changes.filter(
+      ([id, seq]) => seq > (this.#stored.get(id) ?? 0) && this.#keyOf(id) !== undefined,
     )
+    if (missed.length > 0) this.#isClean = false
+    await table.mark(missed)
     for (const [id, seq] of changes) if (seq >= (this.#stored.get(id) ?? Infinity)) this.#stored.delete(id)
     if (next >= this.#deps.durability.journal.tip) this.#stored.clear()
-    await table.savePosition(next, clock.wall())
     this.#position = next
+    if (database.isShared || missed.length > 0) await this.#savePosition(table)
     return next >= position
+  }
+
+  /** A query need not wait for this. An older position only makes the next start read more of the journal. */
+  async #savePosition(table: IndexTable): Promise<void> {
+    if (this.#savedPosition >= this.#position) return
+    await table.savePosition(this.#position, this.#deps.clock.wall())
+    this.#savedPosition = this.#position
   }
 
   /** @returns whether all entities that were stored before the table existed are marked */
@@ -203,7 +268,8 @@ export class EntityIndex {
     try {
       const { seq, hasData, state } = await this.#storedState(id)
       const fields = hasData ? indexFieldsOf(definition, state) : null
-      if (!hasColumns(table, fields)) await addColumns(table, fields)
+      const names = comparedFields(this.definition, fields)
+      if (names.some((name) => !table.fields.has(name))) await this.#addColumns(table, names)
       return [this.#rowOf(id, seq, fields, asOf)]
     } catch (error) {
       if (Fault.is(error) && /^(store-|journal-(?!damaged)|index-|disk-)/.test(error.code)) throw error
@@ -212,6 +278,7 @@ export class EntityIndex {
         .replaceAll('\0', '')
       const isDefinitionWrong = Fault.is(error) && /^definition-(differs|invalid)$/.test(error.code)
       await table.fail(id, wanted, problem, isDefinitionWrong ? definition.version : undefined)
+      this.forgetResults()
       if (this.#problemsLogged++ < problemsLogged)
         this.#deps.warn(`Queries on "${definition.name}" are incomplete: ${problem}`)
       return []
@@ -231,7 +298,8 @@ export class EntityIndex {
   }
 
   #rowOf(id: string, seq: number, fields: IndexFields | null, asOf: number): IndexRow {
-    const bytes = fields && this.#deps.durability.codec.encode({ events: [['', fields, 0]] }, `index "${id}"`)
+    const bytes =
+      fields && this.#deps.durability.codec.encode({ events: [['', rowFields(fields), 0]] }, `index "${id}"`)
     return { id, seq, fields, data: bytes && Uint8Array.from(bytes), asOf }
   }
 
@@ -240,14 +308,4 @@ export class EntityIndex {
     const { name } = this.definition
     return id.startsWith(`${name}/`) ? decodeKey(id.slice(name.length + 1)) : undefined
   }
-}
-
-function hasColumns(table: IndexTable, fields: IndexFields | null): boolean {
-  for (const name in fields) if (!table.fields.has(name)) return false
-  return true
-}
-
-async function addColumns(table: IndexTable, fields: IndexFields | null): Promise<void> {
-  if (!(await table.addFields(Object.keys(fields ?? {}))))
-    throw new Fault('definition-invalid', `an index has at most ${indexFieldsMax} fields`)
 }

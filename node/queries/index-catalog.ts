@@ -15,6 +15,7 @@ export interface TableRequest {
   readonly nowMs: number
   /** The fields that are known without an entity. */
   readonly fields: readonly string[]
+  readonly orders: IndexTable['orders'] | undefined
   fieldsOf(path: string): Promise<string[]>
 }
 
@@ -33,7 +34,7 @@ export async function openIndexTable(database: IndexDatabase, request: TableRequ
     [type, signature],
   )
   for (const sql of tableSchema(database, name)) await database.all(sql)
-  const table = new IndexTable(database, name)
+  const table = new IndexTable(database, name, request.orders)
   // The cause, such as an event function that throws, may have been fixed.
   await table.retryFailed()
   await table.loadFields({ createsIndexes: true })

@@ -2,10 +2,12 @@
 import { isCaughtUp } from './entity-index.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { missingKey } from './sort-key.ts'
+import { missingKey, typeOfKey } from './sort-key.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
+import { shardCount } from '../../runtime/cluster/placement/shard-of.ts'
+import { usedFields } from './query-plan.ts'
 import type { Backlog, EntityIndex, EntityIndexDeps } from './entity-index.ts'
-import type { FoundRow, IndexTable } from './index-table.ts'
+import type { Found, IndexTable } from './index-table.ts'
 import type { QueryPlan } from './query-plan.ts'
 
 /** Bytes of index fields in one page of a query. */
@@ -13,9 +15,7 @@ export const queryBytesMax = 4_194_304
 const retryMs = 50
 
 /** A node's part of a result. */
-export interface Matches {
-  readonly rows: readonly FoundRow[]
-  readonly total: number
+export interface Matches extends Found {
   /** The names of the fields that its index has seen. */
   readonly fields: readonly string[]
   /** By condition, the `typesOf` its field. Empty where a match shows that the condition fits. */
@@ -61,26 +61,25 @@ export class IndexReader {
     let backlog = await this.#catchUp(table, plan, shards, untilMs)
     if (backlog?.isUnusable === true && (await table.retryFailedBefore(this.index.definition.version)))
       backlog = await this.#catchUp(table, plan, shards, untilMs)
-    const used = [
-      ...plan.conditions.map(({ field }) => field),
-      ...(plan.orderBy === null ? [] : [plan.orderBy]),
-    ]
-    if (used.some((field) => !table.fields.has(field))) await table.loadFields()
+    if (usedFields(plan).some((field) => !table.fields.has(field))) await table.loadFields()
     const fields = [...table.fields.keys()]
     if (!isCaughtUp(backlog) && !plan.allowIncomplete) return { rows: [], total: 0, fields, backlog }
-    const [found, total] = await Promise.all([
-      plan.limit === 0 ? [] : table.select(plan, shards),
-      plan.count ? table.count(plan, shards) : 0,
-    ])
-    const isEmpty = found.length === 0 && total === 0
+    const find = (): Promise<Found> => table.find(plan, shards)
+    const found = await ((backlog === null
+      ? this.index.results?.through(plan, keyOf(shards), find)
+      : undefined) ?? find())
+    const isEmpty = found.rows.length + found.total + (found.tallies?.length ?? 0) === 0
     const types: string[][] = []
-    for (const { field, operator } of plan.conditions)
-      types.push(isEmpty || operator === '<>' ? await table.typesOf(field) : [])
-    if (found.slice(0, plan.limit).reduce((bytes, { data }) => bytes + data.byteLength, 0) > queryBytesMax)
+    for (const { field, operator, keys } of plan.conditions) {
+      const given = operator === 'contains' ? 'list' : typeOfKey(keys[0] ?? missingKey)
+      if (given === undefined || !table.fields.has(field) || !(isEmpty || operator === '<>')) types.push([])
+      else types.push(table.holdsOnly(field, given) ? [given] : await table.typesOf(field))
+    }
+    if (
+      found.rows.slice(0, plan.limit).reduce((bytes, { data }) => bytes + data.byteLength, 0) > queryBytesMax
+    )
       throw queryTooLarge(this.index.definition.name, `its fields take more than ${queryBytesMax} bytes`)
-    const rows = plan.orderBy === null ? found.map(({ id, data }) => ({ id, data, sort: missingKey })) : found
-    const hasNoRows = isEmpty && (await table.anyRow()) === undefined
-    return { rows, total, fields, types, backlog, hasNoRows }
+    return { ...found, fields, types, backlog, hasNoRows: isEmpty && !(await table.hasHeldRows()) }
   }
 
   async #catchUp(
@@ -90,12 +89,14 @@ export class IndexReader {
     untilMs: number,
   ): Promise<Backlog | null> {
     const { clock, durability } = this.#deps
-    const [atMs, key] = [clock.now(), shards.join()]
+    const [atMs, key] = [clock.now(), keyOf(shards)]
     const checked = this.#checked?.shards === key && this.#checked.table === table ? this.#checked : undefined
     if (checked !== undefined && atMs - checked.atMs < staleMs) return null
-    await durability.journal.refreshTip?.()
-    const position = durability.journal.tip
-    if (checked?.position !== position) {
+    const { journal } = durability
+    if (journal.refreshTip !== undefined) await journal.refreshTip()
+    // The writes of other types do not matter.
+    const position = Math.min(journal.tip, journal.endOf?.(this.index.definition.name) ?? Infinity)
+    if (checked === undefined || checked.position < position) {
       let isDone = await this.index.advance(shards, position)
       // A caller that accepts old rows need not wait for a rebuild.
       if (!isDone && allowIncomplete)
@@ -107,6 +108,10 @@ export class IndexReader {
     this.#checked = { shards: key, position, atMs, table }
     return null
   }
+}
+
+function keyOf(shards: readonly number[]): string {
+  return shards.length === shardCount ? 'all' : shards.join()
 }
 
 export function queryTooLarge(type: string, problem: string): Fault {

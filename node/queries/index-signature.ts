@@ -1,17 +1,17 @@
 // Decides which releases can share the table of an index.
 import { parse, tokenizer } from 'acorn'
 import { digestOf } from '../../runtime/durable/keys/digest.ts'
-import { indexFieldsOf } from '../../runtime/durable/state/index-fields.ts'
+import { comparedFields, indexFieldsOf } from '../../runtime/durable/state/index-fields.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 
 /** Changes when the layout of the tables or of sort keys does, which rebuilds every index. */
-const format = 2
+const format = 3
 const syntax = { ecmaVersion: 'latest', sourceType: 'module' } as const
 
 /** The fields that are known before any entity exists, because the initial state has them. */
 export function initialFields(definition: ActorDefinition): string[] {
   try {
-    return Object.keys(indexFieldsOf(definition, definition.spec.state?.('key')) ?? {})
+    return comparedFields(definition, indexFieldsOf(definition, definition.spec.state?.('key')))
   } catch {
     return []
   }
@@ -20,9 +20,18 @@ export function initialFields(definition: ActorDefinition): string[] {
 export function indexSignature(definition: ActorDefinition): string {
   const { version, spec, events } = definition
   const fields = initialFields(definition).toSorted()
-  const code = [spec.index, spec.state, spec.upcast, spec.upgrade, ...events.values()]
+  const code = [spec.index, spec.search, spec.state, spec.upcast, spec.upgrade, ...events.values()]
   const source = spec.indexVersion ?? [version, ...code.map((one) => withoutFormatting(String(one)))]
-  return digestOf(JSON.stringify([format, fields, source]))
+  return digestOf(
+    JSON.stringify([
+      format,
+      fields,
+      spec.carries?.toSorted(),
+      spec.orders,
+      spec.search !== undefined,
+      source,
+    ]),
+  )
 }
 
 /** A function's syntax tree, which has no comments, spaces, optional punctuation or style of quotes. */

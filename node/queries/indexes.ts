@@ -94,8 +94,8 @@ export class Indexes {
       const { firstSeq = 1, isEnded = false } = (await durability.journal.head(id)) ?? {}
       // The values of a later write stay.
       const seq = isEnded ? firstSeq : firstSeq - 1
-      for (const table of await tablesOf(database, id.slice(0, id.indexOf('/'))))
-        await table.put([{ id, seq, fields: null, data: null, asOf: 0 }])
+      for (const table of await tablesOf(database, id.slice(0, id.indexOf('/')))) await table.erase(id, seq)
+      this.#readers.get(id.slice(0, id.indexOf('/')))?.index.forgetResults()
     }
     await database.scrub()
   }
@@ -140,7 +140,7 @@ export class Indexes {
   }
 
   async #advanceReporting(index: EntityIndex, shards: readonly number[], position: number): Promise<boolean> {
-    const isDone = await index.advance(shards, position)
+    const isDone = await index.advance(shards, position, true)
     const [nowMs, reportedMs] = [this.#deps.clock.now(), this.#reportedMs.get(index)]
     if (isDone) this.#reportedMs.delete(index)
     else if (reportedMs === undefined) this.#reportedMs.set(index, nowMs)

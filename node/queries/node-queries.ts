@@ -10,6 +10,7 @@ import { EntityWalk } from './entity-walk.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { runQuery } from './queries.ts'
 import { SqliteDatabase } from './sqlite-database.ts'
+import { hasWords, isAggregate, queryInvalid, usedFields } from './query-plan.ts'
 import type { QueryAccess } from './queries.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -67,6 +68,8 @@ export class NodeQueries {
   async query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
     const { host } = this.#deps
     const { failsIncompleteQuery } = behaviourOf(host)
+    if (query?.keys !== undefined)
+      requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.queryContains, 'query with "keys"')
     const source = {
       clock: host.clock,
       failsIncompleteQuery,
@@ -83,7 +86,19 @@ export class NodeQueries {
 
   async #read(type: string, plan: QueryPlan): Promise<readonly Matches[]> {
     const cluster = this.#deps.cluster()
-    this.#definitionOf(type)
+    const { search, carries = [] } = this.#definitionOf(type).spec
+    const carried = usedFields(plan).find((field) => carries.includes(field))
+    if (carried !== undefined)
+      throw queryInvalid(`"${carried}" is only carried; remove it from carries to compare it`)
+    if (hasWords(plan) && search === undefined)
+      throw queryInvalid(`"${type}" has no search function, so it has no words`)
+    // A node of an earlier release would ignore these.
+    if (hasWords(plan) || isAggregate(plan) || plan.until !== undefined)
+      requireFormatLevel(
+        { formatLevel: this.#deps.host.formatLevel() },
+        formatLevels.richQueries,
+        'query with words, groupBy, sum or until',
+      )
     if (plan.conditions.some(({ operator }) => operator === 'contains'))
       requireFormatLevel(
         { formatLevel: this.#deps.host.formatLevel() },

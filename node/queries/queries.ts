@@ -1,11 +1,21 @@
 // Runs a query on the nodes that hold a type's entities, and merges their rows.
 import { isCaughtUp } from './entity-index.ts'
-import { cursorAfter, planQuery, queryInvalid, queryRowsMax } from './query-plan.ts'
+import {
+  comparePlaces,
+  cursorAfter,
+  isAggregate,
+  isOnPage,
+  planQuery,
+  queryInvalid,
+  queryRowsMax,
+  usedFields,
+} from './query-plan.ts'
 import { decodeKey } from '../../runtime/entity-key.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { queryTooLarge } from './index-reader.ts'
 import { typeOfKey } from './sort-key.ts'
+import { aggregate } from './aggregates.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/query.ts'
@@ -46,39 +56,54 @@ export async function runQuery(
   query: Query,
   { scope, mayShow, paths, dependsOn }: QueryAccess = {},
 ): Promise<QueryResult> {
-  const plan = { ...planQuery(query, scope), ...(paths && { paths }) }
+  const plan = { ...planQuery(type, query, scope), ...(paths && { paths }) }
+  if (mayShow !== undefined && isAggregate(plan))
+    throw queryInvalid(
+      `the access rule of "${type}" decides for each row, so it cannot be grouped or summed; use defineRead`,
+    )
   // A count or a cursor must not tell of hidden rows, so they are computed from the permitted ones.
-  const candidates = { ...plan, limit: queryRowsMax, count: false, after: plan.count ? null : plan.after }
+  const candidates = {
+    ...plan,
+    limit: queryRowsMax,
+    count: false,
+    ...(plan.count && { after: null, until: undefined }),
+  }
   const parts = await readParts(source, type, mayShow === undefined ? plan : candidates)
   const isComplete = parts.every(({ backlog }) => backlog === null)
   const isCurrent = parts.every(({ backlog }) => isCaughtUp(backlog))
   const mayBeIncomplete =
     query.allowIncomplete ?? (isCurrent && !isUnusable(parts) && source.failsIncompleteQuery !== true)
-  if (!isComplete && !mayBeIncomplete) throw incomplete(type, parts)
+  if (!isComplete && (!mayBeIncomplete || isAggregate(plan))) throw incomplete(type, parts)
   if (isCurrent) checkFields(type, plan, parts)
   checkTypes(plan, parts)
-  const order = (a: Place, b: Place): number =>
-    (plan.descending ? -1 : 1) * (Buffer.compare(a.sort, b.sort) || Number(a.id > b.id) - Number(a.id < b.id))
   let found = parts.flatMap(({ rows }) => rows)
   let total = parts.reduce((sum, part) => sum + part.total, 0)
-  if (isComplete && total <= found.length) dependsOn?.(new Set(found.map(({ id }) => id)))
-  if (parts.length > 1) found.sort(order)
+  if (isComplete && !isAggregate(plan) && total <= found.length)
+    dependsOn?.(new Set(found.map(({ id }) => id)))
+  if (parts.length > 1) found.sort((a, b) => comparePlaces(plan, a, b))
   if (mayShow !== undefined) {
     const shown = await permitted(type, found, mayShow, plan.count ? Infinity : plan.limit + 1)
     total = shown.length
-    found = shown.filter((row) => plan.after === null || order(row, plan.after) > 0)
+    found = shown.filter((row) => isOnPage(plan, row))
   }
   const hasMore = found.length > plan.limit
-  if (hasMore && query.limit === undefined)
+  if (hasMore && query.limit === undefined && !isAggregate(plan))
     throw queryTooLarge(type, `it matches more than ${queryRowsMax} entities`)
-  const last = hasMore ? found[plan.limit - 1] : undefined
+  const { offset = 0, limit = 0 } = query
+  const end = hasMore ? offset + limit : plan.limit
+  const last = hasMore ? found[end - 1] : undefined
   return {
-    rows: found.slice(0, plan.limit).map(({ id, data }) => ({
+    rows: found.slice(offset, end).map(({ id, data }) => ({
       key: decodeKey(id.slice(type.length + 1)) ?? '',
-      fields: source.codec.decode(data).events?.[0]?.[1] as IndexFields,
+      fields: source.codec.decode(data.slice()).events?.[0]?.[1] as IndexFields,
     })),
     next: last === undefined ? null : cursorAfter(last, plan),
     ...(plan.count && { total }),
+    ...aggregate(
+      plan,
+      parts.flatMap(({ tallies = [] }) => tallies),
+      query.limit,
+    ),
     isComplete,
     ...(!isComplete && { waiting: waitingIn(parts) }),
   }
@@ -147,12 +172,10 @@ async function readParts(
 }
 
 /** If no entity has been indexed and the initial state has no fields, none can be called unknown. */
-function checkFields(type: string, { conditions, orderBy }: QueryPlan, parts: readonly Matches[]): void {
-  const known = new Set(parts.flatMap(({ fields }) => fields))
-  const unknown = [...conditions.map(({ field }) => field), orderBy].find(
-    (field) => field !== null && !known.has(field),
-  )
-  if (unknown !== undefined && known.size > 0)
+function checkFields(type: string, plan: QueryPlan, parts: readonly Matches[]): void {
+  const unknown = usedFields(plan).find((field) => !parts.some(({ fields }) => fields.includes(field)))
+  const known = new Set(unknown === undefined ? [] : parts.flatMap(({ fields }) => fields))
+  if (known.size > 0)
     throw queryInvalid(`the index of "${type}" has no field "${unknown}"; it has ${[...known].join(', ')}`)
 }
 

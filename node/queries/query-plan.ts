@@ -2,12 +2,19 @@
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isComparable, keyAfterPrefix, orderedCharactersMax, sortKey } from './sort-key.ts'
+import { searchField } from '../../runtime/durable/state/index-fields.ts'
+import { entityPath } from '../../runtime/entity-key.ts'
+import { wordsOf } from './words.ts'
 import type { Query } from '../../runtime/contracts/query.ts'
 
 /** Rows in one page of a query. */
 export const queryRowsMax = 1_000
 /** Values in an `in` comparison. */
 export const queryValuesMax = 1_000
+/** Rows that a query can skip with `offset`. */
+export const queryOffsetMax = 10_000
+/** Different words in a query. */
+export const queryWordsMax = 48
 /** How long a query waits for an index that is being built. */
 export const queryTimeoutMsDefault = 5_000
 
@@ -29,8 +36,12 @@ export interface QueryPlan {
   readonly paths?: readonly string[]
   readonly orderBy: string | null
   readonly descending: boolean
+  /** The rows that each node returns, including those of `offset`. */
   readonly limit: number
   readonly after: Place | null
+  readonly until?: Place | undefined
+  readonly groupBy?: string | undefined
+  readonly sum?: string | undefined
   readonly count: boolean
   readonly staleMs: number
   readonly timeoutMs: number
@@ -39,10 +50,16 @@ export interface QueryPlan {
 
 const options = [
   'where',
+  'keys',
+  'words',
   'orderBy',
   'descending',
   'limit',
   'after',
+  'until',
+  'offset',
+  'groupBy',
+  'sum',
   'count',
   'staleMs',
   'timeoutMs',
@@ -51,25 +68,94 @@ const options = [
 const ranges = { gt: '>', gte: '>=', lt: '<', lte: '<=' } as const
 
 /** @param scope a second `where` that must hold too @throws {Fault} `query-invalid` */
-export function planQuery(query: Query, scope: unknown = {}): QueryPlan {
+export function planQuery(type: string, query: Query, scope: unknown = {}): QueryPlan {
   const unknown = entriesOf(query, 'a query').find(([name]) => !(options as string[]).includes(name))
   if (unknown !== undefined)
     throw queryInvalid(`there is no option "${unknown[0]}"; use ${options.join(', ')}`)
-  const { where = {}, orderBy = null, after = null } = query
-  if (orderBy !== null && typeof orderBy !== 'string') throw queryInvalid('orderBy must name one field')
+  const { where = {}, orderBy = null, after = null, until = null, keys, groupBy, sum } = query
+  for (const name of ['orderBy', 'groupBy', 'sum'] as const)
+    if (typeof (query[name] ?? '') !== 'string') throw queryInvalid(`${name} must name one field`)
+  if (groupBy !== undefined && (orderBy ?? after ?? until ?? query.offset ?? query.descending) !== undefined)
+    throw queryInvalid('groups are ordered by their size, and have no pages')
   const order = { orderBy, descending: flagOf('descending', query.descending) }
+  const limit = countOf('limit', query.limit ?? queryRowsMax, queryRowsMax)
+  const hasRows = groupBy === undefined && (sum === undefined || query.limit !== undefined)
+  const compared = [...entriesOf(where, 'where'), ...entriesOf(scope, 'where')]
   return {
-    conditions: [...entriesOf(where, 'where'), ...entriesOf(scope, 'where')].flatMap(([field, value]) =>
-      conditionsOf(field, value),
-    ),
+    conditions: [
+      ...compared.flatMap(([field, value]) => conditionsOf(field, value)),
+      ...wordConditions(query.words),
+    ],
+    ...('keys' in query && { paths: pathsOf(type, keys) }),
     ...order,
-    limit: countOf('limit', query.limit ?? queryRowsMax, queryRowsMax),
+    limit: hasRows
+      ? countOf('offset', query.offset ?? 0, queryOffsetMax) + (until === null ? limit : 2 * limit)
+      : 0,
     after: after === null ? null : parseCursor(after, order),
+    until: until === null ? undefined : parseCursor(until, order),
+    groupBy: groupBy ?? undefined,
+    sum: sum ?? undefined,
     count: flagOf('count', query.count),
     staleMs: countOf('staleMs', query.staleMs ?? 0, Number.MAX_SAFE_INTEGER),
     timeoutMs: countOf('timeoutMs', query.timeoutMs ?? queryTimeoutMsDefault, Number.MAX_SAFE_INTEGER),
     allowIncomplete: flagOf('allowIncomplete', query.allowIncomplete),
   }
+}
+
+/** Negative if the first place comes first in the query's order. */
+export function comparePlaces({ descending }: QueryPlan, a: Place, b: Place): number {
+  return (descending ? -1 : 1) * (Buffer.compare(a.sort, b.sort) || Number(a.id > b.id) - Number(a.id < b.id))
+}
+
+export function isOnPage(plan: QueryPlan, place: Place): boolean {
+  const { after, until } = plan
+  return (
+    (after === null || comparePlaces(plan, place, after) > 0) &&
+    (until === undefined || comparePlaces(plan, place, until) <= 0)
+  )
+}
+
+/** The fields that decide which entities match, their order, and the aggregates. */
+export function usedFields({ conditions, orderBy, groupBy, sum }: QueryPlan): string[] {
+  return [...conditions.map(({ field }) => field), orderBy, groupBy, sum]
+    .filter((field) => typeof field === 'string')
+    .filter((field) => field !== searchField)
+}
+
+export function isAggregate({ groupBy, sum }: QueryPlan): boolean {
+  return (groupBy ?? sum) !== undefined
+}
+
+export function hasWords({ conditions }: QueryPlan): boolean {
+  return conditions.some(({ field }) => field === searchField)
+}
+
+/** Refuses undefined, which must not widen a query to everything. */
+function pathsOf(name: string, keys: unknown): string[] {
+  const distinct = Array.isArray(keys) ? new Set<unknown>(keys) : undefined
+  if (
+    distinct === undefined ||
+    distinct.size > queryValuesMax ||
+    distinct.values().some((key) => typeof key !== 'string')
+  )
+    throw queryInvalid(`keys must be a list of at most ${queryValuesMax} strings`)
+  return [...distinct].flatMap((key) => {
+    try {
+      return entityPath({ name }, key)
+    } catch {
+      // No entity can have this key.
+      return []
+    }
+  })
+}
+
+function wordConditions(text: unknown = ''): Condition[] {
+  const words = typeof text === 'string' && text.length <= 1_000 ? wordsOf(text) : undefined
+  if (words === undefined || words.length > queryWordsMax)
+    throw queryInvalid(`words must be a text of at most ${queryWordsMax} words and 1000 characters`)
+  // Only an empty search matches everything. One of nothing but punctuation matches nothing.
+  if (words.length === 0 && String(text).trim() !== '') words.push('')
+  return words.map((word) => ({ field: searchField, operator: 'contains', keys: [sortKey(word)] }))
 }
 
 export function cursorAfter(

@@ -5,6 +5,7 @@ export const orderedCharactersMax = 256
 
 /** The first byte. A missing value has no bytes. `other` is for NaN and objects. */
 const tags = { boolean: 1, number: 2, bigint: 3, date: 4, string: 5, other: 6, list: 7 } as const
+const typeNames = new Map<number, string>(Object.entries(tags).map(([name, tag]) => [tag, name]))
 
 export const missingKey: Uint8Array = new Uint8Array(0)
 
@@ -49,7 +50,23 @@ function bigintKey(value: bigint): Uint8Array {
 
 /** The type of a key's value, if it is a comparable one. */
 export function typeOfKey(key: Uint8Array): string | undefined {
-  return Object.entries(tags).find(([name, tag]) => tag === key[0] && name !== 'other')?.[0]
+  return key[0] === tags.other ? undefined : typeNames.get(key[0] ?? 0)
+}
+
+/** The value of a key; undefined for a list, an object, NaN, or a string of which the key has only the start. */
+export function valueOfKey(key: Uint8Array): string | number | bigint | boolean | Date | null | undefined {
+  const [tag, first = 0] = key
+  if (tag === undefined) return null
+  if (tag === tags.boolean) return first === 1
+  const bytes = Buffer.from(key.subarray(1))
+  if (tag === tags.string)
+    return bytes.length > 2 * orderedCharactersMax ? undefined : bytes.swap16().toString('utf16le')
+  if (tag === tags.bigint)
+    return BigInt(`0x${bytes.toString('hex', 1)}`) - (first < 128 ? 1n << BigInt(8 * (128 - first)) : 0n)
+  if (!isComparable(key)) return undefined
+  for (const [index, byte] of bytes.entries())
+    bytes[index] = first < 0x80 ? ~byte : index === 0 ? byte ^ 0x80 : byte
+  return tag === tags.date ? new Date(bytes.readDoubleBE()) : bytes.readDoubleBE()
 }
 
 function numberKey(tag: number, value: number): Uint8Array {

@@ -108,15 +108,13 @@ class ReleaseCheck {
     const check = this.#checkOf(type)
     if (definition.spec.index !== undefined && store.indexes !== undefined && !check.tables.has(store))
       check.tables.set(store, await findTable(store.indexes, type, indexSignature(definition)))
-    const rows = new Map(
-      (await check.tables.get(store)?.rowsOf(entities.map(({ id }) => id)))?.map((row) => [row.id, row]),
-    )
+    const rows = await check.tables.get(store)?.rowsOf(entities.map(({ id }) => id))
     const startMs = this.#clock.now()
     while (entities.length > 0)
       await Promise.all(
         entities
           .splice(0, checkedAtOnce)
-          .map((head) => this.#checkEntity(store, definition, head, rows.get(head.id))),
+          .map((head) => this.#checkEntity(store, definition, head, rows?.get(head.id))),
       )
     check.readMs += this.#clock.now() - startMs
   }

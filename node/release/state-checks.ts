@@ -2,12 +2,12 @@
 import { thrownLine } from '../../runtime/diagnostics/stack-head.ts'
 import { payloadDigest } from '../../runtime/durable/keys/digest.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
-import { indexFieldsOf } from '../../runtime/durable/state/index-fields.ts'
+import { comparedFields, indexFieldsOf, rowFields } from '../../runtime/durable/state/index-fields.ts'
 import { isRecord } from '../../runtime/durable/state/state-fields.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
-import { indexFieldsMax } from '../queries/index-table.ts'
+import { indexFieldsMax } from '../queries/query-sql.ts'
 import type { Viewer } from '../../runtime/actor.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -79,8 +79,8 @@ export function indexProblem(
 ): Problem | undefined {
   if (definition.spec.index === undefined) return undefined
   try {
-    const fields = indexFieldsOf(definition, copyData(state))
-    if (Object.keys(fields ?? {}).length > indexFieldsMax)
+    const fields = rowFields(indexFieldsOf(definition, copyData(state)))
+    if (comparedFields(definition, fields).length > indexFieldsMax)
       return { level: 'failure', claim: `have more than ${indexFieldsMax} index fields` }
     codec.encode({ events: [['', fields, 0]] }, 'store the fields')
     if (row?.seq !== seq) return undefined

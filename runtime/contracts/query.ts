@@ -30,6 +30,10 @@ export type Where<F = IndexFields> = {
 
 export interface Query<F = IndexFields> {
   readonly where?: Where<F> | undefined
+  /** Only the entities with these keys, up to 1,000. One that is not in the index has no row. */
+  readonly keys?: readonly string[] | undefined
+  /** Only the entities whose `search` text has all of these words, in any letter case. */
+  readonly words?: string | undefined
   /** Ties, and queries without it, are ordered by the entities' paths. */
   readonly orderBy?: (keyof F & string) | undefined
   readonly descending?: boolean | undefined
@@ -37,6 +41,17 @@ export interface Query<F = IndexFields> {
   readonly limit?: number | undefined
   /** The `next` of the previous page. */
   readonly after?: string | null | undefined
+  /**
+   * The `next` that this page had when it was first read, which fixes its end. The page then has all its rows, up to twice
+   * its `limit`. Beyond that it has the first `limit` of them, and a `next` at which to split it.
+   */
+  readonly until?: string | null | undefined
+  /** Skips up to 10,000 rows. Unlike `after`, it costs more the further it goes. */
+  readonly offset?: number | undefined
+  /** Returns `groups` instead of rows: one for each value of this field, or each member of a list. `limit` then counts groups. */
+  readonly groupBy?: (keyof F & string) | undefined
+  /** Adds up a field of numbers, over all matches or for each group. */
+  readonly sum?: (keyof F & string) | undefined
   /** Also counts all matches, as `total`. */
   readonly count?: boolean | undefined
   /** How old the result may be. With the default, 0, it has every write that was acknowledged before the query. */
@@ -55,12 +70,23 @@ export interface QueryRow<F = IndexFields> {
   readonly fields: F
 }
 
+export interface QueryGroup {
+  /** Null for the entities that lack the field. */
+  readonly value: IndexValue
+  readonly count: number
+  readonly sum?: number
+}
+
 export interface QueryResult<F = IndexFields> {
   readonly rows: readonly QueryRow<F>[]
   /** Null on the last page. */
   readonly next: string | null
   /** Present if the query has `count`. */
   readonly total?: number
+  /** Present if the query has `groupBy`. The largest sum comes first, or else the largest count. */
+  readonly groups?: readonly QueryGroup[]
+  /** Present if the query has `sum` and no `groupBy`. */
+  readonly sum?: number
   /** False if entities are missing: they cannot be recovered or indexed, or the query has `allowIncomplete`. */
   readonly isComplete: boolean
   /** If the index is incomplete, how many entities are known to be waiting. */

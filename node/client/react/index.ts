@@ -3,8 +3,19 @@ import { useCallback, useEffect, useMemo, useRef, useState, useSyncExternalStore
 import { toExactJson } from '../../../transports/codec/exact-json.ts'
 import { subjectOf } from '../initial-value.ts'
 import { loading } from '../live.ts'
+import { noPages } from '../live-pages.ts'
+import type { Page, PageBounds, PagesState } from '../live-pages.ts'
 import type { IndexFields, Query, QueryResult } from '../../../runtime/contracts/query.ts'
-import type { AppTypes, EntityName, FieldsOf, TypedClient, ViewOf } from '../app-types.ts'
+import type {
+  AppTypes,
+  EntityName,
+  FieldsOf,
+  ReadArguments,
+  ReadName,
+  ReadResult,
+  TypedClient,
+  ViewOf,
+} from '../app-types.ts'
 import type { Client } from '../client.ts'
 import type { ClientStatus } from '../connection.ts'
 import type { Fault } from '../../../runtime/fault.ts'
@@ -20,6 +31,11 @@ interface HookOptions<T> {
 
 /** For each initial value, since it was first rendered. A component may be mounted again with the same value. */
 const initialUses = new WeakMap<object, { readonly loginCount: number; wasRefused: boolean }>()
+
+export interface Watched<T> extends LiveState<T> {
+  /** Await it after a write, before an action with `useOptimistic` ends. See `Live.caughtUp`. */
+  readonly caughtUp: () => Promise<void>
+}
 
 /** Whether the client is connected. */
 export function useConnection({ untyped: client }: AnyClient): ClientStatus {
@@ -37,19 +53,19 @@ export function useEntity<A extends AppTypes, K extends EntityName<A>>(
   type: K,
   key: string,
   options?: HookOptions<ViewOf<A, K>>,
-): LiveState<ViewOf<A, K>>
+): Watched<ViewOf<A, K>>
 export function useEntity<V = unknown>(
   client: Client,
   type: string,
   key: string,
   options?: HookOptions<V>,
-): LiveState<V>
+): Watched<V>
 export function useEntity(
   { untyped: client }: AnyClient,
   type: string,
   key: string,
   { initial }: HookOptions<unknown> = {},
-): LiveState<unknown> {
+): Watched<unknown> {
   const state = useLive(useCallback(() => client.entity(type, key).watch(), [client, type, key]))
   return useInitial(client, state, initial?.subject === subjectOf(type, key) ? initial : undefined)
 }
@@ -60,21 +76,47 @@ export function useQuery<A extends AppTypes, K extends EntityName<A>>(
   type: K,
   query?: Query<FieldsOf<A, K>>,
   options?: HookOptions<QueryResult<FieldsOf<A, K>>>,
-): LiveState<QueryResult<FieldsOf<A, K>>>
+): Watched<QueryResult<FieldsOf<A, K>>>
 export function useQuery<F = IndexFields>(
   client: Client,
   type: string,
   query?: Query<F>,
   options?: HookOptions<QueryResult<F>>,
-): LiveState<QueryResult<F>>
+): Watched<QueryResult<F>>
 export function useQuery(
   { untyped: client }: AnyClient,
   type: string,
   query: Query = {},
   { initial }: HookOptions<unknown> = {},
-): LiveState<unknown> {
+): Watched<unknown> {
   const state = useLive(useCallback(() => client.watchQuery(type, query), [client, type, textOf(query)]))
   return useInitial(client, state, initial?.subject === subjectOf(type, query) ? initial : undefined)
+}
+
+/** Watches the result of a read. The input is compared by value, so it can be written inline. */
+export function useRead<A extends AppTypes, K extends ReadName<A>>(
+  client: TypedClient<A>,
+  name: K,
+  ...input: ReadArguments<A, K>
+): Watched<ReadResult<A, K>>
+export function useRead<T = unknown>(client: Client, name: string, input?: object): Watched<T>
+export function useRead(
+  { untyped: client }: AnyClient,
+  name: string,
+  ...[input = {}]: unknown[]
+): Watched<unknown> {
+  return useLive(useCallback(() => client.watchRead(name, input as object), [client, name, textOf(input)]))
+}
+
+/** Watches a list that grows page by page. It starts again when one of the `dependencies` of `watch` changes. */
+export function usePages<Row extends { readonly key: string }>(
+  { untyped: client }: AnyClient,
+  watch: (page: PageBounds) => Live<Page<Row>>,
+  dependencies: readonly unknown[],
+): PagesState<Row> & Watched<readonly Row[]> & { readonly loadMore: () => void } {
+  const open = useCallback(() => client.watchPages(watch), [client, textOf(dependencies)])
+  const [state, pages] = useSource<PagesState<Row>, ReturnType<typeof open>>(open, noPages)
+  return { ...state, loadMore: useCallback(() => pages.current?.loadMore(), [pages]) }
 }
 
 /** Makes this client present at an entity while the component is mounted. `data` is sent whenever it changes. */
@@ -109,15 +151,29 @@ export function usePresence(
   return { ...useLive(join), id: presence.current?.id }
 }
 
+function useLive<T>(open: () => Live<T>): Watched<T> {
+  return useSource<LiveState<T>, Live<T>>(open, loading)[0]
+}
+
+interface Source<State> {
+  subscribe(listener: (state: State) => void): () => void
+  caughtUp(): Promise<void>
+  close(): void
+}
+
 /** A new `open` never shows the value of the previous one. */
-function useLive<T>(open: () => Live<T>): LiveState<T> {
-  const [last, setLast] = useState<{ open: unknown; state: LiveState<T> }>()
+function useSource<State extends LiveState<unknown>, S extends Source<State>>(
+  open: () => S,
+  empty: State,
+): readonly [State & Pick<Watched<unknown>, 'caughtUp'>, { readonly current: S | undefined }] {
+  const [last, setLast] = useState<{ open: unknown; state: State }>()
+  const source = useRef<S>(undefined)
   useEffect(() => {
-    let live: Live<T>
+    let live: S
     try {
-      live = open()
+      live = source.current = open()
     } catch (error) {
-      setLast({ open, state: { ...loading, status: 'failed', error: error as Fault } })
+      setLast({ open, state: { ...empty, status: 'failed', error: error as Fault } })
       return undefined
     }
     const unsubscribe = live.subscribe((state) => setLast({ open, state }))
@@ -126,15 +182,17 @@ function useLive<T>(open: () => Live<T>): LiveState<T> {
       live.close()
     }
   }, [open])
-  return last?.open === open ? last.state : loading
+  const state = last?.open === open ? last.state : empty
+  const caughtUp = useCallback(async () => await source.current?.caughtUp(), [])
+  return [useMemo(() => ({ ...state, caughtUp }), [state, caughtUp]), source]
 }
 
 /** A value that was read for one user is never shown after the login has changed, or after the watch was refused. */
 function useInitial<T>(
   { loginCount }: Client,
-  state: LiveState<T>,
+  state: Watched<T>,
   initial: InitialValue<T> | undefined,
-): LiveState<T> {
+): Watched<T> {
   return useMemo(() => {
     if (initial === undefined) return state
     const use = initialUses.get(initial) ?? { loginCount, wasRefused: false }

@@ -6,7 +6,7 @@ import { entityPath } from '../../../runtime/entity-key.ts'
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { toExactJson } from '../../../transports/codec/exact-json.ts'
-import { LiveHub } from '../../live/live-hub.ts'
+import { liveHubOf } from '../../live/live-hub.ts'
 import { liveServerOf } from '../../live/live-server.ts'
 import { planQuery, queryInvalid } from '../../queries/query-plan.ts'
 import { presenceCharactersMax } from '../../client/protocol.ts'
@@ -14,16 +14,17 @@ import { readName } from '../client-message.ts'
 import { requestInvalid } from '../fault-status.ts'
 import { acceptQuery } from '../query-gateway.ts'
 import { decodePayload, encodeReply } from '../value-codec.ts'
+import { acceptRead } from './watched-read.ts'
 import type { Recheck } from '../authenticator.ts'
 import type { Caller } from '../../commands/access.ts'
 import type { JsonObject } from '../json.ts'
 import type { LiveEntity } from '../../live/state-replica.ts'
 import type { Node } from '../../node.ts'
 import type { ServerFrame } from '../../client/protocol.ts'
-import type { Watch, WatchedQuery } from '../../live/live-hub.ts'
+import type { Computed, LiveHub, Watch } from '../../live/live-hub.ts'
 import type { Watcher } from '../../live/shared-value.ts'
 
-export type LiveType = 'watch' | 'watch-query' | 'presence' | 'events'
+export type LiveType = 'watch' | 'watch-query' | 'watch-read' | 'presence' | 'events'
 
 /** One open operation of a socket. */
 export interface LiveChannel {
@@ -48,13 +49,14 @@ export class LiveGateway {
 
   constructor(node: Node) {
     this.#node = node
-    this.#hub = new LiveHub(node)
+    this.#hub = liveHubOf(node)
   }
 
   /** Runs until the operation is aborted. @throws {Fault} `request-invalid` `auth-required` `access-denied` */
   async serve(type: LiveType, input: JsonObject, channel: LiveChannel): Promise<void> {
     this.#requireTrust()
     if (type === 'watch-query') return await this.#watchQuery(input, channel)
+    if (type === 'watch-read') return await this.#watchRead(input, channel)
     if (type === 'events') return await this.#events(input, channel)
     const { entity } = await this.#accept(type, input, channel)
     if (type === 'watch') return await this.#watch(channel, (watcher) => this.#hub.watchView(entity, watcher))
@@ -138,21 +140,21 @@ export class LiveGateway {
       return { ...accepted, text: JSON.stringify(toExactJson([accepted.query, accepted.scope, viewer])) }
     }
     const { type, query, scope, mayShow, text } = await accept(channel.caller)
-    const plan = planQuery(query, scope)
+    const plan = planQuery(type, query, scope)
     if (plan.staleMs > 0 || plan.allowIncomplete)
       throw queryInvalid(
         'a live query is always current and complete, so it takes no staleMs or allowIncomplete',
       )
     const { queries } = this.#node
-    const watched: WatchedQuery = {
-      type,
-      text,
-      conditions: plan.conditions,
-      run: (dependsOn) => queries.query(type, query, { scope, mayShow, dependsOn }),
-      readRows: (paths) => queries.query(type, { timeoutMs: 1_000 }, { paths }),
+    const watched: Computed = {
+      name: `${type} ${text}`,
+      compute: (dependencies) =>
+        dependencies.query(type, plan, (dependsOn) =>
+          queries.query(type, query, { scope, mayShow, dependsOn }),
+        ),
     }
     await this.#watch(channel, (watcher) => {
-      const watch = this.#hub.watchQuery(watched, watcher)
+      const watch = this.#hub.watchComputed(watched, watcher)
       channel.recheck(async (caller) => {
         if ((await accept(caller)).text !== text) throw accessChanged()
         // The answers of `allows` change without a write to this type.
@@ -160,6 +162,15 @@ export class LiveGateway {
       })
       return watch
     })
+  }
+
+  async #watchRead(input: JsonObject, channel: LiveChannel): Promise<void> {
+    const read = await acceptRead(this.#node, channel.caller, input)
+    channel.recheck(async (caller) => {
+      await read.authorize(caller)
+      if (JSON.stringify(caller) !== JSON.stringify(channel.caller)) throw accessChanged()
+    })
+    await this.#watch(channel, (watcher) => read.watch(watcher))
   }
 
   async #presence(path: string, input: JsonObject, channel: LiveChannel): Promise<void> {

@@ -3,6 +3,9 @@ import { copyData } from './copy-data.ts'
 import type { ActorDefinition } from '../../definition.ts'
 import type { IndexFields } from '../../contracts/query.ts'
 
+/** Holds the text of `search` on its way to the index, which stores only its words. */
+export const searchField = '$search'
+
 /** Returns a copy that later changes of the state do not affect. @throws what `index` throws */
 export function indexFieldsOf({ spec }: ActorDefinition, state: unknown): IndexFields | null {
   const given = spec.index?.(state)
@@ -14,5 +17,22 @@ export function indexFieldsOf({ spec }: ActorDefinition, state: unknown): IndexF
     const value = fields[name]
     if (typeof value === 'object' && value !== null) fields[name] = copyData(value)
   }
+  const text = spec.search?.(state)
+  if (typeof text === 'string') fields[searchField] = text
+  else if (spec.search !== undefined) throw new TypeError('search must return a string')
   return fields as IndexFields
+}
+
+/** The fields that a query returns. */
+export function rowFields(fields: IndexFields | null): IndexFields | null {
+  if (fields?.[searchField] === undefined) return fields
+  const { [searchField]: _, ...returned } = fields
+  return returned
+}
+
+/** The names of the fields that a query can compare. */
+export function comparedFields({ spec }: ActorDefinition, fields: IndexFields | null): string[] {
+  return Object.keys(fields ?? {}).filter(
+    (name) => name !== searchField && spec.carries?.includes(name) !== true,
+  )
 }

@@ -42,6 +42,17 @@ test.each([item, savedItem])(
   },
 )
 
+test('a repeated query shows every write', async () => {
+  await using node = await startNode({ journal: folder(), threads: 0 })
+  const model = new QueryModel(item, 5)
+  await model.write(node, 30)
+  await model.check(node, 30)
+  for (let round = 0; round < 80; round++) {
+    await model.write(node, 1)
+    await model.checkAgain(node)
+  }
+})
+
 test('an index reads the journal only where its own type has records', async () => {
   await using node = await startNode({ journal: folder(), load })
   const { durability } = node.runtime.host

@@ -25,6 +25,16 @@ const values = [
   new Date(-5),
   new Date(7),
 ]
+/** Each word as a text has it, and as a user types it. */
+const words = [
+  ['Tea', 'tEA'],
+  ['teapot', 'teapot'],
+  ['Straße', 'STRASSE'],
+  ['ΟΔΟΣ', 'οδος'],
+  ['東京都庁', '京都'],
+  ['café', 'cafe\u0301'],
+  ['ภาษาไทย', 'ไทย'],
+]
 const types = ['missing', 'boolean', 'number', 'bigint', 'object', 'string']
 const typeOf = (value) => types.indexOf(value === null || value === undefined ? 'missing' : typeof value)
 const compare = (x, y) => typeOf(x) - typeOf(y) || Number(x > y) - Number(x < y)
@@ -45,6 +55,8 @@ const operators = {
 export class QueryModel {
   readonly #random
   readonly #definition
+  /** They are repeated after further writes, which shows a result that was cached for too long. */
+  readonly #earlier: any[] = []
   readonly #stored = new Map<string, Record<string, unknown> | undefined>()
 
   constructor(definition, seed: number) {
@@ -68,7 +80,20 @@ export class QueryModel {
       else {
         const [a, b] = [this.#pick([...values, long]), this.#pick(values)]
         const list = Array.from({ length: this.#below(30) }, () => this.#pick([...values, long]))
-        const fields = this.#pick([{ a, b, list }, { a, b, list }, { a, b }, { b }, undefined])
+        const text = words
+          .flatMap(([word]) => (this.#below(2) === 0 ? word : []))
+          .join(this.#pick([' ', ', ', '\n']))
+        const amount = (this.#below(40) - 10) / 4
+        const before = this.#stored.get(key)
+        const fields = this.#pick([
+          { a, b, list, text, amount },
+          { a, b, list },
+          { ...before, amount },
+          { ...before, text },
+          { a, b },
+          { b },
+          undefined,
+        ])
         await ref.ask('set', fields, options)
         this.#stored.set(key, fields)
       }
@@ -84,21 +109,61 @@ export class QueryModel {
       )
       if (index % 3 === 2) where['list'] = { contains: this.#pick([...values, long]) }
       const order = { orderBy: this.#pick(['a', 'b', undefined]), descending: this.#below(2) === 0 }
-      const expected = this.#scan(where, order)
-      const query = { where, ...order, limit: this.#pick([1, 7, 100]), count: true, timeoutMs: 60_000 }
-      const rows = []
-      let after = null
-      do {
-        const page = await node.query(this.#definition, { ...query, after })
-        expect(page.total).toBe(expected.length)
-        rows.push(...page.rows)
-        after = page.next
-      } while (after !== null)
-      expect({ query, rows }).toEqual({ query, rows: expected })
+      const narrowed = {
+        ...(this.#below(4) === 0 && { words: `${this.#pick(words)[1]} ${this.#pick(words)[1]}` }),
+        ...(this.#below(6) === 0 && {
+          keys: ['', 'absent', ...this.#stored.keys()].filter(() => this.#below(2) === 0),
+        }),
+      }
+      await this.#checkQuery(node, { where, ...narrowed, ...order, limit: this.#pick([1, 7, 100]) })
     }
   }
 
-  #scan(where, { orderBy, descending }) {
+  /** Call after each write. */
+  async checkAgain(node) {
+    for (const query of this.#earlier.splice(0)) await this.#checkQuery(node, query)
+  }
+
+  async #checkQuery(node, query) {
+    this.#earlier.push(query)
+    const run = (options) => node.query(this.#definition, { ...options, timeoutMs: 60_000 })
+    const expected = this.#scan(query)
+    const rows = []
+    let after = null
+    do {
+      const page = await run({ ...query, count: true, after })
+      expect(page.total).toBe(expected.length)
+      if (rows.length === query.limit) {
+        expect((await run({ ...query, offset: rows.length })).rows).toEqual(page.rows)
+        expect(await run({ ...query, after, until: page.next })).toMatchObject({
+          rows: page.rows,
+          next: null,
+        })
+      }
+      rows.push(...page.rows)
+      after = page.next
+    } while (after !== null)
+    expect({ query, rows }).toEqual({ query, rows: expected })
+
+    const { orderBy, descending, limit: _, ...filter } = query
+    const sumOf = (some) => some.reduce((sum, { fields }) => sum + (fields.amount ?? 0), 0)
+    if (orderBy === 'a') return expect((await run({ ...filter, sum: 'amount' })).sum).toBe(sumOf(expected))
+    const groupBy = descending ? 'list' : 'b'
+    const groups = [...values, long]
+      .map((value) => ({
+        value,
+        own: expected.filter(({ fields }) => operators.in(value, [fields![groupBy]].flat())),
+      }))
+      .flatMap(({ value, own }) => (own.length === 0 ? [] : { value, count: own.length, sum: sumOf(own) }))
+      .toSorted((x, y) => y.sum - x.sum || compare(x.value, y.value))
+    const grouped = run({ ...filter, groupBy, sum: 'amount' })
+    if (groups.some(({ value }) => value === long))
+      await expect(grouped).rejects.toMatchObject({ code: 'query-invalid' })
+    else expect((await grouped).groups).toEqual(groups)
+  }
+
+  #scan({ where, orderBy, descending, keys, words: typed = '' }) {
+    const wanted = words.filter(([, word]) => typed.split(' ').includes(word!))
     const holds = (value, comparison) =>
       Object.entries(comparison).every(([name, operand]) =>
         name === 'contains' ? operators.in(operand, value ?? []) : operators[name](value, operand),
@@ -108,6 +173,15 @@ export class QueryModel {
       .filter(
         ({ fields }) =>
           fields !== undefined && Object.keys(where).every((name) => holds(fields[name], where[name])),
+      )
+      .filter(
+        ({ key, fields }) =>
+          keys?.includes(key) !== false &&
+          wanted.every(([word]) =>
+            String(fields!['text'])
+              .split(/[, \n]+/)
+              .includes(word!),
+          ),
       )
       .toSorted((x, y) => compare(x.fields![orderBy], y.fields![orderBy]) || compare(path(x), path(y)))
     return descending ? rows.toReversed() : rows

@@ -1,0 +1,2 @@
+apps: [./app.ts]
+data: ./troupe-data

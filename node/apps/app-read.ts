@@ -1,0 +1,159 @@
+// `defineRead`: a command that can only read entities, and can therefore be watched.
+import { contextErrand } from '../../runtime/context.ts'
+import { compiled } from '../../runtime/definition.ts'
+import { entityPath } from '../../runtime/entity-key.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { json, number, option, text } from '../commands/parameters.ts'
+import { liveHubOf } from '../live/live-hub.ts'
+import { planQuery, queryInvalid } from '../queries/query-plan.ts'
+import { defineCommand } from './app-command.ts'
+import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
+import type { Definition, Indexed } from '../../runtime/actor.ts'
+import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
+import type { Caller } from '../commands/access.ts'
+import type { Parameter, ParameterTable } from '../commands/parameters.ts'
+import type { HttpBinding, Role } from '../commands/signature.ts'
+import type { Dependencies } from '../live/dependencies.ts'
+import type { AppCommand, AppCommandContext } from './app-command.ts'
+
+/** Calls of `query` and `get` in one run of a read. */
+export const readCallsMax = 256
+/** Rows and groups that the queries of one run of a read return together. */
+export const readRowsMax = 10_000
+
+/** No access rule applies to what a read looks at. The client gets only what it returns. */
+export interface ReadContext {
+  readonly caller: Caller
+  /** As `node.query`. */
+  query<F>(this: void, definition: Indexed<F>, query?: Query<NoInfer<F>>): Promise<QueryResult<F>>
+  /** An entity's committed state, without activating it. Undefined if it has stored none. */
+  get<A extends [] | [key: string], S, H, B>(
+    this: void,
+    definition: Definition<A, S, H, B>,
+    key: string,
+  ): Promise<S | undefined>
+}
+
+export interface ReadSpec<N extends string, Given, Input, R> {
+  /** One to three lower-case words. */
+  readonly name: N
+  readonly summary?: string
+  readonly role: Role
+  /** The schema of an object. Without it, the read takes no input. */
+  readonly input?: StandardSchemaV1<Given, Input>
+  readonly http?: HttpBinding
+  /** A watch calls it again after each write that may change what it has read. Throw a Fault to refuse the caller. */
+  run(this: void, input: Input, context: ReadContext): R
+}
+
+/** What a watch adds to the context of a read's command. @internal */
+export interface WatchedCall {
+  readonly dependencies: Dependencies
+  usesCaller(): void
+}
+
+/**
+ * Defines a read for an app's `commands`. Clients call it like any command, or watch it. It is no snapshot: two of its
+ * queries may see different sides of one transaction.
+ * @throws {Fault} `command-invalid`
+ */
+export function defineRead<N extends string, R, Given = Record<never, never>, Input = Given>({
+  input,
+  run,
+  ...spec
+}: ReadSpec<N, Given, Input, R>): AppCommand<{
+  name: N
+  parameters: { readonly readInput: Given }
+  input: Given
+  result: Awaited<R>
+}> {
+  const command = defineCommand({
+    summary: `Read "${spec.name}".`,
+    ...spec,
+    risk: 'low',
+    parameters: parametersOf(input),
+    async run(given, context: AppCommandContext) {
+      const errand = contextErrand() ?? { refuse: undefined }
+      errand.refuse = () =>
+        new Fault('handler-read-only', `Cannot send a message: "${spec.name}" is a read`, {
+          hint: 'Use its query and get, or defineCommand.',
+        })
+      try {
+        return await run(given as Input, readContext(spec.name, context))
+      } finally {
+        errand.refuse = undefined
+      }
+    },
+  })
+  return { ...command, inputSchema: input, isRead: true } as never
+}
+
+function readContext(
+  name: string,
+  { node, caller, watched }: AppCommandContext & { readonly watched?: WatchedCall },
+): ReadContext {
+  const used = { calls: 0, rows: 0 }
+  const count = (calls: number, rows: number): void => {
+    if ((used.calls += calls) <= readCallsMax && (used.rows += rows) <= readRowsMax) return
+    throw new Fault(
+      'query-too-large',
+      `Cannot run "${name}": a read may make ${readCallsMax} calls of query and get, for ${readRowsMax} rows`,
+      {
+        hint: 'Fetch many entities in one query with "keys", or return a page at a time.',
+      },
+    )
+  }
+  return {
+    get caller() {
+      watched?.usesCaller()
+      return caller
+    },
+    async query(definition, given = {}) {
+      const [type, query] = [definition.name, given as Query]
+      count(1, 0)
+      if ((query.staleMs ?? 0) > 0 || query.allowIncomplete === true)
+        throw queryInvalid('a read is always current, so it takes no staleMs or allowIncomplete')
+      node.entities(definition)
+      // Its caller cannot see `isComplete`, so a result that lacks an entity would pass for a whole one.
+      const exact = { ...query, allowIncomplete: false }
+      const result = await (watched?.dependencies.query(type, planQuery(type, query), (dependsOn) =>
+        node.queries.query(type, exact, { dependsOn }),
+      ) ?? node.queries.query(type, exact))
+      count(0, result.rows.length + (result.groups?.length ?? 0))
+      return result as never
+    },
+    async get(definition, key) {
+      const path = entityPath(definition, key)
+      count(1, 0)
+      node.entities(definition)
+      watched?.dependencies.entity(path)
+      return (await liveHubOf(node).stateOf({ definition: compiled(definition), key, path })) as never
+    },
+  }
+}
+
+/** Describes a schema's fields for the command line, URLs and OpenAPI, if its library can list them. */
+function parametersOf(schema: StandardSchemaV1 | undefined): ParameterTable {
+  const standard = schema?.['~standard'] as Partial<StandardJSONSchemaV1.Props> | undefined
+  const makers = { string: text, number, integer: number, other: json }
+  try {
+    const described = standard?.jsonSchema?.input({
+      target: 'draft-2020-12',
+      libraryOptions: { unrepresentable: 'any' },
+    })
+    const fields = Object.entries(
+      (described?.['properties'] ?? {}) as Record<
+        string,
+        { type?: keyof typeof makers; description?: string }
+      >,
+    )
+    return Object.fromEntries(
+      fields.map(([name, { type = 'other', description = name }]) => [
+        name,
+        option((makers[type] ?? json)(description) as Parameter<unknown>),
+      ]),
+    )
+  } catch {
+    return {}
+  }
+}

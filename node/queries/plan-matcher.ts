@@ -1,0 +1,88 @@
+// Decides in memory whether a row belongs to a query, for the live queries and cached results that a write may affect.
+import { searchField } from '../../runtime/durable/state/index-fields.ts'
+import { isAggregate, isOnPage } from './query-plan.ts'
+import { itemKeys, missingKey, sortKey } from './sort-key.ts'
+import type { IndexFields } from '../../runtime/contracts/query.ts'
+import type { Condition, QueryPlan } from './query-plan.ts'
+
+/** Every row has this label. */
+const anyRow = ''
+
+/** A row with its values as text that compares like their sort keys. */
+export class MatchedRow {
+  readonly id: string
+  readonly fields: IndexFields
+  /** Its path, and each value and member of a list with the name of its field. */
+  readonly labels: Set<string>
+
+  constructor(id: string, fields: IndexFields, compared: Iterable<string> = Object.keys(fields)) {
+    this.id = id
+    this.fields = fields
+    this.labels = new Set([anyRow, id])
+    for (const field of compared)
+      for (const key of [sortKey(fields[field]), ...itemKeys(fields[field])])
+        this.labels.add(labelOf(field, key))
+  }
+}
+
+export class PlanMatcher {
+  readonly plan: QueryPlan
+  /** A matching row has at least one of these, so a write need not be compared with every query. */
+  readonly labels: readonly string[]
+  #tests: ((row: MatchedRow) => boolean)[] | undefined
+
+  constructor(plan: QueryPlan) {
+    this.plan = plan
+    // Null also matches a row without the field, and rows do not have their words.
+    const selective = plan.conditions.find(
+      ({ field, operator, keys }) =>
+        /^(=|in|contains)$/.test(operator) && field !== searchField && keys.every((key) => key.length > 0),
+    )
+    this.labels = plan.paths ?? selective?.keys.map((key) => labelOf(selective.field, key)) ?? [anyRow]
+  }
+
+  /** True if it cannot be ruled out. Call only for a row that has one of the labels. */
+  mayInclude(row: MatchedRow): boolean {
+    const { plan } = this
+    this.#tests ??= plan.conditions.filter(({ field }) => field !== searchField).map(testOf)
+    if (!this.#tests.every((holds) => holds(row))) return false
+    const sort = plan.orderBy === null ? missingKey : sortKey(row.fields[plan.orderBy])
+    return plan.count || isAggregate(plan) || isOnPage(plan, { id: row.id, sort })
+  }
+}
+
+/** Finds the entries whose queries a row may belong to. */
+export class MatcherSet<Entry extends { readonly matcher: PlanMatcher }> {
+  readonly #byLabel = new Map<string, Set<Entry>>()
+
+  add(entry: Entry): void {
+    for (const label of entry.matcher.labels)
+      this.#byLabel.set(label, (this.#byLabel.get(label) ?? new Set<Entry>()).add(entry))
+  }
+
+  delete(entry: Entry): void {
+    for (const label of entry.matcher.labels) {
+      const entries = this.#byLabel.get(label)
+      if (entries?.delete(entry) === true && entries.size === 0) this.#byLabel.delete(label)
+    }
+  }
+
+  including(row: MatchedRow): Entry[] {
+    return [...row.labels]
+      .flatMap((label) => [...(this.#byLabel.get(label) ?? [])])
+      .filter(({ matcher }) => matcher.mayInclude(row))
+  }
+}
+
+function labelOf(field: string, key: Uint8Array): string {
+  return `${key.toHex()} ${field}`
+}
+
+function testOf({ field, operator, keys }: Condition): (row: MatchedRow) => boolean {
+  const [key = missingKey] = keys
+  if (operator === 'contains') return ({ labels }) => labels.has(labelOf(field, key))
+  if (operator !== 'in')
+    return ({ fields }) => operator.includes('<=>'.charAt(Buffer.compare(sortKey(fields[field]), key) + 1))
+  const allowed = new Set(keys.map((one) => one.toHex()))
+  return ({ fields }) => allowed.has(sortKey(fields[field]).toHex())
+}
