@@ -19,6 +19,7 @@ import { Children } from './children.ts'
 import { Mailbox } from './messaging/mailbox.ts'
 import { notQueued } from './scheduling/scheduler.ts'
 import { SignalQueue } from './messaging/signal-queue.ts'
+import type { LoadShedder } from './scheduling/load-shedder.ts'
 import type { Compatibility } from './compatibility.ts'
 import type { OperationMeter } from './diagnostics/operations.ts'
 import type { OutputGate } from './durable/output-gate.ts'
@@ -184,6 +185,7 @@ export interface Host {
   readonly keyBase: number
   readonly timers: TimerQueue
   readonly scheduler: Scheduler<Cell>
+  readonly shedder: LoadShedder
   readonly registry: Registry<Cell>
   readonly deadLetters: DeadLetters
   readonly events: EventLog

@@ -26,6 +26,7 @@ import { takeTurn } from './scheduling/turn.ts'
 import { ownerOf } from './lifecycle/actor-owner.ts'
 import { isolated } from './context.ts'
 import { OperationMeter } from './diagnostics/operations.ts'
+import { LoadShedder } from './scheduling/load-shedder.ts'
 import type { Interceptor } from './actor.ts'
 import type { Audit } from './diagnostics/accounting.ts'
 import type { Host, Supervision } from './cell.ts'
@@ -118,6 +119,7 @@ export class Runtime {
       services: undefined,
       interceptors: undefined,
       latencies: deps.latencies === true ? new HandlerLatencies(deps.clock) : undefined,
+      shedder: new LoadShedder(),
       operations: new OperationMeter(deps.latencies === true ? clock : undefined),
       cellAt: (path) => this.cellAt(path),
       current: undefined,

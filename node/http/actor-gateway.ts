@@ -17,6 +17,7 @@ import type { JsonObject } from './json.ts'
 
 /** The longest timeout of an ask. A stream without a timeout ends with its client or its actor. */
 const untimedMs = 2 ** 31 - 1
+const neverAborted = new AbortController().signal
 
 export class ActorGateway {
   readonly #node: Node
@@ -30,7 +31,7 @@ export class ActorGateway {
     action: 'ask' | 'tell',
     body: JsonObject,
     caller: Caller,
-    signal: AbortSignal,
+    signal: AbortSignal = neverAborted,
   ): Promise<AcceptedMessage> {
     const { apps, runtime } = this.#node
     const request = readMessage(body)

@@ -9,6 +9,7 @@ import { isPath } from '../../runtime/path.ts'
 import { traceMetadata } from '../commands/api/trace-context.ts'
 import { requestInvalid } from './fault-status.ts'
 import { decodePayload, encodeReply, readCodec } from './value-codec.ts'
+import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Ref } from '../../runtime/actor.ts'
 import type { Host } from '../../runtime/cell.ts'
@@ -43,7 +44,7 @@ export function acceptedFrom(callerId: string, request: MessageRequest, host: Ho
 }
 
 /** Resolves with the reply in the client's codec. */
-export function askAccepted(accepted: AcceptedMessage, signal: AbortSignal | undefined): Promise<unknown> {
+export function askAccepted(accepted: AcceptedMessage, signal: CancelSignal | undefined): Promise<unknown> {
   const {
     ref,
     message,

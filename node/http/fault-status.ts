@@ -24,6 +24,11 @@ const statuses: readonly (readonly [RegExp, number])[] = [
 export function statusOf({ code, details }: Fault): number {
   const own = details?.['status']
   if (typeof own === 'number' && Number.isInteger(own) && own >= 400 && own < 600) return own
+  if (
+    details?.['isOverload'] === true ||
+    (code === 'transaction-aborted' && details?.['isTransient'] === true)
+  )
+    return 503
   return statuses.find(([pattern]) => pattern.test(code))?.[1] ?? 400
 }
 

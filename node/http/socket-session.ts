@@ -12,6 +12,7 @@ import { queryFor } from './query-gateway.ts'
 import { pump } from './pump.ts'
 import { Reservation, ValueCounter, requestsFull } from './request-memory.ts'
 import { encodeReply, readCodec } from './value-codec.ts'
+import { Cancellation } from './cancellation.ts'
 import type { Recheck } from './authenticator.ts'
 import type { IncomingMessage } from 'node:http'
 import type { WebSocket } from 'ws'
@@ -38,7 +39,7 @@ interface OpenOperation {
   readonly token: string | undefined
   /** The caller whom the client expects. */
   readonly as: unknown
-  readonly controller: AbortController
+  readonly controller: Cancellation
   /** Stream records that may be sent before the next acknowledgement. */
   credit: number
   resume?: () => void
@@ -131,7 +132,7 @@ export class SocketSession {
       id,
       token: this.#token,
       as: frame['as'],
-      controller: new AbortController(),
+      controller: new Cancellation(),
       credit: streamWindow,
     }
     // A shutdown waits for single requests. Streams and subscriptions end with the socket.
@@ -221,21 +222,26 @@ export class SocketSession {
 
   async #sendMessage(operation: OpenOperation, type: string, input: JsonObject): Promise<unknown> {
     const { gateway } = this.#context
-    const { signal } = operation.controller
+    const { controller } = operation
     const accepting = this.#lastAccepted.then(async () => {
       const caller = await this.#admit(operation)
       return {
         caller,
-        message: await gateway.accept(type === 'tell' ? 'tell' : 'ask', input, caller, signal),
+        message: await gateway.accept(
+          type === 'tell' ? 'tell' : 'ask',
+          input,
+          caller,
+          type === 'tell' ? controller.signal : undefined,
+        ),
       }
     })
     this.#lastAccepted = accepting.catch(() => undefined)
     const { caller, message: accepted } = await accepting
-    const message = { ...accepted, codec: operation.codec }
+    const message = Object.assign(accepted, { codec: operation.codec })
     if (type === 'tell') return await gateway.tell(message)
-    if (type === 'ask') return await askAccepted(message, signal)
+    if (type === 'ask') return await askAccepted(message, controller)
     operation.recheck = (now) => gateway.authorize('ask', accepted, now)
-    return await this.#sendStream(operation, caller, gateway.stream(message, signal))
+    return await this.#sendStream(operation, caller, gateway.stream(message, controller.signal))
   }
 
   /** A topic cannot be paused, so a client that falls behind is dropped by `send`. */

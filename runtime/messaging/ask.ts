@@ -77,6 +77,10 @@ export class Ask implements Origin, TimerEntry {
     else this.#timers.add(this, nowMs + timeoutMs)
   }
 
+  get sinceMs(): number {
+    return this.dueMs - this.#timeoutMs
+  }
+
   get wanted(): boolean {
     return this.#isOpen
   }

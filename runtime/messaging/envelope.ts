@@ -19,6 +19,8 @@ export interface Origin {
   readonly cause: Envelope | undefined
   /** When an ask times out, on this runtime's clock. */
   readonly dueMs?: number
+  /** When an ask was sent in this runtime, or arrived in it. */
+  readonly sinceMs?: number
   /** Set on an ask whose outcome is counted. */
   readonly operation?: { reached(cell: Addressable): void } | undefined
   /** Set if handling the message must be recorded. */
@@ -107,9 +109,15 @@ export interface CallContext extends CallHeader {
   readonly wrapper: Envelope
   /** Interceptors may add to it. */
   metadata?: Metadata | undefined
-  readonly signal?: HandlerSignal
-  /** Stops tracking a cancellable call without answering it. */
-  release?(): void
+  /** Set if the caller can cancel. */
+  readonly cancellable?: {
+    /** Costly, so it is created only for a handler that reads it. */
+    readonly signal: HandlerSignal
+    /** Why the call has been aborted. */
+    readonly reason: Fault | undefined
+    /** Stops tracking the call without answering it. */
+    release(): unknown
+  }
 }
 
 /** An unwrapped message. It is never queued; see `toQueued`. */
@@ -128,7 +136,7 @@ export class CallEnvelope extends Envelope {
 
 /** Returns the form in which a message goes back to the mailbox or into the stash. */
 export function toQueued(envelope: Envelope): Envelope {
-  envelope.call?.release?.()
+  envelope.call?.cancellable?.release()
   return envelope.call?.wrapper ?? envelope
 }
 

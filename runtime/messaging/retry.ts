@@ -9,6 +9,7 @@ import type { Timers } from '../contracts/clock.ts'
 /** How long a request is retried through a failover, in milliseconds. */
 export const retryMsDefault = 30_000
 const retryDelayMs = 200
+const backoffFactorMost = 8
 
 /** How long an entity keeps a reply that it has stored only for `retry`, if the retries end within half of this. */
 export const briefKeyMsMax = 600_000
@@ -31,13 +32,19 @@ export async function retryOn<T>(
   const deadlineMs = timers.now() + forMs
   // The monotonic clock stops while a laptop sleeps, and the request's key may expire meanwhile.
   const lastWallMs = (timers.wall?.() ?? 0) + forMs + briefKeyMsMax / 4
-  for (;;) {
+  for (let refusals = 0; ;) {
     try {
       return await request()
     } catch (error) {
       if (!Fault.is(error) || !mayRetry(error)) throw error
-      const isOver = options.signal?.aborted === true || timers.now() + retryDelayMs > deadlineMs
-      if (!isOver) await pause(timers, retryDelayMs)
+      // An overloaded receiver names a random delay, so that its callers do not all return at once.
+      const { isOverload, retryAfterMs } = error.details ?? {}
+      const delayMs =
+        isOverload === true
+          ? (Number(retryAfterMs) || retryDelayMs) * Math.min(backoffFactorMost, 2 ** refusals++)
+          : retryDelayMs
+      const isOver = options.signal?.aborted === true || timers.now() + delayMs > deadlineMs
+      if (!isOver) await pause(timers, delayMs)
       if (isOver || (timers.wall?.() ?? 0) > lastWallMs)
         throw new Fault('service-unavailable', error.message, {
           hint: error.hint,

@@ -55,7 +55,7 @@ export function drop(cell: Cell, envelope: Envelope, reason: DeadReason, fault?:
 
 /** Answers with a handler's return value, unless the reply is deferred or forwarded. */
 export function sendReply(cell: Cell, envelope: Envelope, origin: Origin, reply: unknown): void {
-  if (cell.extrasIfAny?.work?.deferred.has(envelope) === true) return
+  if (cell.extrasIfAny?.work?.isDeferred(envelope) === true) return
   const gate = cell.host.hasGates && origin.isAsk ? cell.gate : undefined
   if (gate !== undefined) {
     try {

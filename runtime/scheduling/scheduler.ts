@@ -109,6 +109,17 @@ export class Scheduler<R extends Runnable> {
     return this.#recordMs
   }
 
+  /** Whether any runnable waits for a turn. */
+  get hasReady(): boolean {
+    return this.#first !== undefined
+  }
+
+  queued(): R[] {
+    const queued: R[] = []
+    for (let next = this.#first; next !== undefined; next = next.runNext as R | undefined) queued.push(next)
+    return queued
+  }
+
   /** Whether the guard has stopped scheduling. */
   get isFrozen(): boolean {
     return this.#isFrozen

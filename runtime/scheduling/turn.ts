@@ -57,6 +57,7 @@ export function takeTurn(cell: Cell, budget: number): number {
       break
     }
     count++
+    if (envelope.origin !== undefined) cell.host.shedder.taken(cell, envelope, envelope.origin)
     handle(cell, envelope)
   }
   if (cell.extrasIfAny?.offers !== undefined) admitOffers(cell)
@@ -255,7 +256,7 @@ function runsAhead(cell: Cell, envelope: Envelope, result: unknown): boolean {
   const isRecorded = origin?.receipt === undefined || (atomic !== undefined && origin.receipt.mayRunAhead)
   if (!isRecorded || (cell.flags & (stashing | traced | replying)) !== 0) return false
   if (origin !== undefined) {
-    if (cell.extras.work?.deferred.has(envelope) === true) return false
+    if (cell.extras.work?.isDeferred(envelope) === true) return false
     try {
       const reply = atomic === undefined ? gate.copy(result) : result
       gate.hold((fault) => (fault === undefined ? origin.settle(reply) : origin.refuse(fault)))

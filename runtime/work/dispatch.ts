@@ -90,7 +90,8 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
   if (id === undefined || origin?.isAsk !== true)
     return new CallEnvelope({ to: cell, name, payload, from, origin, isFromPeer }, context)
   handleQueuedControls(cell)
-  const fault = workOf(cell).cancelled.delete(id) ? cancelledFault(cell.path, name) : capacityFault(cell)
+  const fault =
+    workOf(cell).cancelled?.delete(id) === true ? cancelledFault(cell.path, name) : capacityFault(cell)
   if (fault !== undefined) {
     drop(cell, wrapper, fault.code === 'work-full' ? 'mailbox-full' : 'message-unwanted', fault)
     return 'dropped'
@@ -99,7 +100,15 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
   addActivity(cell, call)
   return new CallEnvelope(
     { to: cell, name, payload, from, origin: call, isFromPeer },
-    { ...context, id, window, signal: call.signal, release: () => void call.release() },
+    {
+      wrapper,
+      metadata: context.metadata,
+      isExternal: context.isExternal,
+      isUntrusted: context.isUntrusted,
+      id,
+      window,
+      cancellable: call,
+    },
   )
 }
 
@@ -127,7 +136,7 @@ function handleControl(cell: Cell, { name, payload: id, origin }: Envelope): voi
   if (!isCallId(id)) return
   const call = findCall(cell, id)
   if (name === cancelName) {
-    if (call === undefined) rememberCancellation(workOf(cell).cancelled, id)
+    if (call === undefined) rememberCancellation((workOf(cell).cancelled ??= new Set()), id)
     else call.cancel()
   } else if (call === undefined) origin?.refuse(streamInterrupted(cell))
   else if (origin !== undefined) call.pull(origin)

@@ -24,9 +24,10 @@ export class IncomingCall implements Origin, Activity {
   readonly key: string
   /** Passes a cancellation on to a deferred or forwarded reply. */
   onCancel: (() => void) | undefined = undefined
+  reason: Fault | undefined = undefined
   readonly #cell: Cell
   readonly #message: CallMessage
-  readonly #controller = new AbortController()
+  #controller: AbortController | undefined = undefined
   readonly #deadline = new Deadline(() => this.#expire())
   /** The unanswered ask: the first request or a later pull. */
   #request: Origin | undefined
@@ -42,6 +43,8 @@ export class IncomingCall implements Origin, Activity {
   }
 
   get signal(): AbortSignal {
+    this.#controller ??= new AbortController()
+    if (this.reason !== undefined) this.#controller.abort(this.reason)
     return this.#controller.signal
   }
 
@@ -110,7 +113,7 @@ export class IncomingCall implements Origin, Activity {
         this.#cell.noteProgress()
         this.#flush()
         if (items.length >= window) await this.#until(() => items.length < window)
-        if (this.signal.aborted) return
+        if (this.reason !== undefined) return
       }
     } finally {
       // The end needs a pending pull: once the handler returns, the actor may move or be passivated.
@@ -119,7 +122,7 @@ export class IncomingCall implements Origin, Activity {
   }
 
   async #until(isMet: () => boolean): Promise<void> {
-    while (!isMet() && !this.signal.aborted) {
+    while (!isMet() && this.reason === undefined) {
       await new Promise<void>((resolve) => (this.#wakeProducer = resolve))
     }
   }
@@ -145,7 +148,8 @@ export class IncomingCall implements Origin, Activity {
   }
 
   #abortSignal(fault: Fault): void {
-    runHook(this.#cell.host, () => this.#controller.abort(fault))
+    this.reason ??= fault
+    runHook(this.#cell.host, () => this.#controller?.abort(fault))
     this.#wakeProducer?.()
   }
 }

@@ -22,8 +22,8 @@ interface Invocation {
 export function invoke(invocation: Invocation): unknown {
   const { envelope, self } = invocation
   const result = inContextOf(envelope, () => validateAndRun(invocation), self)
-  const signal = envelope.call?.signal
-  return signal !== undefined && isThenable(result) ? translateAbort(result, signal) : result
+  const call = envelope.call?.cancellable
+  return call !== undefined && isThenable(result) ? translateAbort(result, call) : result
 }
 
 function validateAndRun(invocation: Invocation): unknown {
@@ -72,18 +72,21 @@ async function produce({ cell, envelope }: Invocation, result: unknown): Promise
     await findCall(cell, envelope.call?.id)?.produce(source as AsyncIterable<unknown>)
     return
   }
-  const isPassedOn = cell.isStashing || cell.extrasIfAny?.work?.deferred.has(envelope) === true
+  const isPassedOn = cell.isStashing || cell.extrasIfAny?.work?.isDeferred(envelope) === true
   if (!isPassedOn) throw streamMisused(cell, envelope, 'its handler did not return an async iterable')
 }
 
 /** Libraries report an abort with errors of their own, which must not restart the actor. */
-async function translateAbort(result: PromiseLike<unknown>, signal: AbortSignal): Promise<unknown> {
+async function translateAbort(
+  result: PromiseLike<unknown>,
+  call: { readonly reason: Fault | undefined },
+): Promise<unknown> {
   try {
     return await result
   } catch (error) {
-    if (!signal.aborted || !(error instanceof Error)) throw error
-    const isAbort = error.cause === signal.reason || /abort|cancel/i.test(error.name + error.constructor.name)
-    throw isAbort ? signal.reason : error
+    if (call.reason === undefined || !(error instanceof Error)) throw error
+    const isAbort = error.cause === call.reason || /abort|cancel/i.test(error.name + error.constructor.name)
+    throw isAbort ? call.reason : error
   }
 }
 

@@ -108,7 +108,7 @@ export function takeReplies(cell: Cell): (fault: Fault | undefined) => void {
 
 /** @throws {Fault} `reply-misused` */
 export function checkNotDeferred(cell: Cell, envelope: Envelope): void {
-  if (cell.extrasIfAny?.work?.deferred.has(envelope) === true)
+  if (cell.extrasIfAny?.work?.isDeferred(envelope) === true)
     throw misused(cell, 'the ask may be retried, so its reply has to be stored with its change')
 }
 

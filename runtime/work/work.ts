@@ -22,12 +22,10 @@ export interface Activity {
 
 export class Work {
   readonly activities: Map<string, Activity> = new Map()
-  /** Messages whose handler's return value is not the reply, each with a function that undoes this. */
-  readonly deferred: WeakMap<Envelope, () => void> = new WeakMap()
-  /** Messages whose read-only handler is running. */
-  readonly reading: Set<Envelope> = new Set()
+  #deferred: WeakMap<Envelope, () => void> | undefined = undefined
+  #reading: Set<Envelope> | undefined = undefined
   /** Ids of calls that were cancelled before they started. */
-  readonly cancelled: Set<string> = new Set()
+  cancelled: Set<string> | undefined = undefined
   /** Replies that wait for the running handler's writes. Each receives the fault if the handler fails. */
   readonly afterHandler: ((fault?: Fault) => void)[] = []
   /** Running read-only handlers that a stop or move waits for. */
@@ -38,4 +36,19 @@ export class Work {
   scannedReads = 0
   /** Backs `self.signal` outside cancellable calls. */
   lifetime: { readonly signal: HandlerSignal; abort(reason: Fault): void } | undefined = undefined
+
+  /** Messages whose handler's return value is not the reply, each with a function that undoes this. */
+  get deferred(): WeakMap<Envelope, () => void> {
+    return (this.#deferred ??= new WeakMap())
+  }
+
+  /** Messages whose read-only handler is running. */
+  get reading(): Set<Envelope> {
+    return (this.#reading ??= new Set())
+  }
+
+  /** Allocates nothing: a WeakMap for each entity would slow every collection. */
+  isDeferred(envelope: Envelope): boolean {
+    return this.#deferred?.has(envelope) === true
+  }
 }

@@ -28,12 +28,14 @@ export interface ReplySender {
 export class RemoteOrigin implements Origin {
   readonly isAsk = true
   readonly ask: RemoteAsk
+  readonly sinceMs: number
   readonly operation: Operation | undefined
   readonly #replies: ReplySender
 
   constructor(ask: RemoteAsk, replies: ReplySender, operation?: Operation) {
     this.operation = operation
     this.ask = ask
+    this.sinceMs = replies.nowMs()
     this.#replies = replies
   }
 

@@ -245,7 +245,13 @@ export class Coordinator {
     if (!isOutage || error.code === 'transaction-aborted') return error
     // Until the decider has looked up the key, an earlier attempt may have taken effect.
     const isKeyUnchecked = this.#request.once !== undefined && this.#requested.size === 1 && !this.#isOver
-    return isKeyUnchecked ? error : transactionAborted(error.message)
+    return isKeyUnchecked
+      ? error
+      : transactionAborted(
+          error.message,
+          true,
+          error.details?.['isOverload'] === true ? error.details : undefined,
+        )
   }
 
   /** Waits, so that queries see the result. It is decided, though, and the decider reaches whoever does not answer now. */

@@ -83,11 +83,11 @@ export function transactionInvalid(problem: string, hint: string): Fault {
 }
 
 /** @param isTransient whether the same transaction may succeed later */
-export function transactionAborted(cause: string, isTransient = true): Fault {
+export function transactionAborted(cause: string, isTransient = true, details?: Fault['details']): Fault {
   return new Fault('transaction-aborted', `The transaction changed nothing: ${cause}`, {
     hint: isTransient
       ? 'Repeat it, or pass retry: true.'
       : 'Do slow work before the transaction, or in a workflow.',
-    details: { isTransient },
+    details: { ...details, isTransient },
   })
 }

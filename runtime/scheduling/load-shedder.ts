@@ -1,0 +1,176 @@
+// Refuses queued asks when an actor or a thread gets more of them than it can answer in time.
+//
+// A plain queue would serve each ask just before it expires, so that most of the work is wasted. A long queue alone is no
+// reason to refuse, though, because a burst may well be served in time. A queue counts as overloaded only once an ask has
+// spent most of its timeout there, and the measured pace shows that others will miss theirs. From then on the queue is
+// kept short at the expense of its heaviest callers, until nothing has had to be refused for a while.
+import { onceName } from '../durable/system-messages.ts'
+import { lockName } from '../durable/transaction/protocol.ts'
+import { Fault } from '../fault.ts'
+import { unwrapped } from '../messaging/call-message.ts'
+import { drop } from '../messaging/router.ts'
+import type { Cell } from '../cell.ts'
+import type { LockRequest } from '../durable/transaction/protocol.ts'
+import type { CallMessage, Message } from '../messaging/call-message.ts'
+import type { Envelope, Origin } from '../messaging/envelope.ts'
+
+/** Asks that have waited less are not looked at. It is also the least time between two reviews of a queue. */
+const reviewMs = 100
+/** The share of its timeout that an ask must have waited before its queue can count as overloaded. */
+const lateShare = 0.8
+/** The most of its timeout that a heavy caller's ask must have left, so that a batch with a long timeout still fits. */
+const headroomMsMost = 4_000
+const overloadLastsMs = 2_000
+const samplesKept = 32
+const namesKept = 64
+const retryAfterMs = 250
+
+interface Waiting {
+  readonly envelope: Envelope
+  readonly sinceMs: number
+  readonly dueMs: number
+  readonly kind: string
+  /** Undefined if it is never refused, and null if an actor or a workflow has sent it. */
+  readonly caller: string | null | undefined
+}
+
+export class LoadShedder {
+  readonly #mailboxes = new WeakMap<Cell, Backlog>()
+  readonly #thread = new Backlog()
+
+  /** Call when a message with an origin leaves its mailbox. */
+  taken(cell: Cell, envelope: Envelope, { sinceMs }: Origin): void {
+    const { mailbox, host } = cell
+    const { scheduler } = host
+    // Only time that the thread has spent without a pause shows its pace.
+    if (!scheduler.hasReady) this.#thread.interrupt()
+    if (sinceMs === undefined || (mailbox.isEmpty && !scheduler.hasReady)) return
+    const nowMs = scheduler.recordMs
+    if (nowMs - sinceMs < reviewMs) return
+    const taken = describe(envelope)
+    if (!mailbox.isEmpty) {
+      const backlog = this.#mailboxes.get(cell) ?? new Backlog()
+      this.#mailboxes.set(cell, backlog)
+      if (backlog.needsReview(taken, nowMs)) refuse(backlog.excess(waitingIn(cell), nowMs), 'the actor')
+    }
+    // With many busy actors, the asks wait for the thread.
+    if (scheduler.hasReady && this.#thread.needsReview(taken, nowMs)) {
+      const waiting = scheduler
+        .queued()
+        .filter(({ isBusy }) => !isBusy)
+        .flatMap(waitingIn)
+      refuse(
+        this.#thread.excess(
+          waiting.toSorted((a, b) => a.sinceMs - b.sinceMs),
+          nowMs,
+        ),
+        'its thread',
+      )
+    }
+  }
+}
+
+class Backlog {
+  /** By kind of message, the latest times from taking one to taking the next. */
+  readonly #samples = new Map<string, number[]>()
+  #last: { readonly kind: string; readonly atMs: number } | undefined = undefined
+  #reviewedMs = -Infinity
+  #overloadedUntilMs = -Infinity
+
+  interrupt(): void {
+    this.#last = undefined
+  }
+
+  needsReview({ kind, sinceMs, dueMs }: Waiting, nowMs: number): boolean {
+    const last = this.#last
+    if (last !== undefined && sinceMs <= last.atMs) {
+      if (this.#samples.size > namesKept) this.#samples.clear()
+      const samples = this.#samples.get(last.kind) ?? []
+      if (samples.push(nowMs - last.atMs) > samplesKept) samples.shift()
+      this.#samples.set(last.kind, samples)
+    }
+    // An expired ask takes no time.
+    this.#last = nowMs < dueMs ? { kind, atMs: nowMs } : undefined
+    const isLate = nowMs - sinceMs >= lateShare * (dueMs - sinceMs)
+    return (isLate || nowMs < this.#overloadedUntilMs) && nowMs - this.#reviewedMs >= reviewMs
+  }
+
+  /** The asks to refuse, of a queue in its order of service. */
+  excess(queue: readonly Waiting[], nowMs: number): Envelope[] {
+    this.#reviewedMs = nowMs
+    const paces = new Map(Array.from(this.#samples, ([kind, samples]) => [kind, usualOf(samples)]))
+    const runningMs = paces.get(this.#last?.kind ?? '') ?? 0
+    const select = (isExcess: (waiting: Waiting, answeredInMs: number) => boolean): Envelope[] => {
+      let aheadMs = runningMs
+      return queue.flatMap((waiting) => {
+        const answeredInMs = aheadMs + (paces.get(waiting.kind) ?? 0)
+        if (waiting.caller !== undefined && isExcess(waiting, answeredInMs)) return waiting.envelope
+        aheadMs = answeredInMs
+        return []
+      })
+    }
+    if (nowMs >= this.#overloadedUntilMs && select(({ dueMs }, inMs) => nowMs + inMs > dueMs).length === 0)
+      return []
+    const heavy = heavyCallers(queue)
+    const excess = select(({ caller, sinceMs, dueMs }, inMs) => {
+      if (!heavy.has(caller)) return nowMs + inMs > dueMs
+      const timeoutMs = dueMs - sinceMs
+      const allowedMs = Math.max(2 * runningMs, (1 - lateShare) * timeoutMs, timeoutMs - headroomMsMost)
+      return inMs > allowedMs || nowMs + inMs + runningMs > dueMs
+    })
+    if (excess.length > 0) this.#overloadedUntilMs = nowMs + overloadLastsMs + runningMs
+    return excess
+  }
+}
+
+/** The mean without the longest, which may have been a pause of the thread or a failover. */
+function usualOf(samples: readonly number[]): number {
+  return samples.length < 3
+    ? 0
+    : (samples.reduce((sum, one) => sum + one) - Math.max(...samples)) / (samples.length - 1)
+}
+
+/** Those with at least a quarter as many asks as the heaviest. */
+function heavyCallers(queue: readonly Waiting[]): Set<Waiting['caller']> {
+  const byCaller = Map.groupBy(
+    queue.filter(({ caller }) => typeof caller === 'string'),
+    ({ caller }) => caller,
+  )
+  const most = byCaller.values().reduce((count, { length }) => Math.max(count, length), 0)
+  return new Set(byCaller.entries().flatMap(([caller, { length }]) => (4 * length >= most ? [caller] : [])))
+}
+
+function waitingIn({ mailbox }: Cell): Waiting[] {
+  return mailbox
+    .peek(mailbox.count)
+    .filter(({ origin }) => origin?.sinceMs !== undefined && origin.wanted)
+    .map(describe)
+}
+
+function describe(envelope: Envelope): Waiting {
+  const { sinceMs = 0, dueMs = Infinity } = envelope.origin ?? {}
+  const call: CallMessage = unwrapped(envelope)
+  const { name } = call.name === onceName ? (Object(call.payload) as Partial<Message>) : call
+  const lock = name === lockName ? (Object(call.payload) as Partial<LockRequest>) : undefined
+  const isOfApp = lock !== undefined || (typeof name === 'string' && !name.startsWith('$'))
+  const isOfStoredWork = envelope.from !== undefined || lock?.once?.isLasting === true
+  const caller = isOfStoredWork ? null : ((lock ?? call).metadata?.['caller'] ?? '')
+  const kind = `${(envelope.to as Partial<Cell>).definition?.name} ${isOfApp ? name : ''}`
+  return { envelope, sinceMs, dueMs, kind, caller: isOfApp ? caller : undefined }
+}
+
+function refuse(excess: readonly Envelope[], overloaded: string): void {
+  const refused = new Set(excess)
+  for (const cell of new Set(excess.map(({ to }) => to as Cell)))
+    for (const envelope of cell.mailbox.extract(cell.mailbox.count, (one) => refused.has(one))) {
+      const fault = new Fault(
+        'mailbox-full',
+        `Cannot ask "${cell.path}": ${overloaded} is overloaded, so the request was refused and had no effect`,
+        {
+          hint: 'Retry later, or pass retry: true. If it lasts, shorten the handlers or spread the work over more entities.',
+          details: { isOverload: true, retryAfterMs: retryAfterMs + cell.host.random.integer(retryAfterMs) },
+        },
+      )
+      drop(cell, envelope, 'mailbox-full', fault)
+    }
+}

@@ -1,0 +1,94 @@
+// Open-loop load in simulated time, on handlers and transactions that take 50 ms.
+import { expect, test } from 'vitest'
+import { defineEntity } from 'troupe'
+import { startTestNode } from 'troupe/testing'
+import { faultHeaders, statusOf } from '../../../node/http/fault-status.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+
+async function open() {
+  const node = await startTestNode()
+  const { clock } = node.runtime.host
+  const handled: number[] = []
+  const account: any = defineEntity('account', {
+    state: () => ({ count: 0 }),
+    on: {
+      async work({ state }, id: number) {
+        await pause(clock, 50)
+        handled.push(id)
+        return ++state.count
+      },
+      read: ({ state }) => state.count,
+      send: (self, id) => self.entity(account, 'hot0').tell('work', id, { reliable: true }),
+    },
+  })
+  const ref = (key): any => node.entity(account, key)
+  const requests = {
+    ask: (key, id, options) => ref(key).ask('work', id, options),
+    'transaction that locks it first': (key, id, options) =>
+      node.transact([ref(key), ref(`z${id}`)], (hot: any) => hot.ask('work', id), options),
+    'transaction that locks it last': (key, id, options) =>
+      node.transact([ref(key), ref(`a${id}`)], (hot: any) => hot.ask('work', id), options),
+  }
+  const results: any[] = []
+  let sent = 0
+  function send(kind, key, caller, options = {}) {
+    const [id, sentMs] = [sent++, clock.now()]
+    const note = (fault?) => results.push({ id, caller, fault, tookMs: clock.now() - sentMs })
+    requests[kind](key, id, { metadata: { caller }, ...options }).then(() => note(), note)
+  }
+  return { node, ref, send, results, handled, [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() }
+}
+
+const kinds = ['ask', 'transaction that locks it first', 'transaction that locks it last']
+
+test.for(kinds.flatMap((kind) => [1, 3].map((entities) => ({ kind, entities }))))(
+  '$kind, at three times the capacity of $entities entities',
+  async ({ kind, entities }) => {
+    await using bank = await open()
+    const { node, send, results, handled } = bank
+    for (let tick = 0; tick < 300; tick++) {
+      for (let index = 0; index < 3 * entities; index++) send(kind, `hot${index % entities}`, 'noisy')
+      if (tick % 10 === 0) send(kind, 'hot0', 'quiet')
+      await node.advance(50)
+    }
+    expect(results.filter(({ fault }) => !fault).length).toBeGreaterThan(0.95 * 300 * entities)
+    await node.advance(3_000)
+    send(kind, 'hot0', 'noisy')
+    await node.advance(50)
+    expect(results.at(-1)).toMatchObject({ fault: undefined, tookMs: 50 })
+    expect(results.filter(({ caller, fault }) => caller === 'quiet' && !fault)).toHaveLength(30)
+    // Exactly the successful ones have run.
+    expect(new Set(handled)).toEqual(new Set(results.flatMap(({ id, fault }) => (fault ? [] : id))))
+    if (entities === 1) expect(handled).toEqual(handled.toSorted((a, b) => a - b))
+    const { fault, tookMs } = results.findLast((result) => result.fault)
+    expect(tookMs).toBeLessThan(250)
+    expect([statusOf(fault), faultHeaders(fault), fault.outcome === 'unknown']).toEqual([
+      503,
+      [['retry-after', '1']],
+      false,
+    ])
+  },
+)
+
+test.for([
+  [99, 5_000],
+  [1_000, 51_000],
+])('a burst of %i that fits into %i ms succeeds', async ([count, timeoutMs]) => {
+  await using bank = await open()
+  for (let index = 0; index < count!; index++) bank.send('ask', 'hot0', 'batch', { timeoutMs })
+  const reads = Promise.all(
+    Array.from({ length: 500 }, () => bank.ref('hot0').ask('read', undefined, { timeoutMs })),
+  )
+  await bank.node.advance(timeoutMs!)
+  expect(bank.results.filter(({ fault }) => !fault)).toHaveLength(count!)
+  expect(new Set(await reads)).toEqual(new Set([count]))
+})
+
+test('retried asks and reliable messages each take effect once', async () => {
+  await using bank = await open()
+  for (let index = 0; index < 300; index++) bank.send('ask', 'hot0', 'noisy', { retry: true })
+  for (let index = 0; index < 20; index++) await bank.ref('sender').ask('send', -1)
+  await bank.node.advance(30_000)
+  expect(bank.results.filter(({ fault }) => !fault)).toHaveLength(300)
+  expect(await bank.ref('hot0').ask('read')).toBe(320)
+})
