@@ -28,6 +28,7 @@ export const formatLevels = {
   storedConversions: 5,
   briefKeys: 5,
   entityWalk: 5,
+  commitCauses: 5,
   richQueries: 5,
 
   // Workflows and queries

@@ -7,6 +7,7 @@ type Fields = Record<string, unknown>
 
 interface Route {
   readonly command: string
+  /** Replaces the request's body. */
   readonly input?: object
   /** The read whose result is the response. */
   readonly shows?: string
@@ -24,7 +25,11 @@ const table: Readonly<Record<string, Route>> = {
     input: { isOn: true },
     shows: 'profile show',
   },
-  'DELETE /profiles/:username/follow': { command: 'profile follow', shows: 'profile show' },
+  'DELETE /profiles/:username/follow': {
+    command: 'profile follow',
+    input: { isOn: false },
+    shows: 'profile show',
+  },
   'GET /articles': { command: 'article list' },
   'GET /articles/feed': { command: 'article feed' },
   'POST /articles': { command: 'article publish', shows: 'article show', status: 201 },
@@ -32,7 +37,11 @@ const table: Readonly<Record<string, Route>> = {
   'PUT /articles/:slug': { command: 'article edit', shows: 'article show' },
   'DELETE /articles/:slug': { command: 'article delete' },
   'POST /articles/:slug/favorite': { command: 'article like', input: { isOn: true }, shows: 'article show' },
-  'DELETE /articles/:slug/favorite': { command: 'article like', shows: 'article show' },
+  'DELETE /articles/:slug/favorite': {
+    command: 'article like',
+    input: { isOn: false },
+    shows: 'article show',
+  },
   'GET /articles/:slug/comments': { command: 'comment list' },
   'POST /articles/:slug/comments': { command: 'comment post' },
   'DELETE /articles/:slug/comments/:id': { command: 'comment delete' },
@@ -65,7 +74,7 @@ export const routes: NonNullable<AppSpec['routes']> = (http, app) => {
           (await authenticate(app.node, headers.authorization?.replace(/^Token /, '') ?? '')) ?? visitor
         const result = await app.call<object | undefined>(
           command,
-          { ...query, ...body, ...params, ...input },
+          { ...query, ...(input ?? body), ...params },
           { caller },
         )
         reply.code(status)

@@ -1,5 +1,5 @@
 // Encodes commits as record bodies and decodes untrusted bodies.
-import { parseCommit, sharedObjectsFormat } from './commit-schema.ts'
+import { fieldCount, parseCommit, sharedObjectsFormat } from './commit-schema.ts'
 import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -8,11 +8,15 @@ import { findSharedObjects, restoreSharedObjects } from '../../runtime/durable/s
 import { describeThrown } from '../../runtime/thrown.ts'
 import type {
   Commit,
+  CommitCause,
   CommitCodec,
   JournalEvent,
   ReliableMessage,
   TimerChange,
 } from '../../runtime/contracts/commit.ts'
+
+/** MessagePack's bytes for null, and for a short array, to which its length is added. */
+const [nil, shortArray] = [0xc0, 0x90]
 
 /**
  * A body is a positional array of the commit's fields in declaration order, with null for absent fields and no
@@ -20,6 +24,7 @@ import type {
  */
 export class BodyCodec implements CommitCodec {
   readonly #encoder: Encoder = new Encoder({ isWhole: true })
+  readonly #causeEncoder: Encoder = new Encoder({ isWhole: true })
   readonly #decoder: Decoder
 
   /** @param refAt makes a ref of a path */
@@ -32,6 +37,20 @@ export class BodyCodec implements CommitCodec {
     const { bytes } = this.#encoder.encode(row, row.length)
     if (bytes.byteLength > recordBytesMax) throw tooLarge(bytes.byteLength, attempt)
     return bytes
+  }
+
+  /** An entity has already encoded its state to see whether it has changed, and this saves encoding it again. */
+  withCause(body: Uint8Array, cause: CommitCause): Uint8Array {
+    // A body begins with a byte of flags and the header of its array.
+    const last = this.#causeEncoder.encode([cause], 1).bytes.subarray(2)
+    const lastAt = body.byteLength + fieldCount - 1 - ((body[1] ?? 0) - shortArray)
+    if (lastAt + last.byteLength > recordBytesMax) return body
+    const longer = Buffer.allocUnsafe(lastAt + last.byteLength)
+    longer.set(body)
+    longer[1] = shortArray + fieldCount
+    for (let index = body.byteLength; index < lastAt; index++) longer[index] = nil
+    longer.set(last, lastAt)
+    return new Uint8Array(longer.buffer, longer.byteOffset, longer.byteLength)
   }
 
   decode(body: Uint8Array): Commit {
@@ -61,6 +80,7 @@ export class BodyCodec implements CommitCodec {
     if (handled !== undefined) row[6] = this.#admit(handled, attempt)
     if (replies !== undefined) row[7] = replies.map((reply) => this.#all(reply, attempt))
     if (converted !== undefined) row[8] = this.#state(converted, attempt)
+    if (commit.cause !== undefined) row[9] = commit.cause
     for (let index = 0; index < row.length; index++) row[index] ??= null
     return row
   }

@@ -7,7 +7,7 @@ import type {
   TimerChange,
 } from '../../runtime/contracts/commit.ts'
 
-const fieldCount = 9
+export const fieldCount = 10
 /** The version of the list that follows a state with shared objects. It fixes how the objects are numbered. */
 export const sharedObjectsFormat = 1
 
@@ -16,7 +16,7 @@ type Row = readonly unknown[]
 /** @throws {Error} describing the first violation */
 export function parseCommit(row: Row): Commit {
   check(row.length <= fieldCount, `it has ${row.length} fields, there are ${fieldCount}`)
-  const [events, state, timers, sender, sent, arrived, handled, replies, converted] = row
+  const [events, state, timers, sender, sent, arrived, handled, replies, converted, cause] = row
   return {
     ...(isGiven(events) && { events: rowsOf(events, 'events').map(eventOf) }),
     ...(isGiven(state) && { state: stateOf(rowOf(state, 'the state')) }),
@@ -27,7 +27,12 @@ export function parseCommit(row: Row): Commit {
     ...(isGiven(handled) && { handled: rowsOf(handled, 'receipts').map(handledOf) }),
     ...(isGiven(replies) && { replies: rowsOf(replies, 'replies').map(replyOf) }),
     ...(isGiven(converted) && { converted: stateOf(rowOf(converted, 'the converted state')) }),
+    ...(isGiven(cause) && { cause: causeOf(rowOf(cause, 'the cause')) }),
   }
+}
+
+function causeOf([message, caller]: Row): NonNullable<Commit['cause']> {
+  return [textOf(message, 'the message of a cause'), caller === null ? null : textOf(caller, 'a caller')]
 }
 
 function eventOf(row: Row): JournalEvent {

@@ -56,12 +56,19 @@ export interface Commit {
    * skips it, so reading an entity does not prevent a rollback.
    */
   readonly converted?: NonNullable<Commit['state']>
+  /** Set where a message has changed the state of an entity. It is only shown, and never applied. */
+  readonly cause?: CommitCause
 }
+
+/** In a transaction, `message` lists all that the entity has handled. */
+export type CommitCause = readonly [message: string, caller: string | null]
 
 /** Serializes commits, preserving refs and faults. */
 export interface CommitCodec {
   /** @returns bytes that are good until the next call @throws {Fault} `payload-unencodable` `payload-too-large` */
   encode(commit: Commit, attempt: string): Uint8Array
+  /** Adds a cause to an encoded commit that has none, if it fits. @returns bytes that are good until the next call */
+  withCause?(body: Uint8Array, cause: CommitCause): Uint8Array
   /**
    * Treats the input as untrusted.
    * @throws {Fault} `frame-malformed`

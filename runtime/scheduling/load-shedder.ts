@@ -74,6 +74,7 @@ class Backlog {
   /** By kind of message, the latest times from taking one to taking the next. */
   readonly #samples = new Map<string, number[]>()
   #last: { readonly kind: string; readonly atMs: number } | undefined = undefined
+  #refused: { readonly caller: Waiting['caller']; readonly atMs: number }[] = []
   #reviewedMs = -Infinity
   #overloadedUntilMs = -Infinity
 
@@ -100,18 +101,19 @@ class Backlog {
     this.#reviewedMs = nowMs
     const paces = new Map(Array.from(this.#samples, ([kind, samples]) => [kind, usualOf(samples)]))
     const runningMs = paces.get(this.#last?.kind ?? '') ?? 0
-    const select = (isExcess: (waiting: Waiting, answeredInMs: number) => boolean): Envelope[] => {
+    const select = (isExcess: (waiting: Waiting, answeredInMs: number) => boolean): Waiting[] => {
       let aheadMs = runningMs
       return queue.flatMap((waiting) => {
         const answeredInMs = aheadMs + (paces.get(waiting.kind) ?? 0)
-        if (waiting.caller !== undefined && isExcess(waiting, answeredInMs)) return waiting.envelope
+        if (waiting.caller !== undefined && isExcess(waiting, answeredInMs)) return waiting
         aheadMs = answeredInMs
         return []
       })
     }
     if (nowMs >= this.#overloadedUntilMs && select(({ dueMs }, inMs) => nowMs + inMs > dueMs).length === 0)
       return []
-    const heavy = heavyCallers(queue)
+    this.#refused = this.#refused.filter(({ atMs }) => nowMs - atMs < overloadLastsMs)
+    const heavy = heavyCallers([...queue, ...this.#refused])
     const excess = select(({ caller, sinceMs, dueMs }, inMs) => {
       if (!heavy.has(caller)) return nowMs + inMs > dueMs
       const timeoutMs = dueMs - sinceMs
@@ -119,7 +121,8 @@ class Backlog {
       return inMs > allowedMs || nowMs + inMs + runningMs > dueMs
     })
     if (excess.length > 0) this.#overloadedUntilMs = nowMs + overloadLastsMs + runningMs
-    return excess
+    for (const { caller } of excess) this.#refused.push({ caller, atMs: nowMs })
+    return excess.map(({ envelope }) => envelope)
   }
 }
 
@@ -130,10 +133,10 @@ function usualOf(samples: readonly number[]): number {
     : (samples.reduce((sum, one) => sum + one) - Math.max(...samples)) / (samples.length - 1)
 }
 
-/** Those with at least a quarter as many asks as the heaviest. */
-function heavyCallers(queue: readonly Waiting[]): Set<Waiting['caller']> {
+/** Those with at least a quarter as many waiting and refused asks as the heaviest. */
+function heavyCallers(asks: readonly Pick<Waiting, 'caller'>[]): Set<Waiting['caller']> {
   const byCaller = Map.groupBy(
-    queue.filter(({ caller }) => typeof caller === 'string'),
+    asks.filter(({ caller }) => typeof caller === 'string'),
     ({ caller }) => caller,
   )
   const most = byCaller.values().reduce((count, { length }) => Math.max(count, length), 0)

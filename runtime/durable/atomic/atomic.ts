@@ -15,6 +15,7 @@ import { WriteAhead } from '../writes/write-ahead.ts'
 import { LentState } from './lent-state.ts'
 import { MutationCheck } from './mutation-check.ts'
 import { isKeyExpiry } from '../keys/key-expiry.ts'
+import { formatLevels } from '../../format-level.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
@@ -307,17 +308,30 @@ export class Atomic implements AtomicContext, WriteMode {
     if (log.fatalFault !== undefined) throw log.fatalFault
     if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
     const staged = log.owner.takeStaged()
+    const cause = (events ?? saved) && this.#cause()
     if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged)))
-      return this.write(this.#recordOf(change, staged), undefined, retired)
+      return this.write(Object.assign(this.#recordOf(change, staged), { cause }), undefined, retired)
     // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
     const duties = log.staging.dutiesAfter(staged) ?? {}
     const hasDuties = Object.keys(duties).length > 0
     const hasState = saved !== undefined || (!forgets && log.willHaveData !== false)
     const commit = hasState ? { state: stored.current(), ...duties } : duties
     const kind = hasState || hasDuties ? 'whole' : 'end'
-    this.write({ kind, commit, staged, body: hasDuties ? undefined : saved }, undefined, retired)
+    this.write({ kind, commit, staged, body: hasDuties ? undefined : saved, cause }, undefined, retired)
     stored.snapshotSeq = log.appendedSeq
     if (forgets) stored.noteInitial()
+  }
+
+  #cause(): Commit['cause'] {
+    if (this.#cell.host.formatLevel() < formatLevels.commitCauses) return undefined
+    const {
+      envelope: { name, call },
+      enlisted,
+    } = this.#opened
+    // A change that was prepared before a recovery no longer has its messages.
+    const message =
+      enlisted === undefined ? (name === lockedName ? '(transaction)' : name) : [...enlisted].join(', ')
+    return [message, call?.metadata?.['caller']?.toWellFormed() ?? null]
   }
 
   #recordOf({ events, saved }: StateChange, staged: Staged | undefined): NewRecord {

@@ -28,6 +28,8 @@ export class OpenMessage implements Gate {
   emptyState: Uint8Array | undefined = undefined
   /** It has sent a reliable message or changed a durable timer. */
   hasStaged = false
+  /** The names of the messages that a transaction has sent. */
+  enlisted: Set<string> | undefined = undefined
   /** Why it cannot commit, whatever its handler returns. */
   failure: { readonly error: unknown } | undefined = undefined
   readonly #owner: MessageOwner

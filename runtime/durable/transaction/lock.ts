@@ -165,6 +165,7 @@ export class Lock {
     this.#enter('changing')
     noteGate(cell, envelope)
     const { open } = this.#atomic
+    if (open !== undefined) (open.enlisted ??= new Set()).add(name)
     try {
       const reply = await invoke({ cell, self, envelope, handler })
       if (this.#isOver) throw this.#givenUp()

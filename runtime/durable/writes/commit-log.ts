@@ -21,6 +21,7 @@ export interface NewRecord {
   readonly staged: Staged | undefined
   /** The encoded commit, if the caller has it. */
   readonly body?: Uint8Array | undefined
+  cause?: Commit['cause'] | undefined
 }
 
 export interface Completion {
@@ -116,6 +117,7 @@ export class CommitLog {
     const wakeMs = (staged === undefined ? this.wakeMs : undefined) ?? this.staging.wakeMsAfter(staged)
     // An event-sourced actor retains the events before a full state.
     const replacesAll = kind !== 'commit' && (definition.keepsState || commit.state === undefined)
+    const body = record.body ?? this.encode(seq, commit)
     this.owner.durability.journal.append(
       {
         id: this.id,
@@ -123,7 +125,7 @@ export class CommitLog {
         seq,
         kind,
         atMs: host.clock.wall(),
-        body: record.body ?? this.encode(seq, commit),
+        body: (record.cause && this.owner.durability.codec.withCause?.(body, record.cause)) ?? body,
         tags: this.#tagsOf(commit.events),
         keepFrom: replacesAll ? seq : undefined,
         wakeMs: wakeMs === this.wakeMs ? undefined : wakeMs,

@@ -78,3 +78,17 @@ test('a command cannot use its key twice for one entity, and 100 entities on thr
   await cluster.through(node.transact(many, (...all) => Promise.all(all.map((one) => one.ask('add', 1)))))
   expect(new Set(await cluster.through(balances(many)))).toEqual(new Set([101]))
 })
+
+test('a record names the messages and the caller that changed the state', async () => {
+  await using node = await startTestNode()
+  const { journal, codec } = node.runtime.host.durability!
+  const refs = refsOf(node, 'a', 'b')
+  const lastChange = async () =>
+    (await journal.feed(0, { countMax: 100 })).records
+      .flatMap(({ id, body }) => (id === 'account/b' ? codec.decode(body) : []))
+      .findLast(({ state }) => state)
+  await refs[1].ask('add', 1)
+  expect(await lastChange()).toMatchObject({ state: { data: { balance: 101 } }, cause: ['add', null] })
+  await node.transact(refs, transfer(2), { metadata: { caller: 'zoë' } })
+  expect(await lastChange()).toMatchObject({ state: { data: { balance: 103 } }, cause: ['add', 'zoë'] })
+})

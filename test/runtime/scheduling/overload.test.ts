@@ -59,7 +59,8 @@ test.for(kinds.flatMap((kind) => [1, 3].map((entities) => ({ kind, entities })))
     expect(results.filter(({ caller, fault }) => caller === 'quiet' && !fault)).toHaveLength(30)
     // Exactly the successful ones have run.
     expect(new Set(handled)).toEqual(new Set(results.flatMap(({ id, fault }) => (fault ? [] : id))))
-    if (entities === 1) expect(handled).toEqual(handled.toSorted((a, b) => a - b))
+    // Concurrent transactions have no order.
+    if (entities === 1 && kind === 'ask') expect(handled).toEqual(handled.toSorted((a, b) => a - b))
     const { fault, tookMs } = results.findLast((result) => result.fault)
     expect(tookMs).toBeLessThan(250)
     expect([statusOf(fault), faultHeaders(fault), fault.outcome === 'unknown']).toEqual([
