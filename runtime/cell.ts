@@ -19,7 +19,6 @@ import { Children } from './children.ts'
 import { Mailbox } from './messaging/mailbox.ts'
 import { notQueued } from './scheduling/scheduler.ts'
 import { SignalQueue } from './messaging/signal-queue.ts'
-import type { LoadShedder } from './scheduling/load-shedder.ts'
 import type { Compatibility } from './compatibility.ts'
 import type { OperationMeter } from './diagnostics/operations.ts'
 import type { OutputGate } from './durable/output-gate.ts'
@@ -185,7 +184,7 @@ export interface Host {
   readonly keyBase: number
   readonly timers: TimerQueue
   readonly scheduler: Scheduler<Cell>
-  readonly shedder: LoadShedder
+  readonly shedder: { taken(cell: Cell, envelope: Envelope): void }
   readonly registry: Registry<Cell>
   readonly deadLetters: DeadLetters
   readonly events: EventLog

@@ -89,10 +89,8 @@ export class ActorSelf implements Self {
   get signal(): AbortSignal {
     const cell = this.#cell
     if (cell.self !== this) return AbortSignal.abort(expiredFault(cell))
-    return (
-      currentMessage(cell)?.call?.cancellable?.signal ??
-      (workOf(cell).lifetime ??= new AbortController()).signal
-    )
+    const call = currentMessage(cell)?.call
+    return (call?.cancellable ?? call)?.signal ?? (workOf(cell).lifetime ??= new AbortController()).signal
   }
 
   entity(definition: unknown, key: string): Ref<never> {

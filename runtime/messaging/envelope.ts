@@ -109,6 +109,8 @@ export interface CallContext extends CallHeader {
   readonly wrapper: Envelope
   /** Interceptors may add to it. */
   metadata?: Metadata | undefined
+  /** Of a task. */
+  readonly signal?: HandlerSignal
   /** Set if the caller can cancel. */
   readonly cancellable?: {
     /** Costly, so it is created only for a handler that reads it. */

@@ -12,7 +12,7 @@ import { drop } from '../messaging/router.ts'
 import type { Cell } from '../cell.ts'
 import type { LockRequest } from '../durable/transaction/protocol.ts'
 import type { CallMessage, Message } from '../messaging/call-message.ts'
-import type { Envelope, Origin } from '../messaging/envelope.ts'
+import type { Envelope } from '../messaging/envelope.ts'
 
 /** Asks that have waited less are not looked at. It is also the least time between two reviews of a queue. */
 const reviewMs = 100
@@ -39,7 +39,8 @@ export class LoadShedder {
   readonly #thread = new Backlog()
 
   /** Call when a message with an origin leaves its mailbox. */
-  taken(cell: Cell, envelope: Envelope, { sinceMs }: Origin): void {
+  taken(cell: Cell, envelope: Envelope): void {
+    const sinceMs = envelope.origin?.sinceMs
     const { mailbox, host } = cell
     const { scheduler } = host
     // Only time that the thread has spent without a pause shows its pace.

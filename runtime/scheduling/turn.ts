@@ -57,7 +57,7 @@ export function takeTurn(cell: Cell, budget: number): number {
       break
     }
     count++
-    if (envelope.origin !== undefined) cell.host.shedder.taken(cell, envelope, envelope.origin)
+    if (envelope.origin !== undefined) cell.host.shedder.taken(cell, envelope)
     handle(cell, envelope)
   }
   if (cell.extrasIfAny?.offers !== undefined) admitOffers(cell)
