@@ -101,7 +101,8 @@ export class Node implements AsyncDisposable {
     cluster: () => this.#cluster,
   }))
   readonly #options: NodeOptions
-  readonly #log: NodeLog
+  /** @internal */
+  readonly nodeLog: NodeLog
   readonly #contracts: NodeContracts
   readonly #reminderPoller: ReminderPoller | undefined
   readonly #services: MainServices
@@ -135,7 +136,7 @@ export class Node implements AsyncDisposable {
     this.runtime.host.services = this.#services
     this.runtime.host.remoteSpawner = new StandaloneChildren(this.runtime.host)
     this.apps = new Apps(this, options, contracts.clusterKey)
-    this.#log = new NodeLog(this.runtime, this.name, options.log ?? false)
+    this.nodeLog = new NodeLog(this.runtime, this.name, options.log ?? false)
     this.entityManager = new EntityManager(this.runtime, options.residentMax, (definition) =>
       this.queries.add(definition),
     )
@@ -395,7 +396,7 @@ export class Node implements AsyncDisposable {
       threadHeapMiBMax: this.#options.threadHeapMiBMax,
       failpoint: this.#contracts.failpoint,
       entities: this.entityManager,
-      log: this.#log,
+      log: this.nodeLog,
       isLeased: !isAlone,
     })
     await this.#coordinator.open(count)

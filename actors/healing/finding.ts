@@ -26,6 +26,8 @@ export const findingKinds = [
   'node-overload',
   'cluster-overload',
   'cluster-idle',
+  'work-stuck',
+  'entities-unindexed',
   'check-failed',
   'metric',
   'untrusted-report',

@@ -40,16 +40,16 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
   const { access } = node.apps
   if (caller.kind === 'system') return []
   const candidates = rulesFor(node, attempt).filter(({ role }) => access.hasRole(caller, role))
-  const allowing: Rule[] = []
-  for (const rule of candidates) {
-    if (
-      rule.allows === undefined ||
-      (await asks(node, rule, { caller, operation, message: message?.name }, path))
-    )
-      allowing.push(rule)
-    // Each rule opens events of its own.
-    if (allowing.length > 0 && operation !== 'events') break
-  }
+  const coded = candidates.find(({ allows }) => allows !== undefined)
+  const allowing =
+    coded === undefined
+      ? candidates.slice(0, operation === 'events' ? undefined : 1)
+      : await counted(
+          node,
+          { rule: coded, caller, path },
+          () => allowingRules(node, attempt, candidates),
+          (rules) => rules.length === 0,
+        )
   const role = allowing[0]?.role
   const named = message && (role === undefined ? message.action : `message ${message.name}`)
   await access.authorize(
@@ -63,6 +63,48 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
     role === undefined ? refusalOf(node, attempt, candidates) : undefined,
   )
   return allowing
+}
+
+async function allowingRules(
+  node: AppNode,
+  { caller, operation, path, message }: ClientAttempt,
+  candidates: readonly Rule[],
+): Promise<Rule[]> {
+  const allowing: Rule[] = []
+  for (const rule of candidates) {
+    if (
+      rule.allows === undefined ||
+      (await asks(node, rule, { caller, operation, message: message?.name }, path))
+    )
+      allowing.push(rule)
+    // Each rule opens events of its own.
+    if (allowing.length > 0 && operation !== 'events') break
+  }
+  return allowing
+}
+
+/** Runs the app's part of a decision as one operation, so that a rule that throws or denies everybody is noticed. */
+async function counted<T>(
+  { runtime: { host } }: AppNode,
+  { rule, caller, path }: { readonly rule: Rule; readonly caller: Caller; readonly path: string },
+  run: () => Promise<T>,
+  isDenial?: (result: T) => boolean,
+): Promise<T> {
+  const operation = host.operations.begin(`${rule.type ?? rule.glob} rule`, '(rule)', path)
+  try {
+    const result = await run()
+    operation.end(
+      isDenial?.(result) === true
+        ? { code: 'access-denied', message: `The rule has refused ${caller.id}` }
+        : undefined,
+    )
+    return result
+  } catch (error) {
+    operation.end(
+      Fault.wrap(error, 'request-failed', `Cannot check the access to "${escapeText(path, 100)}"`),
+    )
+    throw error
+  }
 }
 
 /** Only an operator is told of the missing role, which nobody should grant to an app's user. */
@@ -92,12 +134,22 @@ export async function decideQuery(node: AppNode, caller: Caller, type: string): 
     role: rule?.role ?? 'view',
     resource: type,
   })
-  const narrowed = typeof rule?.query === 'function' ? rule.query(contextOf(node, caller)) : {}
+  const narrow = rule?.query
+  const narrowed =
+    rule !== undefined && typeof narrow === 'function'
+      ? await counted(node, { rule, caller, path: type }, () =>
+          inTime(node.runtime.host.clock, accessRuleMsMax, narrow(contextOf(node, caller))),
+        )
+      : {}
   return {
     // A function that returns nothing must fail the query, and not widen it.
-    scope: (await inTime(node.runtime.host.clock, accessRuleMsMax, narrowed)) ?? null,
+    scope: narrowed ?? null,
     mayShow:
-      rule?.allows && ((path) => asks(node, rule, { caller, operation: 'query', message: undefined }, path)),
+      rule?.allows &&
+      ((path) =>
+        counted(node, { rule, caller, path }, () =>
+          asks(node, rule, { caller, operation: 'query', message: undefined }, path),
+        )),
   }
 }
 

@@ -11,8 +11,12 @@ export async function runCounted(
 ): Promise<unknown> {
   const isStream = command.answers === 'stream'
   const operation = meter.beginCommand(command.name, !isStream)
+  if (context.caller.kind !== 'system' && !command.name.startsWith('inspector '))
+    meter.load?.note(undefined, { caller: context.caller.id })
   const fail = (error: unknown): never => {
-    if (!context.signal.aborted)
+    // A shared read that turns out to need its caller ends with this code, and runs again for each watcher.
+    const isRepeated = 'watched' in context && Fault.is(error) && error.code === 'access-lost'
+    if (!context.signal.aborted && !isRepeated)
       operation.end(Fault.wrap(error, 'command-failed', `Cannot run "${command.name}"`))
     throw error
   }

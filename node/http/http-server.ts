@@ -19,6 +19,7 @@ import { mountedRequests } from './mount/mounted-requests.ts'
 import { RequestGuard } from './request-guard.ts'
 import { addSessionRoutes } from './session-routes.ts'
 import { SocketServer } from './socket-server.ts'
+import { countRoutes } from './counted-routes.ts'
 import type { Server } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { Caller } from '../commands/access.ts'
@@ -151,6 +152,9 @@ function addRequestChecks(http: FastifyInstance, { node, guard, authenticator, t
   })
 }
 
+/** Their routes slow down and fail with the node that they inspect. */
+const monitoringApps: ReadonlySet<string> = new Set(['inspector', 'telemetry'])
+
 async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContext): Promise<void> {
   const directives = policyDirectives(options.corsOrigins ?? [])
   await http.register(fastifyHelmet, {
@@ -161,6 +165,7 @@ async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContex
   })
   for (const { spec, context } of node.apps.running) {
     await http.register(async (scope) => {
+      if (!monitoringApps.has(spec.name)) countRoutes(scope, node.runtime.host.operations)
       const added: unknown = spec.routes?.(scope, context)
       // A returned Fastify instance is a thenable that must not be awaited here.
       if (added instanceof Promise) await added

@@ -5,7 +5,10 @@ import type { App } from '../apps/app.ts'
 import type { Node } from '../node.ts'
 
 /** Without those that one of the user's apps declares as well. */
-export async function builtInDefinitions(node: Node, withCommands: boolean = false): Promise<string[]> {
+export async function builtInDefinitions(
+  node: Pick<Node, 'definitions'>,
+  withCommands: boolean = false,
+): Promise<string[]> {
   const [builtIn, own] = [new Set<string>(), new Set<string>()]
   for (const app of loadedApps(node.definitions)) {
     const names = (await isBuiltIn(app)) ? builtIn : own

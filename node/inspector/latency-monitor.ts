@@ -61,7 +61,8 @@ export class LatencyMonitor {
     await this.sample()
     const hidden = internals ? [] : await builtInDefinitions(this.#node, true)
     const isListed = (name: string): boolean =>
-      name === definition || !(hidden.includes(name) || (!internals && name.startsWith('inspector ')))
+      name === definition ||
+      !(hidden.includes(name.replace(/ \(.*/, '')) || (!internals && name.startsWith('inspector ')))
     const { points, definitions } = this.#history.read(
       range,
       definition === undefined ? isListed : (name) => name === definition,
@@ -103,7 +104,10 @@ export class LatencyMonitor {
 function bySubject(reading: NodeLatencies): NodeLatencies {
   if (reading.operations === undefined) return reading
   const definitions = Array.from(
-    Map.groupBy(reading.operations, ({ subject }) => subject),
+    // Steps and waits take far longer than messages, so each has a row of its own.
+    Map.groupBy(reading.operations, ({ subject, name }) =>
+      /^\((step|wait)/.test(name) ? `${subject} ${name}` : subject,
+    ),
     ([definition, rows]) => ({
       ...rows.reduce((sum, { latency }) => addHistogram(sum, latency), emptyHistogram()),
       definition,

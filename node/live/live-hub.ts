@@ -9,6 +9,7 @@ import { RecordClient } from './record-client.ts'
 import { SharedValue } from './shared-value.ts'
 import { StateReplica } from './state-replica.ts'
 import { Dependencies } from './dependencies.ts'
+import { countedView } from './counted-view.ts'
 import type { ChangeSources } from './dependencies.ts'
 import type { LazyQueries } from '../queries/lazy-queries.ts'
 import type { LiveQuery } from './query-waker.ts'
@@ -67,8 +68,13 @@ export class LiveHub implements ChangeSources {
     this.#records = new RecordClient(node, this.#monitor)
   }
 
+  get records(): RecordClient {
+    return this.#records
+  }
+
   /** @throws {Fault} `journal-missing` */
   watchView(entity: LiveEntity, watcher: Watcher): Watch {
+    const { host } = this.#node.runtime
     const { path, definition } = entity
     return this.#watch(
       path,
@@ -81,7 +87,11 @@ export class LiveHub implements ChangeSources {
             const { version, state } = await replica.read()
             return {
               version,
-              valueFor: isolatedView((copy, viewer) => definition.spec.view?.(copy, viewer), state),
+              valueFor: countedView(
+                host,
+                entity,
+                isolatedView((copy, viewer) => definition.spec.view?.(copy, viewer), state),
+              ),
             }
           },
         }

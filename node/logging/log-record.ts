@@ -1,6 +1,7 @@
 // Turns a runtime's events into log records.
 import { Fault } from '../../runtime/fault.ts'
 import { plain } from '../plain.ts'
+import { contextErrand, contextMessage } from '../../runtime/context.ts'
 import type { EventKind, LifecycleEvent } from '../../runtime/diagnostics/event-log.ts'
 import type { Plain } from '../plain.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
@@ -24,6 +25,10 @@ export interface LogRecord {
   readonly message: string
   readonly details?: Plain | undefined
   readonly stack?: string | undefined
+  /** The caller of the request that has led to the entry. */
+  readonly caller?: string
+  /** The W3C trace id of that request, if it is sampled. */
+  readonly trace?: string
 }
 
 const logged: Partial<Record<EventKind, readonly [LogRecord['level'], string]>> = {
@@ -67,8 +72,21 @@ export function followLog(
       path: subject.path,
       event: kind,
       ...describe(event),
+      ...requestOf(event, host),
     })
   })
+}
+
+function requestOf(
+  { kind, subject, detail }: LifecycleEvent,
+  host: Runtime['host'],
+): Pick<LogRecord, 'caller' | 'trace'> {
+  const given =
+    kind === 'log' ? (detail as { readonly metadata?: Readonly<Record<string, string>> }).metadata : undefined
+  const handled = [contextMessage(), host.current].find((envelope) => envelope?.to === subject)
+  const { caller, traceparent = '' } = given ?? handled?.call?.metadata ?? contextErrand()?.metadata ?? {}
+  const trace = /^00-([\da-f]{32})-.*[13]$/.exec(traceparent)?.[1]
+  return { ...(caller !== undefined && { caller }), ...(trace !== undefined && { trace }) }
 }
 
 function describe({ kind, detail }: LifecycleEvent): Pick<LogRecord, 'message' | 'details' | 'stack'> {
@@ -89,7 +107,9 @@ function textOf(value: unknown): string {
 
 function stackOf(value: unknown): string | undefined {
   try {
-    return value instanceof Error ? textOf(value.stack) : undefined
+    // A fault's own stack shows only where Troupe has wrapped the error.
+    const thrown = Fault.is(value) && value.cause instanceof Error ? value.cause : value
+    return thrown instanceof Error ? textOf(thrown.stack) : undefined
   } catch {
     // Actors can throw proxies and objects whose getters throw.
     return undefined

@@ -16,6 +16,8 @@ export interface LogOptions {
 
 export class NodeLog {
   readonly level: LogLevel
+  /** Get each record besides the sink. They run mid-transition, so they must not throw or act on actors. */
+  readonly followers: Set<(record: LogRecord) => void> = new Set()
   readonly #sink: LogOptions['sink']
   readonly #runtime: Runtime
 
@@ -29,6 +31,7 @@ export class NodeLog {
   }
 
   write(record: LogRecord): void {
+    for (const follow of this.followers) follow(record)
     if (this.#sink === undefined) stderrSink(record)
     // Deferred, so that a custom sink may send messages.
     else this.#runtime.host.clock.soon(outsideOfActors(() => void this.#writeToSink(record)))

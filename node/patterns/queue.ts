@@ -2,6 +2,8 @@
 import { defineActor } from '../../runtime/definition.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { admissible, newQueueState, nextRateChangeMs, queueEvents } from './queue-state.ts'
+import { QueueWaits } from './queue-waits.ts'
+import { localRef } from '../../runtime/messaging/ref.ts'
 import type { Definition, Self } from '../../runtime/actor.ts'
 import type { QueueEvents, QueueLimits, QueueOptions, QueueRequest, QueueState } from './queue-state.ts'
 
@@ -48,12 +50,16 @@ export function defineQueue<N extends string>(name: N, options: QueueOptions): Q
     events: queueEvents,
     snapshots: { every: 5_000, deletesEvents: true },
     internal: ['request', 'confirm', 'release', 'linger', 'vacate', 'check'],
+    started: (self) => waitsOf(self).activated(),
     on: {
       async request(self, request: QueueRequest) {
         const { state } = self
         const isKnown = state.holders.has(request.id) || state.priorities.has(request.id)
         if (!isKnown && state.priorities.size >= queueWaitingMax) return
-        if (!isKnown) await self.persist('requested', request)
+        if (!isKnown) {
+          await self.persist('requested', request)
+          waitsOf(self).requested(request.id)
+        }
         await admit(self, options)
         self.lookup(request.run).tell('queued', request.id)
       },
@@ -75,10 +81,10 @@ export function defineQueue<N extends string>(name: N, options: QueueOptions): Q
       async check(self) {
         const { state } = self
         for (const { id, leaseEndMs = Infinity } of state.holders.values())
-          if (leaseEndMs <= self.now())
-            await self.persist('released', { id, untilMs: rateEndMs(self, options) })
+          if (leaseEndMs <= self.now()) await release(self, id, options)
         if (self.now() >= state.checkedMs + queueCheckMs) {
           await self.persist('checked', self.now())
+          waitsOf(self).check(state)
           for (const holder of state.holders.values())
             if (holder.leaseEndMs === undefined) offer(self, holder)
         }
@@ -96,8 +102,24 @@ export const queueLimits: WeakMap<object, QueueOptions> = new WeakMap()
 
 async function vacate(self: QueueSelf, id: string, options: QueueOptions): Promise<void> {
   if (!self.state.holders.has(id) && !self.state.priorities.has(id)) return
-  await self.persist('released', { id, untilMs: rateEndMs(self, options) })
+  await release(self, id, options)
   await admit(self, options)
+}
+
+async function release(self: QueueSelf, id: string, options: QueueOptions): Promise<void> {
+  waitsOf(self).released(id, self.state.holders.has(id))
+  await self.persist('released', { id, untilMs: rateEndMs(self, options) })
+}
+
+/** By thread and path, so that the usual duration of a slot outlasts a passivation. */
+const waits = new WeakMap<object, Map<string, QueueWaits>>()
+
+function waitsOf({ ref, path }: QueueSelf): QueueWaits {
+  const { host } = localRef(ref)
+  const byPath = waits.get(host) ?? new Map<string, QueueWaits>()
+  const found = byPath.get(path) ?? new QueueWaits(host, path.split('/', 1).join(''))
+  waits.set(host, byPath.set(path, found))
+  return found
 }
 
 async function admit(self: QueueSelf, options: QueueOptions): Promise<void> {
@@ -114,7 +136,10 @@ async function admit(self: QueueSelf, options: QueueOptions): Promise<void> {
   else self.after(dueMs - nowMs, 'check', undefined, { durable: true })
   if (admitted.length === 0) return
   await self.persist('admitted', { ids: admitted.map(({ id }) => id), nowMs })
-  for (const request of admitted) offer(self, request)
+  for (const request of admitted) {
+    waitsOf(self).admitted(request.id)
+    offer(self, request)
+  }
 }
 
 /** The run answers `confirm` while it uses the slot, and otherwise `release`. */

@@ -14,6 +14,7 @@ import { AlwaysOnSampler, TracerProvider } from '@opentelemetry/sdk-trace'
 import { gather } from '../commands/dispatch/gather.ts'
 import { spansProbe } from '../commands/api/spans.ts'
 import { addServerSpans } from './server-spans.ts'
+import { builtInDefinitions } from '../inspector/built-in-definitions.ts'
 import type { FastifyInstance } from 'fastify'
 import type { Span, SpanOptions, Tracer } from '@opentelemetry/api'
 import type { ReadableSpan } from '@opentelemetry/sdk-trace'
@@ -93,7 +94,9 @@ export class TraceExport {
   }
 
   async #flush(lease: number): Promise<void> {
-    const input = { key: 'traceparent', prefix: '', ratio: this.#options.sampleRatio, leaseMs: lease }
+    // The built-in apps poll their actors, which would otherwise be most of all spans.
+    const quiet = await builtInDefinitions(this.#app.node)
+    const input = { key: 'traceparent', quiet, prefix: '', ratio: this.#options.sampleRatio, leaseMs: lease }
     try {
       const { parts } = await gather(this.#app.node, spansProbe, {
         input,

@@ -3,6 +3,7 @@
 import { onceName } from '../durable/system-messages.ts'
 import { callName } from '../messaging/call-message.ts'
 import { addDuration, emptyHistogram } from './handler-latency.ts'
+import { LoadMeter } from './load-meter.ts'
 import type { Clock } from '../contracts/clock.ts'
 import type { FaultRecord } from '../fault.ts'
 import type { Message } from '../messaging/call-message.ts'
@@ -13,6 +14,9 @@ import type { LatencyHistogram } from './handler-latency.ts'
 const operationCodesMax = 32
 /** Remote actors whose unanswered operations a thread counts separately between two readings. */
 const unplacedActorsMax = 1_000
+
+/** Operations of a workflow above which further step names count together as "(step)". */
+const countedStepsMax = 64
 
 /** Stands for the names and codes that are not counted separately. */
 export const otherName = '(other)'
@@ -29,9 +33,9 @@ export interface FaultCount {
 }
 
 export interface OperationCounts {
-  /** The name of a definition or of an app's command. */
+  /** A definition, a command, a route such as `GET /receipt`, `TYPE rule` or `TYPE view`. */
   readonly subject: string
-  /** A message name, `(run)` for the runs of a workflow, `(command)` or `(other)`. */
+  /** A message name, `(run)` for the runs of a workflow, `(step NAME)`, `(wait)`, `(command)`, `(route)`, `(rule)`, `(view)` or `(other)`. */
   readonly name: string
   /** Asks that have reached a mailbox, or calls of a command with one result. */
   asked: number
@@ -46,7 +50,7 @@ interface Receiver extends Addressable {
   readonly definition?: { readonly name: string; understands(message: string): boolean }
 }
 
-type Failure = Pick<FaultRecord, 'code' | 'message'>
+type Failure = Pick<FaultRecord, 'code' | 'message'> & { readonly details?: FaultRecord['details'] }
 
 /** Ends that the sender chose. */
 const withdrawn: ReadonlySet<string> = new Set([
@@ -100,7 +104,9 @@ export class Operation {
     else {
       const { path } = this.#to
       const example = { message: fault.message.slice(0, 500), path, sender: this.#from?.path ?? null }
-      addFault(counts, { code: fault.code, count: 1, excluded: Number(isExcluded(path)), ...example })
+      // An aborted transaction is otherwise a refusal, and overload is an error wherever it is met.
+      const code = fault.details?.['isOverload'] === true ? 'mailbox-full' : fault.code
+      addFault(counts, { code, count: 1, excluded: Number(isExcluded(path)), ...example })
     }
   }
 }
@@ -108,6 +114,7 @@ export class Operation {
 export class OperationMeter {
   /** Undefined unless operations are timed. */
   readonly clock: Clock | undefined
+  readonly load: LoadMeter | undefined
   isExcluded: (path: string) => boolean = () => false
   /** Counting would slow a bare tell, so without timing it begins with the first reading. */
   #countsTells: boolean
@@ -118,6 +125,7 @@ export class OperationMeter {
 
   constructor(clock: Clock | undefined) {
     this.clock = clock
+    this.load = clock && new LoadMeter(clock)
     this.#countsTells = clock !== undefined
   }
 
@@ -125,6 +133,30 @@ export class OperationMeter {
   beginAsk(to: Receiver, message: Message, startMs: number): Operation | undefined {
     const name = operationName(message)
     return name === undefined ? undefined : new Operation(this, to, name, startMs)
+  }
+
+  /** For an app's code that no message reaches. The subject and name must come from code, so that their number is bounded. */
+  begin(
+    subject: string,
+    name: string,
+    path: string = subject,
+    startMs: number | undefined = this.clock?.now(),
+  ): Operation {
+    return new Operation(
+      this,
+      { path, definition: { name: subject, understands: () => true } },
+      name,
+      startMs,
+    )
+  }
+
+  /** A step's name can be made from data, as in `charge 17`. Numbers are therefore left out, and the names are limited. */
+  beginStep(workflow: string, step: string, path: string): Operation {
+    const name = `(step ${step.replaceAll(/\d+/g, 'N')})`
+    const known = this.#bySubject.get(workflow)
+    const counted = known === undefined || known.size < countedStepsMax || known.has(name) ? name : '(step)'
+    this.countsOf({ path, definition: { name: workflow, understands: () => true } }, counted)
+    return this.begin(workflow, counted, path)
   }
 
   beginCommand(name: string, isTimed: boolean): Operation {
@@ -139,6 +171,7 @@ export class OperationMeter {
 
   /** Nobody waits for a tell or a timer's message, so it ends with its handler. */
   handled(cell: Receiver, envelope: Envelope, tookMs: number | undefined): void {
+    this.load?.note(cell, envelope.call?.metadata)
     if (!this.#countsTells || envelope.origin?.isAsk === true || envelope.name.startsWith('$')) return
     const counts = this.countsOf(cell, envelope.name)
     counts.succeeded++

@@ -32,6 +32,7 @@ import { dispatchReserved, handleQueuedControls, takeQueuedReads } from '../work
 import { invoke } from '../work/invoke.ts'
 import { runReadOnly } from '../work/read-only.ts'
 import { flushReplies, undoDeferral } from '../work/replies.ts'
+import { logFailure } from '../diagnostics/log-failure.ts'
 import type { Fault } from '../fault.ts'
 import type { Self } from '../actor.ts'
 import type { Handler } from '../definition.ts'
@@ -316,6 +317,7 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   const { host } = cell
   cell.flags &= ~stashing
   host.latencies?.end(cell, 'failed')
+  host.operations.load?.note(cell, envelope.call?.metadata)
   const hasFatalFault = cell.extrasIfAny?.durable?.fatalFault !== undefined
   const directive = hasFatalFault ? 'restart' : host.supervision.directive(cell, error)
   const fault = handlerFault(error, envelope.name, cell.path)
@@ -339,7 +341,7 @@ function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   if (cell.definition.isAtomic && directive === 'restart' && !hasFatalFault) {
     // The message is undone, so a restart would only let one caller's bad input stop the entity for all.
     cell.extras.lastFault = fault
-    cell.self?.log.error(fault.message, fault)
+    logFailure(host, cell, fault, envelope.call?.metadata)
     retryOrDrop(cell, envelope, fault)
     return
   }

@@ -8,6 +8,7 @@ import { addActivity, capacityFault, readerFinished, removeActivity, workOf } fr
 import { streamInterrupted } from './incoming-call.ts'
 import { invoke } from './invoke.ts'
 import { undoDeferral } from './replies.ts'
+import { logFailure } from '../diagnostics/log-failure.ts'
 import type { Fault } from '../fault.ts'
 import type { Cell } from '../cell.ts'
 import type { Handler } from '../definition.ts'
@@ -87,7 +88,8 @@ function complete(cell: Cell, envelope: Envelope, outcome: Outcome, sinceMs: num
   cell.extras.lastRefusal = fault
   cell.host.operations.notHandled(envelope, () => fault)
   cell.extras.lastFailedSender = envelope.from?.path
-  if (fault !== outcome.error || origin?.isAsk !== true) cell.self?.log.error(fault.message, fault)
+  if (fault !== outcome.error || origin?.isAsk !== true)
+    logFailure(cell.host, cell, fault, envelope.call?.metadata)
   if (cell.gate === undefined) origin?.refuse(fault)
   else cell.gate.hold((lost) => origin?.refuse(lost ?? fault))
 }

@@ -106,7 +106,15 @@ class Subject {
       ...new Set(examples.flatMap(({ sender, path }) => (sender === null || sender === path ? [] : sender))),
     ]
     const what =
-      { '(run)': 'runs of', '(command)': 'calls of' }[operation] ??
+      {
+        '(run)': 'runs of',
+        '(command)': 'calls of',
+        '(route)': 'requests to',
+        '(rule)': 'decisions of the',
+        '(view)': 'calls of the',
+        '(wait)': 'waits for',
+      }[operation] ??
+      (/^\(step\b/.test(operation) ? `attempts of the ${operation.slice(1, -1)} of` : undefined) ??
       (series === allErrors ? 'requests to' : `"${operation}" requests to`)
     const history = usual === 1 ? 'none has succeeded yet' : `${percent(usual)} is usual`
     const advice = isError ? '' : ` (${history}; if it is a normal answer, list it in healing.expectedFaults)`

@@ -20,6 +20,8 @@ const detectorSamples = 61
 const samplesPerSave = 900
 /** How long before an expected peak the cluster grows. */
 const leadMs = 600_000
+/** A spike has at least this many successes per second, and this multiple of the usual rate. */
+const [spikePerSecond, spikeFactor] = [5, 2]
 const halfHourMs = 1_800_000
 
 interface Interval extends Outcomes {
@@ -138,7 +140,9 @@ export class ServiceLevels {
       }
       this.#judge(messageRate, about, (1_000 * messages) / total('elapsedMs'), atMs)
       this.#history.add(`definition ${definition} errorShare`, atMs, total('failed') / messages)
-      this.#judge(latency, about, times.count >= 5 ? latencyQuantile(times, 0.9) : undefined, atMs)
+      const isJudged =
+        times.count >= 5 && (total('failed') > 0 || !this.#isSpike(definition, about.throughput))
+      this.#judge(latency, about, isJudged ? latencyQuantile(times, 0.9) : undefined, atMs)
     }
     return [...this.#levels.values()].flatMap(({ finding }) => finding ?? [])
   }
@@ -156,6 +160,18 @@ export class ServiceLevels {
     const unsaved = [...this.#unsaved]
     this.#unsaved.clear()
     return unsaved
+  }
+
+  /** Requests wait in mailboxes during a spike, although the service does more than usual. An open symptom is still judged. */
+  #isSpike(definition: string, throughput: number): boolean {
+    const { mean, count } = this.#levelOf(`definition ${definition} ${messageRate.name}`).baseline.stored
+    const { finding, baseline } = this.#levelOf(`definition ${definition} ${latency.name}`)
+    const hasLearned = Math.min(count, baseline.stored.count) >= warmupSamples
+    return (
+      hasLearned &&
+      finding === undefined &&
+      throughput >= Math.max(spikePerSecond, spikeFactor * Math.expm1(mean))
+    )
   }
 
   /** The detector decides whether a symptom begins, and the baseline how long it lasts. */

@@ -8,12 +8,25 @@ import type { CheckResult } from './checks.ts'
 export function nodeFindings(context: ActorContext): Finding[] {
   const { config, sample } = context
   const { node, gauges, silentThreads } = sample
-  const { disk = 0, memory = 0, lagMs = 0 } = gauges
+  const { disk = 0, memory = 0, lagMs = 0, stuckItems = 0, unindexed = 0 } = gauges
   const findings = sample.checks.flatMap((result) => checkFinding(result, context) ?? [])
   const add = (kind: FindingKind, gauge: string, summary: string, more?: Partial<Finding>): void => {
     const value = gauges[gauge] ?? 0
     findings.push({ kind, subject: node, node, severity: 'warning', summary, value, series: gauge, ...more })
   }
+  if (stuckItems > 0)
+    add(
+      'work-stuck',
+      'stuckItems',
+      `Stored work on ${node} has met a bug and waits for a fix (items: ${stuckItems}). "stuck ls" shows the errors`,
+      { severity: 'critical' },
+    )
+  if (unindexed > 0)
+    add(
+      'entities-unindexed',
+      'unindexed',
+      `Entities on ${node} cannot be indexed, so queries miss them (entities: ${unindexed}). The log has the errors`,
+    )
   if (disk * 100 > config.diskPercent)
     add('disk-full', 'disk', `The disk of ${node} is ${percent(disk)} full`, { severity: 'critical' })
   if (memory * 100 > config.memoryPercent)

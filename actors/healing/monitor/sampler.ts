@@ -21,6 +21,9 @@ const samplesPerUnusedMetrics = 10
 const readsBeforeRuleWarning = 30
 /** These slow down and fail with the node that they inspect. */
 const isOwnCommand = /^(healing|inspector|proposal) /
+const withoutActor: ReadonlySet<string> = new Set(['(route)', '(rule)', '(view)'])
+/** No caller waits for these, so their time is not a service's latency. */
+const isBackground = /^\((step|wait)/
 
 export class Sampler implements Disposable {
   readonly #service: Service
@@ -65,7 +68,7 @@ export class Sampler implements Disposable {
       if (
         name === '(command)'
           ? !isOwnCommand.test(subject)
-          : faults.some((fault) => fault.count > fault.excluded)
+          : withoutActor.has(name) || faults.some((fault) => fault.count > fault.excluded)
       )
         monitored.add(subject)
     // The monitor's own request to a pool has a short timeout, and is no caller's.
@@ -83,7 +86,7 @@ export class Sampler implements Disposable {
         ...row,
         meanMs: latency.sumMs / Math.max(1, latency.count),
       })),
-      latencies: latenciesOf(rows),
+      latencies: latenciesOf(rows.filter(({ name }) => !isBackground.test(name))),
       exhausted,
       pools,
       checks: [...this.#checks.values()],
@@ -104,6 +107,8 @@ export class Sampler implements Disposable {
     const isComparable = now.silentThreads.length + before.silentThreads.length === 0
     const gauges: Record<string, number> = {
       queued: now.waiting,
+      stuckItems: now.stuckItems ?? 0,
+      unindexed: now.unindexed ?? 0,
       messageRate: isComparable ? rate('handled') : Number.NaN,
       errorRate: isComparable ? rate('restarts') + rate('deadLetters') : Number.NaN,
     }

@@ -85,9 +85,29 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       threads,
       silentThreads: silent,
       threadsReplaced: node.coordinator?.workerPool.replaced ?? 0,
+      stuckItems: node.entityManager.stuck.count,
+      unindexed: unindexedOf(node),
       ...clusterStatistics(node),
     }
   },
+}
+
+const indexReadMs = 5_000
+const indexReadings = new WeakMap<object, { count: number; dueMs: number; isReading: boolean }>()
+
+/** The index can be slow or in a database, so the statistics do not wait for it. */
+function unindexedOf({ queries, runtime }: CommandNode): number {
+  const { clock } = runtime.host
+  const reading = indexReadings.get(runtime) ?? { count: 0, dueMs: 0, isReading: false }
+  indexReadings.set(runtime, reading)
+  if (!reading.isReading && clock.now() >= reading.dueMs) {
+    reading.isReading = true
+    void queries.backlogs().then((types) => {
+      const count = types.reduce((sum, { failed = 0 }) => sum + failed, 0)
+      return indexReadings.set(runtime, { count, dueMs: clock.now() + indexReadMs, isReading: false })
+    })
+  }
+  return reading.count
 }
 
 function clusterStatistics({

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { describeThrown } from '../../../runtime/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { parseTraceParent } from './trace-context.ts'
+import type { WorkSpan } from '../../patterns/workflow/step-report.ts'
 import type { InterceptedCall, Interceptor } from '../../../runtime/actor.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 
@@ -35,6 +36,8 @@ export interface Sampling {
   readonly prefix: string
   /** The share of untraced messages that start a trace. */
   readonly ratio: number
+  /** Definitions whose messages start no trace unless they have a caller. */
+  readonly quiet?: readonly string[]
   /** Starts traces only at this actor, and only this many. */
   readonly only?: { readonly actor: string; readonly count: number }
 }
@@ -66,7 +69,10 @@ export class SpanRecorder {
     if (parent?.traceId.startsWith(prefix) === true)
       return parent.isSampled ? this.#record(call, next, parent.traceId, parent.parentId) : next()
     if (only !== undefined && (this.#started >= only.count || call.self.path !== only.actor)) return next()
-    if (Math.random() >= ratio) return next({ metadata: { [key]: this.#unsampled } })
+    const isQuiet =
+      this.sampling.quiet?.includes(this.#runtime.cellAt(call.self.path)?.definition.name ?? '') === true &&
+      call.metadata['caller'] === undefined
+    if (isQuiet || Math.random() >= ratio) return next({ metadata: { [key]: this.#unsampled } })
     this.#started++
     return this.#record(call, next, prefix + randomHex(32 - prefix.length), '')
   }
@@ -74,6 +80,27 @@ export class SpanRecorder {
   add(span: MessageSpan): void {
     if (this.#spans.length >= bufferedSpansMax) this.#dropped++
     else this.#spans.push(span)
+  }
+
+  addWork({ node, path, name, tookMs, error, metadata }: WorkSpan): void {
+    const parent = parseTraceParent(metadata?.[this.sampling.key])
+    if (node !== this.#runtime.host.name || parent?.isSampled !== true) return
+    const { traceId, parentId } = parent
+    if (!traceId.startsWith(this.sampling.prefix)) return
+    const definition = path.split('/', 1).join('')
+    this.add({
+      traceId,
+      id: randomHex(16),
+      parentId,
+      node,
+      from: path,
+      to: path,
+      definition,
+      message: name,
+      startMs: preciseNow() - tookMs,
+      tookMs,
+      error,
+    })
   }
 
   take(): SpanBatch {

@@ -6,6 +6,8 @@ import { gather } from '../dispatch/gather.ts'
 import { inputOf } from '../input.ts'
 import { SpanRecorder } from './span-recorder.ts'
 import { threadTimeoutMs } from './node-query.ts'
+import { workChannel } from '../../patterns/workflow/step-report.ts'
+import type { WorkSpan } from '../../patterns/workflow/step-report.ts'
 import type { AnySignature } from '../signature.ts'
 import type { MessageSpan, Sampling, SpanBatch } from './span-recorder.ts'
 import type { NodeQuery } from './node-query.ts'
@@ -55,11 +57,14 @@ function install(runtime: Runtime, sampling: Sampling): Installed {
       recorder.add(span as MessageSpan)
   }
   subscribe('troupe:span', add)
+  const addWork = (span: unknown): void => recorder.addWork(span as WorkSpan)
+  subscribe(workChannel, addWork)
   const entry = {
     recorder,
     remove(): void {
       detach()
       unsubscribe('troupe:span', add)
+      unsubscribe(workChannel, addWork)
       entries.delete(sampling.prefix)
     },
   }

@@ -55,6 +55,10 @@ export interface NodeStatistics extends MessageCounters {
   /** Slots of the threads that did not respond. */
   readonly silentThreads: readonly number[]
   readonly threadsReplaced: number
+  /** Stored work that waits for the fix of a bug. Absent from a node before version 0.4.0. */
+  readonly stuckItems?: number
+  /** Entities that cannot be indexed, as of an earlier reading. Absent from a node before version 0.4.0. */
+  readonly unindexed?: number
   /** The node has no lease and runs no actors. */
   readonly isFrozen: boolean
   /** Why the node cannot serve, if its disk or network fails. */

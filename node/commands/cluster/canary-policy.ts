@@ -64,7 +64,9 @@ export function compareOperations({ history, old, canary }: Comparison): Operati
       const answers = tallyOfRows(own, true)
       pairs.push([tallyOfRows(before, true), answers])
       if (hasNames) pairs.push([tallyOfRows(before), tallyOfRows(own)])
-      if (isSlower(latencyOf(before), latencyOf(own))) verdict.slower.push(`${definition} ${name}`)
+      // A wait for a queue depends on the backlog, and not on the release.
+      if (name !== '(wait)' && isSlower(latencyOf(before), latencyOf(own)))
+        verdict.slower.push(`${definition} ${name}`)
       if (
         answers.good === 0 &&
         (answers.failed > 0 || (name !== '(command)' && own.some(({ asked }) => asked > 0)))

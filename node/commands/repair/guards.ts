@@ -78,8 +78,9 @@ class ThreadGuards {
     const run = limiter === undefined ? next : (): unknown => this.#limit(limiter, cell, next)
     const key = breaker && circuitOf(cell, name, payload)
     if (breaker === undefined || key === undefined) return run()
-    // Only a caller that waits learns of a refusal. Any other message would be lost.
-    const isAsk = current?.origin?.isAsk === true && current.origin.receipt === undefined
+    // Only a caller that waits learns of a refusal. Any other message would be lost. A keyed ask does not store an
+    // outage as its answer, so its retry runs the handler.
+    const isAsk = current?.origin?.isAsk === true
     const refusal = isAsk ? breaker.refusal(key, name, clock.now()) : undefined
     if (refusal === undefined)
       return observe(run, (isOk, error) => (isOk ? breaker.succeeded(key) : breaker.failed(key, error)))

@@ -20,6 +20,7 @@ import { awaitsFix, hasEnded, isActive, newHistory, signalIdOf } from './history
 import { reopened, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
 import { stuckFaultOf } from '../../../runtime/durable/reliable/stuck-work.ts'
+import { publishSpan } from './step-report.ts'
 import type { Durable } from '../../../runtime/durable/durable.ts'
 import type { ChildReport } from './child.ts'
 import type { Cell } from '../../../runtime/cell.ts'
@@ -361,7 +362,17 @@ export class WorkflowRun {
 function countRun(cell: Cell, history: History): void {
   const { status, abort, fault, divergence } = history
   if (status === 'completed') cell.host.operations.runEnded(cell, undefined)
-  else if (hasFailed(history)) cell.host.operations.runEnded(cell, abort?.fault ?? fault ?? divergence)
+  else if (hasFailed(history)) {
+    const cause = abort?.fault ?? fault ?? divergence
+    cell.host.operations.runEnded(cell, cause)
+    publishSpan(cell.host, {
+      path: cell.path,
+      name: 'run',
+      tookMs: 0,
+      error: cause?.code ?? 'workflow-failed',
+      metadata: history.metadata,
+    })
+  }
 }
 
 function hasFailed({ status, abort, divergence }: History): boolean {

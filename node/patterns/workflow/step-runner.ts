@@ -19,6 +19,7 @@ import { invariant } from '../../../runtime/invariant.ts'
 import { brokenRetryMs } from '../code-id.ts'
 import { afterFailure, stepFault, thrownBy, unrecorded } from './step-failure.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
+import { beginAttempt } from './step-report.ts'
 import type { AttemptEvidence } from './step-failure.ts'
 import type { ChildReport } from './child.ts'
 import type { StepContext } from './types.ts'
@@ -45,6 +46,8 @@ interface Attempt extends AttemptEvidence {
   child?: string
   result?: AttemptResult
   hasQueried?: true
+  /** Unset for a child, which counts as a run of its own. */
+  report?: (fault?: Fault) => void
   /** One for each ask that has stored a key. */
   releases?: (() => void)[]
 }
@@ -159,6 +162,7 @@ export class StepRunner {
         isAborted: this.#log.history.abort !== undefined,
       }
       const fault = result === undefined ? stepTimeout(request) : result.fault
+      if (result === undefined) attempt.report?.(fault)
       this.#end(
         step,
         fault === undefined
@@ -336,8 +340,9 @@ export class StepRunner {
           ;(attempt.releases ??= []).push(release)
         }),
       }
+      if (request.isChild !== true) attempt.report = beginAttempt(self, name)
       try {
-        return await run?.(context, {
+        const value = await run?.(context, {
           path,
           history,
           step,
@@ -345,8 +350,14 @@ export class StepRunner {
           stopped,
           leaveTo: (child) => (attempt.child = child),
         })
+        attempt.report?.()
+        return value
       } catch (error) {
-        throw thrownBy(attempt, error, behaviour)
+        const failure = thrownBy(attempt, error, behaviour)
+        // A declared refusal is an answer, and an attempt that was told to stop has not failed.
+        if (!stopped.aborted && !controller.signal.aborted)
+          attempt.report?.(attempt.hasDeclaredRefusal === true ? undefined : failure)
+        throw failure
       }
     }
     const slots = {

@@ -24,6 +24,8 @@ import { askStep } from './send-step.ts'
 import { invariant } from '../../invariant.ts'
 import { handlerFault } from '../failure-kind.ts'
 import { Reservation } from './reservation.ts'
+import { logFailure } from '../../diagnostics/log-failure.ts'
+import { Operation } from '../../diagnostics/operations.ts'
 import type { Fault } from '../../fault.ts'
 import type { Cell } from '../../cell.ts'
 import type { TimerChange } from '../../contracts/commit.ts'
@@ -166,16 +168,23 @@ export class Lock {
     noteGate(cell, envelope)
     const { open } = this.#atomic
     if (open !== undefined) (open.enlisted ??= new Set()).add(name)
+    const { operations } = cell.host
+    const operation = new Operation(operations, cell, name, operations.clock?.now())
+    operation.reached(cell)
+    operations.load?.note(cell, this.request.metadata)
     try {
       const reply = await invoke({ cell, self, envelope, handler })
       if (this.#isOver) throw this.#givenUp()
       if (open?.failure !== undefined) throw open.failure.error
       if (cell.isStashing)
         throw transactionInvalid(`"${cell.path}" has stashed "${name}"`, 'Refuse the message instead.')
-      return this.#atomic.gate.copy(reply)
+      const copy = this.#atomic.gate.copy(reply)
+      operation.end()
+      return copy
     } catch (error) {
       const fault = handlerFault(error, name, cell.path)
-      if (fault !== error && !this.#isOver) self.log.error(fault.message, fault)
+      operation.end(fault)
+      if (fault !== error && !this.#isOver) logFailure(cell.host, cell, fault, envelope.call?.metadata)
       throw fault
     } finally {
       // What the handler has left behind must not change the entity any more.
