@@ -115,7 +115,7 @@ function readContext(
         throw queryInvalid('a read is always current, so it takes no staleMs or allowIncomplete')
       node.entities(definition)
       // Its caller cannot see `isComplete`, so a result that lacks an entity would pass for a whole one.
-      const exact = { ...query, allowIncomplete: false }
+      const exact = Object.assign({}, query, { allowIncomplete: false })
       const result = await (watched?.dependencies.query(type, planQuery(type, query), (dependsOn) =>
         node.queries.query(type, exact, { dependsOn }),
       ) ?? node.queries.query(type, exact))

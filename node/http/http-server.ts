@@ -1,6 +1,7 @@
 // Assembles the Fastify server: request checks, error responses, the API and the apps' routes.
 import { fastifyCookie } from '@fastify/cookie'
 import { fastifyHelmet } from '@fastify/helmet'
+import helmet from 'helmet'
 import { fastify } from 'fastify'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -157,12 +158,18 @@ const monitoringApps: ReadonlySet<string> = new Set(['inspector', 'telemetry'])
 
 async function addAppRoutes(http: FastifyInstance, { node, options }: HttpContext): Promise<void> {
   const directives = policyDirectives(options.corsOrigins ?? [])
-  await http.register(fastifyHelmet, {
+  const policy = {
     contentSecurityPolicy: { useDefaults: false, directives },
     strictTransportSecurity: false,
     // With `no-referrer`, browsers send `Origin: null` with a page's own forms.
     referrerPolicy: { policy: 'same-origin' },
-  })
+  } as const
+  // The plugin would compile the policy for each request, so it serves only the routes that have options of their own.
+  await http.register(fastifyHelmet, { ...policy, global: false })
+  const setHeaders = helmet(policy)
+  http.addHook('onRequest', ({ routeOptions, raw }, reply, proceed) =>
+    'helmet' in routeOptions.config ? proceed() : setHeaders(raw, reply.raw, () => proceed()),
+  )
   for (const { spec, context } of node.apps.running) {
     await http.register(async (scope) => {
       if (!monitoringApps.has(spec.name)) countRoutes(scope, node.runtime.host.operations)

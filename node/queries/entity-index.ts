@@ -86,6 +86,10 @@ export class EntityIndex {
     this.#isClean = false
   }
 
+  isCompleteAt(position: number): boolean {
+    return this.#isClean && this.#position >= position
+  }
+
   update(update: IndexUpdate): void {
     if (this.#updates.size < updatesMax) this.#updates.set(update[0], update)
   }
@@ -115,7 +119,7 @@ export class EntityIndex {
   advance(shards: readonly number[], position: number, isBackground = false): Promise<boolean> {
     return this.#exclusively(async (table) => {
       // An earlier caller has done the work meanwhile.
-      if (this.#isClean && this.#position >= position && !isBackground) return true
+      if (this.isCompleteAt(position) && !isBackground) return true
       await this.#flush(table)
       if (!(await this.#markChanges(table, position)) || !(await this.#markStored(table))) return false
       if (isBackground) await this.#savePosition(table)

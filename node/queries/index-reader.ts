@@ -37,6 +37,17 @@ export class IndexReader {
     this.#deps = deps
   }
 
+  /** Whether the index of a lone node is known to have every write. */
+  get isCurrent(): boolean {
+    return this.index.isCompleteAt(this.#lastPosition)
+  }
+
+  /** The writes of other types do not matter. */
+  get #lastPosition(): number {
+    const { journal } = this.#deps.durability
+    return Math.min(journal.tip, journal.endOf?.(this.index.definition.name) ?? Infinity)
+  }
+
   /** @throws {Fault} `query-too-large`, and those of the database */
   async read(plan: QueryPlan, shards: readonly number[]): Promise<Matches> {
     const { clock } = this.#deps
@@ -94,8 +105,7 @@ export class IndexReader {
     if (checked !== undefined && atMs - checked.atMs < staleMs) return null
     const { journal } = durability
     if (journal.refreshTip !== undefined) await journal.refreshTip()
-    // The writes of other types do not matter.
-    const position = Math.min(journal.tip, journal.endOf?.(this.index.definition.name) ?? Infinity)
+    const position = this.#lastPosition
     if (checked === undefined || checked.position < position) {
       let isDone = await this.index.advance(shards, position)
       // A caller that accepts old rows need not wait for a rebuild.

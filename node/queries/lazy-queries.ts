@@ -65,8 +65,11 @@ export class LazyQueries implements Indexer {
   }
 
   /** @param scope a second `where` that must hold too */
-  async query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
-    return await (this.#loaded ?? (await this.#load())).query(type, query, access)
+  query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
+    return (
+      this.#loaded?.query(type, query, access) ??
+      this.#load().then((loaded) => loaded.query(type, query, access))
+    )
   }
 
   update(update: IndexUpdate, version: number): void {

@@ -11,7 +11,8 @@ import { refAt } from '../../runtime/messaging/ref.ts'
 import { runQuery } from './queries.ts'
 import { SqliteDatabase } from './sqlite-database.ts'
 import { hasWords, isAggregate, queryInvalid, usedFields } from './query-plan.ts'
-import type { QueryAccess } from './queries.ts'
+import { copyResult, queryText } from './query-text.ts'
+import type { QueryAccess, QuerySource } from './queries.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { EntityTypeRegistry } from '../entities/entity-types.ts'
@@ -66,6 +67,30 @@ export class NodeQueries {
   }
 
   async query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
+    const text = access === undefined && this.#deps.cluster() === undefined ? queryText(query) : undefined
+    const reader = text === undefined ? undefined : this.indexes?.readerOf(this.#definitionOf(type))
+    const results = reader?.index.results
+    if (text === undefined || results === undefined)
+      return await this.#run(type, query, access, this.#read.bind(this))
+    const known = reader?.isCurrent === true ? results.answerTo(text) : undefined
+    if (known !== undefined) return copyResult(known)
+    let parts: readonly Matches[] = []
+    const answer = await this.#run(
+      type,
+      query,
+      access,
+      async (_, plan) => (parts = await this.#read(type, Object.assign(plan, { text }))),
+    )
+    results.keepAnswer(text, parts[0]?.rows ?? [], answer)
+    return copyResult(answer)
+  }
+
+  #run(
+    type: string,
+    query: Query,
+    access: QueryAccess | undefined,
+    read: QuerySource['read'],
+  ): Promise<QueryResult> {
     const { host } = this.#deps
     const { failsIncompleteQuery } = behaviourOf(host)
     if (query?.keys !== undefined)
@@ -74,9 +99,9 @@ export class NodeQueries {
       clock: host.clock,
       failsIncompleteQuery,
       codec: this.#codec,
-      read: this.#read.bind(this),
+      read,
     }
-    return await runQuery(source, type, query, access)
+    return runQuery(source, type, query, access)
   }
 
   readOwn(request: ShardQuery): Promise<Matches> {

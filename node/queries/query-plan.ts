@@ -46,6 +46,8 @@ export interface QueryPlan {
   readonly staleMs: number
   readonly timeoutMs: number
   readonly allowIncomplete: boolean
+  /** The `queryText` under which a lone node caches it. */
+  text?: string
 }
 
 const options = [
@@ -150,6 +152,7 @@ function pathsOf(name: string, keys: unknown): string[] {
 }
 
 function wordConditions(text: unknown = ''): Condition[] {
+  if (text === '') return []
   const words = typeof text === 'string' && text.length <= 1_000 ? wordsOf(text) : undefined
   if (words === undefined || words.length > queryWordsMax)
     throw queryInvalid(`words must be a text of at most ${queryWordsMax} words and 1000 characters`)

@@ -5,10 +5,10 @@
 import { MatchedRow, MatcherSet, PlanMatcher } from './plan-matcher.ts'
 import { hasWords, usedFields } from './query-plan.ts'
 import { itemKeys, sortKey } from './sort-key.ts'
-import type { IndexFields } from '../../runtime/contracts/query.ts'
+import type { IndexFields, QueryResult } from '../../runtime/contracts/query.ts'
 import type { QueryPlan } from './query-plan.ts'
 
-/** Estimated bytes of the cached query results of one entity type. The least recently used go first. */
+/** Estimated bytes of the cached query results of one entity type. The oldest go first. */
 export const cachedResultBytesMax = 8_388_608
 const overheadBytes = { entry: 800, item: 200 }
 
@@ -22,6 +22,8 @@ interface Entry<Result> {
   readonly matcher: PlanMatcher
   readonly result: Result
   readonly bytes: number
+  /** What a lone node has made of the result. */
+  answer?: QueryResult
 }
 
 export class ResultCache<Result extends Cached> {
@@ -38,18 +40,24 @@ export class ResultCache<Result extends Cached> {
 
   /** @param shards identifies the shards that `read` covers */
   async through(plan: QueryPlan, shards: string, read: () => Promise<Result>): Promise<Result> {
-    const key = keyOf(plan, shards)
+    const key = plan.text ?? keyOf(plan, shards)
     const known = this.#entries.get(key)
-    if (known !== undefined) {
-      this.#entries.delete(key)
-      this.#entries.set(key, known)
-      return known.result
-    }
+    if (known !== undefined) return known.result
     const version = this.#version
     const result = await read()
     if (version === this.#version && this.#writing === 0 && !this.#entries.has(key))
       this.#add(key, new PlanMatcher(plan), result)
     return result
+  }
+
+  answerTo(text: string): QueryResult | undefined {
+    return this.#entries.get(text)?.answer
+  }
+
+  /** Does nothing if a write has affected these rows since they were found. */
+  keepAnswer(text: string, rows: Result['rows'], answer: QueryResult): void {
+    const entry = this.#entries.get(text)
+    if (entry?.result.rows === rows) entry.answer = answer
   }
 
   async during(write: () => Promise<void>): Promise<void> {
@@ -100,7 +108,7 @@ export class ResultCache<Result extends Cached> {
       key,
       matcher,
       result,
-      bytes: rows.reduce((sum, { data }) => sum + data.byteLength, fixed),
+      bytes: rows.reduce((sum, { data }) => sum + 3 * data.byteLength, fixed),
     }
     if (entry.bytes > cachedResultBytesMax / 8) return
     this.#entries.set(key, entry)

@@ -26,6 +26,38 @@ const collectionWriters = { set: readOnly, add: readOnly, delete: readOnly, clea
 /** An object that occurs twice is one object in the copy too. */
 export function copyData<T>(root: T, options: CopyOptions = {}): T {
   if (typeof root !== 'object' || root === null) return root
+  return ((options.isFrozen === true ? undefined : flatCopy(root, options.facts)) ??
+    deepCopy(root, options)) as T
+}
+
+/** Many states and most index rows have only primitives and one list of them, and need no table of copies. */
+function flatCopy(root: object, facts: CopyFacts | undefined): object | undefined {
+  if (Object.getPrototypeOf(root) !== Object.prototype) return undefined
+  const copy: Record<string, unknown> = { ...root }
+  let values = 1
+  let hasList = false
+  for (const key in copy) {
+    const member = copy[key]
+    values++
+    if (isPrimitive(member)) continue
+    if (
+      hasList ||
+      Object.getPrototypeOf(member) !== Array.prototype ||
+      !(member as unknown[]).every(isPrimitive)
+    )
+      return undefined
+    hasList = true
+    values += (copy[key] = [...(member as unknown[])]).length
+  }
+  if (facts !== undefined) facts.values += values
+  return copy
+}
+
+function isPrimitive(value: unknown): boolean {
+  return value === null || (typeof value !== 'object' && typeof value !== 'function')
+}
+
+function deepCopy(root: object, options: CopyOptions): unknown {
   const { isFrozen = false, kept, facts = { values: 0, mayRepeat: false } } = options
   const copies = new Map<object, object>()
   const copy = (value: unknown): unknown => {
@@ -46,7 +78,7 @@ export function copyData<T>(root: T, options: CopyOptions = {}): T {
     const isCollection = made instanceof Map || made instanceof Set
     return isCollection ? Object.defineProperties(made, collectionWriters) : Object.freeze(made)
   }
-  return copy(root) as T
+  return copy(root)
 }
 
 /** The copy without its members; undefined if the value is not data. */
