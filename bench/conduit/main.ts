@@ -38,7 +38,8 @@ export const workloads: Workloads = {
     for (const { system } of sites) await system.fill()
     // Autovacuum would do this within a minute.
     const pool = new pg.Pool({ connectionString: env.DATABASE_URL })
-    await pool.query('vacuum analyze').finally(() => pool.end())
+    await pool.query('vacuum analyze')
+    await pool.end()
     for (const row of rows)
       await compareInRounds(
         row,

@@ -50,7 +50,7 @@ export const releases: Workloads = {
       rebuild: () => node.query(after, everything),
       check: () => checkRelease(node.definitions, [durability as Durability], { clock }),
       async export() {
-        for await (const line of await node.apps.stream('export', { type: 'user' })) JSON.stringify(line)
+        for await (const line of node.apps.stream('export', { type: 'user' })) JSON.stringify(line)
       },
     }
     for (const [peer, task] of Object.entries(tasks)) {

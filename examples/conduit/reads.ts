@@ -45,7 +45,7 @@ export const reads = [
     input: filter.extend({ after: z.string().optional(), until: z.string().optional() }),
     async run({ after, until, ...input }, context) {
       const { articles, next } = await findArticles(input, { after, until }, context)
-      return { rows: articles.map((shown) => ({ key: shown.slug, ...shown })), next }
+      return { rows: articles.map((shown) => Object.assign(shown, { key: shown.slug })), next }
     },
   }),
   defineRead({

@@ -58,7 +58,7 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
       action: named ?? (operation === 'topic' ? 'subscribe' : operation),
       role: role ?? 'operate',
       resource: path,
-      ...(message && { input: { actor: path, message: message.name, payload: message.payload } }),
+      input: message && { actor: path, message: message.name, payload: message.payload },
     },
     role === undefined ? refusalOf(node, attempt, candidates) : undefined,
   )
@@ -147,8 +147,10 @@ export async function decideQuery(node: AppNode, caller: Caller, type: string): 
     mayShow:
       rule?.allows &&
       ((path) =>
-        counted(node, { rule, caller, path }, () =>
-          asks(node, rule, { caller, operation: 'query', message: undefined }, path),
+        counted(
+          node,
+          { rule, caller, path },
+          async () => await asks(node, rule, { caller, operation: 'query', message: undefined }, path),
         )),
   }
 }
@@ -176,14 +178,16 @@ function allRules({ apps }: AppNode): readonly Rule[] {
   return apps.rules
 }
 
-async function asks(
+function asks(
   node: AppNode,
   { allows }: Rule,
-  attempt: Omit<AccessAttempt, 'key' | 'entity'>,
+  { caller, operation, message }: Omit<AccessAttempt, 'key' | 'entity'>,
   path: string,
-): Promise<boolean> {
-  const answer = allows?.({ ...attempt, ...contextOf(node, attempt.caller) }, path)
-  return Boolean(isThenable(answer) ? await inTime(node.runtime.host.clock, accessRuleMsMax, answer) : answer)
+): boolean | Promise<boolean> {
+  const answer = allows?.({ caller, operation, message, entity: contextOf(node, caller).entity }, path)
+  return isThenable(answer)
+    ? inTime(node.runtime.host.clock, accessRuleMsMax, answer).then(Boolean)
+    : Boolean(answer)
 }
 
 function contextOf(node: AppNode, caller: Caller): AccessContext {

@@ -1,6 +1,7 @@
 // The rules in which an app says who may do what, and their translation into one form.
 import { decodeKey } from '../../runtime/entity-key.ts'
 import { appInvalid } from '../modules/loadable-app.ts'
+import { isThenable } from '../../runtime/thenable.ts'
 import type { Self } from '../../runtime/actor.ts'
 import type { Where } from '../../runtime/contracts/query.ts'
 import type { Caller } from '../commands/access.ts'
@@ -159,10 +160,10 @@ export function rulesOf({ name, access = {}, expose = [], topics = [] }: Declare
 
 function byKey(type: string, { allows }: AccessRule): Rule['allows'] {
   if (allows === undefined) return undefined
-  return async (attempt, path) => {
+  return ({ caller, operation, message, entity }, path) => {
     const key = decodeKey(path.slice(type.length + 1))
-    const answer: unknown = key !== undefined && (await allows({ ...attempt, key }))
-    return answer === true
+    const answer: unknown = key !== undefined && allows({ caller, operation, message, entity, key })
+    return isThenable(answer) ? Promise.resolve(answer).then((settled) => settled === true) : answer === true
   }
 }
 

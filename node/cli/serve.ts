@@ -17,6 +17,7 @@ import { startService } from '../service/start-service.ts'
 import { count, file, option } from '../commands/parameters.ts'
 import { checkNodeCount, serveNodes } from './serve-nodes.ts'
 import { noteProjectFile } from './unknown-command.ts'
+import { limitHeapGrowth } from '../platform/worker-limits.ts'
 import type { AnySignature } from '../commands/signature.ts'
 import type { Token } from '../console/parser/tokens.ts'
 import type { Service, ServiceOptions } from '../service/service-options.ts'
@@ -52,6 +53,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   if (typeof nodeCount === 'number')
     return serveNodes(nodeCount, { ...flags, json: isJson }, settings, signal)
   const options = { ...serviceOptionsOf(settings, env), ...appConfig }
+  limitHeapGrowth()
   // A parent with an IPC channel owns this process; see local-process.ts.
   const stopRequested = Promise.race([signal.aborted || once(signal, 'abort'), once(process, 'disconnect')])
   const waiting = setTimeout(() => {

@@ -43,8 +43,8 @@ export class Live<T> {
   #nextTry: Alarm | undefined
   #refusals = 0
   /** Callers of `caughtUp` that the next snapshot answers, and those that came after it was requested. */
-  #answered: (() => void)[] = []
-  #later: (() => void)[] = []
+  readonly #answered: (() => void)[] = []
+  readonly #later: (() => void)[] = []
 
   /** @internal */
   constructor(connection: Connection, operation: () => Operation, decode: (json: unknown) => unknown) {

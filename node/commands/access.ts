@@ -128,6 +128,7 @@ export class Access {
 
   hasRole(caller: Caller, role: Role): boolean {
     if (role === 'public' || caller.kind === 'system') return true
+    if (caller.kind !== 'anonymous' && (role === 'user' || caller.roles.includes(role))) return true
     const roles = this.rolesOf(caller)
     return roles.has(role) || roles.has('admin')
   }

@@ -89,7 +89,10 @@ export class StuckTable {
   #schedule(): void {
     const { clock } = this.#host
     if (this.#holders.size > 0)
-      this.#alarm ??= clock.alarm(clock.now() + stuckRetryMsBounds.min, outsideOfActors(() => this.#tick()))
+      this.#alarm ??= clock.alarm(
+        clock.now() + stuckRetryMsBounds.min,
+        outsideOfActors(() => this.#tick()),
+      )
   }
 
   #tick(): void {

@@ -19,6 +19,8 @@ import type { JsonObject } from './json.ts'
 const untimedMs = 2 ** 31 - 1
 const neverAborted = new AbortController().signal
 
+type SentMessage = Pick<AcceptedMessage, 'path' | 'message' | 'payload'>
+
 export class ActorGateway {
   readonly #node: Node
 
@@ -37,7 +39,7 @@ export class ActorGateway {
     const request = readMessage(body)
     const { path, message, payload } = request
     if (action === 'tell') refuseKey(request, 'a tell')
-    const isExposed = caller.kind !== 'system' && (await this.authorize(action, request, caller))
+    const isExposed = caller.kind !== 'system' && (await this.#decide(action, request, caller)).length > 0
     // A tell has no reply that could carry the receiver's refusal, so it is also checked here.
     if (action === 'tell') {
       const definition = this.#knownDefinition(path) ?? (await this.#fetchDefinition(path, signal))
@@ -97,15 +99,16 @@ export class ActorGateway {
   }
 
   /** Returns whether the message is exposed to the caller. Any other is checked like the `ask` or `tell` command. */
-  async authorize(
+  async authorize(action: 'ask' | 'tell', message: SentMessage, caller: Caller): Promise<boolean> {
+    return (await this.#decide(action, message, caller)).length > 0
+  }
+
+  #decide(
     action: 'ask' | 'tell',
-    { path, message: name, payload }: Pick<AcceptedMessage, 'path' | 'message' | 'payload'>,
+    { path, message: name, payload }: SentMessage,
     caller: Caller,
-  ): Promise<boolean> {
-    return (
-      (await decide(this.#node, { caller, operation: 'message', path, message: { action, name, payload } }))
-        .length > 0
-    )
+  ): Promise<unknown[]> {
+    return decide(this.#node, { caller, operation: 'message', path, message: { action, name, payload } })
   }
 
   /** An entity publishes under its encoded path, so `room/Team A` also stands for `room/Team%20A`. */

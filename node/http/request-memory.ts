@@ -62,7 +62,11 @@ export class ValueCounter {
     while (index < chunk.length) {
       if (this.#isInString) {
         // Most of a large body is in strings, and a native search is several times faster than this loop.
-        const found = chunk.indexOf(quote, index)
+        // That of a Buffer is the fastest, but each call of it costs more than a small request's strings.
+        const found =
+          chunk.length > 1_024
+            ? chunk.indexOf(quote, index)
+            : Uint8Array.prototype.indexOf.call(chunk, quote, index)
         const end = found < 0 ? chunk.length : found
         let escapes = 0
         while (end - escapes > index && chunk[end - escapes - 1] === backslash) escapes++

@@ -5,14 +5,19 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { memoryLimitBytes } from './system-usage.ts'
 import type { Worker } from 'node:worker_threads'
 
+const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ').replaceAll('_', '-')
 const flagMiB = heapFlagMiB()
 let startingWorkers = 0
 
 function heapFlagMiB(): number | undefined {
-  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ').replaceAll('_', '-')
   if (flags.includes('--max-old-space-size-percentage'))
     return Math.floor(getHeapStatistics().heap_size_limit / 2 ** 20)
   return Number([...flags.matchAll(/--max-old-space-size=(\d+)/g)].at(-1)?.[1]) || undefined
+}
+
+/** V8 otherwise lets a heap grow to four times its live data. It affects the whole process, so only `serve` calls it. */
+export function limitHeapGrowth(): void {
+  if (!flags.includes('--heap-growing-percent')) setFlagsFromString('--heap-growing-percent=50')
 }
 
 /** Lowers a worker's heap limit to `--max-old-space-size`. */

@@ -31,11 +31,8 @@ export function aggregate(
       throw queryInvalid(
         `"${groupBy}" holds an object, NaN or a string of more than ${orderedCharactersMax} characters, which forms no group`,
       )
-    return {
-      value,
-      count: own.reduce((total, { count }) => total + count, 0),
-      ...(sum !== undefined && { sum: sumOf(sum, own) }),
-    }
+    const count = own.reduce((total, tally) => total + tally.count, 0)
+    return sum === undefined ? { value, count } : { value, count, sum: sumOf(sum, own) }
   })
   return { groups: groups.toSorted((a, b) => (b.sum ?? b.count) - (a.sum ?? a.count)).slice(0, limit) }
 }

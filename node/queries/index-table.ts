@@ -191,7 +191,9 @@ export class IndexTable implements TableLayout {
     })
     const changed = entries.filter(({ isKept }) => !isKept)
     await this.#putItems(
-      changed.flatMap(({ row, items }) => items.list().map((item) => [row.id, this.name, row.seq, ...item])),
+      changed.flatMap(({ row, items }) =>
+        items.list().map((item) => [row.id, this.name, row.seq, item[0], item[1]]),
+      ),
     )
     const places = [...this.fields]
     // Another node may have replaced the items that this write counts on. The row is then computed again.
@@ -208,6 +210,7 @@ export class IndexTable implements TableLayout {
         ...places.map(([, place]) => [`f${place}`, 'bytea'] as const),
       ],
       // An inserted row is clean, so its `wanted` can carry `asOf`.
+      // oxlint-disable-next-line oxc/no-map-spread -- each row is a new list
       rows: entries.map(({ row: { id, seq, asOf, data, fields }, items, stamp }) => [
         id,
         shardOf(id),

@@ -69,7 +69,7 @@ export class MatcherSet<Entry extends { readonly matcher: PlanMatcher }> {
 
   including(row: MatchedRow): Entry[] {
     return [...row.labels]
-      .flatMap((label) => [...(this.#byLabel.get(label) ?? [])])
+      .flatMap((label) => Array.from(this.#byLabel.get(label) ?? []))
       .filter(({ matcher }) => matcher.mayInclude(row))
   }
 }

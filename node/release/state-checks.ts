@@ -33,6 +33,8 @@ export function loadProblem(error: unknown): Problem {
   return thrownProblem((Fault.is(error) ? places[error.code] : undefined) ?? 'cannot be loaded', error)
 }
 
+const warning = (claim: string): Problem => ({ level: 'warning', claim })
+
 /** Only top-level fields get their defaults, and nothing converts a field whose type or name has changed. */
 export function* shapeProblems({ state, conversion, removed }: Replay, initial: unknown): Generator<Problem> {
   if (!isRecord(initial)) return
@@ -41,7 +43,6 @@ export function* shapeProblems({ state, conversion, removed }: Replay, initial: 
       yield { level: 'failure', claim: 'have no state, because upgrade returns nothing' }
     return
   }
-  const warning = (claim: string): Problem => ({ level: 'warning', claim })
   // A state that starts as an empty object is a dictionary.
   for (const field of Object.keys(initial).length === 0 ? [] : Object.keys(state))
     if (!Object.hasOwn(initial, field))

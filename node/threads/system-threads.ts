@@ -41,7 +41,7 @@ import type {
 } from './thread-start.ts'
 
 /** Space for young objects in a thread's heap, in MiB. */
-export const youngMiBMax = 64
+export const youngMiBMax = 48
 
 export interface SystemThreadsOptions {
   /** For the wires on this side. */

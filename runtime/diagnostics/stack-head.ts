@@ -16,7 +16,9 @@ export function stackHead(thrown: unknown): string[] {
 
 /** Where the app's code threw, such as `model.ts:41`. The folder is left out, because callers see this too. */
 export function thrownLine(thrown: unknown): string | undefined {
-  const frames = stackHead(thrown).filter((frame) => !isOwn(frame) && /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame))
+  const frames = stackHead(thrown).filter(
+    (frame) => !isOwn(frame) && /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame),
+  )
   const frame = frames.find((one) => !one.includes('node_modules')) ?? frames[0] ?? ''
   const [, file, line] = /([^/\\( ?]+)(?:\?[^:]*)?:(\d+):\d+\)?$/.exec(frame) ?? []
   return file === undefined ? undefined : `${file}:${line}`

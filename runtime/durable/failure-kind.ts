@@ -43,7 +43,12 @@ export function reportsBug({ code, details }: Fault): boolean {
 /** What a handler's caller gets for a thrown value. For a bug, its details have `isBug` and the `line`. */
 export function handlerFault(error: unknown, name: string, path: string): Fault {
   const attempt = `Cannot handle "${name}" in "${path}"`
-  return Fault.wrap(error, 'handler-failed', attempt, isBug(error) ? { isBug: true, line: thrownLine(error) } : undefined)
+  return Fault.wrap(
+    error,
+    'handler-failed',
+    attempt,
+    isBug(error) ? { isBug: true, line: thrownLine(error) } : undefined,
+  )
 }
 
 /** Whether the JavaScript engine threw this for a mistake in the code, as opposed to an error thrown on purpose. */
@@ -61,4 +66,3 @@ export function isBug(error: unknown): boolean {
     (/\((<anonymous>\)|node:)/.test(top) && !top.includes('JSON.parse'))
   )
 }
-

@@ -77,7 +77,7 @@ export function messageName({
 export function withHeader(message: Message, header: CallHeader): Message {
   const { metadata, id, retryKey, isExternal, isUntrusted } = header
   const isPlain = (metadata ?? id ?? retryKey) === undefined && isExternal !== true && isUntrusted !== true
-  return isPlain ? message : { name: callName, payload: { ...message, ...header } }
+  return isPlain ? message : { name: callName, payload: Object.assign({}, message, header) }
 }
 
 /** The mark travels with the message, so it survives forwarding and moves. */
@@ -110,8 +110,8 @@ export function mergeMetadata(
   added: Metadata | undefined,
 ): Metadata | undefined {
   if (added === undefined) return inherited
-  const merged = Object.freeze({ ...inherited, ...added })
-  const problem = metadataProblem(added) ?? metadataProblem(merged)
+  const merged = Object.freeze(inherited === undefined ? { ...added } : { ...inherited, ...added })
+  const problem = metadataProblem(added) ?? (inherited && metadataProblem(merged))
   if (problem === undefined) return merged
   throw new Fault('metadata-invalid', `Cannot attach metadata: ${problem}`, {
     hint: 'Pass an object of short strings, and put other data in the payload.',
@@ -122,7 +122,8 @@ function metadataProblem(metadata: unknown): string | undefined {
   if (typeof metadata !== 'object' || metadata === null || Symbol.iterator in metadata)
     return 'it is not a plain object'
   let characters = 0
-  for (const [key, value] of Object.entries(metadata)) {
+  for (const key of Object.keys(metadata)) {
+    const value = (metadata as Record<string, unknown>)[key]
     if (typeof value !== 'string') return `a value is of type ${typeof value}, not string`
     characters += key.length + value.length
     if (characters > metadataCharactersMax) return `it has more than ${metadataCharactersMax} characters`

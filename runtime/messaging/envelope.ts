@@ -117,6 +117,8 @@ export interface CallContext extends CallHeader {
     readonly signal: HandlerSignal
     /** Why the call has been aborted. */
     readonly reason: Fault | undefined
+    /** Call if the reply will come after the handler has returned. */
+    track(): void
     /** Stops tracking the call without answering it. */
     release(): unknown
   }

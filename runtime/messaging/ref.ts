@@ -261,12 +261,15 @@ export class LocalRef implements Ref {
     }
     const message = options?.idempotencyKey === undefined ? given : this.#idempotent(given, options, cause)
     const retryKey = options?.idempotencyKey === undefined ? options?.retryKey : undefined
-    const header = { ...headerFor(cause, options), ...(retryKey !== undefined && { retryKey }) }
+    // Every ask of a client comes here, and spreading several objects into one is slow.
+    const header = Object.assign(headerFor(cause, options), retryKey !== undefined && { retryKey })
     const signal = options?.signal
     if (signal !== undefined)
       return askCancellably(
         this,
-        { ...message, ...header, id: randomId(this.#host.random) },
+        Object.assign({ name: message.name, payload: message.payload }, header, {
+          id: randomId(this.#host.random),
+        }),
         { timeoutMs, signal },
         options?.convertReply,
       )
@@ -424,11 +427,9 @@ export function keepsKeys(cause: Envelope | undefined): boolean {
 }
 
 function headerFor(cause: Envelope | undefined, options: MessageOptions | undefined): CallHeader {
-  return {
-    metadata: mergeMetadata(inheritedMetadata(cause), options?.metadata),
-    isExternal: options?.isExternal,
-    ...(options?.isExternal === true && { isUntrusted: true }),
-  }
+  const metadata = mergeMetadata(inheritedMetadata(cause), options?.metadata)
+  const isExternal = options?.isExternal
+  return isExternal === true ? { metadata, isExternal, isUntrusted: true } : { metadata, isExternal }
 }
 
 /** An ask that failed before it was sent. */

@@ -210,6 +210,7 @@ function isCall({ name, payload }: Envelope): boolean {
 }
 
 function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknown>): void {
+  envelope.call?.cancellable?.track()
   cell.flags |= busy
   cell.host.latencies?.suspend(cell)
   cell.setInFlight(envelope, cell.host.scheduler.recordMs)

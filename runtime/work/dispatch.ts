@@ -14,7 +14,7 @@ import {
 } from '../messaging/call-message.ts'
 import { CallEnvelope, Envelope, isExternal } from '../messaging/envelope.ts'
 import { drop } from '../messaging/router.ts'
-import { addActivity, capacityFault, hasUnfinishedWork, workOf } from './activities.ts'
+import { capacityFault, hasUnfinishedWork, workOf } from './activities.ts'
 import { findCall, IncomingCall, streamInterrupted } from './incoming-call.ts'
 import { deferredName, holdReply } from './replies.ts'
 import { resubscribe, resubscribeName } from './subscriptions.ts'
@@ -89,15 +89,19 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
   }
   if (id === undefined || origin?.isAsk !== true)
     return new CallEnvelope({ to: cell, name, payload, from, origin, isFromPeer }, context)
-  handleQueuedControls(cell)
+  if (!cell.mailbox.isEmpty) handleQueuedControls(cell)
   const fault =
-    workOf(cell).cancelled?.delete(id) === true ? cancelledFault(cell.path, name) : capacityFault(cell)
+    cell.extrasIfAny?.work?.cancelled?.delete(id) === true
+      ? cancelledFault(cell.path, name)
+      : capacityFault(cell)
   if (fault !== undefined) {
     drop(cell, wrapper, fault.code === 'work-full' ? 'mailbox-full' : 'message-unwanted', fault)
     return 'dropped'
   }
   const call = new IncomingCall(cell, message, origin)
-  addActivity(cell, call)
+  const handler =
+    cell.definition.isAtomic && window === undefined ? cell.behaviour.handlers.get(name) : undefined
+  if (handler === undefined || handler.isAsync || handler.isReadOnly) call.track()
   return new CallEnvelope(
     { to: cell, name, payload, from, origin: call, isFromPeer },
     {

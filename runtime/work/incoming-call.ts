@@ -4,7 +4,7 @@ import { runHook } from '../lifecycle/hook.ts'
 import { cancelledFault } from '../messaging/call-message.ts'
 import { checkEncodable } from '../messaging/ref.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
-import { findActivity, removeActivity } from './activities.ts'
+import { addActivity, findActivity, removeActivity } from './activities.ts'
 import type { Cell } from '../cell.ts'
 import type { CallMessage, StreamBatch } from '../messaging/call-message.ts'
 import type { Envelope, Origin } from '../messaging/envelope.ts'
@@ -21,14 +21,14 @@ export function findCall(cell: Cell, id: string | undefined): IncomingCall | und
 /** Replaces the message's origin, so a stream ends exactly when an ask would be answered: after the handler's writes. */
 export class IncomingCall implements Origin, Activity {
   readonly isAsk = true
-  readonly key: string
   /** Passes a cancellation on to a deferred or forwarded reply. */
   onCancel: (() => void) | undefined = undefined
   reason: Fault | undefined = undefined
   readonly #cell: Cell
   readonly #message: CallMessage
   #controller: AbortController | undefined = undefined
-  readonly #deadline = new Deadline(() => this.#expire())
+  /** Set while the call is tracked. */
+  #deadline: Deadline | undefined = undefined
   /** The unanswered ask: the first request or a later pull. */
   #request: Origin | undefined
   /** Buffered stream items; undefined until the handler produces a stream. */
@@ -36,13 +36,24 @@ export class IncomingCall implements Origin, Activity {
   #wakeProducer: (() => void) | undefined = undefined
 
   constructor(cell: Cell, message: CallMessage, request: Origin) {
-    this.key = `call:${message.id}`
     this.#cell = cell
     this.#message = message
-    this.#setRequest(request)
+    this.#request = request
+  }
+
+  get key(): string {
+    return `call:${this.#message.id}`
+  }
+
+  /** Lets a cancellation and the timeout reach the call. One that ends with a synchronous handler does not need that. */
+  track(): void {
+    if (this.#deadline !== undefined || this.#request === undefined) return
+    this.#setRequest(this.#request)
+    addActivity(this.#cell, this)
   }
 
   get signal(): AbortSignal {
+    this.track()
     this.#controller ??= new AbortController()
     if (this.reason !== undefined) this.#controller.abort(this.reason)
     return this.#controller.signal
@@ -71,7 +82,8 @@ export class IncomingCall implements Origin, Activity {
   release(): Origin | undefined {
     const request = this.#request
     this.#request = undefined
-    this.#cell.host.timers.remove(this.#deadline)
+    if (this.#deadline === undefined) return request
+    this.#stopDeadline()
     removeActivity(this.#cell, this)
     return request
   }
@@ -83,12 +95,12 @@ export class IncomingCall implements Origin, Activity {
 
   /** The owner of the reply reports the fault; a forwarded call is unaffected. */
   abort(fault: Fault): void {
-    this.#cell.host.timers.remove(this.#deadline)
+    this.#stopDeadline()
     this.#abortSignal(fault)
   }
 
   handOver(): undefined {
-    this.#cell.host.timers.remove(this.#deadline)
+    this.#stopDeadline()
   }
 
   pull(request: Origin): void {
@@ -137,8 +149,13 @@ export class IncomingCall implements Origin, Activity {
   #setRequest(request: Origin | undefined): void {
     const { timers, clock } = this.#cell.host
     this.#request = request
-    timers.remove(this.#deadline)
+    this.#stopDeadline()
+    this.#deadline ??= new Deadline(() => this.#expire())
     timers.add(this.#deadline, request?.dueMs ?? clock.now() + streamIdleMsMax)
+  }
+
+  #stopDeadline(): void {
+    if (this.#deadline !== undefined) this.#cell.host.timers.remove(this.#deadline)
   }
 
   #expire(): void {

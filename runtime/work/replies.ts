@@ -129,6 +129,7 @@ async function relay(
   const { host } = cell
   const { origin } = envelope
   if (origin?.wanted !== true) return
+  envelope.call?.cancellable?.track()
   const call = findCall(cell, envelope.call?.id)
   if (call !== undefined)
     call.onCancel = (): void => target.tellFrom(undefined, cancelName, envelope.call?.id)
@@ -201,6 +202,7 @@ class DeferredReply implements Activity {
     this.#cell = cell
     this.#id = id
     cell.host.timers.add(this.#deadline, dueMsOf(cell, envelope))
+    envelope.call?.cancellable?.track()
     const call = findCall(cell, envelope.call?.id)
     if (call !== undefined) call.onCancel = (): void => this.remove()
   }

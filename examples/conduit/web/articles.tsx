@@ -34,7 +34,7 @@ function Article({ article, caughtUp }: { article: Preview; caughtUp: () => Prom
     showAs(!isOn)
     await client.call('article like', { slug: article.slug, isOn: !isOn }).then(
       () => setProblem(''),
-      (error: Error) => setProblem(error.message),
+      (error: unknown) => setProblem((error as Error).message),
     )
     // React drops the optimistic value when this function ends, so the list must have the real one by then.
     await caughtUp()

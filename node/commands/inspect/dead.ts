@@ -149,7 +149,10 @@ async function sendAll(local: ThreadContext, fits: readonly DeadLetter[]): Promi
   const isThere = await Promise.all(receivers.map((receiver) => mayExist(local, receiver)))
   const living = new Set(receivers.filter((_, index) => isThere[index]))
   const wanted = fits.filter(
-    (letter) => letter.reason !== 'message-poisoned' && living.has(letter.envelope.to.path) && isReplayable(local, letter),
+    (letter) =>
+      letter.reason !== 'message-poisoned' &&
+      living.has(letter.envelope.to.path) &&
+      isReplayable(local, letter),
   )
   for (const letter of wanted) resend(local, letter)
   return wanted.map(({ id }) => id)

@@ -37,7 +37,7 @@ export class SignalTaker {
     const { signals: stored, loans = [] } = log.history
     if (stored.length === 0) return false
     if (this.#refused?.execution === execution && this.#refused.size === this.#size) return false
-    const signals = stored.map((signal) => ({ ...signal, atMs }))
+    const signals = Array.from(stored, (signal) => ({ ...signal, atMs }))
     if (candidates(execution.waits, signals).next().done === true) return false
     if (await this.keepNeededLoan(execution)) return true
     const lent = loans.map(({ wait }) => wait.key)

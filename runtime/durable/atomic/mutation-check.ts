@@ -18,7 +18,8 @@ export class MutationCheck {
   accept(): void {
     if (this.#expected === 'uncheckable') return
     const bytes = this.#encode(this.#cell.state)
-    this.#expected = bytes === undefined || bytes.byteLength > checkedBytes ? 'uncheckable' : new Uint8Array(bytes)
+    this.#expected =
+      bytes === undefined || bytes.byteLength > checkedBytes ? 'uncheckable' : new Uint8Array(bytes)
   }
 
   /** @param suspect the code that has had access to this state @returns whether it has changed the state */
@@ -27,14 +28,20 @@ export class MutationCheck {
     if (typeof this.#expected === 'string') return false
     const bytes = this.#encode(state)
     if (bytes !== undefined && Buffer.compare(bytes, this.#expected) === 0) return false
-    warnOnce(this.#cell, `${suspect} changed the state outside an event, so the change is not stored. Use self.persist, or change a copy.`)
+    warnOnce(
+      this.#cell,
+      `${suspect} changed the state outside an event, so the change is not stored. Use self.persist, or change a copy.`,
+    )
     this.accept()
     return true
   }
 
   #encode(data: unknown): Uint8Array | undefined {
     try {
-      return this.#cell.host.durability?.codec.encode({ state: { version: 0, data, shared: [] } }, 'check a state')
+      return this.#cell.host.durability?.codec.encode(
+        { state: { version: 0, data, shared: [] } },
+        'check a state',
+      )
     } catch {
       return undefined
     }

@@ -37,7 +37,10 @@ export interface Mark {
 }
 
 /** The failures of unfinished messages. They survive restarts, but not a passivation or a move. */
-export type Tries = Map<string, { readonly count: number; readonly atMs: number; readonly stuck: StuckFault | undefined }>
+export type Tries = Map<
+  string,
+  { readonly count: number; readonly atMs: number; readonly stuck: StuckFault | undefined }
+>
 
 /** What becomes of a message whose handler has failed. */
 type Verdict =
@@ -142,7 +145,8 @@ export class DeliveryReceipt implements Origin, Receipt {
   /** An actor that is not restarted would make the changes of the failed attempt a second time. */
   #hasUnsavedChanges(error: unknown, directive: Directive): error is Fault {
     const { definition } = this.#cell
-    if (!definition.keepsState || definition.isAtomic || !definition.understands(this.#mark.name)) return false
+    if (!definition.keepsState || definition.isAtomic || !definition.understands(this.#mark.name))
+      return false
     return directive === 'resume' && !this.#mark.isRecorded && this.#kindOf(error, directive) === 'bug'
   }
 
@@ -158,7 +162,8 @@ export class DeliveryReceipt implements Origin, Receipt {
     if (kind === 'refusal') return { type: 'refused' }
     const fault = handlerFault(error, this.#mark.name, path)
     if (fault.code.startsWith('journal-')) return { type: 'retried' }
-    if (kind === 'outage') return this.#mark.retriesOutages ? { type: 'retried', outage: fault } : { type: 'refused' }
+    if (kind === 'outage')
+      return this.#mark.retriesOutages ? { type: 'retried', outage: fault } : { type: 'refused' }
     const { isLastTry } = this
     // An entity has undone the attempt, so it need not limit them.
     const isStuck = definition.spec.triesMax === undefined && (isLastTry || definition.isAtomic)
@@ -172,7 +177,8 @@ export class DeliveryReceipt implements Origin, Receipt {
     const { definition, behaviour } = this.#cell
     const { name } = this.#mark
     // A behaviour that lacks a message of its definition declines it on purpose.
-    const isDeclined = directive === 'resume' && definition.understands(name) && behaviour.find(name) === undefined
+    const isDeclined =
+      directive === 'resume' && definition.understands(name) && behaviour.find(name) === undefined
     return isDeclined ? 'refusal' : failureKind(error, directive)
   }
 

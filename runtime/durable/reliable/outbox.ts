@@ -141,7 +141,13 @@ export class Outbox implements ReliableOutbox {
     const { first } = sendWindow
     if (fault !== undefined && first?.number === upTo + 1) {
       sendWindow.stall()
-      this.#durable.stuck.add({ kind: 'message', key: by, number: first.number, name: messageName(first), fault })
+      this.#durable.stuck.add({
+        kind: 'message',
+        key: by,
+        number: first.number,
+        name: messageName(first),
+        fault,
+      })
     }
     if (sendWindow.unwritten === 0) return
     this.#dirty.add(sendWindow)
@@ -169,7 +175,10 @@ export class Outbox implements ReliableOutbox {
       unacked: () => this.#durable.duties.unacked.get(to) ?? none,
       isOver: () => this.#cell.extrasIfAny?.durable !== this.#durable,
       send: (ref, message, settled, isForced) =>
-        ref.tellFrom(this.#cell, reliableName, { ...this.#message(message, settled), ...(isForced && { isForced }) }),
+        ref.tellFrom(this.#cell, reliableName, {
+          ...this.#message(message, settled),
+          ...(isForced && { isForced }),
+        }),
     })
     this.#windows.set(to, sendWindow)
     return sendWindow

@@ -36,7 +36,8 @@ export class StuckWork implements StuckItems {
     const { unacked, timers } = this.#durable.duties
     if (unacked.keys().some((to) => !this.has('message', to))) return 0
     let wakeMs = Infinity
-    for (const { key, dueMs } of timers.values()) if (!this.has('timer', key)) wakeMs = Math.min(wakeMs, dueMs)
+    for (const { key, dueMs } of timers.values())
+      if (!this.has('timer', key)) wakeMs = Math.min(wakeMs, dueMs)
     return wakeMs
   }
 
@@ -116,6 +117,8 @@ export class StuckWork implements StuckItems {
 
   #callNode(report?: StuckReport): Promise<unknown> | undefined {
     const { host, path } = this.#cell
-    return outOfContext(() => host.services?.call({ type: 'stuck', path, ...(report && { report }) }).catch(() => undefined))
+    return outOfContext(() =>
+      host.services?.call({ type: 'stuck', path, ...(report && { report }) }).catch(() => undefined),
+    )
   }
 }

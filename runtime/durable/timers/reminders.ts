@@ -137,7 +137,8 @@ export class Reminders implements TimerEntry, ReminderHandler {
     const cell = this.#cell
     const firing = { key, dueMs: this.#durable.duties.timers.get(key)?.dueMs, isForced }
     // Otherwise this activation is about to make its first attempt.
-    if (this.#sent.has(key) || isForced) deliver(cell, new Envelope(cell, reminderName, firing, cell, undefined))
+    if (this.#sent.has(key) || isForced)
+      deliver(cell, new Envelope(cell, reminderName, firing, cell, undefined))
   }
 
   discard(key: string): void {

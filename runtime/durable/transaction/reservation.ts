@@ -57,6 +57,7 @@ export class Reservation implements Activity {
   }
 
   abort(): void {
-    for (const { origin } of this.handOver()) origin?.refuse(transactionAborted(`"${this.#cell.path}" has stopped`))
+    for (const { origin } of this.handOver())
+      origin?.refuse(transactionAborted(`"${this.#cell.path}" has stopped`))
   }
 }

@@ -110,7 +110,15 @@ export class ReleaseTree implements Disposable {
   /** Each module keeps its path and its public names, which it takes from today's entry points. */
   #replaceImplementation(locate: (path: string) => string): void {
     const from = (entry: string) => `from ${JSON.stringify(locate(entry))}`
+    // Some tests compare a bundled WebAssembly module with its text.
+    const texts = fs
+      .globSync('actors/**/*.{wat,wasm}', { cwd: this.folder })
+      .map((path) => [this.at(path), fs.readFileSync(this.at(path))] as const)
     for (const path of implementation) fs.rmSync(this.at(path), { recursive: true })
+    for (const [path, bytes] of texts) {
+      fs.mkdirSync(dirname(path), { recursive: true })
+      fs.writeFileSync(path, bytes)
+    }
     for (const [path, names] of this.#imports.exported)
       this.#write(path, Array.from(names, ([name, entry]) => `export { ${name} } ${from(entry)}`).join('\n'))
     for (const entry of this.#imports.entries) this.#write(entry, `export * ${from(entry)}`)
