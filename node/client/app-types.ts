@@ -40,7 +40,7 @@ type Commands<A extends AppTypes> = Declared<A>['commands'] extends infer C
     : never
   : never
 type CommandName<A extends AppTypes> = Commands<A>['name']
-export type ReadName<A extends AppTypes> = Extract<Commands<A>, { input: unknown }>['name']
+export type ReadName<A extends AppTypes> = Extract<Commands<A>, { input: unknown }>['name'] & string
 export type ReadResult<A extends AppTypes, K> = Part<Commands<A>, K, 'result'>
 export type ReadArguments<A extends AppTypes, K> = InputArgument<Part<Commands<A>, K, 'input'>>
 type InputArgument<I> = Record<never, never> extends I ? [input?: I] : [input: I]

@@ -21,7 +21,8 @@ test.skipIf(!hasChromium)('no row is missing and no like flickers', async () => 
   mkdirSync(join(cwd, 'node_modules'), { recursive: true })
   symlinkSync(join(root, 'node_modules'), join(folder.path, 'node_modules'))
   symlinkSync(root, join(cwd, 'node_modules/troupe'))
-  execFileSync('npm', ['run', 'build'], { cwd, env: userEnvironment() })
+  for (const script of ['check', 'build'])
+    execFileSync('npm', ['run', script], { cwd, env: userEnvironment() })
   await using service = await serveProcesses({
     apps: [join(cwd, 'app.ts')],
     env: { CONDUIT_SECRET: 's'.repeat(32) },
