@@ -16,6 +16,11 @@ import { monitorCluster } from './cluster-monitor.ts'
 import { Timeline } from './timeline.ts'
 import { webRoutes } from './web-routes.ts'
 import { entityTypes } from '../commands/workflows/run-filter.ts'
+import { busiest } from './app-health.ts'
+import { ClusterLog } from './logs/cluster-log.ts'
+import { entityDetails, listEntities, payloadSchema } from './entities.ts'
+import type { LogView } from './logs/cluster-log.ts'
+import type { AppHealth } from './app-health.ts'
 import type { App } from '../apps/app.ts'
 import type { AppCommandContext } from '../apps/app-command.ts'
 import type { ClusterView } from './cluster-monitor.ts'
@@ -27,6 +32,7 @@ interface State {
   readonly readCluster: () => Promise<ClusterView>
   readonly timeline: Timeline
   readonly latency: LatencyMonitor
+  readonly log: ClusterLog
 }
 
 type Context = AppCommandContext<unknown, State>
@@ -107,8 +113,84 @@ const commands = [
   defineCommand({
     ...read,
     name: 'inspector indexes',
-    summary: 'List the entity types that have an index.',
-    run: (_input, { node }) => ({ types: entityTypes(node, ({ spec }) => spec.index !== undefined) }),
+    summary: 'List the entity types that have an index, and all durable ones.',
+    async run(_input, { node }) {
+      const builtIn = await builtInDefinitions(node)
+      return {
+        types: entityTypes(node, ({ spec }) => spec.index !== undefined),
+        durable: entityTypes(node, ({ isDurable }) => isDurable).toSorted(
+          (a, b) => Number(builtIn.includes(a)) - Number(builtIn.includes(b)),
+        ),
+      }
+    },
+  }),
+  defineCommand({
+    ...read,
+    name: 'inspector entities',
+    summary: 'List a page of the stored entities of a type.',
+    parameters: {
+      type: param.text('entity type'),
+      prefix: param.option(param.text('start of the key')),
+      after: param.option(param.text('cursor')),
+    },
+    run: (input, { node }) => listEntities(node, input),
+  }),
+  defineCommand({
+    ...read,
+    name: 'inspector entity',
+    summary: "Show an entity's durable timers and unacknowledged messages.",
+    parameters: { actor },
+    async run(input, { app, caller, node }) {
+      await app.authorize(caller, { action: 'state', role: 'view', resource: input.actor, input })
+      return await entityDetails(node, input.actor)
+    },
+  }),
+  defineCommand({
+    ...read,
+    name: 'inspector schema',
+    summary: "Show the schema of a message's payload.",
+    parameters: { definition: param.text('definition name'), message: param.text('message name') },
+    run: ({ definition, message }, { node }) => payloadSchema(node, definition, message),
+  }),
+  defineCommand({
+    ...read,
+    name: 'inspector health',
+    summary: 'Show the failing operations, and the busiest callers and actors.',
+    async run(_input, { app, node }: Context): Promise<AppHealth> {
+      const [load] = await Promise.all([busiest(node), app.state.latency.sample()])
+      return { ...load, failing: app.state.latency.failures.read() }
+    },
+  }),
+  defineCommand({
+    ...read,
+    name: 'inspector logs',
+    summary: 'Show the recent logs and errors of all nodes.',
+    parameters: {
+      path: param.option(param.text('only this actor, run or entity type')),
+      caller: param.option(param.text('only this caller')),
+      trace: param.option(param.text('only this trace id')),
+      line: param.option(param.text('only errors from this line')),
+      search: param.option(param.text('part of the text')),
+      level: param.option(param.choice('lowest level', ['debug', 'info', 'warn', 'error'] as const)),
+    },
+    async run(filter, { app, caller }: Context): Promise<LogView> {
+      const { entries, groups, incomplete } = await app.state.log.read(filter)
+      // A policy that hides an actor's state also hides its entries, which can quote that state.
+      const hidden = new Set<string>()
+      for (const path of new Set(
+        [...entries, ...groups.flatMap(({ last }) => last ?? [])].map((entry) => entry.path),
+      ))
+        await app
+          .authorize(caller, { action: 'state', role: 'view', resource: path, input: { actor: path } })
+          .catch(() => hidden.add(path))
+      return {
+        entries: entries.filter(({ path }) => !hidden.has(path)),
+        groups: Array.from(groups, (group) =>
+          group.last !== null && hidden.has(group.last.path) ? { ...group, last: null } : group,
+        ),
+        incomplete,
+      }
+    },
   }),
   defineCommand({
     ...read,
@@ -141,9 +223,13 @@ export const inspectorApp: App = defineApp({
     latency
       .sample()
       .catch((error: unknown) => app.log.warn(`Cannot sample the latency histograms: ${String(error)}`))
-    return { readCluster: monitorCluster(app.node, timeline), timeline, latency }
+    return { readCluster: monitorCluster(app.node, timeline), timeline, latency, log: new ClusterLog(app) }
   },
-  stop: ({ state }) => state.timeline.close(),
+  async stop({ state }) {
+    state.timeline.close()
+    await state.log.close()
+  },
+  erase: (erased, { state }) => state.log.erase(erased),
   commands,
   routes: webRoutes,
 })

@@ -5,6 +5,7 @@ import { builtInDefinitions } from './built-in-definitions.ts'
 import { shared } from './feed.ts'
 import { LatencyHistory } from './latency-history.ts'
 import { addHistogram, emptyHistogram } from '../../runtime/diagnostics/handler-latency.ts'
+import { RecentFailures } from './app-health.ts'
 import type { NodeLatencies, OperationStatistics } from '../commands/api/statistics.ts'
 import type { Node } from '../node.ts'
 import type { LatencyRange } from './latency-history.ts'
@@ -34,6 +35,7 @@ export interface LatencyView extends LatencyRange {
 }
 
 export class LatencyMonitor {
+  readonly failures: RecentFailures = new RecentFailures()
   readonly #node: Node
   readonly #timeline: Timeline
   readonly #history: LatencyHistory
@@ -52,6 +54,7 @@ export class LatencyMonitor {
     const readings = answers.flatMap(({ data }) => data ?? [])
     this.#incomplete = answers.filter(({ data }) => data === undefined).map(({ node }) => node)
     this.#operations = readings.flatMap(({ operations = [] }) => operations)
+    this.failures.add(readings, this.#node.runtime.host.clock.wall())
     this.#history.add(readings.map(bySubject), this.#node.runtime.host.clock.wall())
     for (const reading of readings) this.#noteDeployment(reading)
     for (const { node, versions } of readings) this.#versions.set(node, versions)

@@ -14,7 +14,7 @@ import type { ChangeSources } from './dependencies.ts'
 import type { LazyQueries } from '../queries/lazy-queries.ts'
 import type { LiveQuery } from './query-waker.ts'
 import type { FeedEvent, FeedRequest } from './event-feed.ts'
-import type { LiveEntity } from './state-replica.ts'
+import type { CommittedState, LiveEntity } from './state-replica.ts'
 import type { LiveNode } from './live-node.ts'
 import type { Presence } from './live-server.ts'
 import type { Source, Watcher } from './shared-value.ts'
@@ -68,8 +68,9 @@ export class LiveHub implements ChangeSources {
     this.#records = new RecordClient(node, this.#monitor)
   }
 
-  get records(): RecordClient {
-    return this.#records
+  /** What an entity has committed, without activating it. */
+  read(entity: LiveEntity): Promise<CommittedState> {
+    return new StateReplica(entity, this.#records, durabilityOf(this.#node).codec).read()
   }
 
   /** @throws {Fault} `journal-missing` */
@@ -101,11 +102,7 @@ export class LiveHub implements ChangeSources {
 
   /** An entity's committed state, without activating it. Undefined if it has stored none. */
   async stateOf(entity: LiveEntity): Promise<unknown> {
-    const { state, hasData } = await new StateReplica(
-      entity,
-      this.#records,
-      durabilityOf(this.#node).codec,
-    ).read()
+    const { state, hasData } = await this.read(entity)
     return hasData ? state : undefined
   }
 

@@ -18,6 +18,7 @@ export interface CommittedState {
   /** Valid until the next `read`. */
   readonly state: unknown
   readonly hasData: boolean
+  readonly duties: Replay['duties']
 }
 
 export class StateReplica {
@@ -51,7 +52,12 @@ export class StateReplica {
               throw liveUnavailable(id, 'its records are incomplete')
           },
         )
-    return { version: this.#replay.seq, state: this.#replay.state, hasData: this.#replay.hasData }
+    return {
+      version: this.#replay.seq,
+      state: this.#replay.state,
+      hasData: this.#replay.hasData,
+      duties: this.#replay.duties,
+    }
   }
 
   /** Records that are written meanwhile wait for the next read. @returns false if the owner has fewer than expected */

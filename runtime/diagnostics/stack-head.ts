@@ -5,10 +5,11 @@ const linesMax = 6
 
 /** The frames above the first runtime frame; empty if there is no stack. */
 export function stackHead(thrown: unknown): string[] {
-  if (!Error.isError(thrown)) return []
-  const lines = stackOf(thrown)
-    .split('\n')
-    .map((line) => line.trim())
+  return Error.isError(thrown) ? headOf(stackOf(thrown)) : []
+}
+
+function headOf(stack: string): string[] {
+  const lines = stack.split('\n').map((line) => line.trim())
   const calls = lines.filter((line) => line.startsWith('at '))
   const first = calls.findIndex((line) => isOwn(line))
   return (first > 0 ? calls.slice(0, first) : calls).slice(0, linesMax)
@@ -16,7 +17,11 @@ export function stackHead(thrown: unknown): string[] {
 
 /** Where the app's code threw, such as `model.ts:41`. The folder is left out, because callers see this too. */
 export function thrownLine(thrown: unknown): string | undefined {
-  const frames = stackHead(thrown).filter(
+  return Error.isError(thrown) ? lineInStack(stackOf(thrown)) : undefined
+}
+
+export function lineInStack(stack: string): string | undefined {
+  const frames = headOf(stack).filter(
     (frame) => !isOwn(frame) && /:\d+:\d+\)?$/.test(frame) && !/[ (]node:/.test(frame),
   )
   const frame = frames.find((one) => !one.includes('node_modules')) ?? frames[0] ?? ''

@@ -3,6 +3,7 @@ import { traced } from '../cell-flags.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { Fault } from '../fault.ts'
 import { messageName } from '../messaging/call-message.ts'
+import type { LifecycleEvent } from './event-log.ts'
 import type { Cell } from '../cell.ts'
 import type { Envelope } from '../messaging/envelope.ts'
 
@@ -32,8 +33,12 @@ export interface TraceBounds {
   readonly forMs: number
 }
 
+/** A cell, or the path of an actor that may be spawned later. */
+type Target = Cell | Pick<Cell, 'host' | 'path'>
+
 interface Trace {
-  readonly cell: Cell
+  cell: Target
+  readonly follow: (event: LifecycleEvent) => void
   readonly deadline: Deadline
   readonly onStep: (step: TraceStep) => void
   readonly onEnd: () => void
@@ -52,18 +57,25 @@ export class Traces {
    * Starts a trace and returns a function that stops it.
    * @throws {Fault} `traces-full` `trace-invalid`
    */
-  start(cell: Cell, bounds: TraceBounds, on: Pick<Trace, 'onStep' | 'onEnd'>): () => void {
+  start(cell: Target, bounds: TraceBounds, on: Pick<Trace, 'onStep' | 'onEnd'>): () => void {
     this.#check(cell, bounds)
     const { timers, clock } = cell.host
     const trace: Trace = {
       cell,
       deadline: new Deadline(() => this.#end(trace)),
+      follow({ kind, subject }) {
+        if (kind !== 'spawned' || subject.path !== cell.path) return
+        const spawned = subject as Cell
+        spawned.flags |= traced
+        trace.cell = spawned
+      },
       onStep: on.onStep,
       onEnd: on.onEnd,
       stepsLeft: bounds.stepsMax,
     }
     this.#running.add(trace)
-    cell.flags |= traced
+    if ('flags' in cell) cell.flags |= traced
+    else cell.host.events.follow(trace.follow)
     timers.add(trace.deadline, clock.now() + bounds.forMs)
     return () => this.#end(trace)
   }
@@ -97,11 +109,12 @@ export class Traces {
     if (!this.#running.delete(trace)) return
     trace.cell.host.timers.remove(trace.deadline)
     const isTracedStill = [...this.#running].some((other) => other.cell === trace.cell)
-    if (!isTracedStill) trace.cell.flags &= ~traced
+    trace.cell.host.events.unfollow(trace.follow)
+    if (!isTracedStill && 'flags' in trace.cell) trace.cell.flags &= ~traced
     trace.onEnd()
   }
 
-  #check(cell: Cell, bounds: TraceBounds): void {
+  #check(cell: Target, bounds: TraceBounds): void {
     if (this.#running.size >= tracesMax) {
       throw new Fault(
         'traces-full',

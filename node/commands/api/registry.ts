@@ -14,6 +14,7 @@ import { runningMessageProbe } from '../repair/running-message.ts'
 import { keepTasksProbe, nodeKeepTasks } from '../repair/keep-tasks.ts'
 import { endHungProbe, nodeEndHung } from '../repair/hung-handlers.ts'
 import { nodePrepared, preparedProbe } from './prepared-transactions.ts'
+import { loadProbe, nodeLoad } from './load.ts'
 import type { AnyProbe } from '../probes/probe.ts'
 import type { NodeQuery } from './node-query.ts'
 
@@ -28,6 +29,7 @@ export const statisticsProbes: readonly AnyProbe[] = [
   profileProbe,
   runningMessageProbe,
   latenciesProbe,
+  loadProbe,
   recentEventsProbe,
   replayProbe,
   spansProbe,
@@ -39,6 +41,7 @@ export const nodeQueries: readonly NodeQuery<unknown>[] = [
   nodeEntityOutcomes,
   nodeKeepTasks,
   nodeLatencies,
+  nodeLoad,
   nodePrepared,
   nodeRollbackCheck,
   nodeStatistics,

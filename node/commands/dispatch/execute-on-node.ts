@@ -7,6 +7,8 @@ import { askThread, gather, queryOf, servingThreads } from './gather.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
 import { locatedAt } from './location.ts'
 import { inMain } from './routing.ts'
+import { readStored } from './stored-entity.ts'
+import type { StoredEntity } from './stored-entity.ts'
 import type { CommandNode, CommandContext } from '../context.ts'
 import type { Home } from '../../../transports/link/record.ts'
 import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
@@ -43,8 +45,16 @@ export function executeOnNode<I, D>(
   context: CommandContext,
 ): D | Promise<D> {
   const { coordinator } = node
-  if (coordinator === undefined) return queryOf<I, D>(command).run(node, input, context)
   const where = (command.where?.(input) ?? inMain) as Routing<D>
+  if (coordinator === undefined) {
+    const run = (): D => queryOf<I, D>(command).run(node, input, context)
+    const mayBeStored =
+      where.in === 'home' &&
+      where.stored !== undefined &&
+      node.runtime.cellAt(where.path) === undefined &&
+      node.entityManager.register.find(where.path) !== undefined
+    return mayBeStored ? storedOr(node, where, run) : run()
+  }
   const call = { node, coordinator, command, input, context }
   switch (where.in) {
     case 'main':
@@ -56,6 +66,18 @@ export function executeOnNode<I, D>(
     case 'all':
       return inAll(call, where)
   }
+}
+
+async function storedOr<D>(node: CommandNode, where: AtHome<D>, run: () => D): Promise<D> {
+  const former = where.former && (await Promise.try(run).catch(() => undefined))
+  const entity = await readIfPossible(node, where.path, former)
+  return (entity && where.stored?.(entity, node, former)) ?? run()
+}
+
+/** An entity that has failed to recover cannot be read either, and its last activation then explains more. */
+function readIfPossible(node: CommandNode, path: string, former: unknown): Promise<StoredEntity | undefined> {
+  const reading = readStored(node, path)
+  return former === undefined ? reading : reading.catch(() => undefined)
 }
 
 /** Runs in the main thread of this node, or of the node that hosts the command's subject. */
@@ -88,9 +110,10 @@ async function atHome<I, D>(call: Execution<I, D>, where: AtHome<D>): Promise<D>
       home = await settledHome(node, where, context)
     }
   }
-  const former = await queryFormerHosts(call, where)
-  if (former.length > 0 && where.former !== undefined) return where.former(former)
-  const other = where.otherwise?.(node)
+  const parts = await queryFormerHosts(call, where)
+  const former = parts.length > 0 ? where.former?.(parts) : undefined
+  const entity = where.stored && (await readIfPossible(node, where.path, former))
+  const other = (entity && where.stored?.(entity, node, former)) ?? former ?? where.otherwise?.(node)
   if (other !== undefined) return other
   throw await unknownAnywhere(node, where.path, context)
 }

@@ -10,6 +10,7 @@ import { openRemote } from './command-client.ts'
 import { openSource, ThreadSources } from './thread-sources.ts'
 import { inMain } from './routing.ts'
 import { queryOf } from './gather.ts'
+import { readStored } from './stored-entity.ts'
 import type { StreamFanOut, TargetNodes } from './fan-out.ts'
 import type { CommandNode, CommandContext } from '../context.ts'
 import type { Home } from '../../../transports/link/record.ts'
@@ -17,7 +18,7 @@ import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
 import type { SourceRequest } from './thread-sources.ts'
 import type { SourceBatch } from './source.ts'
 import type { Command } from '../define.ts'
-import type { AtHome, StreamRouting } from './routing.ts'
+import type { StreamAtHome, StreamRouting } from './routing.ts'
 
 /**
  * Starts the command on its target nodes immediately. The caller must iterate the result.
@@ -60,8 +61,11 @@ export function executeStreamOnNode<I, R>(
 ): AsyncIterable<R> {
   const { coordinator } = node
   const query = queryOf<I, AsyncIterable<R>>(command)
-  if (coordinator === undefined) return query.run(node, input, context)
   const where = (command.where?.(input) ?? inMain) as StreamRouting<R>
+  if (coordinator === undefined) {
+    const isEntity = where.in === 'home' && node.entityManager.register.find(where.path) !== undefined
+    return query.run(node, isEntity ? ((where.whileStored?.input ?? input) as I) : input, context)
+  }
   if (where.in === 'main') {
     const subject =
       node.cluster === undefined || context.isRemote === true ? undefined : command.subject?.(input)
@@ -117,7 +121,7 @@ async function* abortOnReturn<R>(
 
 interface StreamHome<R> {
   readonly coordinator: ThreadCoordinator
-  readonly where: Pick<AtHome<R>, 'path' | 'placed'>
+  readonly where: StreamAtHome<R>
 }
 
 interface HomeRequest<I, R> extends SourceRequest<I, R> {
@@ -148,7 +152,24 @@ async function* followHome<I, R>(
     }
     opened = await openAtHome(request, at)
   }
-  throw await unknownAnywhere(request.node, at.where.path, request)
+  yield* streamOfStored(request, at.where)
+}
+
+/** @throws {Fault} `actor-unknown` unless the command can wait for a stored entity, and there is one */
+async function* streamOfStored<I, R>(
+  request: HomeRequest<I, R>,
+  { path, whileStored }: StreamAtHome<R>,
+): AsyncGenerator<R, void, void> {
+  const { node, isRemote } = request
+  const entity = whileStored && (await readStored(node, path))
+  if (whileStored === undefined || entity === undefined) throw await unknownAnywhere(node, path, request)
+  const { owner } = entity
+  if (owner === undefined || owner.name === node.name || isRemote) {
+    const waiting = { ...request, input: whileStored.input as I }
+    yield* whileStored.merge(new ThreadSources(node, (location) => openSource(waiting, location)))
+  } else
+    for await (const { records } of openSource(request, { id: -owner.number, slot: 0 }))
+      for (const record of records) yield locatedAt(record, owner.name)
 }
 
 async function* recordsOf<I, R>(

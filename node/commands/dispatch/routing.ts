@@ -1,4 +1,5 @@
 // Routing decisions: which threads run a command for a given input.
+import type { StoredEntity } from './stored-entity.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { CommandNode } from '../context.ts'
 import type { Sources } from './source.ts'
@@ -19,6 +20,8 @@ export interface AtHome<D> {
   placed?(part: ThreadResult<D>): D
   /** Merges the threads' records of an actor that has stopped. */
   former?(parts: readonly ThreadResult<D>[]): D
+  /** Answers for an entity that is stored but not in memory. @param former the result of `former`, if any */
+  stored?(entity: StoredEntity, node: CommandNode, former: D | undefined): D
   /** Fallback if no actor has the path. */
   otherwise?(node: CommandNode): D | undefined
 }
@@ -49,8 +52,13 @@ export interface StreamsOfAll<R> {
   merge(sources: Sources<R>): AsyncIterable<R>
 }
 
+export interface StreamAtHome<R> extends Pick<AtHome<R>, 'in' | 'path' | 'placed'> {
+  /** A stored entity can be activated in any thread of its owner, so all of them run the command with this input. */
+  readonly whileStored?: { readonly input: unknown; merge(sources: Sources<R>): AsyncIterable<R> }
+}
+
 /** Routing for a streaming command. */
-export type StreamRouting<R> = InMain | Pick<AtHome<R>, 'in' | 'path' | 'placed'> | StreamsOfAll<R>
+export type StreamRouting<R> = InMain | StreamAtHome<R> | StreamsOfAll<R>
 
 export const inMain: InMain = Object.freeze({ in: 'main' })
 

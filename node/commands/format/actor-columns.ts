@@ -42,7 +42,7 @@ export function withNode<R extends Located>(
 }
 
 /** Notes shown after the status: `5 waiting, 2 restarts, starts in 1.2s`. */
-export function remarks(view: ActorView, style: Style): string {
+export function remarks(view: Omit<ActorView, 'status'>, style: Style): string {
   const { waiting, stashed, restarts, dead, busyMs, message, startsInMs, behaviour } = view
   const parts = [
     startsInMs === null ? '' : `starts in ${timeText(startsInMs)}`,

@@ -96,7 +96,8 @@ export class Style {
   }
 
   /** `● running`: always a sign and a word, in colour where there is colour. */
-  status(status: ActorStatus): string {
+  status(status: ActorStatus | 'passivated'): string {
+    if (status === 'passivated') return this.paint('faint', status)
     return this.paint(statusTints[status], `${this.characters.status[status]} ${status}`)
   }
 

@@ -4,8 +4,9 @@ import { entityView } from '../../entities/entity-view.ts'
 import { path } from '../parameters.ts'
 import { placedAt } from '../dispatch/location.ts'
 import { defineCommand } from '../define.ts'
+import { passivatedView } from '../dispatch/stored-entity.ts'
+import type { ShownActor, StoredEntity } from '../dispatch/stored-entity.ts'
 import type { Overflow } from '../../../runtime/actor.ts'
-import type { ActorView } from '../../../runtime/diagnostics/inspect.ts'
 import type { DurableContext } from '../../../runtime/durable/durable-context.ts'
 import type { RestartType } from '../../../runtime/supervision.ts'
 import type { EntityView } from '../../entities/entity-view.ts'
@@ -16,7 +17,7 @@ export interface InfoInput {
   readonly actor: string
 }
 
-export interface Info extends ActorView, Placed {
+export interface Info extends ShownActor, Placed {
   /** Empty for a root. */
   readonly parent: string
   readonly messages: readonly string[]
@@ -44,6 +45,7 @@ export interface Info extends ActorView, Placed {
 export interface JournalView {
   /** Number of the last record. */
   readonly seq: number
+  /** 0 for a passivated entity, which holds no claim on its records. */
   readonly epoch: number
   /** Unacknowledged outgoing reliable messages. */
   readonly letters: number
@@ -62,6 +64,7 @@ export const info: Command<InfoInput, Info> = defineCommand({
     in: 'home',
     path: actor,
     placed: ({ data, ...location }) => placedAt(data, location),
+    stored: storedInfo,
   }),
   view: async () => (await import('../views/inspect/info.ts')).info,
   run({ actor }, { local }) {
@@ -88,6 +91,27 @@ export const info: Command<InfoInput, Info> = defineCommand({
     }
   },
 })
+
+function storedInfo(entity: StoredEntity): Info {
+  const { definition, duties, idleMs, version: seq } = entity
+  return {
+    ...passivatedView(entity),
+    parent: '',
+    messages: definition.messages(),
+    behaviours: [...definition.behaviours.keys()],
+    restart: 'transient',
+    significant: false,
+    shutdownMs: null,
+    messagesMax: definition.messagesMax,
+    overflow: definition.overflow,
+    timers: 0,
+    watchers: 0,
+    watching: 0,
+    journal: { seq, epoch: 0, letters: duties.unackedCount, durableTimers: duties.timers.size },
+    upMs: null,
+    entity: { idleMs, keptAwakeBy: null },
+  }
+}
 
 function journalOf(durable: DurableContext | undefined): JournalView | null {
   if (durable === undefined) return null

@@ -25,7 +25,7 @@ export interface StateInput {
 export interface StateResult {
   readonly path: string
   readonly version: number
-  /** Omitted for historical state. */
+  /** Omitted for historical state, and for an entity that is not in memory. */
   readonly behaviour?: string
   /** The sequence number of a historical state. */
   readonly seq?: number
@@ -49,7 +49,18 @@ export const state: Command<StateInput, StateResult> = defineCommand({
   },
   examples: ['state clicks', 'state hi --path met.0', 'state bank/ada --at 120'],
   runsIn: 'threads',
-  where: ({ actor, at }) => (at === undefined ? { in: 'home', path: actor } : inMain),
+  where: (input) =>
+    input.at === undefined
+      ? {
+          in: 'home',
+          path: input.actor,
+          stored: (entity, node) => ({
+            path: entity.path,
+            version: entity.definition.version,
+            ...shownState(node, input, entity.state),
+          }),
+        }
+      : inMain,
   subject: ({ actor, at }) => (at === undefined ? undefined : actor),
   view: async () => (await import('../views/inspect/state.ts')).state,
   run(input, { local }) {

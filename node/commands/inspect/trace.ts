@@ -4,6 +4,7 @@ import { Feed } from '../dispatch/feed.ts'
 import { clockText } from './timestamps.ts'
 import { count, duration, optionOr, path } from '../parameters.ts'
 import { defineCommand } from '../define.ts'
+import { interleaved } from '../dispatch/interleave.ts'
 import type { TraceStep } from '../../../runtime/diagnostics/trace.ts'
 import type { ThreadContext } from '../context.ts'
 import type { Command } from '../define.ts'
@@ -12,6 +13,8 @@ export interface TraceInput {
   readonly actor: string
   readonly count: number
   readonly for: number
+  /** Set by the routing for an entity that is not in memory. */
+  readonly awaitsActivation?: true
 }
 
 /** One trace event. */
@@ -27,10 +30,11 @@ export interface Step {
   readonly outcome: string
 }
 
-export const trace: Command<TraceInput, Step> = defineCommand({
+export const trace: Command<Omit<TraceInput, 'awaitsActivation'>, Step> = defineCommand({
   name: 'trace',
   summary: 'Trace the messages that pass through an actor.',
-  details: 'Stops after --count steps or after --for, whichever comes first.',
+  details:
+    'Stops after --count steps or after --for, whichever comes first. An entity that is not in memory is traced from its next message.',
   risk: 'medium',
   role: 'trace',
   answers: 'stream',
@@ -41,16 +45,32 @@ export const trace: Command<TraceInput, Step> = defineCommand({
   },
   examples: ['trace clicks', 'trace clicks --count 4 --for 1m'],
   runsIn: 'threads',
-  where: ({ actor }) => ({ in: 'home', path: actor }),
+  where: (input) => ({
+    in: 'home',
+    path: input.actor,
+    whileStored: {
+      input: { ...input, awaitsActivation: true },
+      merge: (sources) =>
+        interleaved(sources, {
+          recordsOf: ({ records }) => records,
+          compare: (a, b) => a.at.localeCompare(b.at),
+          count: input.count,
+        }),
+    },
+  }),
   view: async () => (await import('../views/inspect/trace.ts')).trace,
   run(input, { local, signal }) {
-    const cell = actorAt(local, input.actor)
+    const { runtime } = local
+    const target =
+      (input as TraceInput).awaitsActivation === true
+        ? (runtime.cellAt(input.actor) ?? { host: runtime.host, path: input.actor })
+        : actorAt(local, input.actor)
     const feed = new Feed<TraceStep>(() => {
       end()
       signal.removeEventListener('abort', end)
     })
-    const end = local.runtime.traces.start(
-      cell,
+    const end = runtime.traces.start(
+      target,
       { stepsMax: input.count, forMs: input.for },
       { onStep: (step) => feed.push(step), onEnd: () => feed.end() },
     )

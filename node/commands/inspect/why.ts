@@ -10,10 +10,12 @@ import { placedAt } from '../dispatch/location.ts'
 import { stackHead } from '../../../runtime/diagnostics/stack-head.ts'
 import { whyNode } from './why-node.ts'
 import { defineCommand } from '../define.ts'
+import { passivatedView } from '../dispatch/stored-entity.ts'
+import { isAbnormal } from '../../../runtime/lifecycle/exit.ts'
+import type { ShownActor, StoredEntity } from '../dispatch/stored-entity.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type { Exit } from '../../../runtime/lifecycle/exit.ts'
 import type { Fault, FaultRecord } from '../../../runtime/fault.ts'
-import type { ActorView } from '../../../runtime/diagnostics/inspect.ts'
 import type { Backoff, RestartType, Strategy } from '../../../runtime/supervision.ts'
 import type { EventView } from './event-view.ts'
 import type { DeadLetterView } from './dead-letter-view.ts'
@@ -48,7 +50,7 @@ export interface SupervisionView {
   readonly attempt: number
 }
 
-export interface Why extends ActorView, Placed {
+export interface Why extends ShownActor, Placed {
   /** Null until it terminates. */
   readonly exit: Exit | null
   readonly fault: LastFault | null
@@ -83,6 +85,7 @@ export const why: Command<WhyInput, Diagnosis> = defineCommand({
     placed: ({ data, ...location }) => (isOfNode(data) ? data : whyFrom({ data, ...location })),
     former: (parts) =>
       latest(parts.flatMap(({ data, ...location }) => (isOfNode(data) ? [] : { data, ...location }))),
+    stored: (entity, _node, former) => whyStored(entity, former && !isOfNode(former) ? former : undefined),
     otherwise: (node) => whyNode(node, actor),
   }),
   view: async () => (await import('../views/inspect/why.ts')).why,
@@ -112,6 +115,13 @@ export const why: Command<WhyInput, Diagnosis> = defineCommand({
     }
   },
 })
+
+/** Keeps what the last activation has left in the event log. One that has failed is shown as such. */
+function whyStored(entity: StoredEntity, former: Why | undefined): Why {
+  const { exit = null, fault = null, events = [], letters = [] } = former ?? {}
+  if (former !== undefined && exit !== null && isAbnormal(exit)) return former
+  return { ...passivatedView(entity), exit: null, care: null, fault, events, letters }
+}
 
 export function isOfNode(account: Diagnosis): account is WhyNode {
   return 'about' in account

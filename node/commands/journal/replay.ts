@@ -24,6 +24,9 @@ export interface ReplayInput {
 export interface ReplayStep {
   readonly seq: number
   readonly at: string
+  /** The message that has changed an entity, and its caller. Left out if the record does not name them. */
+  readonly message?: string
+  readonly caller?: string | null
   /** Null for a state record. */
   readonly event: string | null
   readonly payload?: Plain
@@ -71,7 +74,11 @@ export async function* replaySteps(
     if (past.hasGap || seq === last) continue
     past.check()
     last = seq
-    const place = { seq, at: dateText(atMs) }
+    const place = {
+      seq,
+      at: dateText(atMs),
+      ...(commit.cause && { message: commit.cause[0], caller: commit.cause[1] }),
+    }
     for (const event of commit.events ?? []) {
       if (event[0] !== revertedEvent) past.state = appliedTo(past.state, of, seq, event)
       if (seq >= from)

@@ -5,6 +5,8 @@ import { askThread } from '../dispatch/gather.ts'
 import { duration, flag, nodeName, optionOr, path } from '../parameters.ts'
 import { moveToNode } from './move-to-node.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
+import { readStored } from '../dispatch/stored-entity.ts'
+import { isUnknown } from '../dispatch/actor-home.ts'
 import type { CommandNode } from '../context.ts'
 import { notMoved } from './move-result.ts'
 import { defineCommand } from '../define.ts'
@@ -43,9 +45,20 @@ export const move: Command<MoveInput, Moved> = defineCommand({
   subject: ({ actor, to }) => (isThread(to) ? actor : undefined),
   view: async () => (await import('../views/placement/move.ts')).move,
   async run(input, { node, ...context }) {
-    return isThread(input.to)
-      ? await moveToThread(node, input, context.signal)
-      : await moveToNode(node, input, context)
+    try {
+      return isThread(input.to)
+        ? await moveToThread(node, input, context.signal)
+        : await moveToNode(node, input, context)
+    } catch (error) {
+      if (!isUnknown(error) || (await readStored(node, input.actor)) === undefined) throw error
+      throw new Fault(
+        'move-refused',
+        `Cannot move "${input.actor}": it is a stored entity, which runs on the node that owns its shard`,
+        {
+          hint: 'Use "drain" to move the shards of a node. An entity can change its thread only while it is in memory.',
+        },
+      )
+    }
   },
 })
 

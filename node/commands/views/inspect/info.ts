@@ -31,7 +31,9 @@ function identityPairs(actor: Info, style: Style): Pairs {
     ],
     [
       'restart',
-      `${actor.restart}${actor.significant ? ', significant' : ''}; stops within ${actor.shutdownMs === null ? 'any time' : timeText(actor.shutdownMs)}`,
+      actor.status === 'passivated'
+        ? ''
+        : `${actor.restart}${actor.significant ? ', significant' : ''}; stops within ${actor.shutdownMs === null ? 'any time' : timeText(actor.shutdownMs)}`,
     ],
   ]
 }
@@ -56,7 +58,7 @@ function journalText({ journal }: Info): string {
   if (journal === null) return ''
   const { seq, epoch, letters, durableTimers } = journal
   return [
-    `record ${seq}, epoch ${epoch}`,
+    epoch === 0 ? `record ${seq}` : `record ${seq}, epoch ${epoch}`,
     ...(letters === 0
       ? []
       : [`${letters} reliable ${letters === 1 ? 'message' : 'messages'} unacknowledged`]),

@@ -11,12 +11,13 @@ import {
   JsonView,
   Loaded,
   Notice,
-  parseJson,
   toast,
   useCommand,
 } from '../index.ts'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
+import { PayloadFields, payloadOf } from '../entity/payload-fields.tsx'
+import type { Schema } from '../entity/payload-fields.tsx'
 import type { ActorStatistics } from '../../../commands/api/statistics.ts'
 import type { AskResult } from '../../../commands/actors/ask.ts'
 import type { ClusterView } from '../../cluster-monitor.ts'
@@ -96,13 +97,18 @@ function destinations(
 
 export function SendMessage({ info }: { info: Info }): ReactNode {
   const [result, setResult] = useState<AskResult>()
-  const send = async ({
-    mode,
-    message,
-    payload,
-  }: Record<'mode' | 'message' | 'payload', string>): Promise<void> => {
+  const [message = '', setMessage] = useState(info.messages[0])
+  const { data: schema = {} } = useCommand<Schema>(
+    'inspector schema',
+    message === '' ? null : { definition: info.definition, message },
+  )
+  const send = async ({ mode, ...values }: { mode: string }): Promise<void> => {
     setResult(undefined)
-    const response = await call<AskResult>(mode, { actor: info.path, message, payload: parseJson(payload) })
+    const response = await call<AskResult>(mode, {
+      actor: info.path,
+      message,
+      payload: payloadOf(schema, values),
+    })
     if (mode === 'ask') setResult(response)
     else toast(`Sent ${message}`)
   }
@@ -110,7 +116,7 @@ export function SendMessage({ info }: { info: Info }): ReactNode {
     <Card title="Send a message">
       <Form submit="Send" requires="operate" disabled={info.messages.length === 0} onSubmit={send}>
         <div className="toolbar">
-          <Field label="Message" name="message" options={info.messages} />
+          <Field label="Message" options={info.messages} value={message} onChange={setMessage} />
           <Field
             label="Delivery"
             name="mode"
@@ -120,7 +126,7 @@ export function SendMessage({ info }: { info: Info }): ReactNode {
             ]}
           />
         </div>
-        <Field label="Payload" name="payload" rows={2} hint="JSON5, or empty for none" />
+        <PayloadFields schema={schema} />
       </Form>
       {result && (
         <>

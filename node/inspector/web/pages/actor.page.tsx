@@ -1,4 +1,4 @@
-// One actor: its last fault, state, mailbox, supervision and recent events.
+// One actor, or one entity whether or not it is in memory: its state, history, pending work, logs and supervision.
 import { ActorActions, SendMessage } from './actor-actions.tsx'
 import {
   ActorLink,
@@ -25,6 +25,11 @@ import {
 import { EventTable } from './event-table.tsx'
 import { StatusBadge } from './status.tsx'
 import { readablePath } from '../../../commands/api/readable-path.ts'
+import { History } from '../entity/history.tsx'
+import { LogsOf } from '../entity/log-entries.tsx'
+import { PendingWork } from '../entity/pending-work.tsx'
+import { StuckWork } from '../entity/stuck-work.tsx'
+import type { EntityDetails } from '../../entities.ts'
 import type { Diagnosis, Why } from '../../../commands/inspect/why.ts'
 import type { Info } from '../../../commands/inspect/info.ts'
 import type { MailboxView } from '../../../commands/inspect/mailbox.ts'
@@ -45,7 +50,7 @@ export default function Actor(): ReactNode {
       key={actor}
       title={readablePath(actor) || 'Actor'}
       description={why && <Summary why={why} />}
-      actions={info.data && <ActorActions info={info.data} />}
+      actions={info.data && info.data.status !== 'passivated' && <ActorActions info={info.data} />}
     >
       <Loaded query={{ data: why, error: error ?? (why ? undefined : info.error) }}>
         {(loaded) => <Details why={loaded} info={info.data} />}
@@ -69,7 +74,8 @@ function Summary({ why }: { why: Why }): ReactNode {
     <Row>
       <StatusBadge status={why.status} />
       <span>
-        {why.definition} v{why.version} on {why.node ?? node}, thread {why.thread ?? 0}
+        {why.definition} v{why.version} on {why.node ?? node}
+        {why.status !== 'passivated' && `, thread ${why.thread ?? 0}`}
       </span>
       {why.busyMs !== null && why.busyMs >= busyMsMin && why.message !== null && (
         <span>
@@ -88,6 +94,12 @@ function Summary({ why }: { why: Why }): ReactNode {
 
 function Details({ why, info }: { why: Why; info: Info | undefined }): ReactNode {
   const { fault, path } = why
+  const isActive = why.status !== 'passivated'
+  const { data: entity } = useCommand<EntityDetails>(
+    'inspector entity',
+    info?.entity ? { actor: path } : null,
+    { refreshMs: 3_000 },
+  )
   const events = {
     id: 'events',
     title: 'Events',
@@ -108,42 +120,52 @@ function Details({ why, info }: { why: Why; info: Info | undefined }): ReactNode
         </Grid>
       ),
     },
-    { id: 'mailbox', title: 'Mailbox', content: <Mailbox actor={path} /> },
-    { id: 'supervision', title: 'Supervision', content: <Supervision why={why} info={info} /> },
+    ...(info.journal ? [{ id: 'history', title: 'History', content: <History actor={path} /> }] : []),
+    ...(entity ? [{ id: 'pending', title: 'Pending', content: <PendingWork details={entity} /> }] : []),
+    ...(isActive
+      ? [
+          { id: 'mailbox', title: 'Mailbox', content: <Mailbox actor={path} /> },
+          { id: 'supervision', title: 'Supervision', content: <Supervision why={why} info={info} /> },
+        ]
+      : []),
   ]
   return (
     <>
-      <Stats>
-        <Stat label="Mailbox" value={why.waiting} />
-        <Stat label="Handled" value={why.handled} />
-        <Stat label="Restarts" value={why.restarts} tone={why.restarts > 0 ? 'warn' : undefined} />
-        <Stat label="Dead letters" value={why.dead + why.refused} />
-        <Stat label="CPU time" value={formatDuration(why.cpuMs)} />
-      </Stats>
+      {entity?.isRun && (
+        <Notice>
+          This is a workflow run.{' '}
+          <Link page="run" params={{ path }}>
+            Show its steps
+          </Link>
+        </Notice>
+      )}
+      {isActive && (
+        <Stats>
+          <Stat label="Mailbox" value={why.waiting} />
+          <Stat label="Handled" value={why.handled} />
+          <Stat label="Restarts" value={why.restarts} tone={why.restarts > 0 ? 'warn' : undefined} />
+          <Stat label="Dead letters" value={why.dead + why.refused} />
+          <Stat label="CPU time" value={formatDuration(why.cpuMs)} />
+        </Stats>
+      )}
+      <StuckWork path={path} />
       {fault && (
         <Card title="Last fault">
           <ErrorNotice error={fault} />
           {fault.stack.length > 0 && <Code>{fault.stack.join('\n')}</Code>}
         </Card>
       )}
-      <Tabs tabs={[...(running ?? []), events]} />
+      <Tabs
+        tabs={[...(running ?? []), { id: 'logs', title: 'Logs', content: <LogsOf path={path} /> }, events]}
+      />
     </>
   )
 }
 
-function State({ info: { path: actor, journal } }: { info: Info }): ReactNode {
+function State({ info: { path: actor } }: { info: Info }): ReactNode {
   const query = useCommand<StateResult>('state', { actor }, live)
   return (
-    <Card
-      title="Current state"
-      actions={
-        journal && (
-          <Link page="journal" params={{ actor }}>
-            History
-          </Link>
-        )
-      }
-    >
+    <Card title="Current state">
       <Loaded query={query}>{({ state }) => <JsonView value={state} />}</Loaded>
     </Card>
   )

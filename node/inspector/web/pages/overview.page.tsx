@@ -1,5 +1,7 @@
 // Cluster health, charts, and the actors that need attention.
 import {
+  Notice,
+  useCommand,
   ActorLink,
   Card,
   Chart,
@@ -17,6 +19,7 @@ import {
 import { HealthNotice, StatusBadge, UpgradeNotice } from './status.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
+import type { AppHealth } from '../../app-health.ts'
 import type { ActorWindow } from '../../actor-window.ts'
 import type { ClusterView, NodeSample } from '../../cluster-monitor.ts'
 import type { MessageCounters } from '../../../commands/api/statistics.ts'
@@ -24,17 +27,35 @@ import type { ReactNode } from 'react'
 
 export default function Overview(): ReactNode {
   const cluster = useFeed<ClusterView>('inspector cluster')
+  const { data: health } = useCommand<AppHealth>('inspector health', {}, { refreshMs: 3_000 })
   return (
     <Page title="Overview">
       <Loaded query={cluster}>
         {(view) => (
           <>
+            <FailureNotice view={view} failing={health?.failing ?? []} />
             <HealthNotice view={view} />
             <UpgradeNotice view={view} />
             <Totals view={view} />
             <Grid>
               <NodeChart view={view} title="Messages per second" field="rate" format={formatNumber} />
               <NodeChart view={view} title="Queued messages" field="waiting" format={formatNumber} />
+            </Grid>
+            <Grid>
+              <Busiest
+                title="Busiest callers"
+                rows={health?.callers}
+                link={(caller) => (
+                  <Link page="logs" params={{ caller }}>
+                    {caller}
+                  </Link>
+                )}
+              />
+              <Busiest
+                title="Busiest entities and actors"
+                rows={health?.actors}
+                link={(path) => <ActorLink path={path} />}
+              />
             </Grid>
             <Restarts />
             <Grid>
@@ -45,6 +66,45 @@ export default function Overview(): ReactNode {
         )}
       </Loaded>
     </Page>
+  )
+}
+
+function FailureNotice({ view, failing }: { view: ClusterView; failing: AppHealth['failing'] }): ReactNode {
+  const stuck = view.nodes.reduce((sum, { statistics }) => sum + (statistics?.stuckItems ?? 0), 0)
+  const problems = [
+    ...failing.slice(0, 5).map(({ operation, share }) => `${formatPercent(share)} errors in ${operation}`),
+    ...(stuck > 0 ? [`${plural(stuck, 'item')} of stuck work`] : []),
+  ]
+  if (problems.length === 0) return null
+  return (
+    <Notice tone="bad">
+      <strong>The app is failing:</strong> {problems.join(', ')}. <Link page="logs">Show the errors</Link>
+    </Notice>
+  )
+}
+
+function Busiest({
+  title,
+  rows = [],
+  link,
+}: {
+  title: string
+  rows: AppHealth['callers'] | undefined
+  link: (name: string) => ReactNode
+}): ReactNode {
+  return (
+    <Card title={title} flush>
+      <Table
+        label={title}
+        rows={rows}
+        rowKey={([name]) => name}
+        empty="None in the last minute"
+        columns={[
+          { title: 'Name', cell: ([name]) => link(name) },
+          { title: 'Messages per second', numeric: true, cell: ([, rate]) => formatNumber(rate) },
+        ]}
+      />
+    </Card>
   )
 }
 

@@ -1,5 +1,9 @@
-// Queries on the index of an entity type.
+// The stored entities of a type, by key or by the fields of their index.
 import {
+  ActorLink,
+  formatTime,
+  Link,
+  navigate,
   Card,
   Empty,
   Field,
@@ -15,24 +19,96 @@ import {
 import { fieldText } from '../../../commands/format/field-text.ts'
 import { Pager, useCursors } from './pager.tsx'
 import { plural } from '../data/format.ts'
+import { entityPath } from '../../../../runtime/entity-key.ts'
+import { useThrottled } from '../data/throttle.ts'
+import type { EntityList } from '../../entities.ts'
 import type { QueryResult } from '../../../../runtime/contracts/query.ts'
 import type { ReactNode } from 'react'
 
-export default function Query(): ReactNode {
-  const indexed = useCommand<{ types: string[] }>('inspector indexes')
+interface Types {
+  /** Those with an index. */
+  readonly types: readonly string[]
+  readonly durable: readonly string[]
+}
+
+export default function Entities(): ReactNode {
+  const query = useCommand<Types>('inspector indexes')
   return (
-    <Page title="Query" description="Find entities by the fields of their index">
-      <Loaded query={indexed}>
-        {({ types }) =>
-          types.length === 0 ? <Empty title="No entity type has an index" /> : <Results types={types} />
+    <Page
+      title="Entities"
+      description="All stored entities, whether or not they are in memory"
+      actions={<Link page="journal">All durable actors</Link>}
+    >
+      <Loaded query={query}>
+        {(all) =>
+          all.durable.length === 0 ? <Empty title="There is no durable entity type" /> : <Browser {...all} />
         }
       </Loaded>
     </Page>
   )
 }
 
-function Results({ types }: { types: readonly string[] }): ReactNode {
-  const [type, setType] = useUrlState('type', types[0])
+function Browser({ types, durable }: Types): ReactNode {
+  const [type] = useUrlState('type', durable[0])
+  const [key, setKey] = useUrlState('key')
+  const prefix = useThrottled(key, 200) || undefined
+  return (
+    <>
+      <Form
+        inline
+        submit="Open"
+        disabled={key === ''}
+        onSubmit={() => navigate('actor', { path: entityPath({ name: type }, key) })}
+      >
+        <Field
+          label="Type"
+          options={durable}
+          value={type}
+          onChange={(chosen) => navigate('query', { type: chosen })}
+        />
+        <Field label="Key, or its start" type="search" value={key} onChange={setKey} />
+      </Form>
+      {types.includes(type) && prefix === undefined ? (
+        <Results key={type} type={type} />
+      ) : (
+        <ByKey key={type} type={type} prefix={prefix} />
+      )}
+    </>
+  )
+}
+
+function ByKey(filter: { type: string; prefix: string | undefined }): ReactNode {
+  const cursors = useCursors(filter)
+  const query = useCommand<EntityList>('inspector entities', { ...filter, after: cursors.after })
+  return (
+    <Loaded query={query}>
+      {({ rows, next }) => (
+        <Card flush>
+          <Table
+            label="Entities"
+            rows={rows}
+            rowKey={({ path }) => path}
+            empty="No entity matches"
+            columns={[
+              {
+                title: 'Entity',
+                cell: ({ path, problem }) => (
+                  <>
+                    <ActorLink path={path} /> {problem}
+                  </>
+                ),
+              },
+              { title: 'Last written', cell: ({ atMs }) => <time>{formatTime(atMs)}</time> },
+            ]}
+          />
+          <Pager cursors={cursors} next={next} />
+        </Card>
+      )}
+    </Loaded>
+  )
+}
+
+function Results({ type }: { type: string }): ReactNode {
   const [where, setWhere] = useUrlState('where', '{}')
   const [order, setOrder] = useUrlState('order')
   const filter = {
@@ -42,18 +118,14 @@ function Results({ types }: { types: readonly string[] }): ReactNode {
     descending: order.startsWith('-'),
   }
   const cursors = useCursors(filter)
-  const input = { ...filter, after: cursors.after, count: true, allowIncomplete: true }
+  // Counting all entities would take time in proportion to their number.
+  const input = { ...filter, after: cursors.after, count: where !== '{}', allowIncomplete: true }
   const query = useCommand<QueryResult<Record<string, unknown>>>('query', input, { refreshMs: 5_000 })
   const fields = [...new Set(query.data?.rows.flatMap((row) => Object.keys(row.fields)))]
   const orders = fields.flatMap((name) => [
     { value: `+${name}`, label: name },
     { value: `-${name}`, label: `${name}, descending` },
   ])
-  const choose = (chosen: string): void => {
-    setWhere('{}')
-    setOrder('')
-    setType(chosen)
-  }
   return (
     <>
       <Form<{ where: string }>
@@ -62,7 +134,6 @@ function Results({ types }: { types: readonly string[] }): ReactNode {
         submit="Run"
         onSubmit={(values) => setWhere(JSON.stringify(parseJson(values.where || '{}')))}
       >
-        <Field label="Type" options={types} value={type} onChange={choose} />
         <Field
           label="Order"
           options={[{ value: '', label: 'Key' }, ...orders]}
@@ -78,19 +149,26 @@ function Results({ types }: { types: readonly string[] }): ReactNode {
         />
       </Form>
       <Loaded query={query}>
-        {({ rows, next, total = 0, waiting }) => (
+        {({ rows, next, total, waiting }) => (
           <>
             {waiting !== undefined && (
               <Notice tone="warn">The index is incomplete. Entities waiting: {waiting}</Notice>
             )}
-            <Card flush title={plural(total, 'result')}>
+            <Card flush title={total === undefined ? undefined : plural(total, 'result')}>
               <Table
                 label="Entities"
                 rows={rows}
                 rowKey={({ key }) => key}
                 empty="No entity matches"
                 columns={[
-                  { title: 'Key', cell: ({ key }) => key },
+                  {
+                    title: 'Key',
+                    cell: ({ key }) => (
+                      <Link page="actor" params={{ path: entityPath({ name: type }, key) }}>
+                        {key}
+                      </Link>
+                    ),
+                  },
                   ...fields.map((name) => ({
                     title: name,
                     cell: (row: (typeof rows)[number]) => fieldText(row.fields[name]),

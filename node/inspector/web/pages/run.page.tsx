@@ -19,6 +19,7 @@ import {
 import { plural } from '../data/format.ts'
 import { readablePath } from '../../../commands/api/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
+import { LogsOf } from '../entity/log-entries.tsx'
 import type { ReactNode } from 'react'
 import type { RunDetails, StepDetails } from '../../../patterns/workflow/types.ts'
 
@@ -36,6 +37,7 @@ export default function Run(): ReactNode {
       actions={status && <RunActions status={status} selection={{ run: path }} />}
     >
       <Loaded query={query}>{(run) => <Details path={path} run={run} />}</Loaded>
+      <LogsOf path={path} />
     </Page>
   )
 }

@@ -10,7 +10,7 @@ import type { Tone } from '../index.ts'
 /** A node that was lost earlier may have been replaced, so it is only listed. */
 const degradedMs = 300_000
 
-const actorTones: Record<ActorStatus, Tone> = {
+const actorTones: Record<ActorStatus | 'passivated', Tone> = {
   running: 'good',
   busy: 'info',
   starting: 'info',
@@ -18,9 +18,10 @@ const actorTones: Record<ActorStatus, Tone> = {
   stopping: 'warn',
   failed: 'bad',
   ended: 'neutral',
+  passivated: 'neutral',
 }
 
-export function StatusBadge({ status }: { status: ActorStatus }): ReactNode {
+export function StatusBadge({ status }: { status: keyof typeof actorTones }): ReactNode {
   return <Badge tone={actorTones[status]}>{status}</Badge>
 }
 

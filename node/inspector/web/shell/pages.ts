@@ -28,6 +28,8 @@ const builtIn: readonly PageEntry[] = [
   },
   { id: 'cluster', title: 'Cluster', role: 'view', icon: iconPaths.cluster, group: 'Monitor', shortcut: 'c' },
   { id: 'latency', title: 'Latency', role: 'view', icon: iconPaths.latency, group: 'Monitor', shortcut: 'l' },
+  { id: 'logs', title: 'Logs', role: 'view', icon: iconPaths.journal, group: 'Monitor' },
+  { id: 'query', title: 'Entities', role: 'view', icon: iconPaths.query, group: 'Monitor', shortcut: 'q' },
   { id: 'actors', title: 'Actors', role: 'view', icon: iconPaths.actors, group: 'Monitor', shortcut: 'a' },
   { id: 'actor', title: 'Actor', role: 'view', icon: iconPaths.actors },
   {
@@ -41,9 +43,8 @@ const builtIn: readonly PageEntry[] = [
   { id: 'runs', title: 'Runs', role: 'view', icon: iconPaths.runs, group: 'Operate', shortcut: 'w' },
   { id: 'run', title: 'Run', role: 'view', icon: iconPaths.runs },
   { id: 'schedules', title: 'Schedules', role: 'view', icon: iconPaths.schedules, group: 'Operate' },
-  { id: 'query', title: 'Query', role: 'view', icon: iconPaths.query, group: 'Operate', shortcut: 'q' },
   { id: 'trace', title: 'Trace', role: 'trace', icon: iconPaths.trace, group: 'Operate', shortcut: 'r' },
-  { id: 'journal', title: 'Journal', role: 'view', icon: iconPaths.journal, group: 'Operate', shortcut: 'j' },
+  { id: 'journal', title: 'Journal', role: 'view', icon: iconPaths.journal, shortcut: 'j' },
   {
     id: 'dead-letters',
     title: 'Dead letters',

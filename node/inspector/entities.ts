@@ -1,0 +1,85 @@
+// The reads behind the entity pages. None of them activates an entity.
+import { unwrapped } from '../../runtime/messaging/call-message.ts'
+import { entityPath } from '../../runtime/entity-key.ts'
+import { readStored } from '../commands/dispatch/stored-entity.ts'
+import { convertSchema } from '../http/openapi/parts.ts'
+import { workflowTypes } from '../commands/workflows/run-filter.ts'
+import { plain } from '../plain.ts'
+import type { Node } from '../node.ts'
+import type { Plain } from '../plain.ts'
+
+const pageRows = 50
+
+export interface EntityList {
+  readonly rows: readonly { readonly path: string; readonly atMs: number; readonly problem: string | null }[]
+  readonly next: string | null
+}
+
+/** A durable timer, or a reliable message that its receiver has not acknowledged. */
+export interface PendingWork {
+  readonly message: string
+  readonly payload: Plain
+  readonly to: string
+  /** Null for a message. */
+  readonly dueMs: number | null
+}
+
+export interface EntityDetails {
+  readonly isRun: boolean
+  /** The first timers and the first messages, and the number of all. */
+  readonly pending: readonly PendingWork[]
+  readonly pendingCount: number
+}
+
+/** Reads one page from each owner, however many entities the type has. */
+export async function listEntities(
+  node: Node,
+  { type, prefix, after }: { type: string; prefix: string | undefined; after: string | undefined },
+): Promise<EntityList> {
+  const start = prefix === undefined ? `${type}/` : entityPath({ name: type }, prefix)
+  const page = await node.queries.walk({
+    type,
+    after: after ?? (prefix === undefined ? undefined : justBefore(start)),
+  })
+  const matching = page.entities.filter(({ path }) => path.startsWith(start))
+  const rows = matching
+    .slice(0, pageRows)
+    .map(({ path, atMs, fault }) => ({ path, atMs, problem: fault?.message ?? null }))
+  if (matching.length > pageRows) return { rows, next: rows.at(-1)?.path ?? null }
+  return { rows, next: page.next?.startsWith(start) === true ? page.next : null }
+}
+
+/** A walk excludes its starting point. No path contains the last character of ASCII. */
+function justBefore(path: string): string {
+  return `${path.slice(0, -1)}${String.fromCodePoint((path.codePointAt(path.length - 1) ?? 1) - 1)}\u007F`
+}
+
+export async function entityDetails(node: Node, path: string): Promise<EntityDetails> {
+  const stored = await readStored(node, path)
+  if (stored === undefined) return { isRun: false, pending: [], pendingCount: 0 }
+  const { definition, duties } = stored
+  const timers = [...duties.timers.values()]
+    .filter(({ name }) => !name.startsWith('$'))
+    .toSorted((a, b) => a.dueMs - b.dueMs)
+  const messages = duties.unacked
+    .values()
+    .flatMap((list) => list)
+    .take(pageRows)
+    .map((sent) => ({ ...unwrapped(sent), to: sent.to, dueMs: null }))
+  return {
+    isRun: workflowTypes(node, undefined).includes(definition.name),
+    pending: [...timers.slice(0, pageRows), ...messages].map((work) => ({
+      message: work.name,
+      payload: plain(work.payload) ?? null,
+      to: 'to' in work ? work.to : path,
+      dueMs: work.dueMs,
+    })),
+    pendingCount: timers.length + duties.unackedCount,
+  }
+}
+
+/** The JSON Schema of a message's payload; empty if it has none that can be converted. */
+export function payloadSchema(node: Node, name: string, message: string): object {
+  const definition = node.entityManager.register.get(name)?.definition ?? node.definitions.find(name)
+  return convertSchema(definition?.behaviours.get('on')?.find(message)?.schema, 'input')
+}

@@ -1,0 +1,217 @@
+// A node's recent log entries, and its errors grouped by the line that threw, within a fixed size.
+import { lineInStack } from '../../../runtime/diagnostics/stack-head.ts'
+import { logLevels } from '../../logging/log-record.ts'
+import type { LogRecord } from '../../logging/log-record.ts'
+
+/** Bytes of log entries that a node keeps of each level for the inspector. The oldest are dropped. */
+export const keptLogBytesMax = 524_288
+/** Groups of errors that a node keeps. The one that occurred longest ago is dropped. */
+export const errorGroupsMax = 200
+/** How long a node keeps a log entry or a group of errors. */
+export const keptLogMsMax = 604_800_000
+/** Erasures that a node remembers for the logs of absent nodes. Such a node drops all entries from before an older one. */
+export const logErasuresMax = 1_000
+export const listedEntries = 200
+const keptTextLength = 2_000
+
+export interface LogEntry extends LogRecord {
+  /** Where the error was thrown, such as `model.ts:41`. */
+  readonly line?: string | undefined
+}
+
+export interface ErrorGroup {
+  readonly line: string
+  readonly count: number
+  readonly firstMs: number
+  readonly firstRelease: string
+  readonly lastMs: number
+  /** Null once it has been erased. */
+  readonly last: LogEntry | null
+}
+
+export interface LogFilter {
+  /** An actor with its descendants, or an entity type. */
+  readonly path?: string | undefined
+  readonly caller?: string | undefined
+  readonly trace?: string | undefined
+  readonly line?: string | undefined
+  readonly search?: string | undefined
+  readonly level?: LogRecord['level'] | undefined
+}
+
+export interface LogPage {
+  /** The newest first. */
+  readonly entries: readonly LogEntry[]
+  readonly groups: readonly ErrorGroup[]
+}
+
+export interface LogErasure {
+  /** Empty for all entries. */
+  readonly path: string
+  readonly isSubtree: boolean
+  readonly atMs: number
+}
+
+export interface SavedLog extends LogPage {
+  readonly version: 1
+  readonly erasures: readonly LogErasure[]
+}
+
+interface Level {
+  bytes: number
+  /** With their sizes, the oldest first. */
+  readonly entries: Map<LogEntry, number>
+}
+
+export class LogStore {
+  /** Rises with each change. */
+  revision = 0
+  erasures: readonly LogErasure[] = []
+  /** Each level has its own room, so that a stream of `info` entries does not push out the errors. */
+  readonly #levels = new Map<string, Level>()
+  /** The one that occurred longest ago first. */
+  readonly #groups = new Map<string, ErrorGroup>()
+
+  constructor(saved?: SavedLog) {
+    for (const entry of saved?.entries ?? []) this.#keep(entry)
+    for (const group of saved?.groups ?? []) this.#groups.set(group.line, group)
+    this.erasures = [...(saved?.erasures ?? [])]
+  }
+
+  add(record: LogRecord, release: () => string): void {
+    const entry = entryOf(record)
+    this.#keep(entry)
+    this.revision++
+    const { line, time } = entry
+    if (line === undefined) return
+    const { count = 0, firstMs = time, firstRelease = release() } = this.#groups.get(line) ?? {}
+    this.#groups.delete(line)
+    this.#groups.set(line, { line, count: count + 1, firstMs, firstRelease, lastMs: time, last: entry })
+    const [oldest = line] = this.#groups.keys()
+    if (this.#groups.size > errorGroupsMax) this.#groups.delete(oldest)
+  }
+
+  read(filter: LogFilter): LogPage {
+    const entries = this.#entries().filter((entry) => matches(entry, filter))
+    const lines = new Set(entries.map(({ line }) => line))
+    const isFiltered = [filter.path, filter.caller, filter.trace, filter.search, filter.line].some(Boolean)
+    return {
+      entries: entries
+        .toReversed()
+        .toSorted((a, b) => b.time - a.time)
+        .slice(0, listedEntries),
+      groups: [...this.#groups.values()].filter(
+        ({ line, last }) => !isFiltered || lines.has(line) || (last !== null && matches(last, filter)),
+      ),
+    }
+  }
+
+  /** Removes the entries of an actor, and those that quote its path. @returns whether there were any */
+  erase(erasure: LogErasure): boolean {
+    const { path, isSubtree, atMs } = erasure
+    const covers = (known: LogErasure): boolean =>
+      known.atMs >= atMs && (known.path === '' || (known.path === path && known.isSubtree === isSubtree))
+    if (this.erasures.some(covers)) return false
+    const [first, second, ...later] = (this.erasures = [...this.erasures, erasure].toSorted(
+      (a, b) => a.atMs - b.atMs,
+    ))
+    if (first !== undefined && second !== undefined && this.erasures.length > logErasuresMax)
+      this.erasures = [{ ...second, path: '' }, ...later]
+    this.revision++
+    const quotes = isSubtree ? [`"${path}"`, `"${path}/`] : [`"${path}"`]
+    return this.#remove((entry) => {
+      const text = `"${entry.path}" ${entry.message} ${JSON.stringify(entry.details)}`
+      return entry.time <= atMs && (path === '' || quotes.some((quote) => text.includes(quote)))
+    })
+  }
+
+  expire(nowMs: number): void {
+    const oldestMs = nowMs - keptLogMsMax
+    const kept = this.erasures.length + this.#groups.size
+    this.erasures = this.erasures.filter(({ atMs }) => atMs >= oldestMs)
+    for (const { line, lastMs } of this.#groups.values()) if (lastMs < oldestMs) this.#groups.delete(line)
+    if (this.#remove(({ time }) => time < oldestMs) || this.erasures.length + this.#groups.size < kept)
+      this.revision++
+  }
+
+  toJSON(): SavedLog {
+    return {
+      version: 1,
+      entries: this.#entries(),
+      groups: [...this.#groups.values()],
+      erasures: this.erasures,
+    }
+  }
+
+  #entries(): LogEntry[] {
+    return this.#levels
+      .values()
+      .flatMap(({ entries }) => entries.keys())
+      .toArray()
+  }
+
+  #keep(entry: LogEntry): void {
+    const level = this.#levels.get(entry.level) ?? { bytes: 0, entries: new Map<LogEntry, number>() }
+    this.#levels.set(entry.level, level)
+    const bytes = Buffer.byteLength(JSON.stringify(entry))
+    level.entries.set(entry, bytes)
+    level.bytes += bytes
+    for (const oldest of level.entries.keys()) {
+      if (level.bytes <= keptLogBytesMax) break
+      drop(level, oldest)
+    }
+  }
+
+  #remove(isRemoved: (entry: LogEntry) => boolean): boolean {
+    let hasRemoved = false
+    for (const level of this.#levels.values())
+      for (const entry of level.entries.keys().filter(isRemoved)) {
+        drop(level, entry)
+        hasRemoved = true
+      }
+    for (const group of this.#groups.values()) {
+      if (group.last === null || !isRemoved(group.last)) continue
+      this.#groups.set(group.line, { ...group, last: null })
+      hasRemoved = true
+    }
+    return hasRemoved
+  }
+}
+
+function drop(level: Level, entry: LogEntry): void {
+  level.bytes -= level.entries.get(entry) ?? 0
+  level.entries.delete(entry)
+}
+
+function entryOf(record: LogRecord): LogEntry {
+  // The HTTP server logs a stack among the details.
+  const { stack: inDetails, ...others } = Object(record.details) as Record<string, string | undefined>
+  const isMoved = record.stack === undefined && typeof inDetails === 'string'
+  const stack = isMoved ? inDetails : record.stack
+  const details = isMoved ? (others as LogRecord['details']) : record.details
+  const detailsText = JSON.stringify(details ?? null)
+  return {
+    ...record,
+    message: cut(record.message),
+    details: detailsText.length > keptTextLength ? cut(detailsText) : details,
+    stack: stack === undefined ? undefined : cut(stack),
+    line: record.level === 'error' && stack !== undefined ? lineInStack(stack) : undefined,
+  }
+}
+
+function cut(text: string): string {
+  return text.length > keptTextLength ? `${text.slice(0, keptTextLength).toWellFormed()}…` : text
+}
+
+function matches(entry: LogEntry, filter: LogFilter): boolean {
+  const { path, search, level = 'debug' } = filter
+  return (
+    logLevels.indexOf(entry.level) >= logLevels.indexOf(level) &&
+    (['caller', 'trace', 'line'] as const).every(
+      (key) => filter[key] === undefined || filter[key] === entry[key],
+    ) &&
+    (path === undefined || `${entry.path}/`.startsWith(`${path}/`)) &&
+    (search === undefined ||
+      `${entry.message} ${JSON.stringify(entry.details ?? '')}`.toLowerCase().includes(search.toLowerCase()))
+  )
+}

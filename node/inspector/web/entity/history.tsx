@@ -1,0 +1,139 @@
+// A durable actor's changes, each with its time, message, caller and difference.
+import {
+  Card,
+  Empty,
+  ErrorNotice,
+  Field,
+  formatTime,
+  JsonView,
+  Link,
+  Loaded,
+  Loading,
+  Notice,
+  Table,
+  useCommand,
+  useUrlState,
+} from '../index.ts'
+import { shorten } from '../data/format.ts'
+import { useThrottled } from '../data/throttle.ts'
+import { stateChanges } from './state-changes.ts'
+import type { ReactNode } from 'react'
+import type { JournalActor } from '../../../commands/journal/ls.ts'
+import type { ReplayStep } from '../../../commands/journal/replay.ts'
+
+const pageRecords = 20
+/** Records of timers and transactions lie between those that change the state, so the one before a page may be far back. */
+const earlierRecords = 60
+const changesShown = 4
+
+export function History({ actor }: { actor: string }): ReactNode {
+  const query = useCommand<JournalActor[]>('inspector journal', { glob: actor }, { refreshMs: 5_000 })
+  return (
+    <Loaded query={query}>
+      {([head]) =>
+        head?.path === actor ? <Records {...head} /> : <Empty title="This actor has no records" />
+      }
+    </Loaded>
+  )
+}
+
+function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNode {
+  const [wanted, select] = useUrlState('at')
+  const at = Math.max(firstSeq, Math.min(lastSeq, Math.trunc(Number(wanted)) || lastSeq))
+  const to = useThrottled(lastSeq - Math.floor((lastSeq - at) / pageRecords) * pageRecords, 200)
+  const from = Math.max(firstSeq, to - pageRecords - earlierRecords)
+  const {
+    data: records = [],
+    error,
+    isLoading,
+  } = useCommand<ReplayStep[]>('inspector replay', { actor, from, to })
+  const step = records.findLast(({ seq }) => seq <= at)
+  const rows = Array.from(records, (record, index) => ({ ...record, before: records[index - 1] })).filter(
+    ({ seq }) => seq > to - pageRecords || seq === step?.seq,
+  )
+  return (
+    <>
+      {firstSeq > 1 && (
+        <Notice>
+          Earlier records are no longer kept. An entity without events keeps only its latest changes; declare
+          events to keep its whole history.
+        </Notice>
+      )}
+      <Field
+        label={`Record ${at} of ${lastSeq}`}
+        type="range"
+        min={firstSeq}
+        max={lastSeq}
+        value={at}
+        onChange={select}
+      />
+      <ErrorNotice error={error} />
+      {isLoading ? (
+        <Loading />
+      ) : (
+        <>
+          <Card title="Changes" flush>
+            <Table
+              label="Changes"
+              rows={rows.toReversed()}
+              isSelected={({ seq }) => seq === step?.seq}
+              empty="No changes in this range"
+              columns={[
+                {
+                  title: 'Record',
+                  cell: ({ seq }) => (
+                    <Link page="journal" params={{ actor, at: seq }}>
+                      {seq}
+                    </Link>
+                  ),
+                },
+                { title: 'Time', cell: (record) => <time>{formatTime(record.at)}</time> },
+                { title: 'Message', cell: ({ message }) => message },
+                {
+                  title: 'Caller',
+                  cell: ({ caller }) =>
+                    caller && (
+                      <Link page="logs" params={{ caller }}>
+                        {caller}
+                      </Link>
+                    ),
+                },
+                { title: 'Event', cell: ({ event }) => event ?? 'state saved' },
+                {
+                  title: 'Difference',
+                  cell: ({ before, state }) => <Difference before={before} state={state} />,
+                },
+              ]}
+            />
+          </Card>
+          <Card title={`State after record ${step?.seq ?? at}`}>
+            {step ? <JsonView value={step.state} /> : <Empty title="This record does not change the state" />}
+            {step?.payload !== undefined && (
+              <>
+                <h3>Event “{step.event}”</h3>
+                <JsonView value={step.payload} />
+              </>
+            )}
+          </Card>
+        </>
+      )}
+    </>
+  )
+}
+
+function Difference({ before, state }: { before: ReplayStep | undefined; state: unknown }): ReactNode {
+  if (before === undefined) return <span className="muted">no earlier state to compare with</span>
+  const changes = stateChanges(before.state, state)
+  return (
+    <>
+      {changes.slice(0, changesShown).map((change) => (
+        <div key={change}>
+          <code>{shorten(change, 80)}</code>
+        </div>
+      ))}
+      {changes.length > changesShown && (
+        <span className="muted">and {changes.length - changesShown} more</span>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,109 @@
+// The cluster's errors by throwing line, its stuck work, and its recent log entries.
+import {
+  Button,
+  Card,
+  Field,
+  formatNumber,
+  formatTime,
+  Link,
+  Loaded,
+  Notice,
+  Page,
+  Table,
+  useCommand,
+  useUrlState,
+} from '../index.ts'
+import { useThrottled } from '../data/throttle.ts'
+import { EntryText, LogEntries } from '../entity/log-entries.tsx'
+import { StuckWork } from '../entity/stuck-work.tsx'
+import type { ReactNode } from 'react'
+import type { LogView } from '../../logs/cluster-log.ts'
+
+const levels = [{ value: '', label: 'All' }, 'info', 'warn', 'error']
+
+function useFilter(name: string): {
+  field: { value: string; onChange: (value: string) => void }
+  value: string | undefined
+} {
+  const [value, onChange] = useUrlState(name)
+  return { field: { value, onChange }, value: useThrottled(value.trim(), 300) || undefined }
+}
+
+export default function Logs(): ReactNode {
+  const filters = {
+    path: useFilter('path'),
+    caller: useFilter('caller'),
+    trace: useFilter('trace'),
+    search: useFilter('search'),
+    level: useFilter('level'),
+    line: useFilter('line'),
+  }
+  const input = Object.fromEntries(Object.entries(filters).map(([name, { value }]) => [name, value]))
+  const query = useCommand<LogView>('inspector logs', input, { refreshMs: 3_000 })
+  return (
+    <Page title="Logs" description="Recent errors and log entries of all nodes">
+      <div className="toolbar">
+        <Field label="Entity, run or type" type="search" placeholder="wallet/ada" {...filters.path.field} />
+        <Field label="Caller" type="search" {...filters.caller.field} />
+        <Field label="Trace" type="search" {...filters.trace.field} />
+        <Field label="Text" type="search" {...filters.search.field} />
+        <Field label="Lowest level" options={levels} {...filters.level.field} />
+        {filters.line.value && (
+          <Button onClick={() => filters.line.field.onChange('')}>Show all lines</Button>
+        )}
+      </div>
+      <Loaded query={query}>
+        {({ entries, groups, incomplete }) => (
+          <>
+            {incomplete.length > 0 && (
+              <Notice tone="warn">
+                The logs of {incomplete.join(', ')} are missing: there was no response.
+              </Notice>
+            )}
+            <Card flush title="Errors by line">
+              <Table
+                label="Errors by line"
+                rows={groups}
+                rowKey={({ line }) => line}
+                empty="No code has thrown"
+                columns={[
+                  {
+                    title: 'Line',
+                    cell: ({ line }) => (
+                      <Link page="logs" params={{ line }}>
+                        {line}
+                      </Link>
+                    ),
+                  },
+                  {
+                    title: 'Latest error',
+                    cell: ({ last }) =>
+                      last ? <EntryText entry={{ ...last, line: undefined }} /> : 'erased or hidden',
+                  },
+                  {
+                    title: 'Count',
+                    numeric: true,
+                    cell: ({ count }) => formatNumber(count),
+                    sortBy: ({ count }) => -count,
+                  },
+                  {
+                    title: 'First',
+                    cell: ({ firstMs, firstRelease }) => (
+                      <>
+                        <time>{formatTime(firstMs)}</time>
+                        <div className="muted">{firstRelease}</div>
+                      </>
+                    ),
+                  },
+                  { title: 'Last', cell: ({ lastMs }) => <time>{formatTime(lastMs)}</time> },
+                ]}
+              />
+            </Card>
+            <StuckWork path={filters.path.value?.replace(/\/$/, '')} />
+            <LogEntries entries={entries} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  )
+}
