@@ -9,6 +9,9 @@ tests:
       - { series: 'troupe_impaired{job="troupe"}', values: '0x90' }
       - { series: 'troupe_index_failed_entities{job="troupe"}', values: '0x90' }
       - { series: 'troupe_stuck_items{job="troupe"}', values: '0x90' }
+      - { series: 'troupe_operations_total{operation="(rule)",outcome="ok"}', values: '0+60x90' }
+      - { series: 'troupe_operations_total{operation="(rule)",outcome="refused"}', values: '0+60x90' }
+      - { series: 'troupe_operations_total{operation="(rule)",outcome="error"}', values: '0+1x90' }
       - { series: 'troupe_disk_free_bytes{job="troupe",folder="journal"}', values: '50x90' }
       - { series: 'troupe_disk_size_bytes{job="troupe",folder="journal"}', values: '100x90' }
       - { series: 'troupe_cluster_roots_recovering{job="troupe"}', values: '0x88 3 0' }
@@ -31,6 +34,8 @@ tests:
       - { series: 'troupe_impaired{job="troupe"}', values: '1x90' }
       - { series: 'troupe_index_failed_entities{job="troupe"}', values: '1x90' }
       - { series: 'troupe_stuck_items{job="troupe"}', values: '1x90' }
+      - { series: 'troupe_operations_total{operation="(rule)",outcome="refused"}', values: '0+60x90' }
+      - { series: 'troupe_operations_total{operation="(route)",outcome="error"}', values: '0+60x90' }
       - { series: 'troupe_disk_free_bytes{job="troupe",folder="journal"}', values: '5x90' }
       - { series: 'troupe_disk_size_bytes{job="troupe",folder="journal"}', values: '100x90' }
       - { series: 'troupe_cluster_roots_recovering{job="troupe"}', values: '3x90' }
@@ -54,6 +59,8 @@ tests:
           - { labels: '{alertname="TroupeNodeImpaired"}', value: 1 }
           - { labels: '{alertname="TroupeEntitiesUnindexed"}', value: 1 }
           - { labels: '{alertname="TroupeWorkStuck"}', value: 1 }
+          - { labels: '{alertname="TroupeOperationFailing"}', value: 1 }
+          - { labels: '{alertname="TroupeRuleDeniesAll"}', value: 1 }
           - { labels: '{alertname="TroupeDiskLow"}', value: 1 }
           - { labels: '{alertname="TroupeRootsNotRecovered"}', value: 1 }
           - { labels: '{alertname="TroupeReplicaBehind"}', value: 1 }

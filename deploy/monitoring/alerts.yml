@@ -23,6 +23,24 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot serve because of its disk or network'
           description: 'Run "troupe doctor" for the cause. The node recovers by itself once that is repaired.'
+      - alert: TroupeOperationFailing
+        expr: >
+          sum by (job, subject, operation) (rate(troupe_operations_total{outcome="error"}[5m]))
+          / sum by (job, subject, operation) (rate(troupe_operations_total[5m])) > 0.2
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $value | humanizePercentage }} of {{ $labels.subject }} {{ $labels.operation }} end in errors'
+          description: 'The Logs page of the inspector shows the line that throws.'
+      - alert: TroupeRuleDeniesAll
+        expr: >
+          sum by (job, subject, operation) (rate(troupe_operations_total{operation="(rule)",outcome="refused"}[5m])) > 0.1
+          unless sum by (job, subject, operation) (rate(troupe_operations_total{operation="(rule)",outcome="ok"}[5m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The {{ $labels.subject }} refuses every request'
+          description: 'Check the latest change to the access rule, and the data that it reads.'
       - alert: TroupeWorkStuck
         expr: troupe_stuck_items > 0
         labels: { severity: critical }

@@ -37,10 +37,12 @@ export async function listEntities(
   { type, prefix, after }: { type: string; prefix: string | undefined; after: string | undefined },
 ): Promise<EntityList> {
   const start = prefix === undefined ? `${type}/` : entityPath({ name: type }, prefix)
-  const page = await node.queries.walk({
+  const pages = node.queries.walk({
     type,
     after: after ?? (prefix === undefined ? undefined : justBefore(start)),
   })
+  const first = await pages.next()
+  const page = first.done === true ? { entities: [], next: null } : first.value
   const matching = page.entities.filter(({ path }) => path.startsWith(start))
   const rows = matching
     .slice(0, pageRows)

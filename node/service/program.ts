@@ -94,7 +94,7 @@ export const programCommands: Readonly<Record<string, readonly [usage: string, s
 /** The console's main commands by purpose. `troupe help` lists all. */
 export const commandGroups: Readonly<Record<string, string>> = {
   'spawn tell ask stop kill restart suspend resume': 'Control actors',
-  'tree ls info state mailbox why entities dead stuck': 'Inspect actors',
+  'tree ls info state mailbox why entities dead': 'Inspect actors',
   'top tail trace watch events': 'Follow activity',
   'threads move spread rebalance drain': 'Place actors',
   'cluster nodes homes mirrors views': 'Manage a cluster',
@@ -130,6 +130,8 @@ export function programHelp(
     ...Object.entries(programCommands).map(([name, [usage, summary]]) =>
       row(`${name} ${usage}`, 15, summary),
     ),
+    heading('Your app'),
+    row('query workflow stuck user', 47, 'Manage entities, runs and users'),
     heading('Commands'),
     ...Object.entries(commandGroups).map(([names, purpose]) => row(names, 47, purpose)),
     `${heading('Built-in families')}  "troupe help NAME" lists their commands`,

@@ -1,5 +1,6 @@
 // The demo's app: it opens the shop, and has a tour page from which a node can be killed.
 import { defineActor, defineApp, defineCommand, param } from 'troupe'
+import { release, startTransfer, transfer, wallet } from './bank.ts'
 import { customer, departments, inventory, payments, shop } from './shop.ts'
 
 const killSwitch = defineActor('kill-switch', {
@@ -16,7 +17,8 @@ export const app = defineApp({
   name: 'demo',
   summary: 'Run a sample shop.',
   actors: [shop, payments, inventory, ...departments],
-  entities: [customer],
+  entities: [customer, wallet, transfer, release],
+  start: (context) => context.every(2_000, 'start a transfer', () => startTransfer(context.node)),
   perNode: { 'demo/kill-switch': killSwitch },
   pages: [
     {
@@ -37,6 +39,23 @@ export const app = defineApp({
         await node.spawn(inventory, on('n3', 'inventory'))
         for (const [index, region] of ['europe', 'americas', 'asia'].entries())
           await node.spawn(shop, on(`n${index + 1}`, `shop/${region}`))
+      },
+    }),
+    defineCommand({
+      name: 'demo break',
+      summary: 'Imitate a release of the bank that has a bug.',
+      role: 'admin',
+      run: (_input, { node }) => node.entity(release, 'bank').ask('set', true),
+    }),
+    defineCommand({
+      name: 'demo mend',
+      summary: 'Imitate the release that fixes the bug.',
+      role: 'admin',
+      async run(_input, { node, app: context }) {
+        await node.entity(release, 'bank').ask('set', false)
+        // Each node reads the switch before its next transfer. A real release retries the stuck work when it starts.
+        await context.clock.sleep(3_000)
+        await context.call('stuck retry', { path: 'transfer' })
       },
     }),
     defineCommand({

@@ -135,3 +135,11 @@ export function releaseFolder(commit: string): string | undefined {
   )
   return bin && join(bin, '..')
 }
+
+/** The `bin` folder of Keycloak, from Maven; undefined without `mvn`. */
+export function keycloakBin(): string | undefined {
+  const artifact = 'org.keycloak:keycloak-quarkus-dist:26.5.6:tar.gz'
+  const script =
+    'mkdir "$0" && cd "$0" && mvn -q -B dependency:copy -Dartifact="$1" -DoutputDirectory=. && tar xzf *.tar.gz --strip-components 1 && rm *.tar.gz'
+  return installOnce('keycloak', 'mvn', (folder) => run('sh', ['-c', script, folder, artifact]))
+}

@@ -58,6 +58,8 @@ export class PeerWire {
   #isDetached = false
   /** Control messages dropped by backpressure, plus invalid frames. */
   dropped = 0
+  /** Bytes of the frames' bodies and attachments, without their headers and encryption. */
+  receivedBytes = 0
 
   constructor(session: Wire, events: PeerWireEvents) {
     this.#session = session
@@ -151,6 +153,8 @@ export class PeerWire {
   }
 
   #receive(lane: Lane, frame: Frame): void {
+    this.receivedBytes += frame.body.byteLength
+    for (const { byteLength } of frame.attachments) this.receivedBytes += byteLength
     if (frame.count === 0) {
       this.#receiveControl(lane, frame)
       return

@@ -113,7 +113,10 @@ function unindexedOf({ queries, runtime }: CommandNode): number {
 function clusterStatistics({
   cluster,
   runtime,
-}: CommandNode): Pick<NodeStatistics, 'isFrozen' | 'impairment' | 'lease' | 'view' | 'peers' | 'replicas'> {
+}: CommandNode): Pick<
+  NodeStatistics,
+  'isFrozen' | 'impairment' | 'lease' | 'view' | 'peers' | 'replicas' | 'receivedBytes'
+> {
   if (cluster === undefined) return { isFrozen: false, view: 0, peers: [], replicas: [] }
   const { fault } = cluster.health
   return {
@@ -124,6 +127,11 @@ function clusterStatistics({
     peers: [...cluster.facts.members()]
       .filter(({ number }) => number !== cluster.member && cluster.talk(number)?.line.isAttached === true)
       .map(({ name }) => name),
+    receivedBytes: Object.fromEntries(
+      [...cluster.facts.members()]
+        .filter(({ number }) => number !== cluster.member)
+        .map(({ name, number }) => [name, cluster.talk(number)?.wire.receivedBytes ?? 0]),
+    ),
     replicas: mirrorsOf(cluster, runtime.host.clock.now()).flatMap(
       ({ mirror, roots, held, behind, lateMs }) =>
         mirror === null ? [] : [{ node: mirror, assigned: roots, inSync: held, behind, lateMs }],

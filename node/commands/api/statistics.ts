@@ -59,6 +59,8 @@ export interface NodeStatistics extends MessageCounters {
   readonly stuckItems?: number
   /** Entities that cannot be indexed, as of an earlier reading. Absent from a node before version 0.4.0. */
   readonly unindexed?: number
+  /** Payload bytes by the node that has sent them, since its connection opened. */
+  readonly receivedBytes?: Readonly<Record<string, number>>
   /** The node has no lease and runs no actors. */
   readonly isFrozen: boolean
   /** Why the node cannot serve, if its disk or network fails. */

@@ -1,6 +1,7 @@
 // Describes a run for operators: the fields of its index, and its steps in time.
 import { parentMetadata } from './child.ts'
 import { isActive, isOpen } from './history.ts'
+import { decodeKey, entityPath } from '../../../runtime/entity-key.ts'
 import type { History, StepRecord } from './history.ts'
 import type { RunDetails, RunFields, WorkflowStatus } from './types.ts'
 
@@ -83,7 +84,22 @@ export function runDetails(history: History): RunDetails {
       endedMs: isOpen(step) ? undefined : (step.atMs ?? undefined),
       queue: step.status === 'waiting' ? step.ticket?.queue : undefined,
       tries: step.tries ?? [],
+      ...(step.target !== undefined && { targets: targetPaths(step.name, step.target) }),
     })),
+  }
+}
+
+/** A child's step is named after its workflow, and records its plain key. Other steps record paths. */
+function targetPaths(name: string, target: string): string[] {
+  const paths = target.split(', ')
+  const isEncoded = paths.every(
+    (path) => path.includes('/') && decodeKey(path.slice(path.indexOf('/') + 1)) !== undefined,
+  )
+  try {
+    return isEncoded ? paths : [entityPath({ name }, target.slice(name.length + 1))]
+  } catch {
+    // The child's key is invalid, so it has never started.
+    return []
   }
 }
 

@@ -260,6 +260,8 @@ export interface StepDetails extends WorkflowStep {
   readonly endedMs: number | undefined
   /** The path of the queue that it waits for. */
   readonly queue: string | undefined
+  /** The entities that it asks or enlists, or its child run. */
+  readonly targets?: readonly string[]
   /** The last ten attempts. */
   readonly tries: readonly StepAttempt[]
 }

@@ -97,6 +97,38 @@ export default function createTour({
           'See the messages that one order causes on all three nodes.',
           link('Trace the checkout', 'trace', { actor: 'shop/europe/checkout' }),
         ),
+        step(
+          '5. Break a release',
+          'Transfers begin to fail. The overview turns red, and Logs names the line. After the fix, every waiting transfer completes.',
+          [
+            h(
+              Button,
+              {
+                key: 'break',
+                danger: true,
+                requires: 'admin',
+                success: 'The bank has a bug',
+                onClick: () => call('demo break', {}),
+              },
+              'Break the bank',
+            ),
+            h(
+              Button,
+              {
+                key: 'mend',
+                requires: 'admin',
+                success: 'The bug is fixed',
+                onClick: () => call('demo mend', {}),
+              },
+              'Mend it',
+            ),
+          ],
+        ),
+        step(
+          '6. Ask who changed a balance',
+          'Each change has its time, message, caller and difference.',
+          link("Open a wallet's history", 'actor', { path: 'wallet/merchant-1', tab: 'history' }),
+        ),
       ),
       h(
         Card,

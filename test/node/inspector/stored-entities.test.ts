@@ -24,7 +24,9 @@ test.each([0, 1])(
       await expect(first.node.entity(wallet, key).ask('convert', undefined, asEve)).rejects.toThrow('EUR')
     const health: any = await first.call('inspector health')
     expect([health.callers[0][0], health.actors[0][0]]).toEqual(['eve', actor])
-    expect(health.failing).toEqual([{ operation: 'wallet convert', share: 1 }])
+    await expect
+      .poll(async () => (await first.call('inspector health')).failing, { timeout: 20_000 })
+      .toEqual([{ operation: 'wallet convert', share: 1 }])
     await first.stop()
 
     await using second = await serveInProcess({ apps, data, threads })

@@ -17,6 +17,7 @@ import {
 import { shorten } from '../data/format.ts'
 import { useThrottled } from '../data/throttle.ts'
 import { stateChanges } from './state-changes.ts'
+import { CallerLink } from './caller-link.tsx'
 import type { ReactNode } from 'react'
 import type { JournalActor } from '../../../commands/journal/ls.ts'
 import type { ReplayStep } from '../../../commands/journal/replay.ts'
@@ -91,12 +92,7 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
                 { title: 'Message', cell: ({ message }) => message },
                 {
                   title: 'Caller',
-                  cell: ({ caller }) =>
-                    caller && (
-                      <Link page="logs" params={{ caller }}>
-                        {caller}
-                      </Link>
-                    ),
+                  cell: ({ caller }) => caller && <CallerLink caller={caller} />,
                 },
                 { title: 'Event', cell: ({ event }) => event ?? 'state saved' },
                 {

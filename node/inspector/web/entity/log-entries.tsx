@@ -11,6 +11,7 @@ import {
   Table,
   useCommand,
 } from '../index.ts'
+import { CallerLink } from './caller-link.tsx'
 import type { ReactNode } from 'react'
 import type { LogView } from '../../logs/cluster-log.ts'
 import type { LogEntry } from '../../logs/log-store.ts'
@@ -41,12 +42,7 @@ export function LogEntries({ entries }: { entries: readonly LogEntry[] }): React
           { title: 'Source', cell: ({ path }) => (path.includes('/') ? <ActorLink path={path} /> : path) },
           {
             title: 'Caller',
-            cell: ({ caller }) =>
-              caller && (
-                <Link page="logs" params={{ caller }}>
-                  {caller}
-                </Link>
-              ),
+            cell: ({ caller }) => caller && <CallerLink caller={caller} />,
           },
           { title: 'Message', cell: (entry) => <EntryText entry={entry} /> },
         ]}

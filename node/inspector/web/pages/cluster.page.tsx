@@ -57,7 +57,10 @@ export default function Cluster(): ReactNode {
             </Card>
             <Members {...view} />
             {count > 1 && <Routes routes={routes} />}
-            <Replicas {...view} />
+            <>
+              <Traffic {...view} />
+              <Replicas {...view} />
+            </>
           </>
         )}
       </Loaded>
@@ -264,6 +267,30 @@ function Routes({ routes }: { readonly routes: readonly RouteLine[] }): ReactNod
                   : 'in use',
           },
           { title: 'Switches', numeric: true, cell: ({ switches }) => switches },
+        ]}
+      />
+    </Card>
+  )
+}
+
+function Traffic({ nodes }: ClusterView): ReactNode {
+  const rows = nodes.flatMap(({ name: to, statistics }) =>
+    Object.entries(statistics?.receivedBytes ?? {}).map(([from, bytes]) => ({ from, to, bytes })),
+  )
+  return (
+    <Card title="Busiest links" flush>
+      <Table
+        label="Busiest links"
+        rows={rows.toSorted((a, b) => b.bytes - a.bytes).slice(0, 20)}
+        empty="There is no other node"
+        columns={[
+          { title: 'From', cell: ({ from }) => from },
+          { title: 'To', cell: ({ to }) => to },
+          {
+            title: 'Payload since the connection opened',
+            numeric: true,
+            cell: ({ bytes }) => formatBytes(bytes),
+          },
         ]}
       />
     </Card>

@@ -19,6 +19,7 @@ import {
 import { HealthNotice, StatusBadge, UpgradeNotice } from './status.tsx'
 import { plural } from '../data/format.ts'
 import { useFeed } from '../data/queries.ts'
+import { CallerLink } from '../entity/caller-link.tsx'
 import type { AppHealth } from '../../app-health.ts'
 import type { ActorWindow } from '../../actor-window.ts'
 import type { ClusterView, NodeSample } from '../../cluster-monitor.ts'
@@ -45,11 +46,7 @@ export default function Overview(): ReactNode {
               <Busiest
                 title="Busiest callers"
                 rows={health?.callers}
-                link={(caller) => (
-                  <Link page="logs" params={{ caller }}>
-                    {caller}
-                  </Link>
-                )}
+                link={(caller) => <CallerLink caller={caller} />}
               />
               <Busiest
                 title="Busiest entities and actors"

@@ -1,5 +1,7 @@
 // One workflow run: its steps on a time axis, its values and errors, and its actions.
 import {
+  ActorLink,
+  Link,
   call,
   Card,
   Facts,
@@ -20,6 +22,7 @@ import { plural } from '../data/format.ts'
 import { readablePath } from '../../../commands/api/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
 import { LogsOf } from '../entity/log-entries.tsx'
+import { CallerLink } from '../entity/caller-link.tsx'
 import type { ReactNode } from 'react'
 import type { RunDetails, StepDetails } from '../../../patterns/workflow/types.ts'
 
@@ -77,6 +80,12 @@ function Details({ path, run }: { path: string; run: RunDetails }): ReactNode {
           <Facts
             items={{
               Started: startedMs && formatTime(startedMs),
+              'Started by': run.startedBy && <CallerLink caller={run.startedBy} />,
+              Parent: run.parent && (
+                <Link page="run" params={{ path: run.parent.path }}>
+                  {readablePath(run.parent.path)}
+                </Link>
+              ),
               Ended: endedMs && formatTime(endedMs),
               'Continued as new': run.generation === 0 ? undefined : plural(run.generation, 'time'),
               'Stored signals': signals.length === 0 ? undefined : signals.map(({ name }) => name).join(', '),
@@ -150,6 +159,11 @@ function Step({ step, axis }: { step: StepDetails; axis: { fromMs: number; toMs:
       <Facts
         items={{
           'Waits for': waitOf(step),
+          With: step.targets?.map((target) => (
+            <div key={target}>
+              <ActorLink path={target} />
+            </div>
+          )),
           Attempts: attempts || undefined,
           Took: startedMs && endedMs && formatDuration(endedMs - startedMs),
           Error: error,

@@ -10,6 +10,7 @@ import { signOut, useSession } from '../data/session.ts'
 import { toast } from '../components/toasts.tsx'
 import { toggleTheme } from '../data/theme.ts'
 import { useStore } from '../data/store.ts'
+import type { Caller } from '../../../commands/access.ts'
 import type { PageEntry } from './pages.ts'
 import type { ReactNode } from 'react'
 
@@ -55,7 +56,7 @@ export function Sidebar({
       </nav>
       <div className="account">
         <div>
-          <strong>{isSignedIn ? caller.id : 'Guest'}</strong>
+          <strong title={caller.id}>{isSignedIn ? shownName(caller) : 'Guest'}</strong>
           {node && <small className="muted">on {node}</small>}
         </div>
         <Shortcuts pages={pages} />
@@ -86,4 +87,10 @@ function reveal(link: HTMLAnchorElement | null): void {
   const [inner, outer] = [link.getBoundingClientRect(), list.getBoundingClientRect()]
   list.scrollLeft += Math.max(0, inner.right - outer.right) + Math.min(0, inner.left - outer.left)
   list.scrollTop += Math.max(0, inner.bottom - outer.bottom) + Math.min(0, inner.top - outer.top)
+}
+
+/** The id of someone who signs in through a provider is usually a UUID. */
+function shownName({ id, attributes = {} }: Caller): string {
+  const name = attributes['name'] ?? attributes['userName'] ?? attributes['email']
+  return id.startsWith('oidc:') && typeof name === 'string' ? name : id
 }

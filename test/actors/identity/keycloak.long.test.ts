@@ -1,0 +1,125 @@
+// The single sign-on guide against a real Keycloak: bearer tokens, a browser's login and back-channel logout.
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { hasChromium, openInspector } from '../../support/browser.ts'
+import { freePort, keycloakBin } from '../../support/programs.ts'
+import { launch } from '../../support/readiness.ts'
+import { serveInProcess } from '../../support/serve.ts'
+
+const bin = keycloakBin()
+const audience = 'https://troupe.example.com'
+
+test.skipIf(bin === undefined || !hasChromium)(
+  'signs in and out through Keycloak',
+  { timeout: 900_000 },
+  async () => {
+    const port = await freePort()
+    const keycloak = `http://127.0.0.1:${port}`
+    await using _ = await launch(
+      [join(bin!, 'kc.sh'), 'start-dev', '--http-host=127.0.0.1', `--http-port=${port}`, '--db=dev-mem'],
+      async (output) => output.includes('Listening on'),
+      undefined,
+      {
+        JAVA_OPTS_APPEND: '-XX:TieredStopAtLevel=1',
+        KC_BOOTSTRAP_ADMIN_USERNAME: 'admin',
+        KC_BOOTSTRAP_ADMIN_PASSWORD: 'pw',
+      },
+    )
+    const tokenOf = async (realm: string, client_id: string, username: string) => {
+      const body = new URLSearchParams({
+        grant_type: 'password',
+        client_id,
+        client_secret: 's3cret',
+        username,
+        password: 'pw',
+      })
+      const response = await fetch(`${keycloak}/realms/${realm}/protocol/openid-connect/token`, {
+        method: 'POST',
+        body,
+      })
+      expect(response.status).toBe(200)
+      return ((await response.json()) as any).access_token as string
+    }
+    const administer = async (path: string, body: object = {}) => {
+      const headers = {
+        authorization: `Bearer ${await tokenOf('master', 'admin-cli', 'admin')}`,
+        'content-type': 'application/json',
+      }
+      const response = await fetch(`${keycloak}/admin/realms${path}`, {
+        method: 'POST',
+        headers,
+        body: JSON.stringify(body),
+      })
+      expect(response.ok, await response.text()).toBe(true)
+    }
+    const identity = {
+      oidcIssuer: `${keycloak}/realms/shop`,
+      oidcClientId: 'troupe',
+      oidcClientSecret: 's3cret',
+      oidcAudience: audience,
+      oidcGroupsClaim: 'realm_access.roles',
+      oidcRoles: ['platform=admin'],
+    }
+    await using service = await serveInProcess({ config: { identity } })
+    const client = { secret: 's3cret', directAccessGrantsEnabled: true, frontchannelLogout: false }
+    const id = crypto.randomUUID()
+    await administer('', {
+      realm: 'shop',
+      enabled: true,
+      roles: { realm: [{ name: 'platform' }] },
+      clients: [
+        { ...client, clientId: 'unmapped' },
+        {
+          ...client,
+          clientId: 'troupe',
+          redirectUris: [`${service.url}/oidc/callback`],
+          attributes: {
+            'backchannel.logout.url': `${service.url}/oidc/backchannel-logout`,
+            'backchannel.logout.session.required': 'true',
+          },
+          protocolMappers: [
+            {
+              name: 'audience',
+              protocol: 'openid-connect',
+              protocolMapper: 'oidc-audience-mapper',
+              config: { 'included.custom.audience': audience, 'access.token.claim': 'true' },
+            },
+          ],
+        },
+      ],
+      users: [
+        {
+          id,
+          username: 'operator',
+          enabled: true,
+          email: 'operator@example.com',
+          emailVerified: true,
+          firstName: 'Test',
+          lastName: 'Operator',
+          credentials: [{ type: 'password', value: 'pw' }],
+          realmRoles: ['default-roles-shop', 'platform'],
+        },
+      ],
+    })
+
+    const accounts = async (clientId: string) =>
+      service.call('user list', { search: `oidc:${id}` }, await tokenOf('shop', clientId, 'operator'))
+    await expect(accounts('unmapped')).rejects.toMatchObject({ code: expect.stringMatching(/^auth-/) })
+    expect(await accounts('troupe')).toMatchObject([
+      { name: `oidc:${id}`, profile: { name: 'Test Operator' } },
+    ])
+
+    await using ui = await openInspector({ url: service.url })
+    const { page } = ui
+    await page.getByText('Use single sign-on').click()
+    await page.locator('#username').fill('operator')
+    await page.locator('#password').fill('pw')
+    await page.locator('#kc-login').click()
+    await page.getByText('Test Operator', { exact: true }).waitFor()
+    const session = async () =>
+      (await page.request.get(`${service.url}/api/v1/session`, { headers: { origin: service.url } })).text()
+    expect(await session()).toContain(id)
+    await administer(`/shop/users/${id}/logout`)
+    await expect.poll(session, { timeout: 30_000 }).not.toContain(id)
+  },
+)
