@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { defineActor, startNode, startService } from 'troupe'
 import { connect } from 'troupe/client'
 import { SpanRecorder } from '../../node/commands/api/span-recorder.ts'
+import { entityList, writeCost } from './entities.ts'
 import type { Node, Service } from 'troupe'
 import type { Report, Workloads } from '../standalone.ts'
 
@@ -148,4 +149,4 @@ async function browser(report: Report): Promise<void> {
   })
 }
 
-export const workloads: Workloads = { throughput, cpu, browser, tracing }
+export const workloads: Workloads = { throughput, cpu, browser, tracing, writes: writeCost, list: entityList }

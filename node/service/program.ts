@@ -130,9 +130,8 @@ export function programHelp(
     ...Object.entries(programCommands).map(([name, [usage, summary]]) =>
       row(`${name} ${usage}`, 15, summary),
     ),
-    heading('Your app'),
-    row('query workflow stuck user', 47, 'Manage entities, runs and users'),
     heading('Commands'),
+    row('query workflow stuck user', 47, 'Manage your app'),
     ...Object.entries(commandGroups).map(([names, purpose]) => row(names, 47, purpose)),
     `${heading('Built-in families')}  "troupe help NAME" lists their commands`,
     ...wrap(familyNames().join(' '), 78).map((line) => `  ${style.paint('active', line)}`),

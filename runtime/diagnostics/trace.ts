@@ -33,7 +33,7 @@ export interface TraceBounds {
   readonly forMs: number
 }
 
-/** A cell, or the path of an actor that may be spawned later. */
+/** A cell, or the path of an entity that may be activated later. */
 type Target = Cell | Pick<Cell, 'host' | 'path'>
 
 interface Trace {
@@ -64,10 +64,10 @@ export class Traces {
       cell,
       deadline: new Deadline(() => this.#end(trace)),
       follow({ kind, subject }) {
-        if (kind !== 'spawned' || subject.path !== cell.path) return
-        const spawned = subject as Cell
-        spawned.flags |= traced
-        trace.cell = spawned
+        if (kind !== 'activated' || subject.path !== cell.path) return
+        const activated = subject as Cell
+        activated.flags |= traced
+        trace.cell = activated
       },
       onStep: on.onStep,
       onEnd: on.onEnd,

@@ -11,6 +11,7 @@ test.skipIf(!hasChromium)(
   async () => {
     await using cluster = await serveProcesses({
       count: 3,
+      env: { TROUPE_LOG: 'info' },
       apps: [fileURLToPath(new URL('./bank-app.ts', import.meta.url))],
     })
     const { nodes } = cluster
