@@ -67,7 +67,10 @@ export async function entityDetails(node: Node, path: string): Promise<EntityDet
     .values()
     .flatMap((list) => list)
     .take(pageRows)
-    .map((sent) => ({ ...unwrapped(sent), to: sent.to, dueMs: null }))
+    .map((sent) => {
+      const { name, payload } = unwrapped(sent)
+      return { name, payload, to: sent.to, dueMs: null }
+    })
   return {
     isRun: workflowTypes(node, undefined).includes(definition.name),
     pending: [...timers.slice(0, pageRows), ...messages].map((work) => ({

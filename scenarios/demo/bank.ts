@@ -31,17 +31,17 @@ export const wallet = defineEntity('wallet', {
   events: { changed: (state, amount: number) => void (state.balance += amount) },
   index: ({ balance }) => ({ balance }),
   on: {
-    async credit(self, amount: number) {
+    credit(self, amount: number) {
       // The broken release reads a field that no stored wallet has.
       const fee = isBroken ? (self.state as unknown as { plan: { fee: number } }).plan.fee : 0
-      await self.persist('changed', amount - fee)
+      self.persist('changed', amount - fee)
     },
-    async debit(self, amount: number) {
+    debit(self, amount: number) {
       if (amount > self.state.balance)
         throw new Fault('balance-low', `Cannot debit ${amount} from ${self.state.balance}`, {
           hint: 'Send less.',
         })
-      await self.persist('changed', -amount)
+      self.persist('changed', -amount)
     },
   },
 })

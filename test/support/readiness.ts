@@ -36,6 +36,7 @@ export async function launch(
   isReady: (output: string) => Promise<boolean>,
   folder: string = mkdtempSync(join(tmpdir(), 'troupe-server-')),
   env: NodeJS.ProcessEnv = {},
+  startMs: number = 240_000,
 ): Promise<AsyncDisposable> {
   const child = spawn(program, args, { cwd: folder, env: { ...offlineEnv, ...env } })
   const exited = once(child, 'exit')
@@ -48,7 +49,7 @@ export async function launch(
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
   }
   const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null
-  await eventually(async () => hasEnded() || (await isReady(output)), 240_000).catch(stop)
+  await eventually(async () => hasEnded() || (await isReady(output)), startMs).catch(stop)
   if (hasEnded()) {
     await stop()
     throw new Error(`${program} did not start: ${output}`)

@@ -20,6 +20,11 @@ export interface LogView extends LogPage {
   readonly incomplete: readonly string[]
 }
 
+interface Answers<T> {
+  readonly answers: T[]
+  readonly incomplete: string[]
+}
+
 type App = Omit<AppContext, 'state'>
 
 export class ClusterLog {
@@ -107,7 +112,7 @@ export class ClusterLog {
     for (const erasure of answers.flat()) this.#store.erase(erasure)
   }
 
-  async #askOthers<T>(method: string, input: unknown): Promise<{ answers: T[]; incomplete: string[] }> {
+  async #askOthers<T>(method: string, input: unknown): Promise<Answers<T>> {
     const { peers, clock, signal } = this.#app
     const { names } = peers
     const results = await Promise.allSettled(

@@ -118,10 +118,14 @@ export class LogStore {
     if (first !== undefined && second !== undefined && this.erasures.length > logErasuresMax)
       this.erasures = [{ ...second, path: '' }, ...later]
     this.revision++
-    const quotes = isSubtree ? [`"${path}"`, `"${path}/`] : [`"${path}"`]
+    // A path without records may be a mere word, such as an entity type, which other entries quote for other reasons.
+    const quotes = isSubtree ? [`"${path}"`, `"${path}/`] : []
     return this.#remove((entry) => {
       const text = `"${entry.path}" ${entry.message} ${JSON.stringify(entry.details)}`
-      return entry.time <= atMs && (path === '' || quotes.some((quote) => text.includes(quote)))
+      return (
+        entry.time <= atMs &&
+        (path === '' || entry.path === path || quotes.some((quote) => text.includes(quote)))
+      )
     })
   }
 

@@ -24,6 +24,7 @@ test.skipIf(bin === undefined || !hasChromium)(
         KC_BOOTSTRAP_ADMIN_USERNAME: 'admin',
         KC_BOOTSTRAP_ADMIN_PASSWORD: 'pw',
       },
+      600_000,
     )
     const tokenOf = async (realm: string, client_id: string, username: string) => {
       const body = new URLSearchParams({

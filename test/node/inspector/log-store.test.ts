@@ -57,3 +57,9 @@ test('finds a caller with a tenth of the load among 90,000 others, and forgets i
   nowMs = 60_000
   expect(meter.read().callers).toEqual([])
 })
+
+test('erasing the name of a type by mistake removes nothing', () => {
+  const store = new LogStore()
+  store.add({ ...record, message: 'Cannot index "cart"' }, release)
+  expect(store.erase({ path: 'cart', isSubtree: false, atMs: 2 })).toBe(false)
+})

@@ -23,7 +23,7 @@ test.skipIf(!hasChromium)(
     await ask('order/1', 'start')
     await eventually(async () => (await first.call('inspector logs')).groups.length === 1)
     await Promise.all(nodes.map((node) => node.stop()))
-    await Promise.all(nodes.map((node) => node.start()))
+    await Promise.all(nodes.map((node) => node.restart()))
 
     for (const node of nodes) {
       expect(await eventually(() => node.call('state', { actor }))).toMatchObject({ state: { balance: 12 } })
