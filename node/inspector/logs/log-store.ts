@@ -193,13 +193,15 @@ function entryOf(record: LogRecord): LogEntry {
   const isMoved = record.stack === undefined && typeof inDetails === 'string'
   const stack = isMoved ? inDetails : record.stack
   const details = isMoved ? (others as LogRecord['details']) : record.details
+  // The entity or view has logged the same error, which must count once.
+  const isRepeat = isMoved && /^(handler|view|step)-failed$/.test(others['code'] ?? '')
   const detailsText = JSON.stringify(details ?? null)
   return {
     ...record,
     message: cut(record.message),
     details: detailsText.length > keptTextLength ? cut(detailsText) : details,
     stack: stack === undefined ? undefined : cut(stack),
-    line: record.level === 'error' && stack !== undefined ? lineInStack(stack) : undefined,
+    line: record.level === 'error' && !isRepeat && stack !== undefined ? lineInStack(stack) : undefined,
   }
 }
 

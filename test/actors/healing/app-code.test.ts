@@ -3,6 +3,7 @@ import { defineActor, defineApp, defineEntity, defineQueue, defineWorkflow } fro
 import { expect, test } from 'vitest'
 import { simulateNode } from '../../../bench/healing/simulated-node.ts'
 import { decide } from '../../../node/apps/access-decision.ts'
+import { spansProbe } from '../../../node/commands/api/spans.ts'
 import { countedView } from '../../../node/live/counted-view.ts'
 import { serveInProcess } from '../../support/serve.ts'
 
@@ -115,5 +116,38 @@ test('a route counts under its pattern, and fails only with a status from 500', 
   const { operations = [] } = await service.node.admin.latencies()
   expect(operations.filter(({ name }) => name === '(route)')).toMatchObject([
     { subject: 'GET /receipt/:status', succeeded: 2, faults: [{ count: 2, isError: true }] },
+  ])
+})
+
+test('a breaker refuses a keyed ask, whose retry runs after the recovery', async () => {
+  await using simulation = await simulateNode('off')
+  let isBad = true
+  const ref = simulation.node.entity(entity({ on: { go: () => bugIf(isBad) } }), 'one')
+  const ask = (idempotencyKey: string) =>
+    ref.ask('go', undefined, { idempotencyKey }).catch(({ code }) => code)
+  await ask('first')
+  await simulation.node.admin.guard([{ kind: 'breaker', definition: 'shop' }], 60_000)
+  for (let index = 0; index < 11; index++) expect(await ask(`k${index}`)).toBe('handler-failed')
+  expect(await ask('last')).toBe('circuit-open')
+  isBad = false
+  await simulation.run(2)
+  expect(await ask('last')).toBe(true)
+})
+
+test("a failed run's trace has its steps and its error", async () => {
+  await using simulation = await simulateNode('off')
+  const spans = (leaseMs: number) =>
+    spansProbe.run(simulation.node, { key: 'traceparent', prefix: '', ratio: 1, leaseMs }, {} as any).spans
+  const shop = defineWorkflow('shop', (flow) =>
+    flow.step('charge', () => Promise.reject(new Error('503')), { retry: { attemptsMax: 1 } }),
+  )
+  spans(60_000)
+  await simulation.node.entity(shop, 'one').ask('start')
+  await simulation.run(1)
+  const all = spans(0)
+  const { traceId } = all.find(({ message }) => message === 'start')!
+  expect(all.filter(({ error }) => error === 'step-failed')).toMatchObject([
+    { message: 'step charge', traceId },
+    { message: 'run', traceId },
   ])
 })

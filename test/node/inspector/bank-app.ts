@@ -1,11 +1,11 @@
-// An app with planted problems: a bug, a slow step and a failing step.
+// An app with planted problems: a bug and a failing step.
 import { defineApp, defineEntity, defineWorkflow } from 'troupe'
 import { z } from 'zod'
 
 export const wallet = defineEntity('wallet', {
   state: () => ({ balance: 0 }),
   events: { added: (state, amount: number) => void (state.balance += amount) },
-  schemas: { add: z.object({ amount: z.number() }) },
+  accepts: { add: z.object({ amount: z.number() }) },
   on: {
     add: (self, { amount }: { amount: number }) => self.persist('added', amount),
     plan: (self) => self.after(3_600_000, 'add', { amount: 1 }, { durable: true }),

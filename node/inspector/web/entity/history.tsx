@@ -92,7 +92,12 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
                 { title: 'Message', cell: ({ message }) => message },
                 {
                   title: 'Caller',
-                  cell: ({ caller }) => caller && <CallerLink caller={caller} />,
+                  cell: ({ caller }) =>
+                    caller === null ? (
+                      <span className="muted">the app or an operator</span>
+                    ) : (
+                      caller && <CallerLink caller={caller} />
+                    ),
                 },
                 { title: 'Event', cell: ({ event }) => event ?? 'state saved' },
                 {
