@@ -104,7 +104,8 @@ export class Node implements AsyncDisposable {
   /** @internal */
   readonly nodeLog: NodeLog
   readonly #contracts: NodeContracts
-  readonly #reminderPoller: ReminderPoller | undefined
+  /** @internal */
+  readonly reminderPoller: ReminderPoller | undefined
   readonly #services: MainServices
   readonly #singletons = new StandaloneSingletons((path) => this.find(path) !== undefined)
   #coordinator: ThreadCoordinator | undefined
@@ -140,7 +141,7 @@ export class Node implements AsyncDisposable {
     this.entityManager = new EntityManager(this.runtime, options.residentMax, (definition) =>
       this.queries.add(definition),
     )
-    this.#reminderPoller = this.#createReminderPoller(contracts.journal)
+    this.reminderPoller = this.#createReminderPoller(contracts.journal)
     this.projections = new Projections({
       clock: contracts.clock,
       durability: () => this.runtime.host.durability,
@@ -293,7 +294,7 @@ export class Node implements AsyncDisposable {
     options?: EntityOptions,
   ): Ref<DefinitionProtocol<H, B>> {
     const path = this.entityManager.pathOf(definition, key, options)
-    this.#reminderPoller?.start()
+    this.reminderPoller?.start()
     return refAt(this.runtime.host, path) as unknown as Ref<DefinitionProtocol<H, B>>
   }
 
@@ -308,7 +309,7 @@ export class Node implements AsyncDisposable {
    */
   entities(definition: Pick<Definition, 'name'>, options?: EntityOptions): void {
     this.entityManager.define(definition, options)
-    this.#reminderPoller?.start()
+    this.reminderPoller?.start()
   }
 
   /**
@@ -364,7 +365,7 @@ export class Node implements AsyncDisposable {
     const serveLive = async (request: unknown): Promise<unknown> =>
       (live ?? (await import('./live/live-server.ts')).liveServerOf)(this).serve(request as never)
     cluster.peerRpc.extraMethods.set('live', rpcMethod('trusted', anyInput, serveLive))
-    this.#reminderPoller?.start()
+    this.reminderPoller?.start()
   }
 
   /** Journal maintenance operations; undefined without an on-disk journal. @internal */
@@ -460,7 +461,7 @@ export class Node implements AsyncDisposable {
   /** Stops all roots gracefully in reverse start order, then the node. Idempotent. */
   stop(): Promise<void> {
     this.#closing()
-    this.#reminderPoller?.close()
+    this.reminderPoller?.close()
     this.entityManager.stuck.close()
     this.#stopping ??= this.#stop()
     return this.#stopping

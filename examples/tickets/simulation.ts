@@ -17,9 +17,18 @@ function expected(error: unknown): undefined {
 }
 
 export const shopping: SimulateAppOptions<typeof app, { provider: MockProvider; tickets: string[] }> = {
-  async setup({ as, service, sleep }) {
-    const provider = new MockProvider({ sleep, deliver: (report) => as().call('payment report', report) })
-    service(providerUrl, (request) => provider.respond(request))
+  async setup({ as, request, service, sleep }) {
+    async function deliver(report: object): Promise<void> {
+      const headers = { 'content-type': 'application/json' }
+      const response = await request('/api/v1/payment/report', {
+        method: 'POST',
+        headers,
+        body: JSON.stringify(report),
+      })
+      assert.ok(response.ok, await response.text())
+    }
+    const provider = new MockProvider({ sleep, deliver })
+    service(providerUrl, (charge) => provider.respond(charge))
     await as('ada').entity('org', 'opera').ask('found')
     await as('dan').entity('org', 'circus').ask('found')
     for (const [user, org] of Object.entries({ ...orgs, fay: 'opera' }))

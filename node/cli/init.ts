@@ -60,6 +60,7 @@ test('counts each name separately', async () => {
 test('counts each request once while nodes fail', () =>
   simulateApp(app, {
     seeds: 2,
+    badRelease: true,
     async workload({ as, sleep }) {
       const client = as({ id: 'ada', roles: ['operate'] })
       for (let count = 1; count <= 20; count++) {

@@ -49,6 +49,11 @@ export class ReminderPoller {
     this.#pollIn(0)
   }
 
+  /** For a caller that knows that the wall clock has jumped. */
+  pollNow(): void {
+    this.#pollIn(0)
+  }
+
   close(): void {
     this.#isClosed = true
     this.#alarm?.cancel()

@@ -36,7 +36,9 @@ export const outageKinds = ['disk-full', 'disk-failing', 'unreachable-joiner', '
 /** Faults outside the cluster, which a story carries out while they are in `Arena.troubles`. `lossy` loses replies. */
 export const outsideKinds = ['service-slow', 'service-down', 'service-lossy', 'client-lossy'] as const
 
-export type InjectedFaultKind = (typeof injectedFaultKinds | typeof lossKinds | typeof outsideKinds)[number]
+export type InjectedFaultKind =
+  | (typeof injectedFaultKinds | typeof lossKinds | typeof outsideKinds)[number]
+  | 'bad-release'
 
 export interface InjectedFault {
   readonly kind: InjectedFaultKind

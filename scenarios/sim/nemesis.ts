@@ -26,13 +26,17 @@ export class Nemesis {
   readonly upgraded = new Set<string>()
   readonly outside = new Set<InjectedFault>()
   readonly #deps: NemesisDeps
-  readonly #open = new Set<Heal>()
+  readonly #open = new Map<Heal, InjectedFault>()
   /** Pending kills, by node and move step. */
   readonly #pendingKills = new Map<string, () => void>()
   #count = 0
 
   constructor(deps: NemesisDeps) {
     this.#deps = deps
+  }
+
+  get underWay(): InjectedFault[] {
+    return [...this.#open.values()]
   }
 
   /** Schedules the faults relative to now. */
@@ -71,7 +75,7 @@ export class Nemesis {
   }
 
   healAll(): void {
-    for (const heal of this.#open) heal()
+    for (const heal of this.#open.keys()) heal()
   }
 
   #do(injected: InjectedFault): void {
@@ -91,7 +95,7 @@ export class Nemesis {
       recorder.add('run', { ...seen, phase: 'end' })
       undo()
     }
-    this.#open.add(heal)
+    this.#open.set(heal, injected)
     cluster.clock.alarm(cluster.clock.now() + injected.forMs, heal)
   }
 
@@ -152,6 +156,7 @@ export class Nemesis {
       case 'service-down':
       case 'service-lossy':
       case 'client-lossy':
+      case 'bad-release':
         this.outside.add(injected)
         return () => void this.outside.delete(injected)
       case 'ring':

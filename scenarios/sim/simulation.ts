@@ -109,6 +109,10 @@ class Simulation implements Arena {
     return this.cluster.running.filter(({ name }) => !this.#nemesis.frozen.has(name))
   }
 
+  get faults(): Arena['faults'] {
+    return this.#nemesis
+  }
+
   get troubles(): Arena['troubles'] {
     return Array.from(this.#nemesis.outside, ({ kind }) => kind)
   }

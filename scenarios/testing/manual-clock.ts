@@ -27,7 +27,7 @@ export interface ManualClockOptions {
  */
 export class ManualClock implements Clock {
   readonly #loop = new SystemClock()
-  readonly #wallMs: number
+  #wallMs: number
   readonly #stepsMax: number
   readonly #alarms = new AlarmQueue()
   #laters: (() => void)[] = []
@@ -69,6 +69,11 @@ export class ManualClock implements Clock {
 
   wall(): number {
     return this.#wallMs + this.#nowMs
+  }
+
+  /** Moves the wall time alone, so no alarm runs. @internal */
+  jumpWall(ms: number): void {
+    this.#wallMs += ms
   }
 
   alarm(atMs: number, run: () => void): Alarm {

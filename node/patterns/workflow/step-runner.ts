@@ -14,6 +14,7 @@ import { withMetadata } from '../../../runtime/work/tasks.ts'
 import { withOwner } from '../../../runtime/context.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { keepingSlot } from './slot-keeper.ts'
+import { stepFailpoints } from './step-failpoint.ts'
 import { Tickets } from './tickets.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { brokenRetryMs } from '../code-id.ts'
@@ -342,6 +343,7 @@ export class StepRunner {
       }
       if (request.isChild !== true) attempt.report = beginAttempt(self, name)
       try {
+        stepFailpoints.get(localRef(self.ref).host)?.(path, request)
         const value = await run?.(context, {
           path,
           history,

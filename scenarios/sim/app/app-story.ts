@@ -1,76 +1,36 @@
 // One simulated run of an app: its setup, workload and checks.
 import { QueueRates } from './queue-rates.ts'
 import { AcknowledgedWrites } from './acknowledged-writes.ts'
-import { Fault } from '../../../runtime/fault.ts'
-import { mayRetry } from '../../../runtime/messaging/outage.ts'
-import { defineApp } from '../../../node/apps/app.ts'
-import { AppSubstitutes } from '../substitutes/app-substitutes.ts'
+import { failureOf, identityStub, workloadOvertimeMs } from '../../testing/app/app-test.ts'
+import { problemsOf, unexpected, watchTransactions } from '../../testing/app/node-work.ts'
+import { BadReleases } from './bad-release.ts'
 import { checkKeys, checkQueries, checkWatches } from './data-checks.ts'
-import { OutsideServices } from './outside-services.ts'
 import { watchQueues, settleRuns } from './run-checks.ts'
-import { SimulatedUsers } from './simulated-users.ts'
+import { noteStoredWork } from './stored-work-notes.ts'
+import { surroundingsOf } from './surroundings.ts'
 import { note, workloadBegins } from './timeline.ts'
 import type { App } from '../../../node/apps/app.ts'
-import type { TypedClient } from '../../../node/client/app-types.ts'
-import type { Caller } from '../../../node/commands/access.ts'
-import type { Node } from '../../../node/node.ts'
-import type { Random } from '../../../runtime/contracts/random.ts'
+import type { AppSimulation, SimulateAppOptions } from '../../testing/app/app-test.ts'
+import type { Problem } from '../../testing/app/node-work.ts'
 import type { ClusterNode, ClusterNodeOptions } from '../../testing/test-cluster.ts'
+import type { Substitutes } from '../determinism-guard.ts'
 import type { Arena, Story } from '../workloads/story.ts'
+import type { Surroundings } from './surroundings.ts'
 
-export interface AppSimulation<A extends App = App> {
-  /** The client of a logged-in user, or without one an anonymous client. New roles or attributes replace the user's old ones. */
-  as(
-    this: void,
-    user?: string | (Pick<Caller, 'id'> & Partial<Pick<Caller, 'roles' | 'attributes'>>),
-  ): TypedClient<A>
-  /** Answers the app's `fetch` calls to an origin. Faults delay them, fail them, or lose their replies. */
-  service(this: void, origin: string, respond: (request: Request) => Response | Promise<Response>): void
-  /** The same for a service that the app calls as a function. */
-  service<P extends unknown[], R>(this: void, run: (...args: P) => R): (...args: P) => Promise<Awaited<R>>
-  readonly random: Random
-  /** Waits in virtual time. */
-  sleep(this: void, ms: number): Promise<void>
-}
-
-export interface SimulateAppOptions<A extends App = App, S = undefined> {
-  /** Runs before the faults, for each seed. What it returns is the `state` of the other two. */
-  setup?(simulation: AppSimulation<A> & { readonly node: Node }): S | Promise<S>
-  /** Runs during the faults, and for at most five minutes after them. */
-  workload(simulation: AppSimulation<A> & { readonly state: S }): unknown
-  /** Runs once the cluster has recovered and the workflows have come to rest. Throw to fail. */
-  check?(simulation: AppSimulation<A> & { readonly node: Node; readonly state: S }): unknown
-  /** Default 10. */
-  readonly seeds?: number
-  /** The first seed. Default 1. */
-  readonly from?: number
-  /** The numbers of the faults to inject, from a failure's report. Default: all. */
-  readonly only?: readonly number[]
-  /** The next version, to which nodes are upgraded one at a time. */
-  readonly newer?: App
-  /** The app's configuration. */
-  readonly config?: unknown
-  /** For how long faults are injected, in virtual time. Default 15,000. */
-  readonly troubleMs?: number
-  /** Real time for finding the fewest faults. Default 30,000. */
-  readonly shrinkMs?: number
-}
-
-const workloadOvertimeMs = 300_000
-
-/** `as` stands for the login. */
-const identity = defineApp({ name: 'identity' })
+const checkTimeoutMs = 600_000
 
 export class AppStory<A extends App, S> implements Story {
   readonly load: readonly string[] = []
-  readonly overtimeMs = 600_000
+  /** Only a last resort: the workload and the check have their own limits, which leave out the time in skips. */
+  readonly overtimeMs = 36_000_000
   readonly #app: A
   readonly #options: SimulateAppOptions<A, S>
   readonly #writes = new AcknowledgedWrites()
   #rates: QueueRates | undefined = undefined
   #hasPlayed = false
-  #services!: OutsideServices
-  #users!: SimulatedUsers
+  #arena!: Arena
+  #surroundings!: Surroundings<A>
+  #releases: BadReleases | undefined = undefined
   #simulation!: AppSimulation<A> & { readonly state: S }
 
   constructor(app: A, options: SimulateAppOptions<A, S>) {
@@ -81,32 +41,30 @@ export class AppStory<A extends App, S> implements Story {
   nodeOptions(isUpgraded: boolean): ClusterNodeOptions {
     const { newer = this.#app, config = {} } = this.#options
     const app = isUpgraded ? newer : this.#app
-    return { apps: [identity, app], config: { [app.name]: config } }
+    return { apps: [identityStub, app], config: { [app.name]: config } }
   }
 
-  substitutes(arena: Arena): AppSubstitutes {
-    this.#services = new OutsideServices(arena)
-    return new AppSubstitutes(arena.cluster.clock, arena.random.fork('app'), (input, init) =>
-      this.#services.fetch(input, init),
-    )
+  substitutes(arena: Arena): Substitutes {
+    this.#arena = arena
+    this.#surroundings = surroundingsOf(arena)
+    if (arena.plan.mishaps.some(({ kind }) => kind === 'bad-release')) this.#releases = new BadReleases(arena)
+    return this.#surroundings.substitutes
   }
 
-  prepare({ node }: ClusterNode): void {
+  prepare(member: ClusterNode): void {
+    const { node } = member
     const { durability } = node.runtime.host
-    if (durability !== undefined)
-      this.#writes.observe(durability.journal, (record) => this.#rates?.appended(node, record))
+    this.#releases?.install(member)
+    watchTransactions(node, (problem) => this.#arena.flaw(problem))
+    if (durability === undefined) return
+    this.#writes.observe(durability.journal, (record) => {
+      this.#rates?.appended(node, record)
+      noteStoredWork(this.#arena, node, record)
+    })
   }
 
   async begin(arena: Arena): Promise<void> {
-    const services = this.#services
-    this.#users = new SimulatedUsers(arena)
-    const simulation: AppSimulation<A> = {
-      as: (user) => this.#users.clientOf(typeof user === 'string' ? { id: user } : user) as never,
-      service: (first: string | (() => unknown), respond?: (request: Request) => unknown) =>
-        (typeof first === 'string' ? services.serve(first, respond as never) : services.wrap(first)) as never,
-      random: arena.random.fork('workload'),
-      sleep: (ms) => arena.sleep(ms),
-    }
+    const { simulation } = this.#surroundings
     this.#rates = new QueueRates(arena)
     void watchQueues(arena)
     const state = (await this.#options.setup?.({ ...simulation, node: arena.cluster.node('a').node })) as S
@@ -115,46 +73,58 @@ export class AppStory<A extends App, S> implements Story {
 
   async play(arena: Arena): Promise<void> {
     note(arena, workloadBegins)
-    const working = attempt(arena, 'workload', () => this.#options.workload(this.#simulation))
-    const isDone = await Promise.race([working, arena.sleep(arena.plan.troubleMs + workloadOvertimeMs)])
-    if (isDone === undefined)
-      arena.flaw(
-        `the workload has not ended ${workloadOvertimeMs / 1_000} s after the faults; unanswered: ${this.#users.sockets.flatMap((socket) => socket.unanswered).join(', ')}`,
-      )
-    this.#hasPlayed = isDone === true
+    const { skipper } = this.#surroundings
+    skipper.repeatsFaults = true
+    const limitMs = arena.plan.troubleMs + workloadOvertimeMs
+    this.#hasPlayed = await this.#attempt('workload', limitMs, () => this.#options.workload(this.#simulation))
+    skipper.repeatsFaults = false
   }
 
   async check(arena: Arena): Promise<void> {
-    using users = this.#users
+    using users = this.#surroundings.users
     const paused = await settleRuns(arena)
     await this.#writes.check(arena)
-    if (!this.#hasPlayed) return paused.forEach((line) => arena.flaw(line))
+    const problems = await this.#findProblems(paused.filter(({ isBug }) => isBug))
+    for (const text of unexpected(problems, this.#options.allowStuck)) arena.flaw(text)
+    // A run that is paused for another reason is no failure, but may explain one.
+    const explain = (): void => paused.filter(({ isBug }) => !isBug).forEach(({ text }) => arena.flaw(text))
+    if (!this.#hasPlayed) return explain()
+    const subjects = problems.map(({ subject }) => subject)
     await eventually(arena, async () => [
-      ...(await checkQueries(arena)),
+      ...(await checkQueries(arena, subjects)),
       ...(await checkWatches(arena, users)),
     ])
     note(arena, 'the check begins')
     const { node } = arena.cluster.node('a')
-    if (!(await attempt(arena, 'check', () => this.#options.check?.({ ...this.#simulation, node }))))
-      for (const line of paused) arena.flaw(line)
+    if (
+      !(await this.#attempt('check', checkTimeoutMs, () =>
+        this.#options.check?.({ ...this.#simulation, node }),
+      ))
+    )
+      explain()
     await checkKeys(arena, users)
   }
-}
 
-/** Returns whether a function of the test has succeeded. */
-async function attempt(arena: Arena, name: string, run: () => unknown): Promise<boolean> {
-  try {
-    if ((await run()) !== false || name !== 'check') return true
-    arena.flaw('the check returned false')
-  } catch (error) {
-    const hint = Fault.is(error) && mayRetry(error) ? 'met an outage, which it must retry or catch' : 'failed'
-    const text = error instanceof Error && !Fault.is(error) ? String(error.stack) : String(error)
-    arena.flaw(
-      `the ${name} ${hint}: ${text.replaceAll(/\n +at .*(node:|node_modules|scenarios.sim).*/g, '')}`,
-    )
+  /** @param broken from the journals, since a node that has just started lists a paused run only after a minute */
+  async #findProblems(broken: readonly Problem[]): Promise<Problem[]> {
+    const listed = (await Promise.all(this.#arena.cluster.running.map(({ node }) => problemsOf(node)))).flat()
+    return [...listed, ...broken.filter((run) => !listed.some(({ subject }) => subject === run.subject))]
   }
-  note(arena, `the ${name} fails`)
-  return false
+
+  /** Returns whether a function of the test has succeeded. */
+  async #attempt(name: 'workload' | 'check', limitMs: number, run: () => unknown): Promise<boolean> {
+    const arena = this.#arena
+    const { skipper, users } = this.#surroundings
+    const timeOut = async (): Promise<string> => {
+      await skipper.sleepBesideSkips(limitMs)
+      return `the ${name} has not ended after ${Math.round(limitMs / 1_000)} s; unanswered: ${users.unanswered.join(', ')}`
+    }
+    const failure = await Promise.race([failureOf(name, run), timeOut()])
+    if (failure === undefined) return true
+    arena.flaw(failure)
+    note(arena, `the ${name} fails`)
+    return false
+  }
 }
 
 /** The app's timers may still change entities, and an open operation has five seconds to notice a refusal. */

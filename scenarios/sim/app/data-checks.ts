@@ -4,6 +4,7 @@ import { decide } from '../../../node/apps/access-decision.ts'
 import { acceptedFrom, askAccepted, readMessage } from '../../../node/http/client-message.ts'
 import { queryFor } from '../../../node/http/query-gateway.ts'
 import { encodeReply } from '../../../node/http/value-codec.ts'
+import { keepKeysMsDefault } from '../../../runtime/durable/keys/key-lookup.ts'
 import { entryOf } from '../../../runtime/durable/keys/recent-keys.ts'
 import { indexFieldsOf } from '../../../runtime/durable/state/index-fields.ts'
 import { commitOf, journalSource } from '../../../runtime/durable/state/replay.ts'
@@ -16,10 +17,12 @@ import type { Node } from '../../../node/node.ts'
 import type { Arena } from '../workloads/story.ts'
 import type { SimulatedUsers } from './simulated-users.ts'
 
-/** Each problem begins with its subject and a colon. */
-export async function checkQueries(arena: Arena): Promise<string[]> {
+/** Each problem begins with its subject and a colon. @param unindexed types that are known to be incomplete */
+export async function checkQueries(arena: Arena, unindexed: readonly string[]): Promise<string[]> {
   const problems: string[] = []
-  const indexed = storedEntities(arena).filter(({ definition }) => definition.spec.index !== undefined)
+  const indexed = storedEntities(arena).filter(
+    ({ definition }) => definition.spec.index !== undefined && !unindexed.includes(definition.name),
+  )
   for (const [definition, entities] of Map.groupBy(indexed, (entity) => entity.definition)) {
     const rows = new Map<string, unknown>()
     let after: string | undefined
@@ -87,14 +90,20 @@ export async function checkKeys(arena: Arena, users: SimulatedUsers): Promise<vo
   await Promise.all(repeats)
   for (const { path, definition, journal, codec } of storedEntities(arena)) {
     if (!definition.isAtomic || definition.spec.keepKeysMs !== undefined) continue
-    const applied = new Set<string | undefined>()
+    const applied = new Map<string | undefined, number>()
     await journalSource(journal, path)('start', (record) => {
       for (const row of commitOf(codec, record).replies ?? []) {
         const entry = entryOf(row)
         if (entry === undefined || !('reply' in entry)) continue
-        if (record.kind === 'commit' && applied.has(entry.id))
+        const earlierMs = applied.get(entry.id)
+        // After a skip, a key may have expired before its second use.
+        if (
+          record.kind === 'commit' &&
+          earlierMs !== undefined &&
+          entry.expiresMs - keepKeysMsDefault <= earlierMs
+        )
           arena.flaw(`${path} applied the key ${row[0]} twice`)
-        applied.add(entry.id)
+        applied.set(entry.id, entry.expiresMs)
       }
     })
   }

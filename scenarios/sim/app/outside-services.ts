@@ -1,20 +1,53 @@
 // Stands between a simulated app and the test's functions for its outside services.
 import { outOfContext } from '../../../runtime/context.ts'
 import { callingClock, describeCaller } from '../substitutes/calling-code.ts'
+import { processClock } from '../../testing/process-context.ts'
 import { brief, note } from './timeline.ts'
+import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { Arena } from '../workloads/story.ts'
 
 const delayMsMax = { usual: 100, slow: 4_000 }
+/** A skip waits for a service's timers up to this long, such as the delay before a webhook. */
+const awaitedDelayMs = 60_000
+
+/** What `fetch` rejects with. */
+export function connectionFailure(code: 'ECONNREFUSED' | 'ECONNRESET'): TypeError {
+  return new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) })
+}
 
 export class OutsideServices {
   readonly #arena: Arena
   readonly #random: Random
   readonly #origins = new Map<string, (request: Request) => Promise<Response>>()
+  /** The clock of the services' code, which records their timers in `#timers`. */
+  readonly #clock: Clock
+  readonly #timers = new Set<Alarm>()
+  /** Calls that have not returned, with the clock of the process that made each. */
+  readonly #calls = new Set<{ readonly clock: Clock & { readonly life?: string } }>()
 
   constructor(arena: Arena) {
     this.#arena = arena
     this.#random = arena.random.fork('services')
+    const { clock } = arena.cluster
+    this.#clock = {
+      now: () => clock.now(),
+      wall: () => clock.wall(),
+      soon: (run) => clock.soon(run),
+      later: (run) => clock.later(run),
+      alarm: (atMs, run) => this.#recordedAlarm(atMs, run),
+    }
+  }
+
+  get isBusy(): boolean {
+    return this.#timers.size > 0 || this.#calls.values().some(({ clock }) => clock.life !== 'dead')
+  }
+
+  /** The test's `sleep`. Inside a service it counts as work of that service. */
+  sleep(ms: number): Promise<void> {
+    const clock = this.#clock
+    if (callingClock() !== clock) return this.#arena.sleep(ms)
+    return new Promise((resolve) => void clock.alarm(clock.now() + ms, resolve))
   }
 
   serve(origin: string, respond: (request: Request) => Response | Promise<Response>): void {
@@ -27,19 +60,23 @@ export class OutsideServices {
       // A node that dies meanwhile gets no reply.
       const clock = callingClock() ?? arena.cluster.clock
       const caller = describeCaller()
+      const call = { clock }
+      this.#calls.add(call)
       await arena.sleep(this.#delayMs())
       const isDown = arena.troubles.includes('service-down')
       const isLost = arena.troubles.includes('service-lossy') && this.#random.next() < 0.5
-      const reply = isDown ? undefined : outOfContext(() => Promise.try(run, ...args))
+      const reply = isDown
+        ? undefined
+        : outOfContext(() => processClock.run(this.#clock, () => Promise.try(run, ...args)))
       const shown = (await reply?.then(brief, brief)) ?? 'unreachable'
       note(
         arena,
         `${caller === undefined ? '' : `${caller}: `}service ${args.map(brief).join(', ')} → ${shown}${isLost && !isDown ? ', reply lost' : ''}`,
       )
       await new Promise<void>((resolve) => void clock.alarm(clock.now() + this.#delayMs(), resolve))
+      this.#calls.delete(call)
       if (reply !== undefined && !isLost) return await reply
-      const code = isDown ? 'ECONNREFUSED' : 'ECONNRESET'
-      throw new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) })
+      throw connectionFailure(isDown ? 'ECONNREFUSED' : 'ECONNRESET')
     }
   }
 
@@ -57,6 +94,21 @@ export class OutsideServices {
       signal.addEventListener('abort', () => reject(signal.reason as Error))
       call(request).then(resolve, reject)
     })
+  }
+
+  #recordedAlarm(atMs: number, run: () => void): Alarm {
+    const { clock } = this.#arena.cluster
+    const alarm = clock.alarm(atMs, () => {
+      this.#timers.delete(alarm)
+      run()
+    })
+    if (atMs - clock.now() <= awaitedDelayMs) this.#timers.add(alarm)
+    return {
+      cancel: () => {
+        this.#timers.delete(alarm)
+        alarm.cancel()
+      },
+    }
   }
 
   #delayMs(): number {

@@ -1,7 +1,7 @@
 // Checks the rates of a simulated app's queues against the starts that its runs write.
 import { queueLimits } from '../../../node/patterns/queue.ts'
 import { driftMax } from '../../../runtime/cluster/failure/timing.ts'
-import { isWorkflow } from './run-checks.ts'
+import { isWorkflow } from '../../testing/app/node-work.ts'
 import type { QueueLimits } from '../../../node/patterns/queue-state.ts'
 import type { History, StepRecord, Ticket } from '../../../node/patterns/workflow/history.ts'
 import type { Node } from '../../../node/node.ts'
@@ -33,7 +33,7 @@ export class QueueRates {
     const { running, clock } = this.#arena.cluster
     // A node writes before it counts as running.
     const nodes = [writer, ...running.map(({ node }) => node)]
-    this.#starts.set(ticket.id, { ...ticket, atMs: clock.now() })
+    this.#starts.set(ticket.id, { ...ticket, atMs: clock.wall() })
     const all = [...this.#starts.values()].filter(({ queue }) => queue === ticket.queue)
     const ofKey = all.filter(({ key }) => key === ticket.key)
     // A queue measures the period with the clocks of the nodes that it runs on.
@@ -41,7 +41,7 @@ export class QueueRates {
     const skewMs = Math.max(...walls) - Math.min(...walls)
     const exceeds = (starts: typeof all, { rate }: QueueLimits = {}): boolean =>
       rate !== undefined &&
-      starts.filter(({ atMs }) => clock.now() - atMs < rate.perMs * (1 - driftMax) - skewMs).length >
+      starts.filter(({ atMs }) => clock.wall() - atMs < rate.perMs * (1 - driftMax) - skewMs).length >
         rate.count
     // Two versions of the app may have different limits.
     const limits = nodes.map((node) =>

@@ -1,21 +1,19 @@
 // Checks that a simulated app's runs keep the limits of their queues, and end or wait for a stated reason.
 import { parentMetadata } from '../../../node/patterns/workflow/child.ts'
 import { queueLimits } from '../../../node/patterns/queue.ts'
-import { historyEvents, isActive, isOpen } from '../../../node/patterns/workflow/history.ts'
+import { awaitsFix, isActive, isOpen } from '../../../node/patterns/workflow/history.ts'
 import { ticketsIn } from '../../../node/patterns/workflow/tickets.ts'
+import { isWorkflow } from '../../testing/app/node-work.ts'
+import { isFromBadRelease, isStuckForGood } from './bad-release.ts'
 import { entityAt, readStored, storedEntities } from './stored-entities.ts'
 import { note } from './timeline.ts'
 import type { Replay } from '../../../runtime/durable/state/replay.ts'
 import type { History, StepRecord, Ticket } from '../../../node/patterns/workflow/history.ts'
-import type { ActorDefinition } from '../../../runtime/definition.ts'
+import type { Problem } from '../../testing/app/node-work.ts'
 import type { Arena } from '../workloads/story.ts'
 
 const sampleMs = 50
 const settleMsMax = 180_000
-
-export function isWorkflow({ spec }: ActorDefinition): boolean {
-  return (spec.events as unknown) === historyEvents
-}
 
 /** Counts the slots that the runs believe they hold, whatever the queue has recorded. */
 export async function watchQueues(arena: Arena): Promise<void> {
@@ -55,8 +53,8 @@ export async function watchQueues(arena: Arena): Promise<void> {
   }
 }
 
-/** Waits until no run has work to do and no reliable message is under way. @returns a line for each paused run */
-export async function settleRuns(arena: Arena): Promise<string[]> {
+/** Waits until no run has work to do and no reliable message is under way. @returns the paused runs */
+export async function settleRuns(arena: Arena): Promise<(Problem & { readonly isBug: boolean })[]> {
   const { clock } = arena.cluster
   const endMs = clock.now() + settleMsMax
   const restless = new Map<string, string>()
@@ -72,7 +70,11 @@ export async function settleRuns(arena: Arena): Promise<string[]> {
         .map(({ path, replay }) => [path, replay.state as History]),
     )
     const busy = stored.filter(
-      ({ path, replay }) => replay.duties.unackedCount > 0 || hasWork(arena, runs, path),
+      ({ node, path, replay }) =>
+        !isStuckForGood(node, path) &&
+        (replay.duties.unackedCount > 0 ||
+          node.entityManager.stuck.itemsOf(path).length > 0 ||
+          hasWork(arena, runs, path)),
     )
     if (busy.length === 0 || clock.now() > endMs) {
       for (const [path, { status, fault, divergence }] of runs)
@@ -84,7 +86,9 @@ export async function settleRuns(arena: Arena): Promise<string[]> {
         )
           arena.flaw(`${path} has unfinished work, and has made no progress for ${settleMsMax / 2_000} s`)
       return [...runs].flatMap(([path, run]) =>
-        isActive(run) && run.divergence ? `${path} is paused: ${run.divergence.message}` : [],
+        isActive(run) && run.divergence
+          ? { subject: path, text: `${path} is paused: ${run.divergence.message}`, isBug: awaitsFix(run) }
+          : [],
       )
     }
     if (endMs - clock.now() > settleMsMax / 2)
@@ -96,7 +100,8 @@ export async function settleRuns(arena: Arena): Promise<string[]> {
 /** False for a run that has ended, is paused, or waits for a signal, a time, an unfinished child or an occupied queue. */
 function hasWork(arena: Arena, runs: ReadonlyMap<string, History>, path: string): boolean {
   const run = runs.get(path)
-  if (run === undefined || !isActive(run) || run.divergence !== undefined) return false
+  if (run === undefined || !isActive(run)) return false
+  if (run.divergence !== undefined) return isFromBadRelease(run.divergence)
   const isOccupied = (ticket: Ticket | undefined): boolean =>
     runs
       .values()

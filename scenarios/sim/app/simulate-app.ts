@@ -9,12 +9,11 @@ import { outsideKinds } from '../injected-fault.ts'
 import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'
 import { runSimulation } from '../simulation.ts'
-import { AppStory } from './app-story.ts'
 import { timelineOf } from './timeline.ts'
 import type { InjectedFaultKind } from '../injected-fault.ts'
 import type { Plan } from '../plan.ts'
 import type { Outcome } from '../simulation.ts'
-import type { SimulateAppOptions } from './app-story.ts'
+import type { SimulateAppOptions } from '../../testing/app/app-test.ts'
 
 /** Shards move when a node stops or returns. */
 const clusterKinds = [
@@ -28,12 +27,13 @@ const clusterKinds = [
   'break',
   'disk-slow',
 ] as const
-const optionNames = 'setup workload check seeds from only newer config troubleMs shrinkMs'.split(' ')
+const optionNames =
+  'setup workload check seeds from only newer badRelease allowStuck config troubleMs shrinkMs'.split(' ')
 /** The first fault comes early, so that a short workload meets one. */
 const firstFaultMsMax = 300
 const shownLinesMax = 40
 
-/** Simulations replace `fetch`, so they take turns. */
+/** Simulations replace `fetch` and the clock, so they take turns. */
 let last: Promise<unknown> = Promise.resolve()
 
 /**
@@ -53,6 +53,8 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   const problem = problemWith(app, options)
   if (problem !== undefined) throw new TypeError(`Cannot simulate the app: ${problem}`)
   const { seeds = 10, from = 1, only, shrinkMs = 30_000 } = options
+  // The HTTP server is slow to load, and other users of the test kit do not need it.
+  const { AppStory } = await import('./app-story.ts')
   const play = (plan: Plan): Promise<Outcome> => runSimulation(plan, new AppStory(app, options))
   for (let seed = from; seed < from + seeds; seed++) {
     const drawn = planOf(seed, options)
@@ -74,7 +76,10 @@ function problemWith<A extends App, S>(app: unknown, options: SimulateAppOptions
   if (![app, options.newer ?? app].every((one) => one instanceof App)) return 'it was not made by defineApp'
   const unknown = Object.keys(options).find((name) => !optionNames.includes(name))
   if (unknown !== undefined) return `there is no option "${unknown}"`
-  const { only = [] } = options
+  const { only = [], allowStuck = [], badRelease = false } = options
+  if (typeof badRelease !== 'boolean') return '"badRelease" is not true or false'
+  if (!Array.isArray(allowStuck) || allowStuck.some((one) => typeof one !== 'string'))
+    return '"allowStuck" is not a list of types and paths'
   if (!Array.isArray(only) || !only.every(Number.isInteger)) return '"only" is not a list of integers'
   const wrong = (['seeds', 'from', 'troubleMs'] as const).find(
     (name) => !Number.isSafeInteger(options[name] ?? 1) || (options[name] ?? 1) < 1,
@@ -84,7 +89,11 @@ function problemWith<A extends App, S>(app: unknown, options: SimulateAppOptions
 
 function planOf(
   seed: number,
-  { troubleMs = 15_000, newer }: Pick<SimulateAppOptions, 'troubleMs' | 'newer'>,
+  {
+    troubleMs = 15_000,
+    newer,
+    badRelease = false,
+  }: Pick<SimulateAppOptions, 'troubleMs' | 'newer' | 'badRelease'>,
 ): Plan {
   const random = seededRandom(`kinds ${seed}`)
   const draw = (name: number | string, kinds: readonly InjectedFaultKind[]): Plan => {
@@ -106,7 +115,15 @@ function planOf(
     `outside ${seed}`,
     outsideKinds.filter(() => random.next() < 0.6),
   )
-  return { ...plan, mishaps: [...plan.mishaps, ...outside.mishaps].toSorted((a, b) => a.atMs - b.atMs) }
+  // Only every other seed has one, because a run that it pauses sits out the other faults.
+  const releases = badRelease && seed % 2 === 0 ? draw(`release ${seed}`, ['bad-release']).mishaps : []
+  const release = releases[random.integer(Math.max(1, releases.length))]
+  return {
+    ...plan,
+    mishaps: [...plan.mishaps, ...outside.mishaps, ...(release ? [release] : [])].toSorted(
+      (a, b) => a.atMs - b.atMs,
+    ),
+  }
 }
 
 function checkRepeats(one: Outcome, other: Outcome): void {

@@ -6,6 +6,7 @@ import { heartbeatMs } from '../../../node/client/protocol.ts'
 import { SocketSession } from '../../../node/http/socket-session.ts'
 import { outOfContext } from '../../../runtime/context.ts'
 import { processClock } from '../../testing/process-context.ts'
+import { isFromBadRelease } from './bad-release.ts'
 import { brief, note } from './timeline.ts'
 import type { ClientFrame, MessageRequest, ServerFrame } from '../../../node/client/protocol.ts'
 import type { HttpContext } from '../../../node/http/http-context.ts'
@@ -104,6 +105,8 @@ export class SimulatedSocket extends EventEmitter {
     if (this.readyState !== opened) return
     const frame = JSON.parse(data) as ServerFrame
     const operation = 'id' in frame ? this.operations.get(frame.id) : undefined
+    // A user would try again later. As an outage, the failure makes the workload's own retries do that.
+    if (frame.type === 'error' && isFromBadRelease(frame.error)) return this.close()
     if (frame.type === 'result') {
       if (this.#arena.troubles.includes('client-lossy') && this.#random.next() < 0.3) return this.close()
       if (operation?.frame.type === 'ask' && operation.frame.input.idempotencyKey !== undefined)

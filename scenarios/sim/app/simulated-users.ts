@@ -1,11 +1,11 @@
 // The real clients of a simulated app, and the part of each node's HTTP server that their sockets need.
-import { Client } from '../../../node/client/client.ts'
 import { anonymous } from '../../../node/commands/access.ts'
 import { ActorGateway } from '../../../node/http/actor-gateway.ts'
-import { Authenticator } from '../../../node/http/authenticator.ts'
 import { toFault } from '../../../node/http/fault-status.ts'
 import { LiveGateway } from '../../../node/http/live/live-gateway.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
+import { testAuthenticator } from '../../testing/app/test-server.ts'
+import { TestUsers } from '../../testing/app/test-users.ts'
 import { SimulatedSocket } from './simulated-socket.ts'
 import type { Platform } from '../../../node/client/platform.ts'
 import type { Caller } from '../../../node/commands/access.ts'
@@ -15,10 +15,8 @@ import type { Arena } from '../workloads/story.ts'
 
 export class SimulatedUsers implements Disposable {
   readonly sockets: SimulatedSocket[] = []
+  readonly logins: TestUsers = new TestUsers((id) => this.#platformOf(id))
   readonly #arena: Arena
-  /** A user's id is also the token. */
-  readonly #callers = new Map<string, Caller>()
-  readonly #clients = new Map<string | undefined, Client>()
   readonly #contexts = new Map<Node, HttpContext>()
 
   constructor(arena: Arena) {
@@ -26,21 +24,15 @@ export class SimulatedUsers implements Disposable {
   }
 
   callerOf(id: string | undefined): Caller {
-    return this.#callers.get(id ?? '') ?? anonymous
+    return this.logins.authenticate(encodeURIComponent(id ?? '')) ?? anonymous
   }
 
-  clientOf(user: (Pick<Caller, 'id'> & Partial<Caller>) | undefined): Client {
-    if (user !== undefined)
-      this.#callers.set(user.id, { kind: 'user', roles: [], ...this.#callers.get(user.id), ...user })
-    const token = user?.id
-    const client =
-      this.#clients.get(token) ?? new Client(['cluster'], { token, platform: this.#platformOf(token) })
-    this.#clients.set(token, client)
-    return client
+  get unanswered(): string[] {
+    return this.sockets.flatMap((socket) => socket.unanswered)
   }
 
   [Symbol.dispose](): void {
-    for (const client of this.#clients.values()) client.close()
+    this.logins[Symbol.dispose]()
   }
 
   /** Each connection reaches some running node, as through a load balancer. */
@@ -69,12 +61,11 @@ export class SimulatedUsers implements Disposable {
   #contextOf(node: Node): HttpContext {
     const known = this.#contexts.get(node)
     if (known !== undefined) return known
-    const access = { provider: { authenticate: (token: string) => this.#callers.get(token) } }
     const context = {
       node,
       gateway: new ActorGateway(node),
       live: new LiveGateway(node),
-      authenticator: new Authenticator(access as never, '\0', new Set() as never, node.runtime.host.clock),
+      authenticator: testAuthenticator(node, (token) => this.logins.authenticate(token)),
       guard: { checkRate: ignore, withAddress: (caller: Caller) => caller },
       listener: { stopping: new AbortController().signal, counts: { active: 0 } },
       tokenOf: ignore,

@@ -26,7 +26,7 @@ export function timelineOf({ log }: Outcome): string[] {
     const time = `${Math.round(line.atMs - startMs)} ms`.padStart(10)
     if (line.type === 'note' && line.kind === 'app') return `${time}  ${line.why}`
     if (line.type !== 'fault') return []
-    const where = /^(service|client|isolate|split)/.test(line.fault) ? '' : ` of ${line.on.join(', ')}`
+    const where = /^(bad|service|client|isolate|split)/.test(line.fault) ? '' : ` of ${line.on.join(', ')}`
     return `${time}  FAULT ${line.fault}${where} ${line.phase}s`
   })
 }

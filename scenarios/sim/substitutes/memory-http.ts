@@ -2,7 +2,7 @@
 import { createServer } from 'node:http'
 import { Duplex } from 'node:stream'
 import { VirtualTimer } from './time.ts'
-import type { IncomingMessage, RequestListener } from 'node:http'
+import type { RequestListener } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 
@@ -68,16 +68,4 @@ export function connectInMemory(clocks: { client: Clock; server: Clock }, listen
     listener(request, response)
   }).emit('connection', server)
   return client as unknown as Socket
-}
-
-export function headersOf({ headersDistinct }: IncomingMessage): [string, string][] {
-  return Object.entries(headersDistinct).flatMap(([name, values = []]) =>
-    values.map((value): [string, string] => [name, value]),
-  )
-}
-
-/** Null if it is empty, because some methods and statuses may not have a body. */
-export async function bodyOf(chunks: AsyncIterable<Uint8Array> | null): Promise<Buffer<ArrayBuffer> | null> {
-  const body = Buffer.concat(await Array.fromAsync(chunks ?? []))
-  return body.length === 0 ? null : body
 }

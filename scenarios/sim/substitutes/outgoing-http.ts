@@ -3,7 +3,8 @@
 import { AsyncResource } from 'node:async_hooks'
 import { Agent } from 'node:http'
 import { replaceMember } from '../determinism-guard.ts'
-import { bodyOf, connectInMemory, headersOf } from './memory-http.ts'
+import { bodyOf, readRequest, writeResponse } from '../../testing/app/http-messages.ts'
+import { connectInMemory } from './memory-http.ts'
 import type { ClientRequest, IncomingMessage, RequestOptions, ServerResponse } from 'node:http'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 
@@ -15,14 +16,10 @@ export function patchHttpAgents(undo: DisposableStack, send: Send, clock: () => 
     const host = request.host.includes(':') ? `[${request.host}]` : request.host
     const sendAsCaller = AsyncResource.bind(send)
     const forward = async (incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> => {
-      const { method, path, protocol } = request
+      const { path, protocol } = request
       // A request to a proxy has the whole URL as its path.
       const url = path.startsWith('/') ? `${protocol}//${host}:${port}${path}` : path
-      const init = { method, headers: headersOf(incoming), body: await bodyOf(incoming) }
-      const response = await sendAsCaller(new Request(url, init))
-      outgoing.writeHead(response.status, [...response.headers].flat())
-      for await (const chunk of response.body ?? []) outgoing.write(chunk)
-      outgoing.end()
+      await writeResponse(await sendAsCaller(await readRequest(url, incoming)), outgoing)
     }
     const socket = connectInMemory({ client: clock(), server: clock() }, (incoming, outgoing) => {
       forward(incoming, outgoing).catch((error: unknown) => socket.destroy(networkError(error)))

@@ -14,6 +14,8 @@ interface WaitOptions {
 
 /** The timers that were converted to numbers. Their ids are negative, and so differ from those of real timers. */
 const timersById = new Map<number, VirtualTimer>()
+/** A library may keep a patched function from one run to the next, and after the last. */
+let isPatched = false
 
 /** Has the methods of Node.js's `Timeout`. */
 export class VirtualTimer {
@@ -154,7 +156,11 @@ export function timerSubstitutes(clock: () => Clock): SubstituteTable {
  * simulator next yields to the event loop, which may be many virtual seconds later.
  */
 export function patchUnguardedTimers(undo: DisposableStack): void {
-  undo.defer(() => timersById.clear())
+  isPatched = true
+  undo.defer(() => {
+    isPatched = false
+    timersById.clear()
+  })
   for (const holder of [globalThis, process.getBuiltinModule('node:timers')]) {
     for (const member of ['clearTimeout', 'clearInterval', 'clearImmediate']) {
       const clearReal = Reflect.get(holder, member) as Callable
@@ -167,7 +173,7 @@ export function patchUnguardedTimers(undo: DisposableStack): void {
     }
     const immediate = new Proxy(holder.setImmediate, {
       apply(real, _, [run, ...args]: [Callable, ...unknown[]]) {
-        const clock = undo.disposed ? undefined : callingClock()
+        const clock = isPatched ? callingClock() : undefined
         return clock === undefined ? real(run, ...args) : new VirtualTimer(clock, () => run(...args), 0)
       },
     })

@@ -1,5 +1,5 @@
 // A story is a simulation workload together with its final checks.
-import type { InjectedFaultKind } from '../injected-fault.ts'
+import type { InjectedFault, InjectedFaultKind } from '../injected-fault.ts'
 import type { ClusterNode, ClusterNodeOptions, TestCluster } from '../../testing/test-cluster.ts'
 import type { LocalRef } from '../../../runtime/messaging/ref.ts'
 import type { Substitutes } from '../determinism-guard.ts'
@@ -20,6 +20,11 @@ export interface Arena {
   readonly isCalm: boolean
   /** The faults outside the cluster that are under way. @internal */
   readonly troubles: readonly InjectedFaultKind[]
+  /** `begin` adds faults to those of the plan, at times that count from now. @internal */
+  readonly faults: {
+    readonly underWay: readonly InjectedFault[]
+    begin(faults: readonly InjectedFault[]): void
+  }
   sleep(ms: number): Promise<void>
   /** A ref obtained from a random active node. @throws {Fault} `node-lost` if no node is running */
   ref(path: string): LocalRef

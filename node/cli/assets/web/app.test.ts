@@ -16,6 +16,7 @@ await test('clears only the orders that are done', async () => {
 await test('keeps each order once while nodes fail', () =>
   simulateApp(app, {
     seeds: 2,
+    badRelease: true,
     async workload({ as, sleep }) {
       const orders = as({ id: 'ada', roles: ['shopper'] }).entity('list', 'main')
       orders.watch()

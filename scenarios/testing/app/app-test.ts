@@ -1,0 +1,107 @@
+// The test of an app, as its author writes it once for the simulator, the chaos harness and scenarios.
+import { App, defineApp } from '../../../node/apps/app.ts'
+import { registerModuleHooks } from '../../../node/modules/module-hooks.ts'
+import { Fault } from '../../../runtime/fault.ts'
+import { mayRetry } from '../../../runtime/messaging/outage.ts'
+import type { TypedClient } from '../../../node/client/app-types.ts'
+import type { Caller } from '../../../node/commands/access.ts'
+import type { Node } from '../../../node/node.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
+
+export interface AppSimulation<A extends App = App> {
+  /** The client of a logged-in user, or without one an anonymous client. New roles or attributes replace the user's old ones. */
+  as(
+    this: void,
+    user?: string | (Pick<Caller, 'id'> & Partial<Pick<Caller, 'roles' | 'attributes'>>),
+  ): TypedClient<A>
+  /** Sends an HTTP request to a path of the app, anonymously or `as` a user. Rejects like `fetch` if the node fails. */
+  request(
+    this: void,
+    path: string,
+    init?: RequestInit & { readonly as?: Parameters<AppSimulation['as']>[0] },
+  ): Promise<Response>
+  /** Answers the app's HTTP requests to an origin. Faults delay them, fail them, or lose their replies. */
+  service(this: void, origin: string, respond: (request: Request) => Response | Promise<Response>): void
+  /** The same for a service that the app calls as a function. */
+  service<P extends unknown[], R>(this: void, run: (...args: P) => R): (...args: P) => Promise<Awaited<R>>
+  readonly random: Random
+  /** Waits in virtual time. */
+  sleep(this: void, ms: number): Promise<void>
+  /** Moves the date on, and runs the durable timers and sleeping workflows that become due. Volatile timers stay. */
+  skip(this: void, ms: number): Promise<void>
+}
+
+export interface SimulateAppOptions<A extends App = App, S = undefined> {
+  /** Runs before the faults, for each seed. What it returns is the `state` of the other two. */
+  setup?(simulation: AppSimulation<A> & { readonly node: Node }): S | Promise<S>
+  /** Runs during the faults, and for at most five minutes after them. */
+  workload(simulation: AppSimulation<A> & { readonly state: S }): unknown
+  /** Runs once the cluster has recovered and the workflows have come to rest. Throw to fail. */
+  check?(simulation: AppSimulation<A> & { readonly node: Node; readonly state: S }): unknown
+  /** Default 10. */
+  readonly seeds?: number
+  /** The first seed. Default 1. */
+  readonly from?: number
+  /** The numbers of the faults to inject, from a failure's report. Default: all. */
+  readonly only?: readonly number[]
+  /** The next version, to which nodes are upgraded one at a time. */
+  readonly newer?: App
+  /** Adds a fault: a handler of an entity or a step throws for a while, and is then fixed. Default false. */
+  readonly badRelease?: boolean
+  /** Entity types or paths that may end with stuck work, paused by a bug or, for a type, unindexed. Default: none. */
+  readonly allowStuck?: readonly string[]
+  /** The app's configuration. */
+  readonly config?: unknown
+  /** For how long faults are injected, in virtual time. Default 15,000. */
+  readonly troubleMs?: number
+  /** Real time for finding the fewest faults. Default 30,000. */
+  readonly shrinkMs?: number
+}
+
+export interface AppTest {
+  /** The URL of its module. */
+  readonly url: string
+  readonly app: App
+  readonly options: SimulateAppOptions<App, unknown>
+}
+
+/** Satisfies an app that requires the identity app, since `as` stands for the login. */
+export const identityStub: App = defineApp({ name: 'identity' })
+
+/** How long a workload may go on after the faults. */
+export const workloadOvertimeMs = 300_000
+
+/** Imports a module that exports an app and the options of `simulateApp`. @throws {Fault} `file-unloadable` */
+export async function loadAppTest(url: string): Promise<AppTest> {
+  registerModuleHooks()
+  const module: unknown = await import(url).catch((error: unknown) => {
+    throw Fault.wrap(error, 'file-unloadable', `Cannot load ${url}`)
+  })
+  const values = [...new Set<unknown>(Object.values(module as object))]
+  const apps = values.filter((value) => value instanceof App)
+  const tests = values.filter(
+    (value) => typeof Reflect.get(Object(value) as object, 'workload') === 'function',
+  )
+  if (apps.length === 1 && tests.length === 1) return { url, app: apps[0], options: tests[0] } as AppTest
+  throw new Fault(
+    'file-unloadable',
+    `Cannot test ${url}: it exports ${apps.length} apps and ${tests.length} workloads`,
+    {
+      hint: 'Export one app, and one object with the options of simulateApp.',
+    },
+  )
+}
+
+/** Runs one function of a test. Returns why it failed, or undefined. */
+export async function failureOf(
+  name: 'setup' | 'workload' | 'check',
+  run: () => unknown,
+): Promise<string | undefined> {
+  try {
+    return (await run()) === false && name === 'check' ? 'the check returned false' : undefined
+  } catch (error) {
+    const hint = Fault.is(error) && mayRetry(error) ? 'met an outage, which it must retry or catch' : 'failed'
+    const text = error instanceof Error && !Fault.is(error) ? String(error.stack) : String(error)
+    return `the ${name} ${hint}: ${text.replaceAll(/\n +at .*(node:|node_modules|scenarios.(sim|testing)).*/g, '')}`
+  }
+}

@@ -1,0 +1,52 @@
+// The users of an app's test, and their clients. A user's token is the percent-encoded id.
+import { Client } from '../../../node/client/client.ts'
+import type { Platform } from '../../../node/client/platform.ts'
+import type { Caller } from '../../../node/commands/access.ts'
+import type { AppSimulation } from './app-test.ts'
+
+type User = Parameters<AppSimulation['as']>[0]
+
+export class TestUsers implements Disposable {
+  readonly #platformOf: (id: string | undefined) => Platform
+  readonly #callers = new Map<string, Caller>()
+  readonly #clients = new Map<string | undefined, Client>()
+
+  constructor(platformOf: (id: string | undefined) => Platform) {
+    this.#platformOf = platformOf
+  }
+
+  authenticate(token: string): Caller | undefined {
+    return this.#callers.get(token)
+  }
+
+  clientOf(user: User): Client {
+    const token = this.#logIn(user)
+    const client =
+      this.#clients.get(token) ??
+      new Client(['http://localhost'], {
+        token,
+        platform: this.#platformOf(token && decodeURIComponent(token)),
+      })
+    this.#clients.set(token, client)
+    return client
+  }
+
+  requestOf(...[path, { as: user, ...init } = {}]: Parameters<AppSimulation['request']>): Request {
+    if (!path.startsWith('/')) throw new TypeError(`Cannot request "${path}": a path begins with a slash`)
+    const request = new Request(`http://localhost${path}`, init)
+    if (user !== undefined) request.headers.set('authorization', `Bearer ${this.#logIn(user)}`)
+    return request
+  }
+
+  [Symbol.dispose](): void {
+    for (const client of this.#clients.values()) client.close()
+  }
+
+  #logIn(user: User): string | undefined {
+    if (user === undefined) return undefined
+    const fields = typeof user === 'string' ? { id: user } : user
+    const token = encodeURIComponent(fields.id)
+    this.#callers.set(token, { kind: 'user', roles: [], ...this.#callers.get(token), ...fields })
+    return token
+  }
+}
