@@ -9,11 +9,13 @@ import { judgeRun } from '../testing/judge-run.ts'
 import { machineMs } from './members/machine-clock.ts'
 import { Namespaces } from './hosts/namespaces.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
+import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
 import { broken, kept } from '../testing/checkers/verdict.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type { ChaosFault, Lane, Target, Undo } from './faults/chaos-fault.ts'
 import type { ChaosPlan, ChaosStep } from './plan/chaos-plan.ts'
 import type { Convergence } from './members/chaos-cluster.ts'
+import type { RealAppTest } from './app/real-app-test.ts'
 import type { RunDatabase } from './hosts/run-database.ts'
 import type { Testbed } from './hosts/testbed.ts'
 import type { Judgement } from '../testing/judge-run.ts'
@@ -32,6 +34,10 @@ export interface ChaosRunOptions {
   readonly seed: string
   readonly ground: Testbed
   readonly database?: RunDatabase | undefined
+  /** Runs beside the built-in workload. */
+  readonly app?: RealAppTest | undefined
+  /** Whether the faults stop once the app's workload has ended. */
+  readonly endsWithApp?: boolean
   readonly signal: AbortSignal
   progress?(status: ChaosProgress): void
 }
@@ -50,6 +56,8 @@ export interface DoneStep extends ChaosStep {
   readonly hasBegun: boolean
   /** Why injecting or reverting it failed. */
   readonly trouble?: string
+  /** In an attached run: the app's operations that failed from the fault's start until the recovery. */
+  readonly appFailures?: readonly string[]
 }
 
 export interface ChaosOutcome {
@@ -61,8 +69,13 @@ export interface ChaosOutcome {
 
 /** @throws {Fault} `command-cancelled` */
 export async function runChaos(options: ChaosRunOptions): Promise<ChaosOutcome> {
-  const { plan, ground: testbed, signal } = options
-  await using cluster = new ChaosCluster(testbed, { ...plan, database: options.database })
+  const { plan, ground: testbed, signal, app } = options
+  const workload = app && { apps: [app.module], config: app.config }
+  await using cluster = new ChaosCluster(testbed, {
+    ...plan,
+    ...(workload && { workload }),
+    database: options.database,
+  })
   // Disposing the cluster rejects all pending requests.
   signal.addEventListener('abort', () => void cluster[Symbol.asyncDispose]())
   try {
@@ -89,7 +102,7 @@ class ChaosRun {
   }
 
   async run(): Promise<ChaosOutcome> {
-    const { plan } = this.#options
+    const { plan, app, endsWithApp, seed, signal } = this.#options
     const cluster = this.#cluster
     this.#reportProgress(0)
     for (let host = 1; host <= plan.nodes; host++) await cluster.start(`n${host}`, host)
@@ -97,9 +110,15 @@ class ChaosRun {
     await cluster.startLedgers()
     const before = await cluster.converge(machineMs(), startMs)
     if (!before.isReached) throw new Error(`the cluster did not form: ${before.lacks.join('; ')}`)
-    await this.#injectFaults()
-    this.#doing = 'waiting for recovery'
-    const convergence = await this.#heal()
+    let convergence = before
+    const disrupt = async (workloadEnded?: AbortSignal): Promise<void> => {
+      await this.#injectFaults(endsWithApp === true ? workloadEnded : undefined)
+      this.#doing = 'waiting for recovery'
+      convergence = await this.#heal()
+    }
+    let problems: string[] | undefined
+    if (app === undefined) await disrupt()
+    else problems = await unlessAborted(signal, app.run({ nodes: cluster.names, seed, disrupt }))
     await cluster.stopWorkload()
     const silent = await cluster.audit(redeliveryTimeoutMs)
     cluster.note({ type: 'quiet', atMs: machineMs() })
@@ -111,17 +130,18 @@ class ChaosRun {
       ...checkLiveness(log, cluster.ledgers),
       checkNoUnexpectedExit(log),
       checkRecovery(convergence, silent, plan),
+      ...(problems === undefined ? [] : [judgeApp(problems)]),
     ]
     return { log, done: this.#done, judgements, convergence }
   }
 
   /** Starts each fault at its scheduled time, or as soon as its lane is free. */
-  async #injectFaults(): Promise<void> {
+  async #injectFaults(enough: AbortSignal | undefined): Promise<void> {
     const { steps, signal } = this.#options
     const startedMs = machineMs()
     for (const [index, step] of steps.entries()) {
       await this.#sleepUntil(startedMs, step.atMs)
-      if (signal.aborted) break
+      if (signal.aborted || enough?.aborted === true) break
       const fault = faultNamed(step.fault)
       if (fault === undefined) continue
       const before = this.#lanes.get(fault.lane) ?? Promise.resolve()
@@ -170,6 +190,7 @@ class ChaosRun {
       await testbed.heal()
       for (let host = 1; host <= testbed.count; host++) await testbed.plug(host)
     }
+    this.#options.signal.throwIfAborted()
     await this.#startAll(cluster.names)
     return await cluster.converge(machineMs(), plan.healMs)
   }
@@ -203,6 +224,11 @@ function victimsOf({ on }: ChaosStep, cluster: ChaosCluster, random: Random): st
   }
   if (on === 'leader') return [leader]
   return [on === 'follower' ? (names.findLast((name) => name !== leader) ?? leader) : on]
+}
+
+function judgeApp(problems: readonly string[]): Judgement {
+  const verdict = problems.length === 0 ? kept(1, 'workload') : broken(problems.slice(0, 5).join('; '))
+  return { guarantee: 'app', checker: 'C-APP', title: "the app's own test passes", verdict }
 }
 
 /** Reported only if a thread fault occurred without any overlapping fault. */

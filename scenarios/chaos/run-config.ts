@@ -23,6 +23,7 @@ export interface ChaosInput {
   readonly fault: readonly string[]
   readonly loopback: boolean
   readonly store?: string | undefined
+  readonly app?: string | undefined
   readonly require: boolean
 }
 
@@ -95,9 +96,10 @@ function applyOverrides(plan: ChaosPlan, { lasts, nodes, fault }: ChaosInput): C
   }
 }
 
-function replayOf({ plan, lasts, nodes, fault, loopback, store }: ChaosInput, seed: string): string {
+function replayOf({ plan, lasts, nodes, fault, loopback, store, app }: ChaosInput, seed: string): string {
   const words = [
     `troupe chaos run ${plan} --seed ${seed}`,
+    ...(app === undefined ? [] : [`--app ${app}`]),
     ...(lasts === undefined ? [] : [`--lasts ${lasts}ms`]),
     ...(nodes === undefined ? [] : [`--nodes ${nodes}`]),
     ...fault.map((name) => `--fault ${name}`),

@@ -1,4 +1,8 @@
 // `troupe chaos run`: executes a plan, writes the report, and returns whether all guarantees held.
+import { pathToFileURL } from 'node:url'
+import { loadAppTest } from '../testing/app/app-test.ts'
+import { RealAppTest } from './app/real-app-test.ts'
+import { siblingModuleUrl } from './members/program-args.ts'
 import { chaosMsMax, chaosNodesMax } from './plan/chaos-plan.ts'
 import {
   count,
@@ -44,6 +48,7 @@ export const chaosRun: Command = defineCommand<RunInput, RunSummary>({
       isRequired: false,
       fallback: 'default',
     },
+    app: option(text('a module that exports an app and its simulateApp options, or the built-in "escrow"')),
     seed: option(text('seed for the fault schedule')),
     lasts: option(duration('how long to keep injecting faults', { min: 0, max: chaosMsMax })),
     nodes: option(count('number of nodes', { min: 1, max: chaosNodesMax })),
@@ -55,6 +60,7 @@ export const chaosRun: Command = defineCommand<RunInput, RunSummary>({
   },
   examples: [
     'chaos run smoke',
+    'chaos run smoke --app app.test.ts',
     'chaos run default --seed 7 --lasts 2m',
     'chaos run --fault kill --fault isolate',
   ],
@@ -63,20 +69,28 @@ export const chaosRun: Command = defineCommand<RunInput, RunSummary>({
   view: { print: runText, isNo: ({ holds }) => holds !== true },
 })
 
+function appUrlOf(name: string): string {
+  return name === 'escrow' ? siblingModuleUrl('../../escrow/app-test') : pathToFileURL(name).href
+}
+
 async function perform(input: RunInput, { progress, signal }: CommandContext): Promise<RunSummary> {
   const order = await resolveRunConfig(input, String(new SystemRandom().integer(2 ** 32)), new SystemDisk())
   const { plan, seed, steps, unavailable, replay } = order
+  const test = input.app === undefined ? undefined : await loadAppTest(appUrlOf(input.app))
   const isCut =
     !input.loopback && input.store === undefined && (await Namespaces.unavailableReason()) === undefined
   const startedMs = machineMs()
   await using database = input.store === undefined ? undefined : new RunDatabase(input.store)
   await using testbed = await (isCut ? Namespaces : Loopback).open(plan.nodes)
+  using app = test && (await RealAppTest.open(test, testbed.record.folder))
   const outcome = await runChaos({
     plan,
     steps,
     seed,
     ground: testbed,
     database,
+    app,
+    endsWithApp: input.lasts === undefined && plan.steps === undefined,
     signal,
     progress: ({ passedMs, lastsMs }) => progress?.(passedMs / 1_000, lastsMs / 1_000),
   })

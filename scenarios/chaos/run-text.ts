@@ -49,6 +49,9 @@ export function runText(answer: RunSummary, style: Style): string {
     '',
     holds === true ? told : style.paint('bad', `${problems[`${holds}`]}; ${told}`),
     ...troubles,
+    ...done.flatMap(({ number, fault, on, appFailures = [] }) =>
+      appFailures.map((line) => style.safe(`during fault ${number}, ${fault} on ${on}: ${line}`, 500)),
+    ),
     ...unavailable.map(({ fault, why }) =>
       style.paint('faint', `unavailable: ${fault} (${style.safe(why, 500)})`),
     ),

@@ -81,7 +81,9 @@ async function loadScenario(name: string, url: URL): Promise<LoadedScenario> {
   }
   const beside = (scenario.spec.load ?? []).map((file) => new URL(built(file, url), url).href)
   const own = exported.some((one) => one instanceof ActorDefinition || one instanceof App) ? [url.href] : []
-  return { ...scenario.spec, name, scenario, load: [...own, ...beside] }
+  const { app } = scenario.spec
+  const located = app === undefined ? {} : { app: new URL(built(app, url), url).href }
+  return { ...scenario.spec, ...located, name, scenario, load: [...own, ...beside] }
 }
 
 /** A compiled script loads compiled actor modules. */

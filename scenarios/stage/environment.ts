@@ -3,6 +3,7 @@ import { Fault } from '../../runtime/fault.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { NodeKind } from '../../runtime/contracts/transport.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { AppTest } from '../testing/app/app-test.ts'
 import type { Node } from '../../node/node.ts'
 
 /** `sim`: simulated time and network. `local`: local processes. `attach`: an existing cluster. */
@@ -27,6 +28,7 @@ export interface EnvironmentOptions {
   readonly load: readonly string[]
   /** The configuration of each loaded app, by its name. */
   readonly config?: Readonly<Record<string, unknown>>
+  readonly test?: AppTest | undefined
   /** The simulator's random seed. */
   readonly seed: number
   /** The key folder and passphrase file for attach mode. */
@@ -55,6 +57,8 @@ export interface Environment extends AsyncDisposable {
   through<T>(work: Promise<T>): Promise<T>
   /** Undefined unless the node is running `troupe serve`. */
   service?(name: string): Promise<ServiceAddress | undefined>
+  /** Returns what went wrong in the scenario's app test, or undefined if it has none. */
+  testApp?(disrupt: () => Promise<unknown>): Promise<string[]> | undefined
   kill(name: string): Promise<void>
   stop(name: string): Promise<void>
   /** Starts a node that was killed or stopped, and waits until it is up. */

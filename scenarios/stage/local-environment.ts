@@ -1,5 +1,6 @@
 // Runs a scenario on a cluster of local processes. The script's node runs in this process.
 import { Fault } from '../../runtime/fault.ts'
+import { RealAppTest } from '../chaos/app/real-app-test.ts'
 import { runningService } from '../../node/service/service-file.ts'
 import { ScratchFolder } from './scratch-folder.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
@@ -20,6 +21,8 @@ export class LocalEnvironment implements Environment {
   readonly #nodes: LocalNodes | StoreNodes | undefined
   readonly #folder: ScratchFolder
   readonly #signal: CancelSignal
+  readonly #test: RealAppTest | undefined
+  readonly #seed: number
 
   private constructor(parts: {
     node: Node
@@ -27,19 +30,26 @@ export class LocalEnvironment implements Environment {
     nodes: LocalNodes | StoreNodes | undefined
     folder: ScratchFolder
     signal: CancelSignal
+    test: RealAppTest | undefined
+    seed: number
   }) {
     this.node = parts.node
     this.clock = parts.clock
     this.#nodes = parts.nodes
     this.#folder = parts.folder
     this.#signal = parts.signal
+    this.#test = parts.test
+    this.#seed = parts.seed
   }
 
-  static async open(options: EnvironmentOptions): Promise<LocalEnvironment> {
+  static async open(given: EnvironmentOptions): Promise<LocalEnvironment> {
     const clock = new SystemClock()
     const folder = await ScratchFolder.open()
     let nodes: LocalNodes | StoreNodes | undefined
+    let test: RealAppTest | undefined
     try {
+      test = given.test && (await RealAppTest.open(given.test, folder.path))
+      const options = test === undefined ? given : { ...given, load: [test.module, ...given.load] }
       if (options.store !== undefined) {
         const started = new StoreNodes({
           url: options.store,
@@ -56,8 +66,17 @@ export class LocalEnvironment implements Environment {
         ...ownOptions(options, folder.path),
         ...(await entry(nodes)),
       })
-      return new LocalEnvironment({ node, clock, nodes, folder, signal: options.signal })
+      return new LocalEnvironment({
+        node,
+        clock,
+        nodes,
+        folder,
+        signal: options.signal,
+        test,
+        seed: options.seed,
+      })
     } catch (fault) {
+      test?.[Symbol.dispose]()
       await close(nodes, folder)
       throw fault
     }
@@ -73,6 +92,11 @@ export class LocalEnvironment implements Environment {
 
   service(name: string): Promise<ServiceAddress | undefined> {
     return runningService(`${this.#folder.path}/${name}`)
+  }
+
+  testApp(disrupt: () => Promise<unknown>): Promise<string[]> | undefined {
+    const { node } = this
+    return this.#test?.run({ nodes: [...this.names, node.name], node, seed: this.#seed, disrupt })
   }
 
   async kill(name: string): Promise<void> {
@@ -111,6 +135,7 @@ export class LocalEnvironment implements Environment {
 
   async [Symbol.asyncDispose](): Promise<void> {
     if (process.platform !== 'win32') for (const name of this.names) this.#send(name, 'SIGCONT')
+    this.#test?.[Symbol.dispose]()
     await this.node.stop()
     await close(this.#nodes, this.#folder)
   }

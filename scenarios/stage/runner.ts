@@ -2,6 +2,7 @@
 import { checkActs } from './environment.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { findScenario } from './catalogue.ts'
+import { loadAppTest } from '../testing/app/app-test.ts'
 import { Stage } from './stage.ts'
 import type { Mode, Environment, EnvironmentOptions } from './environment.ts'
 import type { LoadedScenario } from './catalogue.ts'
@@ -55,11 +56,16 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
   }
   checkActs(mode, loaded.acts ?? [])
   const count = countOf(loaded, options.nodes)
-  const { threads = 0, isDurable = false, kinds = {}, load, config = {} } = loaded
+  const { threads = 0, isDurable = loaded.app !== undefined, kinds = {}, load, config = {} } = loaded
   if (options.store !== undefined && mode !== 'local')
     throw new Fault('argument-invalid', `Cannot run "${loaded.name}" with --store in the mode ${mode}`, {
       hint: 'Use --mode local.',
     })
+  if (loaded.app !== undefined && mode === 'attach')
+    throw new Fault('argument-invalid', `Cannot test the app of "${loaded.name}" on an existing cluster`, {
+      hint: 'Use --mode sim or local.',
+    })
+  const test = loaded.app === undefined ? undefined : await loadAppTest(loaded.app)
   await using environment = await openEnvironment(mode, {
     ...options,
     count,
@@ -68,7 +74,8 @@ export async function runScenario(loaded: LoadedScenario, options: PlayOrder): P
     isDurable,
     serves: loaded.serves,
     load,
-    config,
+    config: { ...(test && { [test.app.name]: test.options.config ?? {} }), ...config },
+    test,
   })
   const stage = new Stage(environment, {
     mode,

@@ -21,6 +21,8 @@ export interface ScenarioSpec {
   readonly serves?: boolean
   /** Actor modules that every node loads, relative to the script. Actors exported by the script are loaded too. */
   readonly load?: readonly string[]
+  /** A module, relative to the script, that exports an app and its `simulateApp` options, for `stage.testApp`. */
+  readonly app?: string
   /** The configuration of each loaded app, by its name. */
   readonly config?: Readonly<Record<string, unknown>>
   /** The node operations that the script uses. Modes without them reject the scenario. */

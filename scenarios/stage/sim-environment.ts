@@ -1,10 +1,12 @@
 // Runs a scenario in one process, with a virtual clock, an in-memory network and a seed.
 import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { identityStub } from '../testing/app/app-test.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { ClusterNode, ClusterNodeOptions } from '../testing/test-cluster.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { ScriptedTest } from '../sim/app/scripted-test.ts'
 import type { Node } from '../../node/node.ts'
 import type { Kinds, Environment, EnvironmentOptions } from './environment.ts'
 
@@ -14,12 +16,13 @@ export class SimEnvironment implements Environment {
   readonly #options: ClusterNodeOptions
   readonly #kinds: Kinds
   readonly #signal: CancelSignal
+  #test: ScriptedTest | undefined
   #own: ClusterNode | undefined
   readonly #heals: (() => void)[] = []
 
-  private constructor({ seed, count, kinds, threads, load, config = {}, signal }: EnvironmentOptions) {
+  private constructor({ seed, count, kinds, threads, load, config = {}, signal, test }: EnvironmentOptions) {
     this.#cluster = new TestCluster({ seed })
-    this.#options = { load, config, threads }
+    this.#options = { load, config, threads, apps: test === undefined ? [] : [identityStub, test.app] }
     this.#kinds = kinds
     this.#signal = signal
     this.names = Array.from({ length: count }, (_, index) => `n${index + 1}`)
@@ -27,15 +30,26 @@ export class SimEnvironment implements Environment {
 
   static async open(options: EnvironmentOptions): Promise<SimEnvironment> {
     const environment = new SimEnvironment(options)
-    await environment.#open()
+    try {
+      await environment.#open(options)
+    } catch (fault) {
+      environment.#test?.[Symbol.dispose]()
+      throw fault
+    }
     return environment
   }
 
-  async #open(): Promise<void> {
+  async #open({ test, load, seed }: EnvironmentOptions): Promise<void> {
     const cluster = this.#cluster
+    if (test !== undefined) {
+      const scripted = await import('../sim/app/scripted-test.ts')
+      await cluster.load(load)
+      this.#test = new scripted.ScriptedTest(test, cluster, ['stage', ...this.names], seed)
+    }
     this.#own = await cluster.start('stage', this.#options)
     for (const name of this.names) await cluster.start(name, this.#optionsOf(name))
     await cluster.until(() => cluster.running.every(({ cluster: own }) => own.mayAct))
+    for (const { node } of cluster.running) this.#test?.watch(node)
   }
 
   get node(): Node {
@@ -61,6 +75,10 @@ export class SimEnvironment implements Environment {
     return await over
   }
 
+  testApp(disrupt: () => Promise<unknown>): Promise<string[]> | undefined {
+    return this.#test?.run(this.node, disrupt)
+  }
+
   kill(name: string): Promise<void> {
     this.#cluster.kill(name)
     return Promise.resolve()
@@ -72,7 +90,8 @@ export class SimEnvironment implements Environment {
   }
 
   async start(name: string): Promise<void> {
-    await this.#cluster.begin(name, this.#optionsOf(name))
+    const { node } = await this.#cluster.begin(name, this.#optionsOf(name))
+    this.#test?.watch(node)
   }
 
   #optionsOf(name: string): ClusterNodeOptions {
@@ -105,6 +124,7 @@ export class SimEnvironment implements Environment {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    using _ = this.#test
     await this.heal()
     await this.#cluster[Symbol.asyncDispose]()
   }

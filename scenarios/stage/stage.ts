@@ -89,6 +89,24 @@ export class Stage {
     }
   }
 
+  /**
+   * Runs the test of the scenario's `app`: its setup, its workload beside `disrupt`, and then its check.
+   * @param disrupt injects faults, and leaves all nodes running and connected
+   * @throws {Fault} `command-failed` the test has failed · `scenario-invalid`
+   */
+  async testApp(disrupt: () => Promise<unknown>): Promise<void> {
+    const problems = await this.#environment.testApp?.(disrupt)
+    if (problems === undefined)
+      throw new Fault('scenario-invalid', 'Cannot test an app: the scenario names none', {
+        hint: "Add app: './app.test.ts' to the scenario.",
+      })
+    if (problems.length > 0)
+      throw new Fault('command-failed', `The app's test has failed: ${problems.slice(0, 5).join('; ')}`, {
+        hint: 'Run it with simulateApp, which also shows a timeline.',
+      })
+    this.say("the app's test has passed")
+  }
+
   /** Kills a node, like kill -9. @throws {Fault} `act-impossible` `node-unknown`, like all node operations */
   async kill(name: string): Promise<void> {
     await this.#do('kill', [name], () => this.#environment.kill(name))

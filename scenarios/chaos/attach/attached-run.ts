@@ -1,4 +1,7 @@
 // Injects faults into an existing cluster through guest actors on opted-in nodes, and checks recovery.
+import { nodeLatencies } from '../../../node/commands/api/latencies.ts'
+import { queryNodes } from '../../../node/commands/api/node-query.ts'
+import { AppFailures } from './app-failures.ts'
 import { broken, kept } from '../../testing/checkers/verdict.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { guest } from './guest.ts'
@@ -9,6 +12,7 @@ import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { DoneStep } from '../chaos-run.ts'
 import type { Judgement } from '../../testing/judge-run.ts'
 import type { Node } from '../../../node/node.ts'
+import type { NodeLatencies } from '../../../node/commands/api/statistics.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { RefOf } from '../../../runtime/actor.ts'
 import type { RunEvent, RunLine, RunLog } from '../../testing/history/run-log.ts'
@@ -18,6 +22,7 @@ export const attachedFaults = ['die', 'stall', 'hog'] as const
 /** Ping interval per guest. */
 const pingIntervalMs = 100
 const askMs = 2_000
+const calmMs = 1_000
 const faultMs = [500, 4_000] as const
 
 export interface AttachedOptions {
@@ -72,11 +77,12 @@ class AttachedRun {
       this.#guests.set(name, await this.#options.node.spawn(guest, options))
     }
     const pings = [...this.#guests].map(([name, ref]) => this.#ping(name, ref))
+    const failures = new AppFailures(await this.#readCounters())
     const startedMs = machineMs()
     let trouble: string | undefined
     while (trouble === undefined && !signal.aborted && machineMs() - startedMs < lastsMs) {
       progress?.(machineMs() - startedMs, lastsMs)
-      trouble = await this.#injectFault(names)
+      trouble = await this.#injectFault(names, failures)
     }
     this.#isOver = true
     await Promise.all(pings)
@@ -85,7 +91,7 @@ class AttachedRun {
     return {
       log,
       done: this.#done,
-      judgements: [...judgeRun(log, { askTickMs: askMs }), this.#healed(trouble)],
+      judgements: [...judgeRun(log, { askTickMs: askMs }), this.#healed(trouble), ...failures.judge()],
       nodes: names,
     }
   }
@@ -100,7 +106,7 @@ class AttachedRun {
   }
 
   /** @returns the remaining problems if recovery timed out */
-  async #injectFault(names: readonly string[]): Promise<string | undefined> {
+  async #injectFault(names: readonly string[], failures: AppFailures): Promise<string | undefined> {
     const { faults, random, healMs } = this.#options
     const fault = faults[random.integer(faults.length)] ?? 'stall'
     const victim = names[random.integer(names.length)] ?? ''
@@ -122,6 +128,9 @@ class AttachedRun {
       lacks = this.#healthProblems(names, endedMs)
     }
     const trouble = lacks.length === 0 ? undefined : `after "${fault}" on ${victim}: ${lacks.join('; ')}`
+    // An operation must get the chance to succeed between two faults.
+    await this.#sleep(calmMs)
+    failures.add(await this.#readCounters())
     this.#done.push({
       atMs: beganMs,
       fault,
@@ -130,9 +139,14 @@ class AttachedRun {
       number,
       victims: [victim],
       hasBegun: true,
+      appFailures: failures.takeRecent(),
       ...(trouble && { trouble }),
     })
     return trouble
+  }
+
+  async #readCounters(): Promise<NodeLatencies[]> {
+    return (await queryNodes(this.#options.node, nodeLatencies, null)).flatMap(({ data }) => data ?? [])
   }
 
   #healthProblems(names: readonly string[], sinceMs: number): string[] {

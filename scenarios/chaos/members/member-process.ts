@@ -34,11 +34,11 @@ export class MemberProcess {
     this.name = plan.name
     this.host = host
     this.#onOutput = heard
-    this.#child = testbed.run(
-      host,
-      [...programArgs('member'), JSON.stringify(plan)],
-      plan.isUpgraded === true ? { [upgradedVariable]: 'yes' } : {},
-    )
+    this.#child = testbed.run(host, [...programArgs('member'), JSON.stringify(plan)], {
+      // An app may read its settings from the environment.
+      ...(plan.workload && (process.env as Record<string, string>)),
+      ...(plan.isUpgraded === true && { [upgradedVariable]: 'yes' }),
+    })
     this.#child.stdout.setEncoding('utf8').on('data', (text: string) => this.#take(text))
     this.#child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-stderrTailLength)
@@ -105,7 +105,9 @@ export class MemberProcess {
   #take(text: string): void {
     const lines = (this.#rest + text).split('\n')
     this.#rest = lines.pop() ?? ''
-    for (const line of lines) if (line.startsWith('{')) this.#handleLine(JSON.parse(line) as MemberLine)
+    // An app's logger may write JSON here too.
+    for (const line of lines)
+      if (line.startsWith('{"atMs":')) this.#handleLine(JSON.parse(line) as MemberLine)
     this.#onOutput()
   }
 

@@ -101,11 +101,13 @@ function bar({ kind, fromMs, untilMs, tells, number }: Segment, lastedMs: number
 }
 
 function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): string {
-  const isTroubled = done.some(({ trouble }) => trouble !== undefined)
+  const isTroubled = done.some(
+    ({ trouble, appFailures = [] }) => trouble !== undefined || appFailures.length > 0,
+  )
   const began = new Map(rows.flatMap(({ segments }) => segments.map((one) => [one.number, one] as const)))
   const lines = done
     .toSorted((a, b) => a.number - b.number)
-    .map(({ number, fault, victims, trouble }) => {
+    .map(({ number, fault, victims, trouble, appFailures = [] }) => {
       const segment = began.get(number)
       const [from, until] = [segment?.fromMs ?? 0, segment?.untilMs ?? 0]
       const during = blackouts.filter((one) => one.fromMs - startMs < until && one.untilMs - startMs > from)
@@ -116,7 +118,7 @@ function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): 
         victims.join(' '),
         seconds(until - from),
         silence,
-        ...(isTroubled ? [trouble ?? ''] : []),
+        ...(isTroubled ? [[trouble ?? [], appFailures].flat().join('; ')] : []),
       ]
       return `<tr id="fault-${number}" tabindex="-1"><th scope="row">${number} ${fault}</th>${cells.map((cell) => `<td>${escapeMarkup(cell)}</td>`).join('')}</tr>`
     })

@@ -1,0 +1,179 @@
+// Runs an app's setup, workload and check in this process, against nodes that are real processes.
+import { mkdir, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import { WebSocket } from 'ws'
+import { systemPlatform } from '../../../node/client/platform.ts'
+import { seededRandom } from '../../../runtime/contracts/random.ts'
+import { failureOf, workloadOvertimeMs } from '../../testing/app/app-test.ts'
+import { fetchOver, readRequest, writeResponse } from '../../testing/app/http-messages.ts'
+import { unexpected } from '../../testing/app/node-work.ts'
+import { TestUsers } from '../../testing/app/test-users.ts'
+import { siblingModuleUrl } from '../members/program-args.ts'
+import { onlySimulated, remoteNode } from './remote-node.ts'
+import { callListener, TestSockets } from './test-sockets.ts'
+import type { IncomingMessage } from 'node:http'
+import type { Socket } from 'node:net'
+import type { Node } from '../../../node/node.ts'
+import type { AppSimulation, AppTest } from '../../testing/app/app-test.ts'
+import type { NodeWork, Problem } from '../../testing/app/node-work.ts'
+
+const restTimeoutMs = 180_000
+const pollMs = 500
+
+type Respond = (request: Request) => Response | Promise<Response>
+
+export interface RealRun {
+  readonly nodes: readonly string[]
+  /** Default: a stand-in that forwards to the first node. */
+  readonly node?: Node
+  readonly seed: string | number
+  /** Injects faults, and resolves when the cluster has recovered. */
+  disrupt(workloadEnded: AbortSignal): Promise<unknown>
+}
+
+export class RealAppTest implements Disposable {
+  /** What each node must load, and its configuration. */
+  readonly module: string
+  readonly config: Record<string, unknown>
+  readonly #test: AppTest
+  readonly #sockets: TestSockets
+  readonly #services = new Map<string, Respond>()
+  readonly #problems = new Set<string>()
+  readonly #users = new TestUsers(() => ({
+    ...systemPlatform,
+    openSocket: (url) =>
+      new WebSocket(url, { createConnection: () => this.#connect() }).on('error', () => undefined) as never,
+  }))
+  #nodes: readonly string[] = []
+  #connections = 0
+
+  private constructor(test: AppTest, folder: string) {
+    this.#test = test
+    this.#sockets = new TestSockets(folder)
+    this.module = pathToFileURL(join(folder, 'apps.mjs')).href
+    this.config = { [test.app.name]: test.options.config ?? {} }
+  }
+
+  /** Call before the nodes start. @param parent a temporary folder, which the caller removes */
+  static async open(test: AppTest, parent: string): Promise<RealAppTest> {
+    const folder = join(parent, 'app')
+    const opened = new RealAppTest(test, folder)
+    await mkdir(folder, { recursive: true, mode: 0o700 })
+    // Only a module reaches the worker threads too.
+    await writeFile(
+      new URL(opened.module),
+      `import { appsUnderTest } from ${JSON.stringify(siblingModuleUrl('../app/node-entry'))}\n` +
+        `export const { app, identity } = await appsUnderTest(...${JSON.stringify([test.url, folder])})\n`,
+    )
+    await opened.#listen()
+    return opened
+  }
+
+  /** Returns what went wrong. */
+  async run({ nodes, seed, disrupt, node = this.#firstNode() }: RealRun): Promise<string[]> {
+    this.#nodes = nodes
+    const { options } = this.#test
+    const tools = this.#toolsOf(seed)
+    let state: unknown
+    let failure = await inTime(
+      'setup',
+      failureOf('setup', async () => (state = await options.setup?.({ ...tools, node }))),
+    )
+    if (failure !== undefined) return [failure, ...this.#problems]
+    const ended = new AbortController()
+    const working = failureOf('workload', () => options.workload({ ...tools, state })).finally(() =>
+      ended.abort(),
+    )
+    await disrupt(ended.signal)
+    failure = await inTime('workload', working)
+    await this.#settle().catch((error: unknown) =>
+      this.#problems.add(`a node does not answer: ${String(error)}`),
+    )
+    failure ??= await inTime(
+      'check',
+      failureOf('check', () => options.check?.({ ...tools, node, state })),
+    )
+    return [...this.#problems, ...(failure === undefined ? [] : [failure])]
+  }
+
+  [Symbol.dispose](): void {
+    this.#users[Symbol.dispose]()
+    this.#sockets[Symbol.dispose]()
+  }
+
+  #firstNode(): Node {
+    return remoteNode((method, ...args) => this.#sockets.call(`${this.#nodes[0]}.control`, method, ...args))
+  }
+
+  #toolsOf(seed: string | number): AppSimulation {
+    return {
+      as: (user) => this.#users.clientOf(user) as never,
+      request: async (path, init) =>
+        await fetchOver(() => this.#connect(), this.#users.requestOf(path, init)),
+      service: (origin: unknown, respond?: Respond) => {
+        if (typeof origin !== 'string' || respond === undefined)
+          throw onlySimulated(
+            'service(fn)',
+            'Let the app call it over HTTP, and use service(origin, respond).',
+          )
+        this.#services.set(new URL(origin).origin, respond)
+        return undefined as never
+      },
+      random: seededRandom(seed).fork('workload'),
+      // A service that repeats a webhook for ever must not keep this process alive.
+      sleep: (ms) => sleep(ms, undefined, { ref: false }),
+      skip: () => Promise.reject(onlySimulated('skip', 'Configure short periods, and use sleep.')),
+    }
+  }
+
+  /** Connections go to the nodes in turn, as through a load balancer. */
+  #connect(): Socket {
+    return this.#sockets.connect(`${this.#nodes[this.#connections++ % this.#nodes.length]}.http`)
+  }
+
+  async #listen(): Promise<void> {
+    const calls = callListener({
+      authenticate: (token: string) => this.#users.authenticate(token),
+      report: (problem: string) => void this.#problems.add(problem),
+    })
+    const services = createServer((incoming, outgoing) => {
+      this.#respond(incoming)
+        .then((response) => writeResponse(response, outgoing))
+        .catch(() => outgoing.destroy())
+    })
+    await this.#sockets.serve('test', createServer(calls))
+    await this.#sockets.serve('services', services)
+  }
+
+  async #respond(incoming: IncomingMessage): Promise<Response> {
+    const { origin, href } = new URL(incoming.url ?? '')
+    const respond = this.#services.get(origin)
+    if (respond !== undefined) return await respond(await readRequest(href, incoming))
+    this.#problems.add(`the app called ${origin}: answer it with service() in setup`)
+    return new Response(null, { status: 502 })
+  }
+
+  /** Waits until no node has work twice in a row, and records the work that is stuck or does not end. */
+  async #settle(): Promise<void> {
+    const askAll = (method: string): Promise<unknown[]> =>
+      Promise.all(this.#nodes.map((name) => this.#sockets.call(`${name}.control`, method)))
+    for (let [quiet, waitedMs] = [0, 0]; quiet < 2; waitedMs += pollMs) {
+      await sleep(pollMs)
+      const busy = ((await askAll('work')) as NodeWork[]).find((work) => work.busy)?.busy
+      quiet = busy === undefined ? quiet + 1 : 0
+      if (busy === undefined || waitedMs < restTimeoutMs) continue
+      this.#problems.add(`${busy} has unfinished work ${restTimeoutMs / 1_000} s after the workload`)
+      break
+    }
+    const problems = (await askAll('problems')).flat() as Problem[]
+    for (const text of unexpected(problems, this.#test.options.allowStuck)) this.#problems.add(text)
+  }
+}
+
+function inTime(name: string, failure: Promise<string | undefined>): Promise<string | undefined> {
+  const late = `the ${name} has not ended after ${workloadOvertimeMs / 1_000} s without faults`
+  return Promise.race([failure, sleep(workloadOvertimeMs, late, { ref: false })])
+}
