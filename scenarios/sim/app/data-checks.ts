@@ -95,15 +95,12 @@ export async function checkKeys(arena: Arena, users: SimulatedUsers): Promise<vo
       for (const row of commitOf(codec, record).replies ?? []) {
         const entry = entryOf(row)
         if (entry === undefined || !('reply' in entry)) continue
+        const { expiresMs = Infinity } = entry
         const earlierMs = applied.get(entry.id)
         // After a skip, a key may have expired before its second use.
-        if (
-          record.kind === 'commit' &&
-          earlierMs !== undefined &&
-          entry.expiresMs - keepKeysMsDefault <= earlierMs
-        )
+        if (record.kind === 'commit' && earlierMs !== undefined && expiresMs - keepKeysMsDefault <= earlierMs)
           arena.flaw(`${path} applied the key ${row[0]} twice`)
-        applied.set(entry.id, entry.expiresMs)
+        applied.set(entry.id, expiresMs)
       }
     })
   }

@@ -1,4 +1,7 @@
 // Tests that attached chaos runs affect only opted-in nodes.
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fileURLToPath } from 'node:url'
 import { runAttached } from '../../../scenarios/chaos/attach/attached-run.ts'
@@ -57,6 +60,35 @@ test('repeatedly kills opted-in nodes and waits for recovery', async () => {
   expect(done.map(({ fault }) => fault)).toEqual(['die', 'die', 'stall'])
   expect(ended).toEqual(['n2', 'n2'])
   expect(judgements.filter(({ verdict }) => verdict.holds !== true)).toEqual([])
+})
+
+test('reports an operation of the app that always fails, but no refusal', async () => {
+  const app = fileURLToPath(new URL('careless-app.ts', import.meta.url))
+  using data = mkdtempDisposableSync(join(tmpdir(), 'troupe-attached-'))
+  await using nodes = await startLocalNodes(1, {
+    clock,
+    words: () => ['--load', guest, '--load', app, '--journal', data.path],
+  })
+  await using node = await attached(nodes)
+  const ask = () =>
+    Promise.allSettled(['ring', 'refuse'].map((name) => node.lookup(`alarm/${name}`).ask(name)))
+  using _ = setInterval(ask, 200)
+  const { signal } = new AbortController()
+  const options = {
+    node,
+    clock,
+    signal,
+    random: seededRandom(1),
+    faults: ['stall'],
+    lastsMs: 100,
+    healMs: 60_000,
+  }
+  const { done, judgements } = await runAttached(options)
+  expect(done[0].appFailures.join()).toMatch(/alarm ring failed (\d+) of \1 times .*handler-failed/)
+  expect(judgements.at(-1).verdict).toMatchObject({
+    holds: false,
+    reason: expect.stringMatching(/^alarm ring[^;]*$/),
+  })
 })
 
 test('refuses to run if no node has opted in', async () => {
