@@ -115,6 +115,8 @@ class ChaosRun {
       await this.#injectFaults(endsWithApp === true ? workloadEnded : undefined)
       this.#doing = 'waiting for recovery'
       convergence = await this.#heal()
+      // The app's check waits until the nodes have no work left.
+      await cluster.stopWorkload()
     }
     let problems: string[] | undefined
     if (app === undefined) await disrupt()

@@ -150,8 +150,8 @@ export class ChaosCluster implements AsyncDisposable {
 
   /** Spawns one ledger per node and starts the payment, name race and entity workloads. */
   async startLedgers(): Promise<void> {
-    this.roots.push('sprite/one', 'sprite/two')
-    for (let key = 1; key <= ledgerEntities; key++) this.ledgers.push(`ledger/e${key}`)
+    this.roots.push('chaos-sprite/one', 'chaos-sprite/two')
+    for (let key = 1; key <= ledgerEntities; key++) this.ledgers.push(`chaos-ledger/e${key}`)
     for (const [name, member] of this.running) {
       const root = `ledger-${member.host}`
       await member.ask({ do: 'spawn', root, on: name, isDurable: true })

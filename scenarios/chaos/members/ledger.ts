@@ -18,7 +18,7 @@ export interface PaymentLog {
   readonly taken: readonly string[]
 }
 
-export const ledger = defineActor('ledger', {
+export const ledger = defineActor('chaos-ledger', {
   state: () => ({ sent: [] as Paid[], taken: [] as string[] }),
   events: {
     paid(state, payment: Paid) {

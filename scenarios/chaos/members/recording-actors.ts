@@ -35,17 +35,17 @@ const on = {
   },
 }
 
-export const recordingActor = defineActor('witness', { state: initialState, moves: 'anywhere', on })
+export const recordingActor = defineActor('chaos-witness', { state: initialState, moves: 'anywhere', on })
 
 /** The entity variant. */
-export const recordingEntity = defineActor('sprite', {
+export const recordingEntity = defineActor('chaos-sprite', {
   version: process.env[upgradedVariable] === undefined ? 1 : 2,
   state: (_key: string) => initialState(),
   on,
 })
 
 /** Never finishes stopping. */
-export const hangingActor = defineActor('stubborn', {
+export const hangingActor = defineActor('chaos-stubborn', {
   state: () => null,
   on: { noop() {} },
   stopping: () => new Promise<void>(() => {}),

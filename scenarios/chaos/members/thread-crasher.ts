@@ -1,7 +1,7 @@
 // An actor whose handlers crash or block its thread.
 import { defineActor } from 'troupe'
 
-export const threadCrasher = defineActor('saboteur', {
+export const threadCrasher = defineActor('chaos-saboteur', {
   state: () => null,
   child: { restart: 'temporary' },
   on: {

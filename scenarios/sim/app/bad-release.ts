@@ -1,5 +1,6 @@
 // The fault `bad-release`: one handler of an entity, or one step, throws a TypeError on every node until it is fixed.
 import { stepFailpoints } from '../../../node/patterns/workflow/step-failpoint.ts'
+import { hasCompensation } from '../../../node/patterns/workflow/step-request.ts'
 import { note } from './timeline.ts'
 import type { Node } from '../../../node/node.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
@@ -38,8 +39,11 @@ export class BadReleases {
         throw new TypeError(bugText)
       return next()
     })
-    stepFailpoints.set(runtime.host, (path, { kind, name, target }) => {
-      if (target !== undefined || !this.#isBroken(`the ${kind} "${name}" of ${path.split('/')[0]}`)) return
+    stepFailpoints.set(runtime.host, (path, request) => {
+      const { kind, name, target } = request
+      // A run that is cancelled after a step with a compensation has thrown needs an operator, not only a fix.
+      if (target !== undefined || hasCompensation(request)) return
+      if (!this.#isBroken(`the ${kind} "${name}" of ${path.split('/')[0]}`)) return
       void this.#deployFix(member)
       throw new TypeError(bugText)
     })

@@ -53,7 +53,11 @@ export async function checkWatches(arena: Arena, users: SimulatedUsers): Promise
   const problems: string[] = []
   for (const { user, operations, node } of users.sockets)
     for (const { frame, json } of operations.values()) {
-      if (node === undefined || (frame.type !== 'watch' && frame.type !== 'watch-query')) continue
+      if (
+        node === undefined ||
+        (frame.type !== 'watch' && frame.type !== 'watch-query' && frame.type !== 'watch-read')
+      )
+        continue
       const wanted = await currentValue(arena, node, users.callerOf(user), frame).catch(String)
       if (!isSameJson(json, wanted))
         problems.push(
@@ -66,6 +70,10 @@ export async function checkWatches(arena: Arena, users: SimulatedUsers): Promise
 async function currentValue(arena: Arena, node: Node, caller: Caller, frame: ClientFrame): Promise<unknown> {
   const { input } = frame as { input: { type: string; key: string } }
   if (frame.type === 'watch-query') return await queryFor(node, caller, input)
+  if (frame.type === 'watch-read') {
+    const read = frame.input as { name: string; input: object }
+    return encodeReply(await node.apps.call(read.name, read.input, { caller }), 'exact')
+  }
   const path = entityPath({ name: input.type }, input.key)
   await decide(node, { caller, operation: 'watch', path })
   const entity = entityAt(arena, path)

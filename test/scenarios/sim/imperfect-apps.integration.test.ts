@@ -1,7 +1,7 @@
 // Skipped time, routes, bad releases, and the failures that simulateApp finds without a check.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
-import { defineApp, defineEntity, defineWorkflow } from 'troupe'
+import { defineApp, defineEntity, defineRead, defineWorkflow } from 'troupe'
 import { simulateApp } from 'troupe/testing'
 
 const dayMs = 86_400_000
@@ -82,4 +82,26 @@ test('stuck work, paused runs, unindexed entities and early returns fail a seed,
     allowStuck: ['job/one', 'item'],
     workload: ({ skip }) => skip(9 * dayMs),
   })
+})
+
+test('a watched read must end equal to a fresh call', async () => {
+  let price
+  const commands = [
+    defineRead({
+      name: 'owner',
+      role: 'user',
+      run: (_, { caller }) => ({ id: caller.id, since: new Date(0) }),
+    }),
+    defineRead({ name: 'price', role: 'user', run: () => price }),
+  ]
+  const report = await simulateApp(defineApp({ name: 'prices', commands }), {
+    ...calm,
+    async workload({ as, sleep }) {
+      price = 1
+      for (const name of ['owner', 'price']) as('ada').watchRead(name)
+      await sleep(14_000)
+      price = 2
+    },
+  }).catch(String)
+  expect(report.match(/ada's watch of .*/g)).toEqual([expect.stringMatching(/"price".*it shows 1, not 2/)])
 })
