@@ -26,7 +26,7 @@ export async function appsUnderTest(url: string, folder: string): Promise<{ app:
   const { app } = await loadAppTest(url)
   const identity = defineApp({
     name: 'identity',
-    start: ({ node }) => serveTest(node as Node, sockets),
+    start: ({ node }) => serveTest(node, sockets),
     // A scenario's own node shares its process with whatever runs next.
     stop: ({ node }) => node.name === 'stage' && undo.dispose(),
   })
@@ -39,13 +39,14 @@ async function serveTest(node: Node, sockets: TestSockets): Promise<void> {
   const authenticate = (token: string): Promise<Caller> =>
     sockets.call('test', 'authenticate', token) as Promise<Caller>
   watchTransactions(node, report)
-  await sockets.serve(`${node.name}.control`, createServer(callListener(controlMethods(node))))
   // The routes of the other apps exist only once those have started.
-  void node.apps
+  const serving = node.apps
     .start()
     .then(async () => {
       const { onRequest, onUpgrade } = await openTestServer(node, authenticate)
       await sockets.serve(`${node.name}.http`, createServer(onRequest).on('upgrade', onUpgrade))
     })
     .catch((error: unknown) => report(`${node.name} cannot serve the app: ${String(error)}`))
+  const methods = { ...controlMethods(node), ready: () => serving }
+  await sockets.serve(`${node.name}.control`, createServer(callListener(methods)))
 }

@@ -75,6 +75,7 @@ export class RealAppTest implements Disposable {
   /** Returns what went wrong. */
   async run({ nodes, seed, disrupt, node = this.#firstNode() }: RealRun): Promise<string[]> {
     this.#nodes = nodes
+    await this.#askAll('ready')
     const { options } = this.#test
     const tools = this.#toolsOf(seed)
     let state: unknown
@@ -102,6 +103,10 @@ export class RealAppTest implements Disposable {
   [Symbol.dispose](): void {
     this.#users[Symbol.dispose]()
     this.#sockets[Symbol.dispose]()
+  }
+
+  #askAll(method: string): Promise<unknown[]> {
+    return Promise.all(this.#nodes.map((name) => this.#sockets.call(`${name}.control`, method)))
   }
 
   #firstNode(): Node {
@@ -158,17 +163,15 @@ export class RealAppTest implements Disposable {
 
   /** Waits until no node has work twice in a row, and records the work that is stuck or does not end. */
   async #settle(): Promise<void> {
-    const askAll = (method: string): Promise<unknown[]> =>
-      Promise.all(this.#nodes.map((name) => this.#sockets.call(`${name}.control`, method)))
     for (let [quiet, waitedMs] = [0, 0]; quiet < 2; waitedMs += pollMs) {
       await sleep(pollMs)
-      const busy = ((await askAll('work')) as NodeWork[]).find((work) => work.busy)?.busy
+      const busy = ((await this.#askAll('work')) as NodeWork[]).find((work) => work.busy)?.busy
       quiet = busy === undefined ? quiet + 1 : 0
       if (busy === undefined || waitedMs < restTimeoutMs) continue
       this.#problems.add(`${busy} has unfinished work ${restTimeoutMs / 1_000} s after the workload`)
       break
     }
-    const problems = (await askAll('problems')).flat() as Problem[]
+    const problems = (await this.#askAll('problems')).flat() as Problem[]
     for (const text of unexpected(problems, this.#test.options.allowStuck)) this.#problems.add(text)
   }
 }

@@ -20,7 +20,8 @@ export function noteStoredWork(arena: Arena, { runtime }: Node, { id, kind, body
   const after = new Map(
     timers.map((timer) => [timer.key, timer.name === undefined ? undefined : timer.dueMs]),
   )
-  for (const key of new Set([...after.keys(), ...((kind === 'whole' && before?.timers.keys()) || [])])) {
+  const replaced = kind === 'whole' ? (before?.timers.keys() ?? []) : []
+  for (const key of new Set([...after.keys(), ...replaced])) {
     const [oldMs, newMs] = [before?.timers.get(key)?.dueMs, after.get(key)]
     if (oldMs === newMs || key.startsWith('$')) continue
     if (oldMs !== undefined)

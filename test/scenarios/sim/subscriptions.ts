@@ -108,7 +108,7 @@ export function billing({
     async workload({ as, skip }) {
       for (const name of names) {
         await as(name)
-          .entity('subscription', name)
+          .untyped.entity('subscription', name)
           .ask('renew', undefined, { retry: { forMs: 120_000 } })
         await skip(dayMs)
       }
@@ -118,7 +118,8 @@ export function billing({
       const invoices = names.flatMap((name) => Array.from({ length: months }, (_, n) => `${name}-${n + 1}`))
       assert.ok(charges.size <= invoices.length, 'An invoice was charged twice')
       assert.deepEqual([...charges.values()].toSorted(), invoices.toSorted(), 'An invoice was not charged')
-      const statusOf = (key: string): Promise<unknown> => as('clerk').entity('invoice', key).ask('status')
+      const statusOf = (key: string): Promise<unknown> =>
+        as('clerk').untyped.entity('invoice', key).ask('status')
       for (const key of invoices) assert.partialDeepStrictEqual(await statusOf(key), { result: 'done' })
     },
   }
