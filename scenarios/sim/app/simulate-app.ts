@@ -10,7 +10,8 @@ import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'
 import { runSimulation } from '../simulation.ts'
 import { timelineOf } from './timeline.ts'
-import type { InjectedFaultKind } from '../injected-fault.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
+import type { InjectedFault, InjectedFaultKind } from '../injected-fault.ts'
 import type { Plan } from '../plan.ts'
 import type { Outcome } from '../simulation.ts'
 import type { SimulateAppOptions } from '../../testing/app/app-test.ts'
@@ -116,14 +117,17 @@ function planOf(
     outsideKinds.filter(() => random.next() < 0.6),
   )
   // Only every other seed has one, because a run that it pauses sits out the other faults.
-  const releases = badRelease && seed % 2 === 0 ? draw(`release ${seed}`, ['bad-release']).mishaps : []
-  const release = releases[random.integer(Math.max(1, releases.length))]
+  const releases = badRelease && seed % 2 === 0 ? [drawBadRelease(random, troubleMs)] : []
   return {
     ...plan,
-    mishaps: [...plan.mishaps, ...outside.mishaps, ...(release ? [release] : [])].toSorted(
-      (a, b) => a.atMs - b.atMs,
-    ),
+    mishaps: [...plan.mishaps, ...outside.mishaps, ...releases].toSorted((a, b) => a.atMs - b.atMs),
   }
+}
+
+/** It begins early and outlasts a failover, so that the workload meets it. */
+function drawBadRelease(random: Random, troubleMs: number): InjectedFault {
+  const [atMs, forMs] = [random.integer(Math.ceil(troubleMs / 2)), 4_000 + random.integer(3_000)]
+  return { kind: 'bad-release', atMs, forMs, whom: random.integer(3), other: 0, flavour: 'drop' }
 }
 
 function checkRepeats(one: Outcome, other: Outcome): void {

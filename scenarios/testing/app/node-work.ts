@@ -72,13 +72,13 @@ export function watchTransactions(node: Node, report: (problem: string) => void)
 }
 
 /** In order of time. The journal also has the entries of mirrors and of stopped roots. */
-async function* ownWakes({ runtime, cluster }: Node): AsyncGenerator<WakeTime> {
+async function* ownWakes({ runtime, cluster, entityManager }: Node): AsyncGenerator<WakeTime> {
+  const isOwnEntity = (id: string): boolean =>
+    entityManager.register.find(id) !== undefined && cluster?.facts.shardOf(id)?.owner === cluster?.member
   let page: readonly WakeTime[] = []
   do {
     page = (await runtime.host.durability?.journal.wakes(Infinity, wakesPerPage, page.at(-1))) ?? []
-    yield* page.filter(
-      ({ id }) => runtime.cellAt(id) !== undefined || cluster?.facts.shardOf(id)?.owner === cluster?.member,
-    )
+    yield* page.filter(({ id }) => runtime.cellAt(id) !== undefined || isOwnEntity(id))
   } while (page.length === wakesPerPage)
 }
 

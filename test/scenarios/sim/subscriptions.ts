@@ -49,7 +49,9 @@ export function subscriptionApp({ port, bug }: Variation): App {
         const { key, billed } = self.state
         const number = billed.push(new Date().toISOString())
         self.entity(invoice, `${key}-${number}`).tell('start', undefined, { reliable: true })
-        self.after(monthMs, 'renew', undefined, { durable: bug !== 'volatile timer' })
+        // A volatile timer of a whole month is refused at once, which would make the bug too easy to find.
+        if (bug === 'volatile timer') self.after(24 * dayMs, 'renew')
+        else self.after(monthMs, 'renew', undefined, { durable: true })
       },
     },
   })
