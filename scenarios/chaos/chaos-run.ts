@@ -106,6 +106,9 @@ class ChaosRun {
     const cluster = this.#cluster
     this.#reportProgress(0)
     for (let host = 1; host <= plan.nodes; host++) await cluster.start(`n${host}`, host)
+    // Starting an app's HTTP server can stall a busy node until it loses its membership and has to rejoin.
+    await app?.untilServing(cluster.names)
+    await cluster.converge(machineMs(), startMs)
     await cluster.populate(plan.rootsEach)
     await cluster.startLedgers()
     const before = await cluster.converge(machineMs(), startMs)

@@ -72,10 +72,14 @@ export class RealAppTest implements Disposable {
     return opened
   }
 
-  /** Returns what went wrong. */
-  async run({ nodes, seed, disrupt, node = this.#firstNode() }: RealRun): Promise<string[]> {
+  async untilServing(nodes: readonly string[]): Promise<void> {
     this.#nodes = nodes
     await this.#askAll('ready')
+  }
+
+  /** Returns what went wrong. */
+  async run({ nodes, seed, disrupt, node = this.#firstNode() }: RealRun): Promise<string[]> {
+    await this.untilServing(nodes)
     const { options } = this.#test
     const tools = this.#toolsOf(seed)
     let state: unknown
