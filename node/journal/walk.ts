@@ -28,6 +28,12 @@ export async function headPage(
   return { heads: heads.filter(({ isEnded }) => !isEnded), next }
 }
 
+/** The one page of these paths. */
+export async function headsAt(journal: Journal, paths: readonly string[], after = ''): Promise<HeadPage> {
+  const heads = await Promise.all(paths.filter((path) => path > after).map((path) => journal.head(path)))
+  return { heads: heads.filter((head): head is JournalHead => head?.isEnded === false), next: null }
+}
+
 /** Visits every path that exists throughout the walk. It is no snapshot. */
 export async function* walkHeads(journal: Journal, prefix: string): AsyncGenerator<readonly JournalHead[]> {
   for (let after: string | null = prefix; after !== null;) {

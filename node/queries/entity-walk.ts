@@ -5,7 +5,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { formatLevels, requireFormatLevel } from '../../runtime/format-level.ts'
 import { retryOn } from '../../runtime/messaging/retry.ts'
-import { entityKeyOf, headPage, readEntity, storedEntity } from '../journal/walk.ts'
+import { entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../journal/walk.ts'
 import { allShards, shardOwners, whileServing } from './shard-owners.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { JournalHead } from '../../runtime/contracts/journal.ts'
@@ -23,6 +23,8 @@ export interface WalkRequest {
   readonly type: string
   /** The `next` of the previous page, or any path. */
   readonly after?: string | undefined
+  /** Only these paths, which must be sorted. */
+  readonly paths?: readonly string[] | undefined
   readonly withStates?: boolean
   readonly ignoresConversions?: boolean
 }
@@ -47,7 +49,7 @@ export interface EntityPage {
 
 export type ShardWalk = WalkRequest & { readonly shards: readonly number[] }
 
-interface WalkDeps {
+export interface WalkDeps {
   readonly host: Host
   readonly types: EntityTypeRegistry
   cluster(): Cluster | undefined
@@ -72,7 +74,7 @@ export class EntityWalk {
   async #mergedPage(request: WalkRequest): Promise<EntityPage> {
     const { host } = this.#deps
     const cluster = this.#deps.cluster()
-    this.#definitionOf(request.type)
+    this.definitionOf(request.type)
     if (cluster === undefined || host.durability?.journal.isShared === true)
       return await this.#localPage({ ...request, shards: allShards })
     requireFormatLevel(
@@ -101,7 +103,7 @@ export class EntityWalk {
   }
 
   async #localPage(request: ShardWalk): Promise<EntityPage> {
-    const definition = this.#definitionOf(request.type)
+    const definition = this.definitionOf(request.type)
     const { durability } = this.#deps.host
     if (durability === undefined)
       throw new Fault(
@@ -111,7 +113,9 @@ export class EntityWalk {
           hint: 'Name the service with --url, or its folder with --data.',
         },
       )
-    const { heads, next } = await headPage(durability.journal, `${request.type}/`, request.after)
+    const { heads, next } = await (request.paths === undefined
+      ? headPage(durability.journal, `${request.type}/`, request.after)
+      : headsAt(durability.journal, request.paths, request.after))
     const shards = new Set(request.shards)
     const own = heads.filter(({ id }) => entityKeyOf(id) !== undefined && shards.has(shardOf(id)))
     const [entities, versions] = [[] as WalkedEntity[], [definition.version]]
@@ -133,7 +137,7 @@ export class EntityWalk {
     return { entities, next, versions }
   }
 
-  #definitionOf(type: string): ActorDefinition {
+  definitionOf(type: string): ActorDefinition {
     const { types } = this.#deps
     // Registers a type that another node has announced.
     this.#deps.cluster()?.isEntity(`${type}/key`)

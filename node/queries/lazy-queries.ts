@@ -1,5 +1,6 @@
 // Loads the code of indexes when the first one is used, so that other nodes pay nothing for it.
 import { anyInput, rpcMethod } from '../rpc/rpc-table.ts'
+import type { ChangedPathsRequest, EntityChange } from './entity-changes.ts'
 import type { IndexDatabase } from './index-database.ts'
 import type { Backlog } from './entity-index.ts'
 import type { EntityPage, ShardWalk, WalkRequest } from './entity-walk.ts'
@@ -34,6 +35,14 @@ export class LazyQueries implements Indexer {
     const walk = async (request: unknown): Promise<unknown> =>
       (await this.#load()).walk.ownPage(request as ShardWalk)
     peerRpc.extraMethods.set('walk', rpcMethod('trusted', anyInput, walk))
+    const changedPaths = async (request: unknown): Promise<unknown> =>
+      (await this.#load()).changes.ownPaths(request as ChangedPathsRequest)
+    peerRpc.extraMethods.set('changedPaths', rpcMethod('trusted', anyInput, changedPaths))
+  }
+
+  /** See `EntityChanges.since`. */
+  async *changes(type: string, since: string): AsyncGenerator<EntityChange> {
+    yield* (await this.#load()).changes.since(type, since)
   }
 
   /** The pages of a type's stored entities, active or not. @throws {Fault} those of `EntityWalk.page` */

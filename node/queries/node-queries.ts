@@ -6,6 +6,7 @@ import { BodyCodec } from '../journal/commit-codec.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { allShards, servesShard, shardOwners, whileServing } from './shard-owners.ts'
+import { EntityChanges } from './entity-changes.ts'
 import { EntityWalk } from './entity-walk.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { runQuery } from './queries.ts'
@@ -43,6 +44,7 @@ export class NodeQueries {
   /** Undefined on a node that stores no records. */
   readonly indexes: Indexes | undefined
   readonly walk: EntityWalk
+  readonly changes: EntityChanges
   readonly #deps: NodeQueriesDeps
   readonly #codec: BodyCodec
 
@@ -51,6 +53,7 @@ export class NodeQueries {
     const { durability, clock, random } = host
     this.#deps = deps
     this.walk = new EntityWalk(deps)
+    this.changes = new EntityChanges(deps, this.walk)
     this.#codec = new BodyCodec((path) => refAt(host, path))
     const isLocal = durability !== undefined && durability.journal.isShared !== true
     const database = isLocal ? new SqliteDatabase(durability.journal, folder) : deps.database
