@@ -5,6 +5,7 @@ import { pathBytesMax } from '../../runtime/path.ts'
 import { actorGlob } from '../journal/actor-glob.ts'
 import { describeValue } from './describe-value.ts'
 import { checkpointPrefix } from '../journal/checkpoint-prefix.ts'
+import { ActorDefinition } from '../../runtime/definition.ts'
 import type { OldEvent } from '../../runtime/actor.ts'
 import type { JournalRecord } from '../../runtime/contracts/journal.ts'
 
@@ -37,17 +38,28 @@ export interface EventFilter {
   readonly tags?: readonly string[] | undefined
   /** Selects this definition's entities by path prefix, and applies its `upcast` to old events. */
   readonly definition?: FilterDefinition | undefined
+  /** For a `definition` without events: gives each saved state as the event `$state`, in the definition's shape. */
+  readonly states?: boolean | undefined
 }
 
 export interface CompiledFilter {
   /** Passed to the journal, which filters by tag. */
   readonly tags: readonly string[] | undefined
+  /** The definition whose states are followed. */
+  readonly statesOf?: ActorDefinition | undefined
   matches(record: Pick<JournalRecord, 'id' | 'kind'>): boolean
 }
 
 /** @throws {Fault} `filter-invalid` */
 export function compileFilter(
-  { actor, tags, definition, scope = 'node' }: EventFilter,
+  {
+    actor,
+    tags,
+    definition,
+    states = false,
+    scope = 'node',
+    on = {},
+  }: EventFilter & { readonly on?: object },
   attempt: string,
 ): CompiledFilter {
   if (scope !== 'node' && scope !== 'cluster')
@@ -57,7 +69,21 @@ export function compileFilter(
     ...(actor === undefined ? [] : [actorGlob(checkedGlob(actor, attempt))]),
     ...(definition === undefined ? [] : [actorGlob(`${checkedName(definition, attempt)}/**`)]),
   ]
+  const saved = definition instanceof ActorDefinition && definition.keepsState ? definition : undefined
+  if (states && saved === undefined)
+    throw refused(attempt, 'states needs a definition that saves its state instead of events')
+  // A reader may also be after the deletions and reverts of such entities, or the events of their children.
+  const hasOtherUse = '$forgotten' in on || '$reverted' in on || (actor?.split('/').length ?? 0) > 2
+  if (saved !== undefined && !states && ('$state' in on || !hasOtherUse))
+    throw new Fault(
+      'filter-invalid',
+      `Cannot ${attempt}: "${saved.name}" saves its state and has no events`,
+      {
+        hint: 'Set states: true to get each saved state as the event $state.',
+      },
+    )
   return {
+    statesOf: states ? saved : undefined,
     tags: tags === undefined ? undefined : [...tags],
     matches: ({ id, kind }) =>
       kind !== 'snapshot' && !id.startsWith(checkpointPrefix) && fits.every((fit) => fit(id)),

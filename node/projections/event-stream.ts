@@ -100,7 +100,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
   *#eventsOf({ records }: FeedPage): Generator<RecordedEvent, void, void> {
     for (const record of records) {
       if (!this.#filter.matches(record)) continue
-      for (const event of eventsOf(record, this.#context.codec)) {
+      for (const event of eventsOf(record, this.#context.codec, this.#filter.statesOf)) {
         const now = upcasted(event, this.#upcast)
         if (now !== undefined) yield now
       }

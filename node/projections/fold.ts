@@ -63,7 +63,7 @@ export class Fold {
     const { context, filter } = this.#options
     if (record.position < this.#progress.next || !filter.matches(record)) return []
     const done = this.#processedEvents(record)
-    return eventsOf(record, context.codec).filter(({ index }) => index >= done)
+    return eventsOf(record, context.codec, filter.statesOf).filter(({ index }) => index >= done)
   }
 
   /** Applies an event if it has a handler. If this throws, call `undo`: the state may be partly modified. */

@@ -1,9 +1,11 @@
 // Decodes and upcasts the events in journal records.
 import { isKeyStream } from '../../runtime/durable/keys/key-archive.ts'
-import { isForgetting } from '../../runtime/durable/state/replay.ts'
+import { isForgetting, Replay } from '../../runtime/durable/state/replay.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { revertedEvent } from '../../runtime/durable/system-messages.ts'
+import { entityKeyOf, storedEntity } from '../journal/walk.ts'
+import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { OldEvent } from '../../runtime/actor.ts'
 import type { CommitCodec, JournalEvent } from '../../runtime/contracts/commit.ts'
 import type { JournalRecord } from '../../runtime/contracts/journal.ts'
@@ -11,6 +13,8 @@ import type { FilterDefinition, UpcastEvent } from './event-filter.ts'
 
 /** The synthetic event that marks the deletion of an actor's history. */
 export const forgottenName = '$forgotten'
+/** The synthetic event whose payload is a saved state. */
+const stateName = '$state'
 
 /** A persisted event. The payload type `P` is not checked at runtime. */
 export interface RecordedEvent<P = unknown> {
@@ -35,12 +39,25 @@ export interface RecordedEvent<P = unknown> {
 export type Upcast = (event: OldEvent) => UpcastEvent | undefined
 
 /** All events of a record, as they were written. @throws {Fault} `frame-malformed` */
-export function eventsOf(record: JournalRecord, codec: CommitCodec): RecordedEvent[] {
+export function eventsOf(
+  record: JournalRecord,
+  codec: CommitCodec,
+  statesOf?: ActorDefinition,
+): RecordedEvent[] {
   const { position, id, seq, atMs, tags, kind, body } = record
   const commit = codec.decode(body)
   const { events = [] } = commit
   const end: JournalEvent[] =
     isForgetting(kind, commit) && !isKeyStream(id) ? [[forgottenName, undefined, 1]] : []
+  const saved = commit.state ?? commit.converted
+  if (statesOf !== undefined && saved !== undefined && entityKeyOf(id) !== undefined) {
+    // After a rollback, a newer release's conversion does not count.
+    if (commit.state !== undefined || saved.version <= statesOf.version) {
+      const replay = new Replay(storedEntity(statesOf, id), 'snapshot')
+      replay.take({ kind: 'whole', seq }, { state: saved })
+      end.push([stateName, replay.check().state, statesOf.version])
+    }
+  }
   return [...events, ...end].map(([event, payload, version], index) => ({
     position,
     index,
@@ -57,7 +74,7 @@ export function eventsOf(record: JournalRecord, codec: CommitCodec): RecordedEve
 
 /** @returns the event in its current form, or undefined if it is dropped @throws {Fault} `upcast-failed` */
 export function upcasted(event: RecordedEvent, upcast: Upcast | undefined): RecordedEvent | undefined {
-  if (upcast === undefined || event.event === forgottenName || event.event === revertedEvent) return event
+  if (upcast === undefined || [forgottenName, revertedEvent, stateName].includes(event.event)) return event
   try {
     const { payload, version } = event
     const now = upcast({ name: event.event, payload, version })
