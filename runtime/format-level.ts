@@ -28,6 +28,8 @@ export const formatLevels = {
   storedConversions: 5,
   briefKeys: 5,
   entityWalk: 5,
+  /** Pipelines with entities, DuckDB files, `parent` or the newer HTTP requests, and replicas without some columns. */
+  pipelineEntities: 5,
   commitCauses: 5,
   richQueries: 5,
 

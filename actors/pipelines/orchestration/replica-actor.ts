@@ -41,6 +41,7 @@ export interface ReplicaView extends Pick<
   readonly state: 'starting' | 'running' | 'failed' | 'stopped'
   /** Of the table that is furthest behind, without paused ones. */
   readonly lagMs: number
+  readonly excluded?: readonly string[]
   readonly alerts: readonly string[]
   readonly tables: readonly (Omit<TableStatus, 'asOfMs'> & {
     lagMs: number | undefined
@@ -78,8 +79,17 @@ export const replicaActor = defineActor('pipeline-replica', {
   resources: { live: (): Supervision => new Supervision(), times: (): Times => ({}) },
   on: {
     /** Also changes the settings. */
-    async start(self: ReplicaSelf, spec: ReplicaSpec): Promise<void> {
+    async start(self: ReplicaSelf, given: ReplicaSpec): Promise<void> {
       const { state } = self
+      // The target may not have stored the earlier exclusions yet. Before a slot exists, a new list corrects the old.
+      const isCorrected =
+        (state.slot ?? self.resources.live.slot) === undefined && (given.exclude?.length ?? 0) > 0
+      const kept = state.spec?.exclude?.filter((name) => !isCorrected && !given.include?.includes(name)) ?? []
+      const spec = {
+        ...given,
+        exclude: [...new Set([...kept, ...(given.exclude ?? [])])],
+        publication: given.publication ?? state.spec?.publication,
+      }
       const isMoved = (['source', 'target', 'schema', 'into'] as const).some(
         (end) => state.spec?.[end] !== spec[end],
       )
@@ -236,6 +246,7 @@ function viewOf(self: ReplicaSelf, { source, target }: ReplicaSpec): ReplicaView
     changes,
     rowsCopied,
     retainedBytes: live.retainedBytes,
+    excluded: live.excluded,
     alerts: [...firing.keys()],
     tables,
   }

@@ -14,13 +14,13 @@ export interface Layout extends Pick<SourceTable, 'id' | 'origin' | 'width'> {
   readonly names: readonly (readonly [name: string, number: number])[]
 }
 
-export function layoutOf({ id, origin, width, columns }: SourceTable): Layout {
+export function layoutOf({ id, origin, width, columns, hidden }: SourceTable): Layout {
   return {
     id,
     origin,
     width,
     columns: columns.map(({ number, name, type, typeId }) => ({ number, name, type, typeId })),
-    names: columns.map(({ name, number }) => [name, number]),
+    names: [...columns, ...hidden].map(({ name, number }) => [name, number]),
   }
 }
 

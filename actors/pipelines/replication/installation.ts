@@ -20,8 +20,11 @@ export async function installCopies(
 ): Promise<void> {
   for (const copy of copies) {
     const { name } = copy.table
-    const before = entries.find((entry) => entry.name === name)?.layout
+    const { layout: before, predecessors = [] } = entries.find((entry) => entry.name === name) ?? {}
     await forTable(name, 'pause', transaction.install(copy.table, copy, before))
+    if (transaction.inheritSecurity === undefined) continue
+    for (const predecessor of predecessors)
+      await forTable(name, 'pause', transaction.inheritSecurity(name, predecessor))
   }
 }
 

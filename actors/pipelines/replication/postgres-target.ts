@@ -12,6 +12,7 @@ import { ForeignKeys } from './postgres-keys.ts'
 import { PostgresTable } from './postgres-table.ts'
 import { ownPrefix } from './source-tables.ts'
 import { openSession } from './source.ts'
+import { hasRowSecurity, inheritSecurity } from './postgres-security.ts'
 import type { Client } from 'pg'
 import type { SourceTable } from './source-tables.ts'
 import type { ReplicaState, Target, TargetContext, TargetTransaction } from './target.ts'
@@ -130,7 +131,14 @@ export async function postgresTarget(url: string, context: TargetContext): Promi
       },
       rename: async (name, next) =>
         void (await session.query(`ALTER TABLE IF EXISTS ${nameOf(name)} RENAME TO ${quoteName(next)}`)),
-      drop: async (name) => void (await session.query(`DROP TABLE IF EXISTS ${nameOf(name)}`)),
+      inheritSecurity: (name, from) => inheritSecurity(session, nameOf(name), nameOf(from)),
+      async drop(name, isExcluded = false) {
+        if (!isExcluded && (await hasRowSecurity(session, nameOf(name))))
+          throw new Error(
+            'The source no longer has it, and dropping it would lose its row security; drop it in the target if it will not return',
+          )
+        await session.query(`DROP TABLE IF EXISTS ${nameOf(name)}`)
+      },
       async commit(state) {
         await keys.restore()
         if (state === undefined) await session.query(`DROP TABLE IF EXISTS ${stateTable}`)

@@ -13,6 +13,7 @@ import { alteredFailure, codeOf, forTable, isRace, TableFailure } from './failur
 import { Installation, installCopies } from './installation.ts'
 import { insertedSince, keepsChecksum } from './polling.ts'
 import { mark } from './source.ts'
+import { excludedNames } from './exclusions.ts'
 import type { Copy } from './background.ts'
 import type { Followed } from './change-buffer.ts'
 import type { Layout } from './evolution.ts'
@@ -44,6 +45,15 @@ export interface TableStatus {
   readonly cause?: string | undefined
 }
 
+/**
+ * The work beside the stream. Copies are made in `staging`, and wait in `streaming` until a batch installs them or
+ * starts `installing`, which has all staged copies. Both return to `streaming`.
+ */
+type Phase =
+  | { readonly name: 'streaming' }
+  | { readonly name: 'staging'; readonly copies: Background<(Copy | TableFailure)[]> }
+  | { readonly name: 'installing'; readonly installation: Installation }
+
 const definitionOf = ({ columns }: Layout): string =>
   JSON.stringify(columns.map(({ number, name, type }) => [number, name, type]))
 const versionOf = (table: SourceTable | undefined): string =>
@@ -57,10 +67,8 @@ export class Replica {
   #tables: readonly SourceTable[] = []
   /** The end of the last batch. The stored position is behind it while there is nothing to write. */
   #position: bigint
-  #staging: Background<(Copy | TableFailure)[]> | undefined
+  #phase: Phase = { name: 'streaming' }
   readonly #staged = new Map<string, Copy>()
-  /** It has all staged copies. */
-  #installation: Installation | undefined
   /** What the current batch does with the staged copies. */
   #turn: 'wait' | 'advance' | 'commit' = 'wait'
   /** A table is tried again when its definition in the source changes. */
@@ -79,6 +87,14 @@ export class Replica {
     this.#state = state
     this.#position = lsnNumber(state.lsn)
     this.#log = log
+  }
+
+  get #staging(): Background<(Copy | TableFailure)[]> | undefined {
+    return this.#phase.name === 'staging' ? this.#phase.copies : undefined
+  }
+
+  get #installation(): Installation | undefined {
+    return this.#phase.name === 'installing' ? this.#phase.installation : undefined
   }
 
   get state(): ReplicaState {
@@ -181,6 +197,8 @@ export class Replica {
     const marker = await mark(source.client)
     const walPosition = await source.walPosition()
     this.#tables = await source.publishedTables(this.#state.tables)
+    if (JSON.stringify(source.exclusions.all) !== JSON.stringify(this.#state.excluded ?? []))
+      await this.#save(undefined, [])
     await this.#followNames()
     const followed = await this.#followShapes()
     const inserted = isCompareDue ? await this.#comparePolled() : 0
@@ -209,11 +227,14 @@ export class Replica {
     name: string | undefined,
     entries: readonly CopiedTable[],
     change?: (transaction: TargetTransaction) => Promise<void>,
+    renamed = this.#state.renamed ?? [],
   ): Promise<void> {
     await using transaction = await this.#target.begin(change ? this.#tables : [])
     await change?.(transaction)
     const state = {
       ...this.#state,
+      excluded: this.#source.exclusions.all,
+      renamed,
       tables: [...this.#state.tables.filter((each) => each.name !== name), ...entries],
     }
     await transaction.commit(state)
@@ -243,14 +264,15 @@ export class Replica {
   /** Rolls back what it has not committed. The copies stay staged. */
   async #endInstallation(): Promise<void> {
     await using installation = this.#installation
-    this.#installation = undefined
-    if (installation !== undefined) this.#turn = 'advance'
+    if (installation === undefined) return
+    this.#phase = { name: 'streaming' }
+    this.#turn = 'advance'
   }
 
   async #collectCopies(): Promise<void> {
     const [staging, installation] = [this.#staging, this.#installation]
     if (staging?.isDone === true) {
-      this.#staging = undefined
+      this.#phase = { name: 'streaming' }
       for (const each of staging.result() ?? []) {
         if (each instanceof TableFailure) await this.#fail(each)
         else this.#staged.set(each.table.name, each)
@@ -276,11 +298,18 @@ export class Replica {
     const [source, target, copies] = [this.#source, this.#target, [...this.#staged.values()]]
     if (copies.length === 0) {
       const stale = this.#tables.filter(({ name }) => !this.#paused.has(name) && !this.#entry(name)?.shape)
-      if (stale.length > 0) this.#staging ??= new Background(stageTables(source, target, stale, this.#log))
-    } else if (this.#installation === undefined) {
+      if (stale.length > 0 && this.#phase.name === 'streaming')
+        this.#phase = {
+          name: 'staging',
+          copies: new Background(stageTables(source, target, stale, this.#log)),
+        }
+    } else if (this.#phase.name === 'streaming') {
       const transaction = await target.begin(this.#tables, true)
-      this.#installation = new Installation(source, transaction, copies, this.#state.tables)
-    } else if (this.#turn === 'advance') await this.#installation.advance(this.#tables, this.#position)
+      this.#phase = {
+        name: 'installing',
+        installation: new Installation(source, transaction, copies, this.#state.tables),
+      }
+    } else if (this.#turn === 'advance') await this.#installation?.advance(this.#tables, this.#position)
   }
 
   /** Renames and drops tables, and records new ones as the replica's before anything touches them. */
@@ -302,9 +331,7 @@ export class Replica {
       const next = this.#target.isAtomic ? added.get(layout?.id) : undefined
       if (next === undefined || this.#staged.has(name)) await this.#invalidate(name)
       if (next !== undefined) added.delete(layout?.id)
-      await this.#save(name, next === undefined ? [] : [{ ...entry, name: next }], (transaction) =>
-        forTable(name, 'pause', next === undefined ? transaction.drop(name) : transaction.rename(name, next)),
-      )
+      await (next === undefined ? this.#drop(entry) : this.#rename(entry, next))
       this.#log(
         `${name}: ${next ? `Renamed to ${next}` : 'Dropped, because it is no longer a table of the source'}`,
       )
@@ -312,12 +339,41 @@ export class Replica {
     if (added.size > 0)
       await this.#save(
         undefined,
-        Array.from(added.values(), (name) => ({ name })),
+        Array.from(added, ([id, name]) => ({
+          name,
+          predecessors: [
+            this.#state.tables.find(({ layout }) => layout?.id === id)?.name ?? [],
+            new Map(this.#state.renamed).get(name) ?? [],
+          ].flat(),
+        })),
       )
     for (const { name } of this.#tables.filter(({ id, isStreamed }) => added.has(id) && !isStreamed))
       this.#log(
         `${name}: It is copied whenever its checksum changes. A logged table with a primary key or REPLICA IDENTITY FULL can stream`,
       )
+  }
+
+  #drop({ name }: CopiedTable): Promise<void> {
+    const isExcluded = excludedNames(this.#state.excluded).includes(name)
+    return this.#save(name, [], (transaction) => forTable(name, 'pause', transaction.drop(name, isExcluded)))
+  }
+
+  #rename(entry: CopiedTable, next: string): Promise<void> {
+    const { name } = entry
+    const renamed = new Map(this.#state.renamed)
+    const predecessor = renamed.get(next)
+    for (const [former, current] of renamed) if (current === name) renamed.set(former, next)
+    renamed.set(name, next).delete(next)
+    async function change(transaction: TargetTransaction): Promise<void> {
+      await transaction.rename(name, next)
+      if (predecessor !== undefined) await transaction.inheritSecurity?.(next, predecessor)
+    }
+    return this.#save(
+      name,
+      [{ ...entry, name: next }],
+      (transaction) => forTable(name, 'pause', change(transaction)),
+      [...renamed],
+    )
   }
 
   async #nameConflict(name: string): Promise<Fault | undefined> {

@@ -19,6 +19,7 @@ import { faultOf, isOutage } from './failures.ts'
 import { Replica } from './replica.ts'
 import { Source } from './source.ts'
 import { typedTarget } from './typed-target.ts'
+import { excludedNames, Exclusions } from './exclusions.ts'
 import type { Batch } from './replica.ts'
 import type { ReplicaState, Target, TargetContext } from './target.ts'
 
@@ -35,7 +36,9 @@ export interface ReplicateOptions {
   readonly schema?: string | undefined
   /** The schema or database in the target. */
   readonly into?: string | undefined
+  /** Tables, or columns as `TABLE.COLUMN`. The target remembers them until they are named in `include`. */
   readonly exclude?: readonly string[] | undefined
+  readonly include?: readonly string[] | undefined
   /** An existing publication, which selects the tables. Their owner's rights are then not needed. */
   readonly publication?: string | undefined
   /** Tables to copy again. */
@@ -121,7 +124,6 @@ async function connectEnds(
     await Source.open({
       url: options.source,
       schema,
-      exclude,
       signal,
       warn,
       needsColumns: target.needsColumns,
@@ -143,6 +145,7 @@ async function connectEnds(
   }
   if (stored !== undefined && stored.slot !== slot) await source.claim(stored.slot)
   source.publication = options.publication ?? stored?.publication
+  source.exclusions = new Exclusions(stored?.excluded, exclude, options.include)
   const owned = stack.move()
   const fresh = { format: 2, source: id, slot, lsn: '0/0', tables: [] } as const
   return { source, target, stored, fresh, [Symbol.asyncDispose]: () => owned.disposeAsync() }
@@ -173,7 +176,8 @@ async function resume(
     log(
       `Warning: the slot ${stored.slot} no longer has the changes since ${stored.lsn}, so every table is copied again`,
     )
-  const tables = stored?.tables.map(({ name, layout }) => ({ name, layout })) ?? []
+  const tables =
+    stored?.tables.map(({ name, layout, predecessors }) => ({ name, layout, predecessors })) ?? []
   const state = {
     ...(stored ?? fresh),
     format: fresh.format,
@@ -216,6 +220,7 @@ async function follow(
     for (const name of resync) await replica.resync(name)
     summary.slot = replica.state.slot
     log(`Replicating through the slot ${summary.slot}`)
+    if (source.exclusions.all.length > 0) log(`Excluded: ${excludedNames(source.exclusions.all).join(', ')}`)
     let shown: { atMs: number; key?: number | undefined } = { atMs: 0 }
     for (;;) {
       const startMs = Date.now()

@@ -51,6 +51,8 @@ export interface SourceTable {
   /** For a FROM clause: with the table's partitions, but without the tables that inherit from it. */
   readonly from: string
   readonly columns: readonly SourceColumn[]
+  /** The columns that are excluded or not published, which `columns` lacks. */
+  readonly hidden: readonly SourceColumn[]
   readonly key: readonly string[]
   /** Publishing any other table would miss rows, or make the application's own updates fail. */
   readonly isStreamed: boolean
@@ -84,6 +86,8 @@ export interface Selection {
   readonly publication: string
   /** The publication is an administrator's. */
   readonly isGiven: boolean
+  /** Without it, a table must be published with all of its columns. */
+  readonly excludesColumn?: (table: Pick<SourceTable, 'id' | 'name'>, column: SourceColumn) => boolean
 }
 
 /**
@@ -136,6 +140,8 @@ interface Member {
   /** Changes with the publication's settings, and whenever the table may have left it and returned. */
   readonly version: string
   readonly isWhole: boolean
+  /** The numbers in its column list. */
+  readonly listed: string | null
 }
 
 /**
@@ -154,7 +160,7 @@ async function membersOf(client: Client, publication: string): Promise<Member[]>
            ON home.classid = c.tableoid AND home.objid = c.oid AND home.refclassid = 'pg_namespace'::regclass
          WHERE c.oid = t.relid AND r.oid IS NULL)) AS version,
        pubinsert AND pubupdate AND pubdelete AND pubtruncate AND coalesce(pg_partition_root(t.relid), t.relid) = t.relid
-         AND coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NULL AS "isWhole"
+         AND to_jsonb(r) ->> 'prqual' IS NULL AS "isWhole", to_jsonb(r) ->> 'prattrs' AS listed
      FROM pg_publication p CROSS JOIN pg_get_publication_tables($1::text) t
        LEFT JOIN pg_publication_rel r ON prpubid = p.oid AND prrelid = t.relid WHERE pubname = $1`,
     [publication],
@@ -169,7 +175,7 @@ export function cannotCapture(name: string, reason: string): Fault {
 }
 
 export async function sourceTables(client: Client, selection: Selection): Promise<SourceTable[]> {
-  const { schema, table, publication, isGiven } = selection
+  const { schema, table, publication, isGiven, excludesColumn } = selection
   const { rows } = await client.query<Found>({
     name: 'tables',
     text: select,
@@ -179,7 +185,13 @@ export async function sourceTables(client: Client, selection: Selection): Promis
     (isGiven ? await membersOf(client, publication) : []).map((each) => [each.id, each]),
   )
   return Array.from(rows, ({ isPartitioned, isReadable, membership, parts, labels, ...found }) => {
-    const { id, name, columns, key } = found
+    const { id, name, key } = found
+    const member = members.get(id)
+    const listed = member?.listed?.match(/\d+/g)?.map(Number)
+    const hidden = found.columns.filter(
+      (column) => excludesColumn?.(found, column) === true || listed?.includes(column.number) === false,
+    )
+    const columns = found.columns.filter((column) => !hidden.includes(column))
     const quoted = `${quoteName(schema)}.${quoteName(name)}`
     const isLogged = parts.every((part) => part.isLogged)
     const identifying = columns.filter((column) => key.length === 0 || key.includes(column.name))
@@ -197,23 +209,37 @@ export async function sourceTables(client: Client, selection: Selection): Promis
       ),
       labels: labels ?? {},
     }
-    const member = members.get(id)
     let problem = isReadable ? undefined : cannotCapture(name, 'permission denied for SELECT')
-    if (isGiven && member?.isWhole !== true)
+    if (isGiven && (member?.isWhole !== true || (listed && !excludesColumn)))
       problem = cannotCapture(
         name,
-        `the publication "${publication}" must have all of its rows, columns and operations, and publish_via_partition_root for partitions`,
+        `the publication "${publication}" must have all of its rows${excludesColumn ? '' : ', columns'} and operations, and publish_via_partition_root for partitions`,
       )
+    if (hidden.some((column) => key.includes(column.name)))
+      problem = cannotCapture(name, 'a column of its primary key is left out')
     const origin = JSON.stringify([
       id,
-      keyPlacesOf(found).map((place) => numbers[place]),
+      keyPlacesOf({ key, columns }).map((place) => numbers[place]),
       isStreamed,
       membership,
       member?.version,
+      ...hidden.map(({ number }) => number),
     ])
     const from = isPartitioned ? quoted : `ONLY ${quoted}`
     const isPublished = isGiven ? member !== undefined : membership !== null
-    return { ...found, quoted, from, isLogged, isStreamed, isPublished, problem, shape, origin }
+    return {
+      ...found,
+      columns,
+      hidden,
+      quoted,
+      from,
+      isLogged,
+      isStreamed,
+      isPublished,
+      problem,
+      shape,
+      origin,
+    }
   })
 }
 

@@ -7,6 +7,7 @@ import { dropSlot, idleSlot } from '../connectors/postgres/slot.ts'
 import { quoteName, quoteText } from '../data/columns.ts'
 import { causeOf, codeOf, isRace } from './failures.ts'
 import { cannotCapture, sourceTables } from './source-tables.ts'
+import { Exclusions } from './exclusions.ts'
 import type { Client } from 'pg'
 import type { Session } from '../connectors/postgres/session.ts'
 import type { SourceTable } from './source-tables.ts'
@@ -14,7 +15,6 @@ import type { SourceTable } from './source-tables.ts'
 export interface SourceOptions {
   readonly url: string
   readonly schema: string
-  readonly exclude: readonly string[]
   readonly signal: AbortSignal
   /** The target cannot have a table without columns. */
   readonly needsColumns: boolean
@@ -42,6 +42,7 @@ export class Source implements AsyncDisposable {
   #name = ''
   /** An administrator's publication, which is neither changed nor dropped. */
   publication: string | undefined
+  exclusions: Exclusions = new Exclusions()
   #stream: { session: Session; reader: SlotReader } | undefined
   readonly #postponed = new Set<string>()
 
@@ -167,21 +168,28 @@ export class Source implements AsyncDisposable {
     return sourceTables(client, {
       ...this.#options,
       publication: publication ?? this.#name,
+      excludesColumn: (table, column) => this.exclusions.matchColumn(table, column),
       isGiven: publication !== undefined,
     })
   }
 
   async unknownTable(names: readonly string[]): Promise<string | undefined> {
     const all = await this.#describe(this.client)
-    return names.find((name) => !all.some((table) => table.name === name))
+    return names.find(
+      (name) =>
+        !all.some(
+          (table) =>
+            table.name === name || table.hidden.some((column) => `${table.name}.${column.name}` === name),
+        ),
+    )
   }
 
   async #tables(): Promise<SourceTable[]> {
-    const { exclude, needsColumns, warn } = this.#options
+    const { needsColumns, warn } = this.#options
     const tables = []
     for (const table of await this.#describe(this.client)) {
       const { name, from, columns, problem } = table
-      if (exclude.includes(name)) continue
+      if (this.exclusions.matchTable(table)) continue
       if (!needsColumns || columns.length > 0 || problem !== undefined) tables.push(table)
       else if ((await this.client.query(`SELECT FROM ${from} LIMIT 1`)).rowCount !== 0)
         tables.push({

@@ -3,6 +3,7 @@ import { Fault } from 'troupe'
 import { connect } from '../connectors/postgres/session.ts'
 import { resolveEndpoint } from '../execution/endpoint.ts'
 import { isRace } from './failures.ts'
+import { excludedNames } from './exclusions.ts'
 import type { Environment } from '../execution/environment.ts'
 import type { Background } from './background.ts'
 import type { Batch, Replica, TableStatus } from './replica.ts'
@@ -76,6 +77,7 @@ export class Supervision implements Supervisor {
   changes = 0
   rowsCopied = 0
   retainedBytes: number | undefined
+  excluded: readonly string[] = []
   tables: readonly TableStatus[] = []
   /** Tables to copy again. A name is removed once the target has recorded the request. */
   readonly resync: Set<string> = new Set()
@@ -85,6 +87,7 @@ export class Supervision implements Supervisor {
   #comparing: { replica: Replica; comparison: Background<Map<string, boolean>> } | undefined
 
   async step(replica: Replica): Promise<Batch> {
+    this.excluded = excludedNames(replica.state.excluded)
     this.slot = replica.state.slot
     for (const name of this.resync) {
       await replica.resync(name)

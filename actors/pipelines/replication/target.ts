@@ -1,4 +1,5 @@
 // The interface of a replica's target, and the state that the target stores with the rows.
+import type { Exclusion } from './exclusions.ts'
 import type { Client } from 'pg'
 import type { TextRow } from '../data/columns.ts'
 import type { Layout } from './evolution.ts'
@@ -12,6 +13,8 @@ export interface CopiedTable {
   readonly layout?: Layout | undefined
   /** The types of its columns in the target. */
   readonly types?: readonly string[]
+  /** Until its first copy: the tables that had its name or its rows, whose row security it gets. */
+  readonly predecessors?: readonly string[] | undefined
   /** Of all rows, for a table that is not streamed. */
   readonly checksum?: string | undefined
   /** The `pg_snapshot` in which the checksum was computed. */
@@ -29,6 +32,9 @@ export interface ReplicaState {
   /** The target has every transaction that committed before this position. */
   readonly lsn: string
   readonly tables: readonly CopiedTable[]
+  readonly excluded?: readonly Exclusion[]
+  /** The former names of tables, each with the current name. */
+  readonly renamed?: readonly (readonly [former: string, current: string])[]
 }
 
 /** The net effect of some transactions on a table. With a key, applying it twice does no harm. */
@@ -64,7 +70,10 @@ export interface TargetTransaction extends AsyncDisposable {
   refresh?(tables: readonly SourceTable[]): Promise<void>
   /** Only for an atomic target. */
   rename(name: string, next: string): Promise<void>
-  drop(name: string): Promise<void>
+  /** Gives a table without row security that of another. */
+  inheritSecurity?(name: string, from: string): Promise<void>
+  /** Throws if the table has row security that a successor would lack, unless the user has excluded it. */
+  drop(name: string, isExcluded?: boolean): Promise<void>
   /** Without a state, the tables no longer belong to a replica. */
   commit(state: ReplicaState | undefined): Promise<void>
 }

@@ -28,6 +28,7 @@ export const repairs = {
 export const replicaSelection = {
   schema: param.option(param.text('schema of the source; default public')),
   into: param.option(param.text('schema or database in the target')),
-  exclude: param.repeated(param.text('table to leave out')),
+  exclude: param.repeated(param.text('table or TABLE.COLUMN to leave out, from now on')),
+  include: param.repeated(param.text('excluded table or column to copy again')),
   publication: param.option(param.text('existing publication to use, which selects the tables')),
 }

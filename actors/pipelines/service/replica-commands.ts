@@ -42,6 +42,7 @@ function replicaLines({
   fault,
   retainedBytes,
   alerts,
+  excluded = [],
   tables,
 }: ReplicaView): string[] {
   const wal =
@@ -49,6 +50,7 @@ function replicaLines({
   return [
     `${name}: ${source} to ${target}, ${state} on ${node}${wal}`,
     ...(fault === undefined ? [] : [`  ${fault}`]),
+    ...(excluded.length === 0 ? [] : [`  Excluded: ${excluded.join(', ')}`]),
     ...alerts.map((problem) => `  Alert: it ${problem}`),
     ...tables.map(({ lagMs, verified, ...table }) => {
       const lag = lagMs !== undefined && `lag ${(lagMs / 1000).toFixed(1)} s`
@@ -87,6 +89,8 @@ export const replicaCommands: readonly AppCommand[] = [
     http: { method: 'POST', path: '/pipeline-replicas', status: 201 },
     async run({ name, ...spec }, { node, project, environment }) {
       const replica = replicaOf(node, project, name)
+      if (spec.exclude.some((each) => each.includes('.')))
+        requireFormatLevel(node, formatLevels.pipelineEntities, 'exclude a column')
       await addressesOf(spec, environment)
       await withRetry(async () => {
         await catalogOf(node).ask('addProject', project)
