@@ -1,5 +1,6 @@
 // Pipelines against bare DuckDB, COPY, a bare replication client, Temporal and Airflow, and the accuracy of PII detection.
 import { cursorRun } from './cursor.ts'
+import { entityRuns } from './entities.ts'
 import { toParquet } from './files.ts'
 import { taskOverhead } from './overhead.ts'
 import { piiAccuracy } from './pii.ts'
@@ -19,6 +20,7 @@ export const workloads: Workloads = {
   transaction: replicaMemory,
   dialects: csvDialects,
   cursor: cursorRun,
+  entities: entityRuns,
   load: postgresLoad,
   cdc: changeCapture,
   overhead: taskOverhead,

@@ -104,6 +104,17 @@ const tableSink: Options = {
 
 export const hasLoadRule = ({ options }: Connector): boolean => options['scope'] === tableSink['scope']
 
+/** An incremental source whose first read has all current rows. */
+export const hasSnapshot = ({ name }: Connector): boolean => name === 'postgres-cdc' || name === 'entities'
+export const capturesChanges = (connector: Connector | undefined): boolean =>
+  connector !== undefined && (hasSnapshot(connector) || connector.name.endsWith('-cdc'))
+
+const parent: OptionSpec = {
+  type: 'list',
+  summary: 'for upsert, the part of the key that names a parent, whose stored rows are replaced',
+  scope: 'write',
+}
+
 const tableOrQuery: Options = {
   table: { type: 'text', summary: 'the name of the table' },
   query: onRead('sql', 'a read-only query, instead of a table'),
@@ -145,14 +156,52 @@ const builtIn: readonly Connector[] = [
       path: { ...address('the database file'), type: 'path' },
       table: required('text', 'the name of the table or view'),
       ...tableSink,
+      parent,
     },
     load: async () => (await import('./sqlite.ts')).sqlite,
+  },
+  {
+    name: 'duckdb',
+    title: 'DuckDB',
+    isLocal: true,
+    guarantees: databaseGuarantees,
+    options: {
+      path: { ...address('the database file'), type: 'path' },
+      schema: { type: 'text', summary: 'default main' },
+      table: required('text', 'the name of the table or view'),
+      ...tableSink,
+      parent,
+    },
+    load: async () => (await import('./duckdb/driver.ts')).duckdb,
+  },
+  {
+    name: 'entities',
+    title: 'Troupe entities',
+    isIncremental: true,
+    guarantees: {
+      read: 'The latest state or the deletion of each changed entity',
+      write: 'One idempotent message for each row of a run',
+    },
+    options: {
+      url: address('the URL of the service'),
+      token: { ...address('a token that may export the states, or send the message'), isSecret: true },
+      type: required('text', 'the entity type'),
+      fields: { type: 'list', summary: 'the fields to read, or the columns to send; default all' },
+      message: { ...required('text', 'the message to send'), scope: 'write' },
+      entityKey: { ...required('text', 'the column with the key of the entity'), scope: 'write' },
+      idempotencyKey: {
+        type: 'list',
+        summary: 'the columns that identify a message across runs',
+        scope: 'write',
+      },
+    },
+    load: async () => (await import('./entities/driver.ts')).entities,
   },
   {
     name: 'postgres',
     title: 'PostgreSQL',
     guarantees: databaseGuarantees,
-    options: { ...postgresServer, schema, ...tableOrQuery, ...tableSink },
+    options: { ...postgresServer, schema, ...tableOrQuery, ...tableSink, parent },
     load: async () => (await import('./postgres/driver.ts')).postgres,
   },
   {
@@ -235,7 +284,8 @@ const builtIn: readonly Connector[] = [
       clientSecret: { ...setting('its secret'), isSecret: true },
       oauthScope: setting('the scopes to request, separated by spaces'),
       path: { type: 'text', summary: 'a path below the base URL' },
-      search: { type: 'map', summary: 'query parameters' },
+      search: { type: 'map', summary: 'query parameters; a list repeats its parameter', values: 'lists' },
+      body: { ...onRead('map', 'JSON to send with POST instead of GET'), values: 'json' },
       records,
       next: onRead('text', 'the path of the next URL or page token; detected by default'),
       paging: { ...onRead('text', 'none reads only the first page'), choices: ['auto', 'none'] },

@@ -20,6 +20,7 @@ import { inScope, reportStale, withoutStale } from './load-rule.ts'
 import { project } from './projection.ts'
 import { resolveTable } from './table-name.ts'
 import { firstMisfit, integerCapacity, valueInvalid } from './value-fit.ts'
+import { prepareColumns, untypedComment } from './untyped-columns.ts'
 import type { ClickHouseClient } from '@clickhouse/client'
 import type { Column, Table, TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -146,7 +147,22 @@ export const clickhouse: Driver<ClickHouseOptions> = {
           )
         : upserts
     const isModern = await session.isModern()
-    await createColumns(workspace, session, target, { rows, key }, isModern)
+    const described =
+      existing.length === 0 ? [] : await Array.fromAsync(session.select(`DESCRIBE TABLE ${target}`))
+    await prepareColumns(
+      workspace,
+      { rows, key },
+      {
+        existing: existing.map(({ name }) => name),
+        marked: described.filter((row) => row.includes(untypedComment)).map(([name]) => name ?? ''),
+        hasValue: async (name) =>
+          (await session.value(`SELECT count(${identifier(name)}) FROM ${target}`)) !== '0',
+        retype: ({ name }) => session.run(`ALTER TABLE ${target} DROP COLUMN ${identifier(name)}`),
+        prepare: () => createColumns(workspace, session, target, { rows, key }, isModern),
+        mark: (name) =>
+          session.run(`ALTER TABLE ${target} COMMENT COLUMN ${identifier(name)} ${literal(untypedComment)}`),
+      },
+    )
     if (version !== undefined && rows.rows > 0) {
       const versions = `(SELECT ${[...key, version.name].map(identifier).join(', ')} FROM ${target} FINAL)`
       const { table: stored } = await readRows(session, versions, { workspace, typing: {} })

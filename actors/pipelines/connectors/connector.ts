@@ -12,6 +12,8 @@ export interface OptionSpec {
   /** Default: reads and writes. A task cannot override the `connection` options of a named connection. */
   readonly scope?: 'connection' | 'read' | 'write'
   readonly choices?: readonly string[]
+  /** The values of a `map` may be lists of values, or any JSON. */
+  readonly values?: 'lists' | 'json'
   readonly isRequired?: boolean
   /** Never shown after it has been saved. */
   readonly isSecret?: boolean
@@ -41,6 +43,10 @@ export interface ReadContext extends ConnectorContext {
   readonly columns?: readonly string[] | undefined
   /** Set for a preview, which needs only this many rows and must not consume or create anything. */
   readonly limit?: number | undefined
+  /** The input of an HTTP source. */
+  readonly parents?: Table | undefined
+  /** Set in a run. See `WriteContext`. */
+  readonly loadId?: string | undefined
   readonly typing: TypingOptions
   /** The rows go to PostgreSQL sinks only, and through no other task. */
   readonly isPostgresCopy?: boolean | undefined

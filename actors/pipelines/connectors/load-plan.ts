@@ -16,6 +16,7 @@ export interface SinkOptions {
   readonly table: string
   readonly mode: 'replace' | 'append' | 'upsert'
   readonly key?: readonly string[]
+  readonly parent?: readonly string[] | undefined
   readonly scope?: Readonly<Record<string, string | number | boolean>> | undefined
   readonly version?: string | undefined
 }
@@ -31,13 +32,44 @@ export interface LoadPlan extends Pick<SinkOptions, 'scope'> {
   readonly key: readonly string[]
   /** Only the key and the version. */
   readonly deletes?: Table
+  /** The delivered parents with their versions. Their stored rows are deleted before `rows` are written. */
+  readonly parents?: { readonly key: readonly string[]; readonly rows: Table }
   readonly rows: Table
 }
 
 /** Records the id of each load in the same transaction as its rows. */
 export const loadsTable = '_troupe_loads'
 
-export async function planLoad(
+export async function planLoad(workspace: Workspace, table: Table, options: SinkOptions): Promise<LoadPlan> {
+  const { parent, key = [], version, scope = {} } = options
+  if (parent === undefined) return planRows(workspace, table, options)
+  const own = key.filter((name) => !parent.includes(name) && !Object.hasOwn(scope, name))
+  if (own.length === 0 || parent.some((name) => !key.includes(name)))
+    throw new Fault(
+      'option-invalid',
+      `The parent ${nameList(parent)} must be a part of the key ${nameList(key)}`,
+      {
+        hint: 'Write for example key: [order_id, sku] and parent: [order_id].',
+      },
+    )
+  const rank = version === undefined ? '0' : quoteName(version)
+  const latest = `(FROM ${scan(table)} QUALIFY ${rank} IS NOT DISTINCT FROM max(${rank}) OVER (PARTITION BY ${nameList(parent)}) ORDER BY file_row_number)`
+  // A row without a key of its own stands for a parent that has no children.
+  const isKept = [
+    ...own.map((name) => `${quoteName(name)} IS NOT NULL`),
+    ...parent.map((name) => `${quoteName(name)} IS NULL`),
+  ]
+  const children = await workspace.table(`FROM ${latest} WHERE ${isKept.join(' OR ')}`)
+  const rows = await workspace.table(
+    `SELECT DISTINCT ${nameList(version ? [...parent, version] : parent)} FROM ${latest}`,
+  )
+  return {
+    ...(await planRows(workspace, withDeclarations(children, table.columns), options)),
+    parents: { key: parent, rows },
+  }
+}
+
+async function planRows(
   workspace: Workspace,
   table: Table,
   { mode, key = [], scope, version: versionName }: SinkOptions,
@@ -123,6 +155,7 @@ export async function matchColumns<O extends SinkOptions>(
     {
       ...options,
       key: options.key?.map(targetName),
+      parent: options.parent?.map(targetName),
       version: options.version && targetName(options.version),
       scope: Object.fromEntries(
         Object.entries(options.scope ?? {}).map(([name, value]) => [targetName(name), value]),

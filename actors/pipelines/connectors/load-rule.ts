@@ -146,7 +146,7 @@ export async function withoutStale(
   return withDeclarations(kept, sides[side].columns)
 }
 
-function comparableIn(row: string, { name, type }: Column): string {
+export function comparableIn(row: string, { name, type }: Column): string {
   const exact = isInteger(type) || type.startsWith('DECIMAL') ? 'DECIMAL(38,18)' : type
   return `TRY_CAST(${row}.${quoteName(name)} AS ${familyOf(type) === 'time' ? 'TIMESTAMPTZ' : exact})`
 }

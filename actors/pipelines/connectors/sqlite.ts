@@ -12,6 +12,7 @@ import { cascadeRefused, conflictClause, loadsTable, planLoad } from './load-pla
 import { claimScope, inScope, isStale, reportStale } from './load-rule.ts'
 import { project } from './projection.ts'
 import { valueInvalid } from './value-fit.ts'
+import { prepareColumns } from './untyped-columns.ts'
 import type { SQLInputValue } from 'node:sqlite'
 import type { ColumnPlan } from '../data/column-profile.ts'
 import type { Column, Table, TypeFamily } from '../data/columns.ts'
@@ -77,7 +78,7 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
       workspace.log('An earlier attempt has already written these rows')
       return
     }
-    await createColumns(workspace, database, options.table, plan)
+    await prepareTarget(workspace, database, options.table, plan)
     const targets = columnsOf(database, options.table)
     async function runForRows(sql: string, rows: Table): Promise<number> {
       let count = 0
@@ -95,16 +96,20 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     await claimScope(plan, { table: options.table.toLowerCase(), owned }, (sql) =>
       database.prepare(sql).all(),
     )
+    if (plan.parents !== undefined) checkNoCascade(database, options.table)
     if (plan.clears) {
       checkNoCascade(database, options.table)
       database.exec(`DELETE FROM ${owned}`)
     }
-    if (plan.deletes !== undefined) {
+    for (const { key, rows } of [
+      plan.parents ?? [],
+      plan.deletes ? { key: plan.key, rows: plan.deletes } : [],
+    ].flat()) {
       await runForRows(
-        `WITH excluded (${nameList(plan.deletes.columns)}) AS (VALUES (${placeholders(plan.deletes)}))
-          DELETE FROM ${owned} AND (${nameList(plan.key)}) = (SELECT ${nameList(plan.key)} FROM excluded)
+        `WITH excluded (${nameList(rows.columns)}) AS (VALUES (${placeholders(rows)}))
+          DELETE FROM ${owned} AND (${nameList(key)}) = (SELECT ${nameList(key)} FROM excluded)
             AND NOT (SELECT ${isStale(plan, 'delete', comparable)} FROM excluded)`,
-        plan.deletes,
+        rows,
       )
     }
     const insert = `INSERT INTO ${target} AS stored (${nameList(plan.rows.columns)}) VALUES (${placeholders(plan.rows)})`
@@ -162,7 +167,7 @@ async function openSnapshot(path: string, signal: AbortSignal): Promise<Database
   }
 }
 
-async function execWhenFree(database: DatabaseSync, sql: string, signal: AbortSignal): Promise<void> {
+export async function execWhenFree(database: DatabaseSync, sql: string, signal: AbortSignal): Promise<void> {
   const deadlineMs = Date.now() + 300_000
   for (;;) {
     signal.throwIfAborted()
@@ -265,6 +270,37 @@ function cursorFilter(cursor: Cursor | undefined, columns: readonly Column[]): [
   const isNumeric =
     isInteger(cursor.column.type) && /INT/i.test(findColumn(columns, cursor.column.name)?.type ?? '')
   return isNumeric ? [`WHERE ${name} >= ? OR ${name} IS NULL`, BigInt(cursor.value)] : ['']
+}
+
+/** SQLite has no comments on columns, so the marks are rows among the loads. */
+function prepareTarget(
+  workspace: Workspace,
+  database: DatabaseSync,
+  table: string,
+  plan: LoadPlan,
+): Promise<void> {
+  const existing = columnsOf(database, table)
+  const markOf = (name: string): string => `untyped ${nameList([table, name]).toLowerCase()}`
+  const marks = database.prepare(`SELECT 1 FROM ${loadsTable} WHERE id = ?`)
+  return prepareColumns(workspace, plan, {
+    existing: existing.map(({ name }) => name),
+    marked: existing
+      .filter(({ name, type }) => type === 'TEXT' && marks.get(markOf(name)))
+      .map(({ name }) => name),
+    hasValue: (name) =>
+      database.prepare(`SELECT 1 FROM ${quoteName(table)} WHERE ${quoteName(name)} IS NOT NULL`).get() !==
+      undefined,
+    async retype(column) {
+      const [alter, name] = [`ALTER TABLE ${quoteName(table)}`, quoteName(column.name)]
+      const type = await sqliteType(workspace, plan.rows, column)
+      if (type !== 'TEXT')
+        database.exec(
+          `${alter} ADD _troupe_typed ${type}; ${alter} DROP ${name}; ${alter} RENAME _troupe_typed TO ${name}`,
+        )
+    },
+    prepare: () => createColumns(workspace, database, table, plan),
+    mark: (name) => database.prepare(`INSERT OR IGNORE INTO ${loadsTable} (id) VALUES (?)`).run(markOf(name)),
+  })
 }
 
 async function createColumns(

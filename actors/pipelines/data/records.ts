@@ -26,6 +26,11 @@ export class RecordWriter {
     return this.#spool.rows
   }
 
+  /** The table gets these columns even if no record has them. */
+  declare(names: readonly string[]): void {
+    for (const name of names) this.#column(name)
+  }
+
   /** Anything but an object goes into the column `value`. Rejects a record with text that is not valid Unicode. */
   add(record: unknown): void {
     const entries = Object.entries(isRecord(record) ? record : { value: record })

@@ -26,6 +26,8 @@ export interface TypingOptions extends Conventions {
   readonly usualDecimal?: string | false | undefined
   /** The columns of the previous run, which give types to columns without values. */
   readonly previous?: readonly Column[] | undefined
+  /** Fields of records whose strings stay text, even if all of them look like dates. */
+  readonly textColumns?: readonly string[] | undefined
 }
 
 /** The types that a definition may name. */
@@ -60,8 +62,13 @@ export async function typeColumns(
   const types = new Map(Object.entries(options.types ?? {}))
   const columns = plans.map(({ name }) => ({ name, type: 'VARCHAR' }))
   for (const name of types.keys()) if (name !== '*') requireColumn(columns, name)
+  const asKnown = (plan: ColumnPlan): ColumnPlan =>
+    plan.families?.includes('time') && !types.has(plan.name) && options.textColumns?.includes(plan.name)
+      ? { name: plan.name, type: 'VARCHAR' }
+      : plan
   const profiles = plans.map(
-    (plan) => new ColumnProfile(plan, (types.get(plan.name) ?? types.get('*'))?.toUpperCase(), options),
+    (plan) =>
+      new ColumnProfile(asKnown(plan), (types.get(plan.name) ?? types.get('*'))?.toUpperCase(), options),
   )
 
   const table = await convert(workspace, relation, profiles, options)

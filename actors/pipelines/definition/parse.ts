@@ -137,7 +137,8 @@ function* taskProblems(task: TaskSpec, names: readonly string[]): Generator<stri
   const inputs = task.inputs?.length ?? 0
   if (taskKinds.filter((each) => task[each] !== undefined).length !== 1)
     yield `A task has exactly one of ${taskKinds.join(', ')}`
-  else if (kind === 'read' && inputs > 0) yield 'A read task has no inputs; use after to order it'
+  else if (kind === 'read' && inputs > (/(?<!\$)\{/.test(String(task.read?.['path'])) ? 1 : 0))
+    yield 'A read task has no inputs; use after to order it'
   else if (kind === 'waitMs' ? inputs > 1 : kind !== 'read' && kind !== 'sql' && inputs !== 1)
     yield `A ${kind} task takes one task in inputs`
   if (kind !== 'read' && task.drift !== undefined) yield 'Only a read task has a drift policy'

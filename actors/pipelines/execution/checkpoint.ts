@@ -32,6 +32,8 @@ export interface Checkpoint extends Progress {
   /** The columns apply only while the task reads this source. */
   readonly source: string
   readonly columns?: readonly Column[] | undefined
+  /** Those of the columns that have had no value yet. Earlier releases did not record this. */
+  readonly untyped?: readonly string[] | undefined
   /** The data to which the progress applies. Checkpoints of the first format have none, and match by `source`. */
   readonly scope?: string
   /** The progress in other data that the task has read, by scope. */
@@ -93,6 +95,8 @@ export function scopeOf({ connector, options }: Resolved): string {
     query: typeof query === 'string' ? query.trim().replaceAll(/\s*\n\s*/g, ' ') : null,
   }
   const selected = selectors.map((name) => (values as Resolved['options'])[name])
+  if (connector.name === 'entities') selected.push(options['type'])
+  if (connector.name === 'http' && options['body'] !== undefined) selected.push(options['body'])
   if (options['mode'] !== undefined && options['scope'] !== undefined) selected.push(options['scope'])
   return hash('sha256', JSON.stringify([connector.name, url?.host, url?.pathname, selected])).slice(0, 20)
 }

@@ -81,13 +81,14 @@ export async function resolveEndpoint(endpoint: Endpoint, use: Use, scope: Endpo
 
 export function connectorOfPath(path: unknown): string {
   const text = typeof path === 'string' ? path : ''
+  if (/\.(duckdb|ddb)$/i.test(text)) return 'duckdb'
   const name = /\.(sqlite3?|db)$/i.test(text) ? 'sqlite' : formatOfPath(text)
   if (name !== undefined) return name
   throw optionInvalid(
     text === ''
       ? 'A path, connection or connector is required'
       : `The extension of "${text}" names no supported format`,
-    'Set connector, or use a .csv, .json, .jsonl, .parquet, .xlsx or .sqlite file.',
+    'Set connector, or use a .csv, .json, .jsonl, .parquet, .xlsx, .duckdb or .sqlite file.',
   )
 }
 
@@ -110,8 +111,18 @@ export function checkOptions(connector: Connector, options: Options, use: Use): 
 function* problems(specs: ReadonlyMap<string, OptionSpec>, options: Options): Generator<string> {
   const has = (name: string): boolean => options[name] !== undefined
   for (const name of Object.keys(options)) if (has(name) && !specs.has(name)) yield `has no option "${name}"`
-  for (const [name, { type, choices, isRequired }] of specs) {
+  for (const [name, { type, choices, isRequired, values }] of specs) {
     if (!has(name) && isRequired !== true) continue
+    const given = options[name]
+    if (
+      isRecord(given) &&
+      (values === 'json' ||
+        (values === 'lists' &&
+          Object.values(given)
+            .flat()
+            .every((each) => typeof each !== 'object')))
+    )
+      continue
     const [expected, isValid] = optionTypes[type]
     if (choices?.includes(options[name] as string) === false)
       yield `needs "${name}" to be one of: ${choices.join(' ')}`
@@ -123,6 +134,8 @@ function* problems(specs: ReadonlyMap<string, OptionSpec>, options: Options): Ge
   for (const name of ['cursorLookBack', 'cursorKey', 'cursorCheck', 'onEdit'])
     if (has(name) && !has('cursor')) yield `needs "cursor" for "${name}"`
   if (options['mode'] === 'upsert' && !has('key')) yield 'needs "key" to upsert'
+  if (has('parent') && has('table') && /^(append|replace)$/.test(String(options['mode'])))
+    yield 'uses "parent" only to upsert'
   if (has('version') && has('table') && /^(append|replace)$/.test(String(options['mode'])))
     yield 'uses "version" only to upsert'
   for (const type of Object.values(options['types'] ?? {}).map(String)) {

@@ -17,7 +17,7 @@ import { scopeOf } from './checkpoint.ts'
 import { isIncremental, resolveEndpoint, withDriver } from './endpoint.ts'
 import { readSource } from './read-source.ts'
 import { originOf } from './source-edit.ts'
-import { needsOfSinks } from './targets.ts'
+import { childRowWarnings, needsOfSinks } from './targets.ts'
 import type { Consumers } from '../definition/graph.ts'
 import type { WriteContext } from '../connectors/connector.ts'
 import type { Table } from '../data/columns.ts'
@@ -49,6 +49,10 @@ export async function performTask(
   const [input] = context.inputs.values()
   if (task.read !== undefined) {
     const source = await resolveEndpoint(task.read, 'read', context)
+    if (input !== undefined && (source.connector.name !== 'http' || isIncremental(source)))
+      throw new Fault('option-invalid', 'Only an HTTP source without a cursor can have an input', {
+        hint: 'Set the cursor on the source of the parents, or use after instead of inputs.',
+      })
     const stable = await stableEndpoint(task.read, 'read', context)
     const { isReplaced, ...needs } = await needsOfSinks(context.consumers, (sink) =>
       stableEndpoint(sink, 'write', context),
@@ -57,8 +61,12 @@ export async function performTask(
       workspace.warn(
         'Only new rows are read, and a sink replaces its target with them; append or upsert to keep earlier rows',
       )
+    if (isIncremental(source))
+      for (const warning of childRowWarnings(context.consumers)) workspace.warn(warning)
     const result = await readSource(source, {
       ...context,
+      parents: input,
+      loadId: mode === 'run' ? context.loadId : undefined,
       drift: task.drift,
       scope: scopeOf(stable),
       origin: source.options['cursor'] === undefined ? undefined : originOf(task.read, stable, params),

@@ -7,6 +7,8 @@ import { applyCursor, fetchCandidates } from './cursor.ts'
 import { isIncremental, withDriver } from './endpoint.ts'
 import { afterEdit, afterRename, editedScope, restartsForTargets } from './source-edit.ts'
 import { targetChange } from './targets.ts'
+import { hasOptionalFields, withKnownColumns } from './stored-schema.ts'
+import { untypedNames } from '../connectors/untyped-columns.ts'
 import type { ConnectorContext, ReadContext, ReadResult } from '../connectors/connector.ts'
 import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -22,6 +24,8 @@ export interface SourceRequest extends ConnectorContext, Partial<SinkNeeds> {
   /** Identifies the selected data. Default: by the resolved options. */
   readonly scope?: string
   readonly origin?: Origin | undefined
+  readonly parents?: Table | undefined
+  readonly loadId?: string | undefined
   readonly drift?: TaskSpec['drift']
   readonly limit?: number | undefined
 }
@@ -35,11 +39,25 @@ export async function readSource(
   const source = sourceOf(resolved)
   const { previous, progress, others, isEdited, replaces } = progressOf(resolved, request, scope)
   const types = options['types'] as Record<string, string> | undefined
+  const { untyped: wasUntyped, scope: lastScope } = request.checkpoint ?? {}
+  const known =
+    hasOptionalFields(resolved) && (lastScope === scope || progress !== undefined) ? (previous ?? []) : []
+  const isTyped = ({ name }: Column): boolean =>
+    wasUntyped?.includes(name) === false && previous?.some((column) => column.name === name) === true
+  const textColumns = known
+    .filter((column) => column.type === 'VARCHAR' && isTyped(column))
+    .map(({ name }) => name)
   async function read(
     part: Pick<ReadContext, 'cursor' | 'columns'>,
     limit: number | undefined,
   ): Promise<ReadResult> {
-    const context = { ...request, ...part, typing: { types, previous }, position: progress?.position, limit }
+    const context = {
+      ...request,
+      ...part,
+      typing: { types, previous, textColumns },
+      position: progress?.position,
+      limit,
+    }
     const result = await withDriver(resolved, workspace.signal, (driver) => driver.read?.(options, context))
     if (result !== undefined) return result
     throw new Fault('option-invalid', `The ${connector.name} connector cannot read`, {
@@ -73,17 +91,29 @@ export async function readSource(
   }
   if (hasUnknownColumns(all)) return { table: all, checkpoint: { ...next, columns: previous } }
 
-  const accepted = await applyDrift(workspace, all, previous ?? all.columns, request.drift ?? 'warn')
-  const current = withDeclarations(accepted, all.columns)
+  // The first type of a column is no drift, and neither is a field that only an increment lacks.
+  const before = previous?.map((column) =>
+    wasUntyped?.includes(column.name)
+      ? (all.columns.find(({ name }) => name === column.name) ?? column)
+      : column,
+  )
+  const compared = isIncremental(resolved) ? await withKnownColumns(workspace, all, known) : all
+  const accepted = await applyDrift(workspace, compared, before ?? all.columns, request.drift ?? 'warn')
+  const current = withDeclarations(await withKnownColumns(workspace, accepted, known), all.columns)
   const { columns } = current
-  if (cursorOptions === undefined) return { table: current, checkpoint: { ...next, columns } }
+  const untyped = await untypedNames(
+    workspace,
+    current,
+    columns.filter((column) => !isTyped(column)),
+  )
+  if (cursorOptions === undefined) return { table: current, checkpoint: { ...next, columns, untyped } }
   const { table, state } = await applyCursor(
     { ...fetched, table: current },
     cursorOptions,
     last,
     cursorContext,
   )
-  return { table: { ...table, columns }, checkpoint: { ...next, ...state, columns } }
+  return { table: { ...table, columns }, checkpoint: { ...next, ...state, columns, untyped } }
 }
 
 /** Where the source continues, after any edits of the pipeline. `previous` are the columns of its last run. */
@@ -114,7 +144,10 @@ function progressOf(
       'Earlier runs read another source or used other parameters, so this one is read from its start',
     )
   const change = targetChange(progress?.targets, request.targets)
-  const restarts = change !== undefined && restartsForTargets(change, options, { allowsRepeats, workspace })
+  const isRepeatable = resolved.connector.name === 'entities' && allowsRepeats
+  const restarts =
+    change !== undefined &&
+    (isRepeatable || restartsForTargets(change, options, { allowsRepeats, workspace }))
   return {
     previous: checkpoint?.source === source ? checkpoint.columns : undefined,
     progress: restarts ? undefined : progress,

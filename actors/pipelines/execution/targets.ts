@@ -76,3 +76,15 @@ export function overlaps(a: Resolved, b: Resolved): boolean {
   )
   return a.options['table'] !== undefined && first?.table === second?.table && !isApart
 }
+
+/** An upsert of unnested rows cannot know by itself that an item has left its list. */
+export function* childRowWarnings(consumers: Consumers | undefined): Generator<string> {
+  for (const [index, sink] of consumers?.sinks.entries() ?? []) {
+    const code = JSON.stringify(consumers?.transforms?.[index] ?? '')
+    if (sink['mode'] !== 'upsert' || !/unnest\s*\(/i.test(code)) continue
+    if (sink['parent'] === undefined)
+      yield `Unnested rows stay in "${String(sink['table'])}" when their parent no longer has them; set parent on the sink to replace them`
+    else if (!/left\s+(outer\s+)?join/i.test(code))
+      yield 'A parent whose list becomes empty keeps its stored rows; use LEFT JOIN unnest(…) ON true to deliver it'
+  }
+}

@@ -11,6 +11,7 @@ import { localEnvironment } from './environment.ts'
 import { inWorkspace } from './inspect.ts'
 import { partialQueryProblem } from './partial-queries.ts'
 import { overlaps } from './targets.ts'
+import { capturesChanges } from '../connectors/catalog.ts'
 import type { Column } from '../data/columns.ts'
 import type { Issue, Pipeline } from '../definition/pipeline.ts'
 import type { DryRunOptions, DryRunTask } from './dry-run.ts'
@@ -115,7 +116,7 @@ function* sharedTableIssues(pipeline: Pipeline, endpoints: ReadonlyMap<string, R
   for (const [name, sink] of sinks) {
     const { mode, table } = sink.options
     const isCaptured = sourcesOf(pipeline, name).some(([each]) =>
-      endpoints.get(each)?.connector.name.endsWith('-cdc'),
+      capturesChanges(endpoints.get(each)?.connector),
     )
     if (mode !== 'replace' && !(mode === 'upsert' && isCaptured)) continue
     const [other] =
@@ -139,7 +140,7 @@ function sinkProblem(
   sources: readonly Resolved[],
   { columns }: DryRunTask,
 ): [Issue['severity'], string] | undefined {
-  const isCaptured = sources.some(({ connector }) => connector.name.endsWith('-cdc'))
+  const isCaptured = sources.some(({ connector }) => capturesChanges(connector))
   if (replacesEarlierRuns(write, sink) && sources.some(isIncremental)) {
     return [
       write['mode'] === undefined || isCaptured ? 'error' : 'warning',

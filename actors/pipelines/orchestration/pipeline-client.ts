@@ -18,6 +18,7 @@ import { catalogActor } from './catalog-actor.ts'
 import { pipelineActor, queuedRunsMax } from './pipeline-actor.ts'
 import { durationOf, isFinished } from './pipeline-state.ts'
 import { runActor } from './run-actor.ts'
+import { needsLevel5 } from './task-level.ts'
 import type { Node, RefOf } from 'troupe'
 import type { Column } from '../data/columns.ts'
 import type { Issue, Params, TaskKind } from '../definition/pipeline.ts'
@@ -89,6 +90,10 @@ export async function savePipeline(
     signal,
   })
   if (pipeline === undefined || !isValid) throw pipelineInvalid(issues)
+  if (node.formatLevel < formatLevels.pipelineEntities)
+    for (const [task, spec] of Object.entries(pipeline.tasks))
+      if (await needsLevel5(spec, pipeline, environment))
+        requireFormatLevel(node, formatLevels.pipelineEntities, `save the task "${task}"`)
   for (const { read, write } of Object.values(pipeline.tasks)) {
     const endpoint = read ?? write ?? {}
     const option = Object.keys(endpoint).find((each) => level4Options.has(each))

@@ -11,6 +11,7 @@ import { performTask } from '../execution/perform-task.ts'
 import { readSource } from '../execution/read-source.ts'
 import { needsOfSinks, overlaps } from '../execution/targets.ts'
 import { compareTables } from './compare.ts'
+import { hasSnapshot } from '../connectors/catalog.ts'
 import type { WriteContext } from '../connectors/connector.ts'
 import type { SinkOptions } from '../connectors/load-plan.ts'
 import type { Table } from '../data/columns.ts'
@@ -98,9 +99,7 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
     const sources = await Promise.all(
       upstream.flatMap(([, { read }]) => (read ? [resolveEndpoint(read, 'read', common)] : [])),
     )
-    if (
-      sources.some(({ connector }) => connector.isIncremental === true && connector.name !== 'postgres-cdc')
-    )
+    if (sources.some(({ connector }) => connector.isIncremental === true && !hasSnapshot(connector)))
       return { status: 'skipped', note: 'its source cannot be read again as a whole' }
     for (const [each, spec] of upstream) if (!outputs.has(each)) outputs.set(each, await compute(each, spec))
     const output = outputs.get(name)
@@ -149,7 +148,7 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
     const deletes =
       scope.deleteExtra === true ||
       options.mode === 'replace' ||
-      sources.some(({ connector }) => connector.name === 'postgres-cdc')
+      sources.some(({ connector }) => hasSnapshot(connector))
     for (const [other, spec] of deletes ? taskOrder(pipeline) : []) {
       if (other !== name && spec.write && overlaps(sink, await resolveEndpoint(spec.write, 'write', common)))
         return {
@@ -162,7 +161,7 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
       options.mode === 'replace'
         ? expected
         : await asChanges(workspace, await rowsOf('source'), deletes ? await rowsOf('target') : undefined)
-    await writeTo({ ...sink, options: ruled }, repairs, {
+    await writeTo({ ...sink, options: { ...ruled, parent: undefined } }, repairs, {
       ...common,
       workspace,
       loadId: `repair/${randomUUID()}`,

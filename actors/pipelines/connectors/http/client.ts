@@ -9,6 +9,7 @@ export interface ClientOptions {
   readonly url: string
   readonly token?: string
   readonly headers?: Readonly<Record<string, string>>
+  readonly body?: Record<string, unknown>
   readonly oauthUrl?: string
   readonly clientId?: string
   readonly clientSecret?: string
@@ -20,6 +21,8 @@ export interface Reply {
   readonly status: number
   readonly headers: Headers
   readonly text: string
+  /** The start of an error's text, without credentials. */
+  readonly problem?: string
 }
 
 const attemptsMax = 6
@@ -27,11 +30,21 @@ const redirects = new Set([301, 302, 303, 307, 308])
 
 /** Throws `connector-failed` unless the status is a success. */
 export function requireSuccess(reply: Reply): Reply {
-  const { url, status } = reply
+  const { url, status, problem } = reply
   if (status < 300) return reply
-  throw new Fault('connector-failed', `${url.origin}${url.pathname} returned status ${status}`, {
-    hint: 'Check the URL and the credentials.',
-  })
+  throw new Fault(
+    'connector-failed',
+    `${url.origin}${url.pathname} returned status ${status}${problem ? `: ${problem}` : ''}`,
+    {
+      hint: 'Check the URL and the credentials.',
+    },
+  )
+}
+
+/** @param isWrite the request may have had an effect if the server failed on it */
+export function isTransient({ status, headers }: Reply, isWrite = false): boolean {
+  if (status === 403) return headers.has('retry-after')
+  return [429, 502, 503, 504, ...(isWrite ? [] : [408, 500])].includes(status)
 }
 
 export class ApiClient {
@@ -46,9 +59,9 @@ export class ApiClient {
   }
 
   /** Returns the last reply, whatever its status. Credentials go only to the configured origin. */
-  async send(url: URL, post?: { body: string; id: string }): Promise<Reply> {
+  async send(url: URL, post?: { body: string; id?: string }): Promise<Reply> {
     const { oauthUrl } = this.#options
-    const transient = new Set([429, 502, 503, 504, ...(post === undefined ? [408, 500] : [])])
+    const isWrite = post?.id !== undefined
     let hasNewToken = false
     for (let attempt = 1; ; attempt++) {
       if (url.origin !== new URL(this.#options.url).origin) {
@@ -64,13 +77,13 @@ export class ApiClient {
       if (this.#token !== undefined) headers.set('authorization', `Bearer ${this.#token}`)
       if (post !== undefined) {
         headers.set('content-type', 'application/json')
-        headers.set('idempotency-key', post.id)
+        if (post.id !== undefined) headers.set('idempotency-key', post.id)
       }
       let reply
       try {
         reply = await this.#fetch(url, { headers, ...(post && { method: 'POST', body: post.body }) })
       } catch (error) {
-        if (post !== undefined || Fault.is(error) || attempt >= attemptsMax) throw error
+        if (isWrite || Fault.is(error) || attempt >= attemptsMax) throw error
         await this.#wait(attempt, '')
         continue
       }
@@ -78,7 +91,7 @@ export class ApiClient {
       if (reply.status === 401 && oauthUrl !== undefined && !hasNewToken) this.#token = undefined
       else if (attempt >= attemptsMax) return reply
       else if (location !== null && redirects.has(reply.status)) url = new URL(location, url)
-      else if (transient.has(reply.status)) {
+      else if (isTransient(reply, isWrite)) {
         await this.#wait(attempt, reply.headers.get('retry-after') ?? '')
         hasNewToken = false
       } else return reply
@@ -129,12 +142,46 @@ export class ApiClient {
       headers.get('content-type') ?? '',
     )
     const bytes = Buffer.concat(chunks)
+    const text = new TextDecoder(isUtf8(bytes) ? 'utf-8' : charset?.[1]).decode(bytes)
     return {
       url,
       status,
       headers,
-      text: new TextDecoder(isUtf8(bytes) ? 'utf-8' : charset?.[1]).decode(bytes),
+      text,
+      ...(status >= 400 && { problem: this.excerpt(text, url, init.headers) }),
     }
+  }
+
+  /** The start of a response for an error message. An API may quote the credentials that it refuses. */
+  excerpt(text: string, url: URL, sent?: RequestInit['headers']): string {
+    const { headers = {}, clientSecret, body = {} } = this.#options
+    const named = [
+      ...url.searchParams,
+      ...Array.from(JSON.stringify(body).matchAll(/"([^"]+)":"([^"]+)"/g), (match) => match.slice(1)),
+    ]
+    const secrets = [
+      this.#token,
+      clientSecret,
+      new Headers(sent).get('authorization'),
+      ...Object.values(headers).map(String),
+      ...new URL(this.#options.url).searchParams.values(),
+      ...named
+        .filter(([name = '']) => /pass|token|key|secret|sig|auth/i.test(name))
+        .map(([, value]) => value),
+    ]
+      .flatMap((secret) => (secret ? secret.replace(/^\w+ (?=\S)/, '') : []))
+      .flatMap((secret) => [
+        secret,
+        encodeURIComponent(secret),
+        JSON.stringify(secret).slice(1, -1),
+        secret.replaceAll('/', '\\/'),
+      ])
+      .toSorted((a, b) => b.length - a.length)
+    return secrets
+      .reduce((rest, secret) => rest.replaceAll(secret, '***'), text)
+      .slice(0, 300)
+      .replaceAll(/[\s\p{Cc}]+/gu, ' ')
+      .trim()
   }
 
   #wait(attempt: number, retryAfter: string): Promise<void> {

@@ -4,25 +4,43 @@ import { RecordWriter } from '../../data/records.ts'
 import { jsonLines } from '../../formats/json.ts'
 import { ApiClient, requireSuccess } from './client.ts'
 import { Listing } from './listing.ts'
+import { isRecord } from '../../data/json.ts'
+import { listingsOf, postOf } from './requests.ts'
+import { SavedPages } from './saved-pages.ts'
 import type { Driver } from '../connector.ts'
-import type { ClientOptions } from './client.ts'
+import type { ClientOptions, Reply } from './client.ts'
 import type { PagingOptions } from './listing.ts'
 
 interface HttpOptions extends ClientOptions, PagingOptions {
-  readonly path?: string
-  readonly search?: Readonly<Record<string, string>>
+  readonly path?: string | undefined
+  readonly search?: Readonly<Record<string, string | string[]>>
   readonly cursorParam?: string
 }
 
 export const http: Driver<HttpOptions> = {
-  async read(options, { workspace, cursor, limit = Infinity, typing }) {
+  async read(options, context) {
+    const { workspace, cursor, limit = Infinity, typing, loadId } = context
     const writer = new RecordWriter(workspace)
-    const url = firstUrl(options)
-    if (cursor !== undefined && options.cursorParam !== undefined)
-      url.searchParams.set(options.cursorParam, cursor.value)
-    const listing = new Listing(new ApiClient(options, workspace.signal), options, workspace)
-    for await (const records of listing.read(url)) {
-      for (const record of records) writer.add(record)
+    const client = new ApiClient(options, workspace.signal)
+    await using saved = loadId === undefined ? undefined : new SavedPages(context)
+    await saved?.load()
+    const request = async (url: URL): Promise<Reply> =>
+      options.body === undefined
+        ? client.send(url)
+        : { ...(await client.send(...postOf(url, options.body))), url }
+    const pages = {
+      send: (url: URL) => saved?.through(url, () => request(url)) ?? request(url),
+      excerpt: client.excerpt.bind(client),
+    }
+    for await (const { path, parent } of listingsOf(options.path, context)) {
+      const url = firstUrl({ ...options, path })
+      if (cursor !== undefined && options.cursorParam !== undefined)
+        url.searchParams.set(options.cursorParam, cursor.value)
+      for await (const records of new Listing(pages, options, workspace).read(url)) {
+        for (const record of records)
+          writer.add(parent ? { ...(isRecord(record) ? record : { value: record }), ...parent } : record)
+        if (writer.rows >= limit) break
+      }
       if (writer.rows >= limit) break
     }
     return { table: await writer.finish(typing) }
@@ -52,6 +70,9 @@ function firstUrl({ url: base, path, search = {} }: HttpOptions): URL {
       })
     }
   }
-  for (const [name, value] of Object.entries(search)) url.searchParams.set(name, value)
+  for (const [name, value] of Object.entries(search)) {
+    url.searchParams.delete(name)
+    for (const each of [value].flat()) url.searchParams.append(name, each)
+  }
   return url
 }

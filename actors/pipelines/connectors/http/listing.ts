@@ -39,7 +39,7 @@ function pagingInvalid(message: string): Fault {
 }
 
 export class Listing {
-  readonly #client: ApiClient
+  readonly #client: Pick<ApiClient, 'send' | 'excerpt'>
   readonly #options: PagingOptions
   readonly #workspace: Workspace
   /** The first page decides where the records are. */
@@ -47,7 +47,7 @@ export class Listing {
   #pages = 0
   #rows = 0
 
-  constructor(client: ApiClient, options: PagingOptions, workspace: Workspace) {
+  constructor(client: Pick<ApiClient, 'send' | 'excerpt'>, options: PagingOptions, workspace: Workspace) {
     this.#client = client
     this.#options = options
     this.#workspace = workspace
@@ -143,7 +143,7 @@ export class Listing {
     const list = this.#path === undefined ? document : valueAt(document, this.#path)
     if (!Array.isArray(list) && isError(document) && !(isFirst && this.#path === undefined))
       throw pagingInvalid(
-        `${reply.url.pathname} returned an error instead of records: ${reply.text.slice(0, 200)}`,
+        `${reply.url.pathname} returned an error instead of records: ${this.#client.excerpt(reply.text, reply.url)}`,
       )
     const isEmpty = reply.status === 204 || list === null || (list === undefined && !isFirst)
     const records = isEmpty ? [] : recordsIn(document, this.#path)

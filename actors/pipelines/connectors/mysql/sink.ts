@@ -6,6 +6,7 @@ import { cascadeRefused, loadsTable, matchColumns, planLoad } from '../load-plan
 import { claimScope, inScope, isStale, reportStale } from '../load-rule.ts'
 import { firstMisfit, integerCapacity, valueInvalid } from '../value-fit.ts'
 import { identifier, instantComment, literal, Session } from './session.ts'
+import { untypedComment, untypedNames } from '../untyped-columns.ts'
 import type { Column, Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
 import type { WriteContext } from '../connector.ts'
@@ -195,10 +196,28 @@ async function prepareTarget(
   }
   const added = []
   const widened = []
+  const untyped = await untypedNames(
+    workspace,
+    rows,
+    rows.columns.filter(({ name }) => !key.includes(name)),
+  )
+  const marked =
+    await session.query(`SELECT column_name FROM information_schema.columns WHERE column_comment = ${literal(untypedComment)}
+    AND table_schema = ${literal(table.database)} AND table_name = ${literal(table.table)}`)
   for (const column of rows.columns) {
     const found = existing.find(({ name }) => name === column.name)
-    const type = found?.declared ?? declare(column, key.includes(column.name) ? key.length : 0, collation)
-    if (found === undefined) added.push(`${identifier(column.name)} ${type}`)
+    const getsType =
+      column.type !== 'VARCHAR' &&
+      marked.rows.flat().includes(column.name) &&
+      (await session.value(
+        `SELECT 1 FROM ${target} WHERE ${identifier(column.name)} IS NOT NULL LIMIT 1`,
+      )) === undefined
+    const type =
+      (getsType ? undefined : found?.declared) ??
+      declare(column, key.includes(column.name) ? key.length : 0, collation)
+    const mark = untyped.includes(column.name) ? ` COMMENT '${untypedComment}'` : ''
+    if (found === undefined) added.push(`${identifier(column.name)} ${type}${mark}`)
+    if (getsType) widened.push(`MODIFY ${identifier(column.name)} ${type}`)
     // MariaDB would store the current time.
     const nulls = `SELECT 1 FROM ${scan(rows)} WHERE ${quoteName(column.name)} IS NULL LIMIT 1`
     if (

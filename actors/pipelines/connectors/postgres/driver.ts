@@ -100,6 +100,14 @@ export const postgres: Driver<
     if (plan.key.length === 0) await copyIn(workspace, client, target, plan.rows)
     else {
       await stage('troupe_rows', plan.rows)
+      if (plan.parents !== undefined) {
+        await stage('troupe_parents', plan.parents.rows)
+        const isChild = plan.parents.key.map(
+          (name) => `excluded.${quoteName(name)} = stored.${quoteName(name)}`,
+        )
+        await client.query(`DELETE FROM ${owned} AND NOT EXISTS (SELECT FROM troupe_rows excluded WHERE ${same}) AND EXISTS (
+          SELECT FROM troupe_parents excluded WHERE ${isChild.join(' AND ')} AND NOT ${isStale(plan, 'delete', comparable)})`)
+      }
       // Rows that stay are not deleted, which keeps the rows that refer to them.
       if (plan.clears)
         await client.query(

@@ -4,6 +4,8 @@ import { cascadeRefused } from '../load-plan.ts'
 import { firstMisfit, integerCapacity, valueInvalid } from '../value-fit.ts'
 import { ensureEnum, enumType } from './enums.ts'
 import { tableName } from './session.ts'
+import { prepareColumns, untypedComment } from '../untyped-columns.ts'
+import { withoutDependents } from '../../replication/postgres-dependents.ts'
 import type { Client } from 'pg'
 import type { Column, Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
@@ -49,6 +51,34 @@ export async function withEnums(client: Client, options: PostgresOptions, table:
 }
 
 export async function prepareTarget(
+  workspace: Workspace,
+  client: Client,
+  target: string,
+  plan: LoadPlan,
+): Promise<void> {
+  const { rows } = await client.query<{ name: string; comment: string | null }>(
+    `SELECT attname AS name, col_description(attrelid, attnum) AS comment FROM pg_attribute
+     WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped`,
+    [target],
+  )
+  await prepareColumns(workspace, plan, {
+    existing: rows.map(({ name }) => name),
+    marked: rows.filter(({ comment }) => comment === untypedComment).map(({ name }) => name),
+    hasValue: async (name) =>
+      (await client.query(`SELECT FROM ${target} WHERE ${quoteName(name)} IS NOT NULL LIMIT 1`)).rowCount ===
+      1,
+    retype: (column) =>
+      withoutDependents(client, target, [column.name], async () => {
+        const [name, type] = [quoteName(column.name), column.postgresType ?? postgresType(column.type)]
+        await client.query(`ALTER TABLE ${target} ALTER ${name} TYPE ${type} USING ${name}::${type};
+        COMMENT ON COLUMN ${target}.${name} IS NULL`)
+      }),
+    prepare: () => createColumns(workspace, client, target, plan),
+    mark: (name) => client.query(`COMMENT ON COLUMN ${target}.${quoteName(name)} IS '${untypedComment}'`),
+  })
+}
+
+async function createColumns(
   workspace: Workspace,
   client: Client,
   target: string,

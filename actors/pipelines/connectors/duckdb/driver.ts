@@ -1,0 +1,149 @@
+// Reads and writes the tables of a DuckDB file.
+import {
+  familyOf,
+  isInteger,
+  nameList,
+  quoteName,
+  quoteText,
+  scaleOf,
+  scan,
+  toText,
+} from '../../data/columns.ts'
+import { typeColumns } from '../../data/typing.ts'
+import { Workspace } from '../../data/workspace.ts'
+import { loadsTable, matchColumns, planLoad } from '../load-plan.ts'
+import { claimScope, comparableIn, inScope, isStale, reportStale } from '../load-rule.ts'
+import { prepareColumns, untypedComment } from '../untyped-columns.ts'
+import { valueInvalid } from '../value-fit.ts'
+import { attach } from './file.ts'
+import type { Column, Table } from '../../data/columns.ts'
+import type { Driver } from '../connector.ts'
+import type { LoadPlan, SinkOptions } from '../load-plan.ts'
+
+type DuckDbOptions = SinkOptions & { readonly path: string; readonly schema?: string }
+
+const nameOf = ({ schema = 'main', table }: DuckDbOptions): string =>
+  `file.${quoteName(schema)}.${quoteName(table)}`
+const same = (names: readonly string[]): string =>
+  names.map((name) => `stored.${quoteName(name)} = loaded.${quoteName(name)}`).join(' AND ')
+
+export const duckdb: Driver<DuckDbOptions> = {
+  async read(options, { workspace, limit, typing }) {
+    await using own = new Workspace({ signal: workspace.signal, parent: workspace.folder })
+    await using _ = await attach(own, options.path, 'read')
+    // A view in the file could otherwise read any other file.
+    await own.confine([])
+    const table = await own.table(`FROM ${nameOf(options)} ${limit === undefined ? '' : `LIMIT ${limit}`}`)
+    if (typing.types === undefined) return { table: await workspace.table(`FROM ${scan(table)}`) }
+    const texts = table.columns.map((column, index) => `${toText(column)} AS c${index}`)
+    return {
+      table: await typeColumns(
+        workspace,
+        `(SELECT ${texts.join(', ')} FROM ${scan(table)})`,
+        table.columns,
+        typing,
+      ),
+    }
+  },
+
+  async write(options, input, { workspace, loadId }) {
+    await using own = new Workspace({ signal: workspace.signal, parent: workspace.folder })
+    await using _ = await attach(own, options.path, 'write')
+    const [target, loads] = [nameOf(options), nameOf({ ...options, table: loadsTable })]
+    const existing = await columnsOf(own, options)
+    const names = existing.map(({ name }) => name)
+    const plan = await planLoad(workspace, ...(await matchColumns(workspace, input, options, names)))
+    const { rows, key, deletes, parents } = plan
+    await own.confine([rows, deletes ?? rows, parents?.rows ?? rows])
+    await own.query(`CREATE SCHEMA IF NOT EXISTS file.${quoteName(options.schema ?? 'main')};
+      CREATE TABLE IF NOT EXISTS ${loads} (id VARCHAR PRIMARY KEY, loaded_at TIMESTAMPTZ DEFAULT now())`)
+    if ((await own.value(`INSERT OR IGNORE INTO ${loads} (id) VALUES (${quoteText(loadId)})`)) === '0') {
+      workspace.log('An earlier attempt has already written these rows')
+      return
+    }
+    await prepareColumns(own, plan, {
+      existing: names,
+      marked: existing.filter(({ isMarked }) => isMarked).map(({ name }) => name),
+      hasValue: async (name) => (await own.value(`SELECT count(${quoteName(name)}) FROM ${target}`)) !== '0',
+      retype: ({ name, type }) => own.query(`ALTER TABLE ${target} ALTER ${quoteName(name)} TYPE ${type}`),
+      prepare: () => createColumns(own, options, plan),
+      mark: (name) =>
+        own.query(`COMMENT ON COLUMN ${target}.${quoteName(name)} IS ${quoteText(untypedComment)}`),
+    })
+    const owned = `${target} AS stored WHERE ${inScope(plan)}`
+    await claimScope(plan, { table: options.table.toLowerCase(), owned, loads }, (sql) => own.query(sql))
+    // Comparing a number with a stored text would cast the text, and so match 7 with 007.
+    const types = new Map((await columnsOf(own, options)).map(({ name, type }) => [name, type]))
+    function loaded(table: Table): string {
+      const list = table.columns.map(
+        (column) => `${castTo(column, types.get(column.name) ?? column.type)} AS ${quoteName(column.name)}`,
+      )
+      return `(SELECT ${list.join(', ')} FROM ${scan(table)}) AS loaded`
+    }
+    const remove = (table: Table, by: readonly string[]): Promise<unknown> =>
+      own.query(`DELETE FROM ${owned} AND EXISTS (
+        FROM ${loaded(table)} WHERE ${same(by)} AND NOT ${isStale(plan, 'delete', comparableIn)})`)
+    if (plan.clears) await own.query(`DELETE FROM ${owned}`)
+    if (deletes !== undefined) await remove(deletes, key)
+    if (parents !== undefined) await remove(parents.rows, parents.key)
+    if (key.length === 0) await own.query(`INSERT INTO ${target} BY NAME FROM ${loaded(rows)}`)
+    else {
+      const columns = rows.columns.map(({ name }) => quoteName(name))
+      const written = await own.value(`MERGE INTO ${target} AS stored USING ${loaded(rows)} ON ${same(key)}
+        WHEN MATCHED AND NOT ${isStale(plan, 'upsert', comparableIn)}
+          THEN UPDATE SET ${columns.map((name) => `${name} = loaded.${name}`).join(', ')}
+        WHEN NOT MATCHED THEN INSERT (${nameList(rows.columns)}) VALUES (${columns.map((name) => `loaded.${name}`).join(', ')})`)
+      reportStale(workspace, plan, rows.rows - Number(written))
+    }
+    await own.query('COMMIT')
+  },
+}
+
+function castTo(column: Column, type: string): string {
+  if (type === 'JSON' && column.type !== type) return `to_json(${quoteName(column.name)})`
+  return type === 'VARCHAR' ? toText(column) : `${quoteName(column.name)}::${type}`
+}
+
+async function columnsOf(
+  workspace: Workspace,
+  { schema = 'main', table }: DuckDbOptions,
+): Promise<(Column & { isMarked: boolean })[]> {
+  const rows =
+    await workspace.query(`SELECT column_name, data_type, comment FROM duckdb_columns() WHERE database_name = 'file'
+    AND lower(schema_name) = lower(${quoteText(schema)}) AND lower(table_name) = lower(${quoteText(table)})`)
+  return rows.map(([name, type, comment]) => ({
+    name: name ?? '',
+    type: type ?? '',
+    isMarked: type === 'VARCHAR' && comment === untypedComment,
+  }))
+}
+
+/** Creates the table, adds and widens columns, and refuses a value that a column would change. */
+async function createColumns(
+  workspace: Workspace,
+  options: DuckDbOptions,
+  { rows }: LoadPlan,
+): Promise<void> {
+  const target = nameOf(options)
+  await workspace.query(`CREATE TABLE IF NOT EXISTS ${target} AS FROM ${scan(rows)} LIMIT 0`)
+  const existing = await columnsOf(workspace, options)
+  for (const column of rows.columns) {
+    const name = quoteName(column.name)
+    const type = existing.find((each) => each.name === column.name)?.type
+    if (type === undefined) await workspace.query(`ALTER TABLE ${target} ADD COLUMN ${name} ${column.type}`)
+    if (type === undefined || [column.type, 'VARCHAR', 'JSON'].includes(type)) continue
+    const misfitIn = (from: string, own: string, other: string): Promise<string | null> =>
+      workspace.value(`SELECT ${name}::VARCHAR FROM ${from}
+        WHERE TRY_CAST(TRY_CAST(${name} AS ${other}) AS ${own}) IS DISTINCT FROM ${name} LIMIT 1`)
+    const misfit = await misfitIn(scan(rows), column.type, type)
+    if (misfit === null) continue
+    const isExact = isInteger(column.type) || column.type.startsWith('DECIMAL')
+    const wider = isExact ? `DECIMAL(38,${Math.max(scaleOf(type), scaleOf(column.type))})` : column.type
+    if (
+      familyOf(type) !== familyOf(column.type) ||
+      ((await misfitIn(target, type, wider)) ?? (await misfitIn(scan(rows), column.type, wider))) !== null
+    )
+      throw valueInvalid(type, column.name, misfit)
+    await workspace.query(`ALTER TABLE ${target} ALTER ${name} TYPE ${wider}`)
+  }
+}

@@ -1,0 +1,70 @@
+// Keeps the pages of an attempt that an outage has ended, so that the next attempt continues at the failed page.
+import { hash, randomUUID } from 'node:crypto'
+import { appendFile, copyFile, open } from 'node:fs/promises'
+import { isTransient } from './client.ts'
+import type { FileHandle } from 'node:fs/promises'
+import type { ReadContext } from '../connector.ts'
+import type { Reply } from './client.ts'
+
+interface SavedPage {
+  /** A hash, because a request may contain credentials. */
+  readonly request: string
+  readonly status: number
+  readonly headers: [string, string][]
+  readonly text: string
+}
+
+export class SavedPages implements AsyncDisposable {
+  readonly #context: ReadContext
+  readonly #folder: string
+  readonly #file: string
+  #handle: FileHandle | undefined
+  #earlier: AsyncIterator<string> | undefined
+  #count = 0
+  /** After any other failure, such as an expired page token, the next attempt must start again. */
+  #isOutage = false
+
+  constructor(context: ReadContext) {
+    this.#context = context
+    this.#folder = `${context.loadId}-pages-1`
+    this.#file = context.workspace.file('jsonl')
+  }
+
+  async load(): Promise<void> {
+    const { store, workspace } = this.#context
+    const [key] = await store.list(this.#folder)
+    if (key === undefined) return
+    const file = workspace.file('jsonl')
+    await copyFile(await store.get(key, workspace), file)
+    await store.remove(key)
+    this.#handle = await open(file)
+    this.#earlier = this.#handle.readLines()[Symbol.asyncIterator]()
+    workspace.log('Continuing after the pages of the last attempt')
+  }
+
+  async through(url: URL, send: () => Promise<Reply>): Promise<Reply> {
+    const request = hash('sha256', url.href)
+    const line = await this.#earlier?.next()
+    const saved = line?.done === false ? (JSON.parse(line.value) as SavedPage) : undefined
+    if (saved?.request !== request) this.#earlier = undefined
+    this.#isOutage = true
+    const reply =
+      saved?.request === request ? { ...saved, url, headers: new Headers(saved.headers) } : await send()
+    this.#isOutage = isTransient(reply)
+    // The links of a redirected page are relative to an address that is not saved.
+    if (this.#isOutage || reply.url.href !== url.href) return reply
+    const headers = [...reply.headers].filter(([name]) => name !== 'set-cookie')
+    await appendFile(
+      this.#file,
+      `${JSON.stringify({ request, status: reply.status, headers, text: reply.text })}\n`,
+    )
+    this.#count++
+    return reply
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#handle?.close()
+    if (this.#isOutage && this.#count > 0)
+      await this.#context.store.put(`${this.#folder}/${randomUUID()}.jsonl`, this.#file)
+  }
+}

@@ -1,0 +1,24 @@
+// Finds the tasks that a node of release 0.3.0 could not run.
+import { isBuiltIn } from '../connectors/catalog.ts'
+import type { Pipeline, TaskSpec } from '../definition/pipeline.ts'
+import type { Environment } from '../execution/environment.ts'
+
+export async function needsLevel5(
+  { read, write, inputs = [] }: TaskSpec,
+  { connections }: Pipeline,
+  environment: Environment,
+): Promise<boolean> {
+  const endpoint = read ?? write ?? {}
+  const { connector } =
+    endpoint.connection === undefined
+      ? endpoint
+      : await environment.connection(endpoint.connection, connections)
+  if (connector !== undefined && !isBuiltIn(connector)) return false
+  return (
+    /^(entities|duckdb)$|\.(duckdb|ddb)$/i.test(connector ?? String(endpoint['path'])) ||
+    'parent' in endpoint ||
+    'body' in endpoint ||
+    Object.values(endpoint['search'] ?? {}).some(Array.isArray) ||
+    (read !== undefined && inputs.length > 0)
+  )
+}

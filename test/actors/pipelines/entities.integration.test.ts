@@ -1,0 +1,73 @@
+// Entities as a source and a sink, judged by `export`.
+import { connect } from 'troupe/client'
+import { expect, test } from 'vitest'
+import { freePort } from '../../support/programs.ts'
+import { serveInProcess } from '../../support/serve.ts'
+import { project } from './fixtures.ts'
+import { app, nextRelease, order } from './order-app.ts'
+
+const endpointOf = ({ url, token }: any) => ({ connector: 'entities', url, token, type: 'order' })
+
+test('a table equals the export after writes, an erasure, compaction and a release', async () => {
+  const local = project()
+  const options = { data: local.path('service'), http: { listen: `127.0.0.1:${await freePort()}` } }
+  const table = { path: 'w.duckdb', table: 'orders' }
+  async function sync(service: any) {
+    const run = await local.run({
+      tasks: {
+        a: { read: endpointOf(service) },
+        b: { inputs: ['a'], write: { ...table, mode: 'upsert', key: ['_key'] } },
+      },
+    })
+    expect(run.tasks.flatMap(({ fault }) => fault ?? [])).toEqual([])
+    using client = connect(service.url, { token: service.token })
+    const exported = await Array.fromAsync(
+      client.stream<any>('export', { type: 'order' }),
+      ({ key, state }) => ({ _key: key, ...state }),
+    )
+    expect(new Set((await local.read(table)).rows)).toEqual(new Set(exported))
+    return JSON.stringify(run).includes('Reading every entity') ? 'all' : 'changes'
+  }
+  await using first = await serveInProcess({ ...options, apps: [app] })
+  for (const key of ['007', '7', 'a/é', 'gone']) await first.node.entity(order, key).ask('add', { amount: 1 })
+  expect(await sync(first)).toBe('all')
+  await first.node.entity(order, '7').ask('add', { amount: 0.5 })
+  await first.call('erase', { actor: 'order/gone' })
+  await first.call('journal compact', {})
+  expect(await sync(first)).toBe('changes')
+  expect(await sync(first)).toBe('changes')
+  await expect(local.read({ ...endpointOf(first), token: 'wrong' })).rejects.toMatchObject({
+    code: expect.stringMatching(/^(auth|credentials)-/),
+  })
+  await first.stop()
+  await using second = await serveInProcess({ ...options, apps: [nextRelease()] })
+  expect(await sync(second)).toBe('all')
+  expect(Object.keys((await local.read({ ...endpointOf(second), fields: ['due'] })).rows[0])).toEqual([
+    '_key',
+    '_change',
+    'due',
+  ])
+})
+
+test('sends each row once, and rejects the rows that accepts refuses', async () => {
+  await using service = await serveInProcess({ apps: [app] })
+  const local = project({ 'in.csv': 'line,id,amount\n1,a,2\n2,a,2\n3,b,-1\n4,,1\n' })
+  const write = { ...endpointOf(service), message: 'add', entityKey: 'id' }
+  for (const _ of [1, 2]) {
+    const run = await local.run({
+      tasks: {
+        a: { read: { path: 'in.csv' } },
+        b: { inputs: ['a'], rejectedMax: 2, write: { ...write, idempotencyKey: ['line'] } },
+      },
+    })
+    expect(JSON.stringify(run)).toContain('2 rows were rejected')
+    await local.write(write, [{ id: 'c', amount: 1 }], { loadId: 'same' })
+  }
+  expect((await local.read(endpointOf(service))).rows.slice(1)).toMatchObject([
+    { _key: 'a', total: 4 },
+    { _key: 'c', total: 1 },
+  ])
+  await expect(local.write({ ...write, message: 'ad' }, [{ id: 'a' }])).rejects.toMatchObject({
+    code: 'message-unknown',
+  })
+})
