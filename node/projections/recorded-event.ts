@@ -49,14 +49,13 @@ export function eventsOf(
   const { events = [] } = commit
   const end: JournalEvent[] =
     isForgetting(kind, commit) && !isKeyStream(id) ? [[forgottenName, undefined, 1]] : []
-  const saved = commit.state ?? commit.converted
+  // After a rollback, a newer release's conversion does not count.
+  const isUsable = (commit.converted?.version ?? 0) <= (statesOf?.version ?? 0)
+  const saved = commit.state ?? (isUsable ? commit.converted : undefined)
   if (statesOf !== undefined && saved !== undefined && entityKeyOf(id) !== undefined) {
-    // After a rollback, a newer release's conversion does not count.
-    if (commit.state !== undefined || saved.version <= statesOf.version) {
-      const replay = new Replay(storedEntity(statesOf, id), 'snapshot')
-      replay.take({ kind: 'whole', seq }, { state: saved })
-      end.push([stateName, replay.check().state, statesOf.version])
-    }
+    const replay = new Replay(storedEntity(statesOf, id), 'snapshot')
+    replay.take({ kind: 'whole', seq }, { state: saved })
+    end.push([stateName, replay.check().state, statesOf.version])
   }
   return [...events, ...end].map(([event, payload, version], index) => ({
     position,

@@ -96,7 +96,7 @@ export class EntityChanges {
         : ((await cluster.call(member, 'changedPaths', request)) as ChangedPaths)
     const members = cluster ? [...cluster.facts.members()].filter(isTrusted).map(({ number }) => number) : [0]
     const all = await Promise.all(
-      members.map(async (member) => ({ member, ...(await ask(member, { type })) })),
+      Array.from(members, async (member) => ({ member, ...(await ask(member, { type })) })),
     )
     const tips = all.filter(({ loadId }) => loadId !== '')
     const position = ['v1', ...tips.map(({ loadId, next }) => `${loadId}.${next}`)].join('_')

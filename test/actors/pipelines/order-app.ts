@@ -6,7 +6,7 @@ const orderWith = (defaults: object) =>
   defineEntity('order', {
     state: () => ({ total: 0, ...defaults }),
     accepts: { add: z.object({ amount: z.number().positive() }) },
-    on: { add: ({ state }, { amount }) => void (state.total += amount) },
+    on: { add: ({ state }, { amount }: { amount: number }) => void (state.total += amount) },
   })
 
 export const order = orderWith({})

@@ -10,7 +10,8 @@ import type { WriteContext } from '../connector.ts'
 const asksAtOnce = 64
 /** These say that the sink is misconfigured, or that the service cannot take any row now. */
 const sinkFailures =
-  /^(auth|credentials|access|role|client|connection|journal|store|disk|service)-|^(actor|definition|message)-unknown$|^(handler|start)-failed$/
+  /^(auth|credentials|access|role|client|connection|journal|store|disk|service|rate)-|^(actor|definition|message)-unknown$|^(handler|start)-failed$/
+const failsSink = (fault: Fault): boolean => sinkFailures.test(fault.code) || isOutage(fault)
 
 export interface MessageOptions {
   readonly type: string
@@ -51,7 +52,7 @@ export async function sendRows(
           retry: true,
         })
     } catch (error) {
-      if (!Fault.is(error) || isOutage(error) || sinkFailures.test(error.code)) throw error
+      if (!Fault.is(error) || failsSink(error)) throw error
       reject(`${error.code}: ${error.message}`)
     }
   }

@@ -1,6 +1,6 @@
 // Turns the output of `export --since` into captured changes, with a column for each field of the state.
 import { Fault } from 'troupe'
-import { asCaptured, changeColumn } from '../../data/columns.ts'
+import { asCaptured, changeColumn, nameList } from '../../data/columns.ts'
 import { isRecord } from '../../data/json.ts'
 import { RecordWriter } from '../../data/records.ts'
 import type { Client } from 'troupe/client'
@@ -33,6 +33,7 @@ export async function readStates(
   writer.declare([keyColumn, changeColumn, ...(fields ?? [])])
   // A state has dates of its own, so a string stays text even if it looks like a date.
   const textColumns = new Set([keyColumn, changeColumn, ...(typing.textColumns ?? [])])
+  const unseen = new Set(since === 'start' ? fields : [])
   const changes = client.stream('export', { type, since }, { signal: workspace.signal })
   for await (const change of changes as AsyncIterable<Change>) {
     if ('position' in change) since = change.position
@@ -43,6 +44,7 @@ export async function readStates(
     else {
       const entries = fieldsOf(change.state).filter(([name]) => fields?.includes(name) ?? true)
       for (const [name, value] of entries) {
+        unseen.delete(name)
         if (typeof value === 'string') textColumns.add(name)
         if (name === keyColumn || name === changeColumn)
           throw new Fault(
@@ -58,6 +60,8 @@ export async function readStates(
     }
     if (writer.rows > limit) break
   }
+  if (unseen.size > 0 && writer.rows > 1)
+    workspace.warn(`No state of "${type}" has ${nameList([...unseen])}; check the spelling under fields`)
   const table = await writer.finish({ ...typing, textColumns: [...textColumns] })
   const columns = table.columns.with(0, {
     name: keyColumn,
