@@ -10,7 +10,7 @@ import type { WriteContext } from '../connector.ts'
 const asksAtOnce = 64
 /** These say that the sink is misconfigured, or that the service cannot take any row now. */
 const sinkFailures =
-  /^(auth|credentials|access|role|client|connection|journal|store|disk|service|rate)-|^(actor|definition|message)-unknown$|^(handler|start)-failed$/
+  /^(auth|credentials|access|role|client|connection|journal|store|disk|service|rate)-|^(actor|definition|message)-unknown$|^(message|call|host|origin)-(denied|forbidden)$|^(handler|start)-failed$/
 const failsSink = (fault: Fault): boolean => sinkFailures.test(fault.code) || isOutage(fault)
 
 export interface MessageOptions {
