@@ -103,7 +103,7 @@ export class ActorWrites implements WriteMode {
       ended: (failure, isApplied) => {
         if (events !== undefined) this.#trial?.unapplied.shift()
         if (isApplied) {
-          stored.recordApplied(kind, kind === 'commit' ? stored.indexFields(cell.state) : saved)
+          stored.recordApplied(kind, kind === 'whole' ? saved : stored.indexFields(cell.state))
           stored.snapshot(cell.definition.snapshotEvery)
         }
         if (log.owner.gate?.isClosed === true) log.owner.gate.ended(seq, failure)
