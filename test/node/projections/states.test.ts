@@ -24,6 +24,6 @@ test('follows states, and refuses to read events that cannot exist', async () =>
     state: () => ({ total: 0 }),
     on: { $state: (state, { payload }) => Object.assign(state, payload) },
   })
-  await projection.caughtUp()
+  await projection.reached()
   expect(projection.state).toEqual({ total: 2 })
 })
