@@ -94,6 +94,7 @@ export class ActorWrites implements WriteMode {
     const { cell, log, stored } = this
     const { kind } = record
     const events = kind === 'commit' ? record.commit.events : undefined
+    let saved: NotedFields = undefined
     const seq: number = log.append(record, {
       apply: () => {
         if (kind !== 'end') return this.applyEvents(seq, events)
@@ -114,7 +115,7 @@ export class ActorWrites implements WriteMode {
     if (kind !== 'whole') return
     // This save includes the changes of any refused one. The state may change again before it is durable.
     this.#lostState = undefined
-    const saved: NotedFields = stored.indexFields(cell.state)
+    saved = stored.indexFields(cell.state)
   }
 
   stateReplaced(): void {
