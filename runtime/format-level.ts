@@ -46,12 +46,17 @@ export const formatLevels = {
   agentFiles: 4,
   agentArchivedTurns: 4,
   agentRepeatedApprovals: 4,
+  agentReplacedTurns: 5,
+  agentStreamedReasoning: 5,
+  agentChildren: 5,
+  agentUploads: 5,
 
   // Gateway
   gatewayUserBudgets: 4,
   gatewayLinkedResponses: 4,
   gatewayTenantCheck: 4,
   gatewayToolPrices: 4,
+  gatewayItemOrigins: 5,
 
   // Graph
   graphStableFileIds: 4,

@@ -5,9 +5,11 @@ import { internalKey } from './keys/key-store.ts'
 import { ChatCollector, normalizeChat } from './protocol/chat-collector.ts'
 import { badResponse } from './protocol/errors.ts'
 import { parseResponse } from './protocol/events.ts'
+import { reasoningOf, sourcesOf } from './protocol/reply-extras.ts'
 import { newId } from './system-sources.ts'
 import type { Self } from 'troupe'
 import type { Gateway } from './gateway.ts'
+import type { ChatSource } from './protocol/reply-extras.ts'
 import type { ChatMessage, ChatRequest, ChatResponse, StreamEvent } from './protocol/types.ts'
 import type { RequestRecord } from './statistics.ts'
 
@@ -18,6 +20,10 @@ export const runningGateways: Map<string, Gateway> = new Map()
 export interface ChatResult extends RequestRecord {
   readonly message: ChatMessage
   readonly finishReason: string
+  /** @internal The readable reasoning of a streamed reply. */
+  readonly reasoning?: string
+  /** @internal The pages that a streamed reply cites. */
+  readonly sources?: readonly ChatSource[]
 }
 
 export interface ChatOptions {
@@ -33,25 +39,33 @@ export interface ChatOptions {
   readonly signal?: AbortSignal | undefined
   /** Streams the reply. Text accumulates while a returned promise is pending. */
   readonly onText?: ((text: string) => unknown) | undefined
+  /** @internal Streams the reasoning, if `onText` is set too. */
+  readonly onReasoning?: ((text: string) => unknown) | undefined
 }
 
 export async function complete(
   gateway: Gateway,
   request: ChatRequest,
-  { signal, costUsdMax, skipsCache, onText, user, mode }: ChatOptions,
+  { signal, costUsdMax, skipsCache, onText, onReasoning, user, mode }: ChatOptions,
 ): Promise<ChatResult> {
   signal?.throwIfAborted()
   const controller = new AbortController()
   const cancel = () => controller.abort()
   signal?.addEventListener('abort', cancel)
   const collector = new ChatCollector()
+  let reasoning = ''
+  const sources: ChatSource[] = []
   const collect = (frames: string) => {
     for (const [, json = ''] of frames.matchAll(/(?:^|\n)data: ?(\{[^\n]*)/g)) {
       const event = parseResponse(json) as StreamEvent
       normalizeChat(event)
       collector.add(event)
-      const text = event.choices?.[0]?.delta?.content
-      if (text) onText?.(text)
+      const delta = event.choices?.[0]?.delta ?? {}
+      const thought = reasoningOf({ ...delta, thinking_blocks: null })
+      reasoning += thought
+      sources.push(...sourcesOf(delta))
+      if (thought) onReasoning?.(thought)
+      if (delta.content) onText?.(delta.content)
     }
   }
   let hasStreamed = false
@@ -75,7 +89,15 @@ export async function complete(
     })
     if (onText) {
       collect(text)
-      return { ...record, message: collector.message, finishReason: collector.finishReason }
+      // Thinking blocks are not increments, so they are read from the whole message.
+      reasoning ||= reasoningOf(collector.message)
+      return {
+        ...record,
+        message: collector.message,
+        finishReason: collector.finishReason,
+        reasoning,
+        sources,
+      }
     }
     const response: unknown = JSON.parse(text)
     normalizeChat(response as StreamEvent)
@@ -111,10 +133,10 @@ const costs = new Map<string, Promise<number>>()
 function relayCall(
   self: Self,
   { id, request, options }: Relayed,
-  onText?: (text: string) => void,
+  listeners?: Pick<ChatOptions, 'onText' | 'onReasoning'>,
 ): Promise<ChatResult> {
   const gateway = gatewayOf(self)
-  const result = complete(gateway, request, { ...options, signal: self.signal, onText })
+  const result = complete(gateway, request, { ...options, signal: self.signal, ...listeners })
   const cost = result.then(
     ({ costUsd }) => costUsd,
     (error: unknown) => Number((error as Fault).details?.['costUsd'] ?? 0),
@@ -128,25 +150,33 @@ export const relay = defineActor('gateway-relay', {
   on: {
     chat: (self, call: Relayed): Promise<ChatResult> => relayCall(self, call),
     cost: async (_, id: string): Promise<number> => (await costs.get(id)) ?? 0,
-    /** Yields the text since the previous item, and then the result. */
-    async *stream(self, relayed: Relayed): AsyncGenerator<string | ChatResult> {
+    /** Yields the reasoning and the text since the previous item, and then the result. */
+    async *stream(self, relayed: Relayed): AsyncGenerator<string | { thought: string } | ChatResult> {
       let unsent = ''
+      let unsentThought = ''
       let arrival = Promise.withResolvers<void>()
       const call = { isOver: false }
       const onText = (text: string) => {
         unsent += text
         arrival.resolve()
       }
-      const result = relayCall(self, relayed, onText)
+      const onReasoning = (text: string) => {
+        unsentThought += text
+        arrival.resolve()
+      }
+      const result = relayCall(self, relayed, { onText, onReasoning })
       void Promise.allSettled([result]).then(() => {
         call.isOver = true
         return arrival.resolve()
       })
       while (!call.isOver || unsent !== '') {
-        if (unsent === '') await arrival.promise
+        if (unsent === '' && unsentThought === '') await arrival.promise
         arrival = Promise.withResolvers()
         const text = unsent
         unsent = ''
+        const thought = unsentThought
+        unsentThought = ''
+        if (thought !== '') yield { thought }
         if (text !== '') yield text
       }
       yield await result
@@ -162,7 +192,7 @@ export const relay = defineActor('gateway-relay', {
 export async function chat(
   self: Pick<Self, 'lookup' | 'node'>,
   request: ChatRequest,
-  { signal, onText, onCancelled, ...options }: ChatOptions = {},
+  { signal, onText, onReasoning, onCancelled, ...options }: ChatOptions = {},
 ): Promise<ChatResult> {
   const ref = self.lookup(relay, `${relayPath}/${self.node.name}`)
   const limits = { timeoutMs: modelRequestMsMax, ...(signal && { signal }) }
@@ -170,8 +200,9 @@ export async function chat(
   try {
     if (onText === undefined) return await ref.ask('chat', { id, request, options }, limits)
     for await (const item of ref.stream('stream', { id, request, options }, { ...limits, window: 1 })) {
-      if (typeof item !== 'string') return item
-      await onText(item)
+      if (typeof item === 'string') await onText(item)
+      else if ('thought' in item) await onReasoning?.(item.thought)
+      else return item
     }
     throw badResponse('the stream has no result')
   } finally {

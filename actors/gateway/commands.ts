@@ -25,7 +25,9 @@ const createKey = defineCommand({
   role: 'operate',
   parameters: {
     ...keyParameters,
-    tenant: param.option(param.text('keys of one tenant share cached responses; default: the key name')),
+    tenant: param.option(
+      param.text('keys of one tenant share conversations and cached responses; default: the key name'),
+    ),
     model: param.repeated(param.text('an allowed model; default: all')),
     cache: param.optionOr(
       param.choice('response cache; exact applies only at temperature 0', [

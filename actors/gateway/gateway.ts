@@ -7,11 +7,13 @@ import { Bill } from './keys/bill.ts'
 import { KeyClient } from './keys/key-client.ts'
 import { keyStorePath } from './keys/key-store.ts'
 import { badResponse } from './protocol/errors.ts'
+import { originOf } from './protocol/foreign-history.ts'
 import { checkBounded, complexityOf, measureRequest, parseRequest, userOf } from './protocol/request.ts'
 import { typicalOutputTokens } from './providers/attempt.ts'
 import { countTokens } from './providers/count-tokens.ts'
 import { callWithFallback } from './providers/fallback.ts'
 import { orderTargets } from './providers/routing.ts'
+import { partialResponse } from './responses/partial-response.ts'
 import { ResponseStore } from './responses/response-store.ts'
 import { RouteTable } from './settings/route-table.ts'
 import { Statistics } from './statistics.ts'
@@ -207,7 +209,9 @@ export class Gateway {
         return hit.text
       }
       let copy = cacheKey === undefined ? undefined : ''
+      let delivered = ''
       const write = (text: string) => {
+        if (expanded && given['store'] !== false) delivered += text
         if (copy !== undefined) copy = copy.length > cachedResponseLengthMax ? undefined : copy + text
         return request.write?.(text, record)
       }
@@ -228,16 +232,23 @@ export class Gateway {
         ownership: this.responses.ownership(key.tenant),
         onHeaders: (headers) => request.onHeaders?.(headers),
       }
+      const store = async () => {
+        if (!expanded || mode === 'compact') return
+        try {
+          const { attempt } = bill
+          const response = attempt?.response ?? partialResponse(delivered)
+          const origin = attempt?.response ? originOf(attempt.target) : ''
+          if (response) await this.responses.save(expanded, response, key.tenant, origin)
+        } catch (error) {
+          // The answer is paid for, so it is delivered even if it cannot be stored.
+          this.#host.log.warn(`Cannot store a response: ${String(error)}`)
+        }
+      }
       const text = await callWithFallback(
         call,
         orderTargets(route, complexity, { ...bound, output: Math.min(bound.output, typicalOutputTokens) }),
         bill,
-      )
-      // The answer is paid for, so it is delivered even if it cannot be stored.
-      if (expanded && bill.attempt?.response && mode !== 'compact')
-        await this.responses
-          .save(expanded, bill.attempt.response, key.tenant)
-          .catch((error: unknown) => this.#host.log.warn(`Cannot store a response: ${String(error)}`))
+      ).finally(store)
       if (cacheKey && copy !== undefined)
         this.cache.put(cacheKey, { text: copy + text, costUsd: bill.attemptCost / nanosPerUsd, semantic })
       return text

@@ -2,7 +2,7 @@
 export { app } from './app.ts'
 export { chat } from './chat.ts'
 export { chatDirectly } from './providers/direct.ts'
-export { startScriptedProvider } from './scripted-provider.ts'
+export { scriptedModel, startScriptedProvider } from './scripted-provider.ts'
 export type { ChatOptions, ChatResult } from './chat.ts'
 export type { GatewayConfig } from './config.ts'
 export type { KeyInfo } from './keys/key-store.ts'

@@ -44,6 +44,17 @@ export async function startScriptedProvider(script: ProviderScript, port = 0): P
   }
 }
 
+/** The same provider without a socket, for `service(origin, …)` of `simulateApp`. */
+export function scriptedModel(
+  script: (request: ChatRequest) => NonNullable<ScriptedReply> | Promise<NonNullable<ScriptedReply>>,
+): (request: Request) => Promise<Response> {
+  return async (incoming) => {
+    const request = (await incoming.json()) as ChatRequest
+    const headers = { 'content-type': request.stream ? 'text/event-stream' : 'application/json' }
+    return new Response(encode(request, await script(request)), { headers })
+  }
+}
+
 function encode({ model, stream, messages }: ChatRequest, reply: NonNullable<ScriptedReply>): string {
   const head = { id: 'chatcmpl-scripted', created: 0, model }
   const usage = { prompt_tokens: 10, completion_tokens: 5, total_tokens: 15 }

@@ -40,9 +40,20 @@ export function adaptChat(messages: ChatMessage[], isOpenAi: boolean): ChatMessa
 /** The ids of the items that the gateway made: a kind, the response's random part, and a position. */
 export const ownItemId: RegExp = /^[a-z]+_(tg[\da-f]{32})_\d+$/
 
-/** OpenAI looks up the ids of input items, and does not know the gateway's. */
-export function adaptItems(items: Json[]): Json[] {
-  return items.flatMap((item) => {
+/** The field that marks an item which the gateway put in place of a reference. It names the target that has the item. */
+export const originField = 'troupe_origin'
+
+export const originOf = ({ provider, model }: { provider: { name: string }; model: string }): string =>
+  `${provider.name}/${model}`
+
+/** OpenAI looks up the ids of input items, and knows neither the gateway's ids nor those of another account. */
+export function adaptItems(items: Json[], target?: string): Json[] {
+  return items.flatMap((item): Json[] => {
+    const { [originField]: origin, ...content } = item
+    if (origin !== undefined) {
+      if (origin === target) return [{ type: 'item_reference', id: item['id'] }]
+      return item['type'] === 'reasoning' ? [] : [{ ...content, id: undefined }]
+    }
     if (isPackedState(item['encrypted_content'])) return []
     if (typeof item['id'] !== 'string' || !ownItemId.test(item['id'])) return [item]
     return item['type'] === 'reasoning' ? [] : [{ ...item, id: undefined }]

@@ -3,7 +3,7 @@ import { Fault } from 'troupe'
 import * as chatToMessages from '../protocol/chat-to-messages.ts'
 import * as chatToResponses from '../protocol/chat-to-responses.ts'
 import { untranslatable } from '../protocol/errors.ts'
-import { adaptChat, adaptItems, adaptMessages } from '../protocol/foreign-history.ts'
+import { adaptChat, adaptItems, adaptMessages, originOf } from '../protocol/foreign-history.ts'
 import * as messagesToChat from '../protocol/messages-to-chat.ts'
 import * as responsesToChat from '../protocol/responses-to-chat.ts'
 import type { Api, ChatRequest, Json, MessagesRequest, RequestBody, Translation } from '../protocol/types.ts'
@@ -49,7 +49,7 @@ export function providerRequest(
     if (api === 'chat') body.messages = adaptChat((body as ChatRequest).messages, type === 'openai')
     if (api === 'chat' && body.stream) body.stream_options = { ...body.stream_options, include_usage: true }
     if (api === 'responses' && Array.isArray(body['input']))
-      body['input'] = adaptItems(body['input'] as Json[])
+      body['input'] = adaptItems(body['input'] as Json[], originOf(target))
     return { api, body, translations }
   } catch (error) {
     throw Fault.is(error) ? error : untranslatable('a malformed message or tool')

@@ -54,6 +54,9 @@ export function* objectsCreated({ api, body }: ProviderRequest, answer: Json): G
   const keepsItems = api === 'responses' && (body['store'] !== false || Boolean(body['conversation']))
   if (keepsItems) yield* names('item', answer['item'], ((answer['response'] ?? answer) as Json)['output'])
   if (api === 'messages' && body['thread']) yield* names('thread', answer['message'] ?? answer)
+  // The provider can replace a tool's `container: { type: 'auto' }` with the id of the container that it has created.
+  for (const part of partsOf((answer['response'] ?? answer) as Json, /^(tools|environment)$/))
+    if (hasType(part, inContainer)) yield* names('container', part['container'], part['container_id'])
   for (const part of partsOf(answer, outputFields)) {
     yield* names('container', part['container'], part['container_id'])
     if (isObject(part['audio'])) yield* names('audio', part['audio'])

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto'
 import { Fault, formatLevels } from 'troupe'
 import { invalidRequest } from '../protocol/errors.ts'
-import { ownItemId } from '../protocol/foreign-history.ts'
+import { originField, ownItemId } from '../protocol/foreign-history.ts'
 import { parseJson } from '../protocol/json.ts'
 import { itemsOf } from '../protocol/responses-to-chat.ts'
 import { objectsCreated, objectsUsed } from './provider-objects.ts'
@@ -26,6 +26,8 @@ const providerObjectsMax = 10_000
 /** For the marks of objects that a provider can keep until they are deleted. */
 const centuryMs = 36_500 * 86_400_000
 const lookupsAtOnce = 64
+/** The kinds of items that every provider can be given, or can do without. */
+const portableItems: ReadonlySet<unknown> = new Set(['message', 'function_call', 'reasoning'])
 const retried = { retry: true } as const
 
 function notFound(id: string, status: number, providerCode: string): Fault {
@@ -36,6 +38,16 @@ function notFound(id: string, status: number, providerCode: string): Fault {
 }
 
 const isOwn = (id: string): boolean => id.startsWith('resp_tg')
+const isReference = ({ type, role }: ResponseItem): boolean =>
+  type === 'item_reference' || (type ?? role) === undefined
+const tooManyObjects = (): Fault =>
+  invalidRequest(`it has over ${providerObjectsMax} ids of items, files and other objects`)
+
+/** Leads from a provider's item id to its response, so that deleting the response also deletes the item's content. */
+interface ItemPointer {
+  readonly responseId: string
+  readonly origin: string
+}
 
 interface Expanded {
   readonly body: RequestBody
@@ -70,7 +82,7 @@ export class ResponseStore {
   }
 
   /**
-   * Replaces `previous_response_id`, and references to items that the gateway made, with their content. An id that
+   * Replaces `previous_response_id`, and references to stored items, with their content. An id that
    * is not stored is left to the provider, unless it may be another tenant's. `inherited` counts the earlier items.
    */
   async expand(body: RequestBody, tenant: string, { targets }: Route): Promise<Expanded> {
@@ -85,20 +97,40 @@ export class ResponseStore {
     )
       throw notFound(id, 400, 'previous_response_not_found')
     const input = [...(earlier ?? [])]
-    const outputs = new Map<string, ResponseItem[]>()
-    for (const item of itemsOf(body)) {
-      const isReference = item.type === 'item_reference' || (item.type ?? item.role) === undefined
-      const key = isReference ? ownItemId.exec(String(item.id))?.[1] : undefined
-      if (key && !outputs.has(key)) outputs.set(key, outputOf(await this.#load(`resp_${key}`, tenant)))
-      const found = key ? outputs.get(key)?.find((one) => one.id === item.id) : item
-      if (found === undefined) throw notFound(String(item.id), 404, 'item_not_found')
-      input.push(found)
+    const outputs = new Map<string, Promise<ResponseItem[]>>()
+    const find = async (responseId: string, itemId: unknown) => {
+      if (!outputs.has(responseId)) outputs.set(responseId, this.#load(responseId, tenant).then(outputOf))
+      return (await outputs.get(responseId))?.find((one) => one.id === itemId)
     }
+    const resolve = async (item: ResponseItem): Promise<ResponseItem> => {
+      if (!isReference(item)) return item
+      const key = ownItemId.exec(String(item.id))?.[1]
+      if (key) {
+        const own = await find(`resp_${key}`, item.id)
+        if (own === undefined) throw notFound(String(item.id), 404, 'item_not_found')
+        return own
+      }
+      const pointer = await this.#load(String(item.id), `:item ${tenant}`)
+      if (pointer === undefined) return item
+      const { responseId, origin } = JSON.parse(pointer.response) as ItemPointer
+      const found = await find(responseId, item.id)
+      return found ? Object.assign({ [originField]: origin }, found) : item
+    }
+    const unresolved = [...itemsOf(body)]
+    if (unresolved.filter(isReference).length > providerObjectsMax) throw tooManyObjects()
+    while (unresolved.length > 0)
+      input.push(...(await Promise.all(unresolved.splice(0, lookupsAtOnce).map(resolve))))
     if (earlier) return { body: { ...rest, input }, inherited: earlier.length, previousId: id as string }
     return { body: outputs.size > 0 ? { ...body, input } : body, inherited: 0 }
   }
 
-  async save({ body, inherited, previousId }: Expanded, response: Json, tenant: string): Promise<void> {
+  /** `origin` names the target that keeps the response. It is empty for an unfinished response, which none keeps. */
+  async save(
+    { body, inherited, previousId }: Expanded,
+    response: Json,
+    tenant: string,
+    origin = '',
+  ): Promise<void> {
     if (body['store'] === false || this.#ttlMs === 0) return
     // Only the provider has the start of a conversation that began there, so its tenant continues it there.
     const isOutside = Boolean(body['previous_response_id'])
@@ -123,6 +155,12 @@ export class ResponseStore {
       await link.ask('save', { stored, ttlMs: this.#ttlMs }, retried)
       previous = link.path
     }
+    if (isOwn(id) || this.#node.formatLevel < formatLevels.gatewayItemOrigins) return
+    const pointer = markOf({ responseId: id, origin }, this.#ttlMs)
+    const items = (response['output'] as ResponseItem[]).filter(({ type }) => portableItems.has(type))
+    await Promise.all(
+      items.map((item) => this.#entity(String(item.id), `:item ${tenant}`).ask('save', pointer, retried)),
+    )
   }
 
   /** `isReadOnly` is for a request that adds nothing to its conversation or container. */
@@ -132,8 +170,7 @@ export class ResponseStore {
     return {
       check: async (request) => {
         const names = new Set(objectsUsed(request))
-        if (names.size > providerObjectsMax)
-          throw invalidRequest(`it has over ${providerObjectsMax} ids of items, files and other objects`)
+        if (names.size > providerObjectsMax) throw tooManyObjects()
         const checkOne = async (name: ObjectName): Promise<void> => {
           const isWritten = !isReadOnly && /^(conversation|container) /.test(name)
           if (!(await this.#mayUse(name, tenant, isWritten ? centuryMs : undefined)))
@@ -227,8 +264,8 @@ export class ResponseStore {
   }
 }
 
-function markOf(owner: string | null, ttlMs: number): { stored: Stored; ttlMs: number } {
-  return { stored: { version: 1, input: '[]', response: JSON.stringify(owner) }, ttlMs }
+function markOf(value: ItemPointer | string | null, ttlMs: number): { stored: Stored; ttlMs: number } {
+  return { stored: { version: 1, input: '[]', response: JSON.stringify(value) }, ttlMs }
 }
 
 function outputOf(stored: { response: string } | undefined): ResponseItem[] {
