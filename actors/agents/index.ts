@@ -1,5 +1,6 @@
 // Durable agents with tools, memory and limits, and a team of them that builds pipelines.
-export { defineAgent, runAgent } from './agent/define-agent.ts'
+export { agentTool, defineAgent } from './agent/define-agent.ts'
+export { runAgent } from './agent/run-agent.ts'
 export { defineTool } from './agent/toolbox.ts'
 export { app } from './app.ts'
 export { dataTools } from './data/tools.ts'

@@ -1,4 +1,5 @@
-// Bytes stored and CPU per turn of one conversation, around turn 100 and turn 1,000. CPU includes the scripted provider.
+// Bytes stored and CPU per turn of one conversation, around turn 100 and turn 1,000. Turn 500 has an attachment.
+// CPU includes the scripted provider.
 import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,6 +11,7 @@ import type { Report } from '../standalone.ts'
 
 /** Several compactions fall into a window of this many turns. */
 const windowTurns = 150
+const attachment = { url: `data:text/plain;base64,${btoa('The parties agree. '.repeat(2_500))}` }
 
 /** Without the zeros that files are preallocated with. */
 function bytesIn(folder: string): number {
@@ -39,7 +41,7 @@ export async function conversation(report: Report): Promise<void> {
   const talkUntil = async (last: number) => {
     while (turn < last) {
       const id = String(++turn)
-      await agent.ask('send', { id, text: `Where is order ${id}?` })
+      await agent.ask('send', { id, text: `Where is order ${id}?`, files: turn === 500 ? [attachment] : [] })
       for (let run; run?.status !== 'completed'; await sleep(20)) {
         run = await agent.ask('status', id)
         if (run?.fault) throw new Error(run.fault.message)

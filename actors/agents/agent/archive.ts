@@ -3,7 +3,7 @@ import { checkTexts } from './input.ts'
 import { fingerprint } from './state.ts'
 import { turnOf, viewOf } from './view.ts'
 import type { AgentState, Entry } from './state.ts'
-import type { AgentView } from './types.ts'
+import type { AgentSpec, AgentView } from './types.ts'
 
 /** Recent turns that stay in an agent's view, unless they have over two million characters. */
 const viewTurnsMin = 50
@@ -35,8 +35,12 @@ interface Archived {
 }
 
 /** A position is the number of earlier turns, a colon, and where to continue in the event history. */
-export async function pageOf(self: Archived, position: string | undefined): Promise<AgentView> {
-  if (position === undefined) return viewOf(self.state)
+export async function pageOf(
+  self: Archived,
+  spec: AgentSpec,
+  position: string | undefined,
+): Promise<AgentView> {
+  if (position === undefined) return viewOf(self.state, spec)
   checkTexts({ before: position })
   const [, count = 0, cursor] = /^(\d+):(.+)?$/.exec(position) ?? []
   let before = cursor
@@ -48,7 +52,10 @@ export async function pageOf(self: Archived, position: string | undefined): Prom
     left -= entries.length
     before = next ?? undefined
     if (left < Number(count))
-      return { turns: entries.map(turnOf), ...(left > 0 && next && { before: `${left}:${next}` }) }
+      return {
+        turns: entries.map((entry) => turnOf(entry, spec)),
+        ...(left > 0 && next && { before: `${left}:${next}` }),
+      }
   } while (before !== undefined)
   return { turns: [] }
 }

@@ -1,4 +1,5 @@
 // Keeps a conversation within the model's context: a digest replaces its oldest turns.
+import { sizeOf } from './archive.ts'
 import { checkTexts } from './input.ts'
 import { historyOf, withoutNote } from './request.ts'
 import { filesLength } from './tool-output.ts'
@@ -8,9 +9,11 @@ import type { Digest, Entry } from './state.ts'
 import type { ToolContext } from './types.ts'
 
 /** Characters of earlier turns that an agent sends to its model. */
-export const contextLengthDefault = 60_000
+export const contextLengthDefault = 400_000
 /** Earlier turns that an agent sends to its model whole. */
 const contextTurnsMax = 60
+/** Characters of JSON in the turns that an agent sends to its model whole, with their files and whole results. */
+const contextStoredLengthMax = 2_400_000
 
 export type Context = Pick<RequestInput, 'digest' | 'earlier'>
 
@@ -18,9 +21,9 @@ export type Context = Pick<RequestInput, 'digest' | 'earlier'>
 function turnLength({ task, run }: Entry): number {
   const files = [...(task.files ?? []), ...Object.values(run.files ?? {}).flat()]
   const texts = files.filter(({ url }) => url.startsWith('data:text/'))
-  return (
-    task.prompt.length + JSON.stringify(run.transcript).length + filesLength(files) / 40 + filesLength(texts)
-  )
+  const textBytes = filesLength(texts) * 0.75
+  const mediaLength = (filesLength(files) - filesLength(texts) + (task.uploadedLength ?? 0)) / 50
+  return task.prompt.length + JSON.stringify(run.transcript).length + textBytes + mediaLength
 }
 
 export const lengthOf = ({ digest, earlier }: Context): number =>
@@ -38,13 +41,22 @@ export async function fitContext(
   lengthMax: number,
   context: ToolContext,
 ): Promise<Context> {
-  if (earlier.length <= contextTurnsMax && lengthOf({ digest, earlier }) <= lengthMax)
+  if (
+    earlier.length <= contextTurnsMax &&
+    lengthOf({ digest, earlier }) <= lengthMax &&
+    sizeOf(earlier) <= contextStoredLengthMax
+  )
     return { digest, earlier }
   let kept = 0
+  let stored = 0
+  // The latest turn may take all of the room that the digest leaves.
+  const shareOf = (index: number) => (index === earlier.length - 1 ? 0.6 : 0.4)
   const cut =
     earlier.findLastIndex(
       (turn, index) =>
-        (kept += turnLength(turn)) > lengthMax * 0.4 || earlier.length - index > contextTurnsMax / 2,
+        (kept += turnLength(turn)) > lengthMax * shareOf(index) ||
+        (stored += sizeOf([turn])) > contextStoredLengthMax / 2 ||
+        earlier.length - index > contextTurnsMax / 2,
     ) + 1
   const old = earlier.slice(0, cut)
   const messages = historyOf(earlier, cut)
@@ -83,8 +95,8 @@ export async function fitContext(
 }
 
 /** The results of a failed turn are left out, because a provider may have refused them. */
-function callsOf({ task, run }: Entry): Digest['calls'] {
-  return repliesOf(task.id, run)
+export function callsOf({ task, run }: Entry): Digest['calls'] {
+  const own = repliesOf(task.id, run)
     .flatMap(({ calls }) => calls)
     .map(({ tool, arguments: json, result, decision }) => {
       const shown = run.status === 'failed' && result?.startsWith('Error:') === false ? 'it ran' : result
@@ -94,4 +106,5 @@ function callsOf({ task, run }: Entry): Digest['calls'] {
         isApproved: decision?.isApproved === true,
       }
     })
+  return [...(task.abandonedCalls ?? []), ...own]
 }

@@ -1,17 +1,23 @@
 // Defines durable agents. Each model or tool call runs as a background task, and is persisted before the next starts.
-import { setTimeout as sleep } from 'node:timers/promises'
+import { inspect } from 'node:util'
 import { Fault, defineActor, formatLevels, requireFormatLevel } from 'troupe'
 import { knownPrompt, pageOf, sizeOf, turnsToArchive } from './archive.ts'
-import { checkTexts, invalid, readDecision, readMessage } from './input.ts'
-import { agentEvents, agentTasksMax, fingerprint, isUnfinished } from './state.ts'
+import { cancelled, childOf } from './child.ts'
+import { checkTexts, invalid, readBody, readDecision, readMessage, readReplaces } from './input.ts'
+import { recall, recallTool } from './recall.ts'
+import { replacementOf, turnsFrom } from './replace.ts'
+import { agentEvents, agentTasksMax, fingerprint, isUnfinished, pendingCall, turnsOf } from './state.ts'
 import { performStep } from './step.ts'
 import { Toolbox } from './toolbox.ts'
-import { forCustomer, summaryOf, viewOf } from './view.ts'
+import { readPart, readUpload, uploadedLength } from './uploads.ts'
+import { forCustomer, listingOf, summaryOf, viewOf } from './view.ts'
 import type { Definition, Ref, Self, TaskDone, TaskFailed } from 'troupe'
-import type { AgentState, Pause, Step, StoredTask } from './state.ts'
+import type { ChildTool } from './child.ts'
+import type { AgentState, Entry, Pause, Step, StoredTask } from './state.ts'
 import type { Progress } from './step.ts'
 import type {
   AgentDecision,
+  AgentFilePart,
   AgentMessage,
   AgentNote,
   AgentProtocol,
@@ -21,6 +27,7 @@ import type {
   AgentTask,
   AgentText,
   AgentView,
+  Tool,
   WatchedTurn,
 } from './types.ts'
 
@@ -28,13 +35,13 @@ import type {
 const conversationLengthMax = 6_000_000
 /** A durable timer at this interval activates an interrupted agent, even if it receives no message. */
 const resumeMs = 5_000
-const pollMs = 100
 
 type Page = { before?: string | undefined }
 
 interface AgentHandlers<C> {
   start(self: Self, task: AgentTask<C>): AgentRun
   send(self: Self, message: AgentMessage): void
+  attach(self: Self, part: AgentFilePart): void
   status(self: Self, id: string): AgentRun | undefined
   view(self: Self, page?: Page): AgentView
   history(self: Self, page?: Page): AgentView<WatchedTurn>
@@ -58,13 +65,16 @@ export type Agent<C = unknown, N extends string = string> = Definition<
 /** By name, for the commands that list conversations. */
 export const definedAgents: Map<string, Agent> = new Map()
 
-interface AgentSelf extends Pick<Self, 'ref' | 'lookup' | 'entity' | 'node' | 'path' | 'task' | 'after'> {
-  readonly state: AgentState
+interface AgentSelf extends Pick<
+  Self,
+  'ref' | 'lookup' | 'entity' | 'node' | 'path' | 'task' | 'after' | 'log'
+> {
+  readonly state: AgentState & { key: string }
   readonly resources: { toolbox: Toolbox; running: { step: string } }
 }
 
 const unfinished = ({ tasks }: AgentState) => [...tasks.values()].filter(isUnfinished)
-const turnsOf = ({ tasks }: AgentState) => [...tasks.values()].filter(({ task }) => task.isTurn)
+const stepOf = ({ task, run }: Entry) => `${task.id}/${run.transcript.length}`
 const callerOf = ({ metadata }: Pick<Self, 'metadata'>) => metadata['caller']?.toString()
 
 /** A task that is queued behind a paused one reports that pause, so that its caller does not wait without a cause. */
@@ -78,7 +88,7 @@ function runOf(state: AgentState, id: string): AgentRun | undefined {
 function current(state: AgentState) {
   const [entry] = unfinished(state)
   if (entry?.run.status !== 'running') return undefined
-  return { ...entry, step: `${entry.task.id}/${entry.run.transcript.length}` }
+  return { ...entry, step: stepOf(entry) }
 }
 
 /** Set before the event that starts work, so that no crash leaves work without a timer. */
@@ -86,15 +96,34 @@ function setResumeTimer(self: Pick<Self, 'after'>): void {
   self.after(resumeMs, 'resume', undefined, { durable: true, key: 'resume' })
 }
 
+/** A child asks before each step, because its parent's `cancel` can be lost, or arrive before the task. */
+async function checkParent(self: AgentSelf, parent: NonNullable<StoredTask['parent']>, signal: AbortSignal) {
+  const agent = definedAgents.get(parent.agent)
+  const run = agent && (await self.entity(agent, parent.key).ask('status', parent.id, { retry: { signal } }))
+  if (run?.status !== 'running' && run?.status !== 'paused') throw cancelled()
+}
+
 /**
  * Defines an entity type whose entities work on tasks and turns one at a time. Their nodes must run the gateway app.
  * @throws {Fault} `agent-invalid`
  */
-export function defineAgent<C = undefined, const N extends string = string>(
+export function defineAgent<C = undefined, const N extends string = string, Body = unknown>(
   name: N,
-  spec: AgentSpec<C>,
+  spec: AgentSpec<C, Body>,
 ): Agent<C, N> {
   checkTexts({ instructions: spec.instructions })
+  if (spec.recalls && spec.tools?.['recall'])
+    throw invalid('two tools are named "recall"', 'Rename your tool.')
+  const tools = { ...spec.tools, ...(spec.recalls && { recall: recallTool }) }
+
+  /** Stops the model call, tool or child agent that the first unfinished task is waiting for. */
+  function interrupt(self: AgentSelf & Pick<Self, 'cancel'>): void {
+    self.cancel('step')
+    self.resources.running.step = ''
+    const [entry] = unfinished(self.state)
+    const call = entry && pendingCall(entry.run)
+    if (call) childOf(spec, call.function.name, self, `${self.path}/${stepOf(entry)}`)?.tell('cancel')
+  }
 
   function advance(self: AgentSelf): void {
     const next = current(self.state)
@@ -108,6 +137,9 @@ export function defineAgent<C = undefined, const N extends string = string>(
       ...structuredClone(next),
       spec,
       toolbox,
+      address: { agent: name, key: self.state.key },
+      logBug: (tool: string, error: unknown) =>
+        self.log.error(`The tool "${tool}" threw ${error instanceof Error ? error.stack : inspect(error)}`),
       digest: isTurn ? digest : undefined,
       earlier: turns.slice((digest?.turns ?? 0) - (archive?.turns ?? 0), turns.findIndex(isUnfinished)),
       memory: next.task.usesMemory === false ? [] : [...self.state.memory],
@@ -119,7 +151,8 @@ export function defineAgent<C = undefined, const N extends string = string>(
     }>
     const charge = (costUsd: number) => ref.tell('charge', { id, costUsd })
     self.task(
-      (signal) => {
+      async (signal) => {
+        if (input.task.parent) await checkParent(self, input.task.parent, signal)
         const report = (progress: Progress) =>
           ref.ask('stepProgress', { ...progress, step: next.step }, { timeoutMs: 600_000, signal })
         return performStep({ ...input, report, charge }, { ...context, signal })
@@ -141,30 +174,38 @@ export function defineAgent<C = undefined, const N extends string = string>(
   const definition = defineActor(name, {
     state: (key: string): AgentState & { key: string } => ({ key, tasks: new Map(), memory: [] }),
     events: agentEvents(spec.memoryMax ?? 20),
-    resources: { toolbox: () => new Toolbox(spec), running: () => ({ step: '' }) },
+    resources: { toolbox: () => new Toolbox({ ...spec, tools }), running: () => ({ step: '' }) },
     view: (state, { roles }) =>
       roles.some((role) => role === 'view' || role === spec.staffRole)
-        ? viewOf(state)
-        : forCustomer(viewOf(state)),
-    index: summaryOf,
-    internal: ['stepProgress', 'stepDone', 'stepFailed', 'charge'],
+        ? viewOf(state, spec)
+        : forCustomer(viewOf(state, spec)),
+    index: (state) => (spec.index ? listingOf(state, spec) : summaryOf(state)),
+    ...(spec.index && { indexVersion: spec.indexVersion ?? 1 }),
+    internal: ['stepProgress', 'stepDone', 'stepFailed', 'charge', 'recall', 'summary', 'upload'],
     on: {
-      async start(self, task: AgentTask) {
+      async start(self, task: StoredTask) {
         checkTexts({ id: task?.id, prompt: task?.prompt, preamble: task?.preamble ?? '' })
         if (!self.state.tasks.has(task.id))
-          await self.persist('started', admit(self, { ...task, caller: callerOf(self), atMs: self.now() }))
+          await self.persist(
+            'started',
+            admit(self, { ...task, caller: task.parent?.caller ?? callerOf(self), atMs: self.now() }),
+          )
         advance(self)
         return runOf(self.state, task.id)
       },
       async send(self, message: AgentMessage) {
-        const { id, text: prompt, files } = readMessage(message)
+        const replaces = readReplaces(message)
+        const replaced = replaces === undefined ? [] : turnsFrom(self.state, replaces)
+        if (replaces !== undefined)
+          requireFormatLevel(self.node, formatLevels.agentReplacedTurns, 'edit or regenerate a message')
+        const { id, text: prompt, files } = readMessage(message, replaced[0]?.task.files)
         if (files.length > 0) requireFormatLevel(self.node, formatLevels.agentFiles, 'send files to an agent')
         const known = knownPrompt(self.state, id)
         if (known && known !== fingerprint(prompt))
           throw invalid(`the id "${id}" belongs to another message`, 'Give each message a new id.')
         if (known === undefined) {
           const old =
-            self.node.formatLevel < formatLevels.agentArchivedTurns
+            replaced.length > 0 || self.node.formatLevel < formatLevels.agentArchivedTurns
               ? []
               : turnsToArchive(self.state, turnsOf(self.state))
           if (old.length > 0) await self.persist('archived', old)
@@ -175,24 +216,35 @@ export function defineAgent<C = undefined, const N extends string = string>(
             )
           const caller = callerOf(self)
           const context = spec.context?.({ key: self.state.key, caller })
-          await self.persist(
-            'started',
-            admit(self, {
-              id,
-              prompt,
-              context,
-              caller,
-              ...(files.length > 0 && { files }),
-              isTurn: true,
-              atMs: self.now(),
-            }),
-          )
+          const task = admit(self, {
+            id,
+            prompt,
+            context,
+            caller,
+            ...(files.length > 0 && { files, uploadedLength: uploadedLength(self.state, files) }),
+            ...(spec.body && { body: await readBody(spec.body, message.body ?? replaced[0]?.task.body) }),
+            ...(replaces !== undefined && replacementOf(replaces, replaced)),
+            isTurn: true,
+            atMs: self.now(),
+          })
+          const ids = replaced.map((turn) => turn.task.id)
+          const [active] = unfinished(self.state)
+          if (active && ids.includes(active.task.id)) interrupt(self)
+          await (ids.length > 0 ? self.persist('replaced', { ids, task }) : self.persist('started', task))
         }
         advance(self)
       },
+      async attach(self, given: AgentFilePart) {
+        requireFormatLevel(self.node, formatLevels.agentUploads, 'upload a large file to an agent')
+        const part = readPart(self.state, given)
+        if (part) await self.persist('attached', part)
+      },
+      upload: (self, id: string) => readUpload(self, id),
+      recall: (self, words: string) => recall(self, words),
+      summary: (self) => summaryOf(self.state),
       status: (self, id: string) => runOf(self.state, id),
-      view: (self, page?: Page) => pageOf(self, page?.before),
-      history: async (self, page?: Page) => forCustomer(await pageOf(self, page?.before)),
+      view: (self, page?: Page) => pageOf(self, spec, page?.before),
+      history: async (self, page?: Page) => forCustomer(await pageOf(self, spec, page?.before)),
       async decide(self, given: AgentDecision) {
         const { id, isApproved, reason } = readDecision(given)
         const entry = self.state.tasks.get(id.slice(0, id.lastIndexOf('/')))
@@ -223,11 +275,8 @@ export function defineAgent<C = undefined, const N extends string = string>(
         if (!self.state.memory.some(({ id }) => id === note.id)) await self.persist('remembered', note)
       },
       async cancel(self) {
-        self.cancel('step')
-        self.resources.running.step = ''
-        const fault = new Fault('agent-cancelled', 'The task was cancelled', {
-          hint: 'Start it again with a new id.',
-        }).toJSON()
+        interrupt(self)
+        const fault = cancelled().toJSON()
         // Last first, so that a crash in between cannot start a task that was queued.
         for (const { task } of unfinished(self.state).toReversed())
           await self.persist('failed', { id: task.id, fault })
@@ -246,6 +295,7 @@ export function defineAgent<C = undefined, const N extends string = string>(
         if (next?.step !== step) return
         const { id } = next.task
         if ('spentUsd' in progress) await self.persist('waited', { id, ...progress })
+        else if ('reasoning' in progress) await self.persist('reasoned', { id, ...progress })
         else await self.persist('streamed', { id, reply: next.run.steps, ...progress })
       },
       async stepDone(self, { value, context }: TaskDone<Step | Pause, string>) {
@@ -276,20 +326,16 @@ export function defineAgent<C = undefined, const N extends string = string>(
 }
 
 /**
- * Starts a task and waits, through failovers and outages, until it has completed, failed or paused. Call it again
- * after `decide` or `retry`. The signal stops only the waiting.
+ * Makes a tool that gives a task to another agent. The child gets the parent's context, caller and remaining budget.
+ * It stops with the parent, and its approvals are decided on the parent. List both agents in the app's `entities`.
  */
-export async function runAgent<C>(
-  agent: Ref<AgentProtocol<C>>,
-  task: AgentTask<C>,
-  { signal }: { signal?: AbortSignal } = {},
-): Promise<AgentRun> {
-  const ref = agent as unknown as Ref<AgentProtocol>
-  let run: AgentRun | undefined = await ref.ask('start', task, { retry: { signal } })
-  for (let waitMs = pollMs; run?.status === 'running'; waitMs = Math.min(1_000, waitMs * 1.2)) {
-    await sleep(waitMs, undefined, { signal })
-    run = await ref.ask('status', task.id, { retry: { signal } })
+export function agentTool<C>(agent: Agent<C>, description: string): Tool<C> {
+  const tool: ChildTool = {
+    description,
+    parameters: { type: 'object', properties: { prompt: { type: 'string' } }, required: ['prompt'] },
+    // The parent's step starts the child after this check, because the child can outlast a tool's timeout.
+    run: ({ prompt }) => checkTexts({ prompt }),
+    openChild: (self, key) => self.entity(agent as Agent, key) as unknown as Ref<AgentProtocol>,
   }
-  if (run === undefined) throw invalid(`newer tasks have replaced the result of "${task.id}"`)
-  return run
+  return tool
 }

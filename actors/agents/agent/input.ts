@@ -2,12 +2,14 @@
 import { isUtf8 } from 'node:buffer'
 import { Fault } from 'troupe'
 import { agentFilesLengthMax, filesLength, isMedia } from './tool-output.ts'
-import type { AgentDecision, AgentFile, AgentMessage } from './types.ts'
+import type { AgentDecision, AgentFile, AgentMessage, AgentSpec } from './types.ts'
 
 /** Characters in an agent's prompt, or in a message to it. */
 const agentPromptLengthMax = 200_000
 /** Characters in the id of a message to an agent, or the reason of a decision. */
 const agentLabelLengthMax = 1_000
+/** Characters of JSON in the body of a message to an agent. */
+const agentBodyLengthMax = 20_000
 
 export function invalid(problem: string, hint = 'See docs/guides/agents.md.'): Fault {
   return new Fault('agent-invalid', `Cannot use the agent: ${problem}`, { hint })
@@ -21,16 +23,41 @@ export function checkTexts(fields: Record<string, unknown>, lengthMax: number = 
 }
 
 /** Copies only the known fields, because the message can come from a browser. */
-export function readMessage(given: unknown): Required<AgentMessage> {
+export function readMessage(
+  given: unknown,
+  replacedFiles: readonly AgentFile[] = [],
+): Required<Pick<AgentMessage, 'id' | 'text' | 'files'>> {
   const { id, text, files: list = [] } = Object(given) as AgentMessage
   checkTexts({ id }, agentLabelLengthMax)
   checkTexts({ text })
   if (!Array.isArray(list) || list.length > 20) throw invalid('files must be a list of at most 20')
-  const files = list.map(readFile)
+  // After a reload, a page has only the names of the files that it sends again.
+  const unused = [...replacedFiles]
+  const files = list.map((file: AgentFile | undefined) => {
+    const index = file?.url === '' ? unused.findIndex(({ filename }) => filename === file.filename) : -1
+    return readFile(index < 0 ? file : unused.splice(index, 1)[0])
+  })
   if (filesLength(files) > agentFilesLengthMax)
     throw invalid(`a message's files can have ${(agentFilesLengthMax * 0.75) / 1_000} kB in total`)
   if (text.trim() === '' && files.length === 0) throw invalid('text must not be blank')
   return { id, text, files }
+}
+
+export function readReplaces(given: unknown): string | undefined {
+  const { replaces } = Object(given) as AgentMessage
+  if (replaces !== undefined) checkTexts({ replaces }, agentLabelLengthMax)
+  return replaces
+}
+
+export async function readBody(
+  schema: NonNullable<AgentSpec['body']>,
+  given: unknown = {},
+): Promise<unknown> {
+  checkTexts({ 'the JSON of body': JSON.stringify(given) }, agentBodyLengthMax)
+  const result = await schema['~standard'].validate(given)
+  if (result.issues)
+    throw invalid(`the body is invalid: ${result.issues.map(({ message }) => message).join('; ')}`)
+  return result.value
 }
 
 export const bytesOf = (url: string): Buffer => Buffer.from(url.slice(url.indexOf(',') + 1), 'base64')
@@ -38,6 +65,8 @@ export const bytesOf = (url: string): Buffer => Buffer.from(url.slice(url.indexO
 function readFile(given: unknown): AgentFile {
   const { filename = 'file', url } = Object(given) as AgentFile
   checkTexts({ filename }, agentLabelLengthMax)
+  if (typeof url === 'string' && isMedia(/^data:([^;,]*);upload,/.exec(url)?.[1] ?? ''))
+    return { filename, url }
   const [head, type = ''] =
     /^data:([^;,]*)(?:;[^,]{0,200})?;base64,/.exec(typeof url === 'string' ? url : '') ?? []
   if (head !== undefined) {

@@ -5,7 +5,7 @@ import { approvalId } from './view.ts'
 import type { ChatMessage, ChatPart, ChatRequest, ToolCall } from 'troupe/gateway'
 import type { Digest, Entry } from './state.ts'
 import type { Toolbox } from './toolbox.ts'
-import type { AgentFile, AgentNote, AgentRun, AgentSpec, Sampling } from './types.ts'
+import type { AgentFile, AgentNote, AgentRun, AgentSpec, AgentStepSettings, Sampling } from './types.ts'
 
 export interface RequestInput extends Entry {
   readonly spec: AgentSpec
@@ -60,6 +60,7 @@ function messagesOf(
   const approval = approvals?.find(({ id }) => id === approvalId(task.id, transcript.length))
   const mayHaveRun = fault?.code !== 'agent-steps-exceeded' && (!approval || approval.decision?.isApproved)
   return [
+    ...abandonedMessages(task),
     { role: 'user', content: isRefused && last < 0 ? leftOut : contentOf(task.prompt, task.files) },
     ...withFiles(
       transcript.map((message, index) =>
@@ -118,6 +119,15 @@ function digestMessages({ summary, calls, counts }: Digest): ChatMessage[] {
   ]
 }
 
+function abandonedMessages({ abandonedCalls = [] }: Entry['task']): ChatMessage[] {
+  if (abandonedCalls.length === 0) return []
+  const made = abandonedCalls.map(({ tool, text }) => `${tool} ${text}`).join('\n')
+  return [
+    { role: 'user', content: 'I removed some messages here. Their tool calls were not undone.' },
+    { role: 'assistant', content: `Tool calls that I have already made:\n${made}` },
+  ]
+}
+
 /** Servers that parse the arguments of earlier calls refuse the whole request if one is not a JSON object. */
 function withValidArguments(call: ToolCall): ToolCall {
   const { name, arguments: json } = call.function
@@ -135,19 +145,21 @@ const sendable = (message: ChatMessage): ChatMessage =>
 export async function requestOf(
   { spec, task, run, memory, digest, earlier, toolbox }: RequestInput,
   mustAnswer: boolean,
+  { model, instructions = spec.instructions, activeTools }: AgentStepSettings = {},
 ): Promise<ChatRequest> {
   const text = [...memory.map((note) => `From ${note.from}:\n${note.text}`), task.prompt].join('\n\n')
   const content = contentOf(text, task.image ? [{ url: task.image }] : task.files)
   const request: ChatRequest = {
-    model: task.model ?? spec.model ?? '',
+    model: model ?? task.model ?? spec.model ?? '',
     max_tokens: task.outputTokensMax ?? spec.outputTokensMax ?? 2_048,
     messages: [
       {
         role: 'system',
-        content: task.preamble ? `${task.preamble}\n\n${spec.instructions}` : spec.instructions,
+        content: task.preamble ? `${task.preamble}\n\n${instructions}` : instructions,
       },
       ...(digest ? digestMessages(digest) : []),
       ...historyOf(earlier).map(sendable),
+      ...abandonedMessages(task),
       { role: 'user', content },
       ...withFiles(run.transcript, run.files).map(sendable),
     ],
@@ -165,6 +177,6 @@ export async function requestOf(
   const tools = Array.from(await toolbox.tools(), ([name, { tool, validator }]) => ({
     type: 'function' as const,
     function: { name, description: tool.description, parameters: validator.jsonSchema },
-  }))
+  })).filter((tool) => activeTools?.includes(tool.function.name) ?? true)
   return tools.length === 0 ? request : { ...request, tools, tool_choice: mustAnswer ? 'none' : 'auto' }
 }

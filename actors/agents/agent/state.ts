@@ -1,8 +1,17 @@
 // An agent's durable state and the events that change it.
 import { hash } from 'node:crypto'
 import type { FaultRecord } from 'troupe'
-import type { ChatMessage } from 'troupe/gateway'
-import type { AgentApproval, AgentFile, AgentNote, AgentRun, AgentTask, AgentText } from './types.ts'
+import type { ChatMessage, ToolCall } from 'troupe/gateway'
+import type {
+  AgentApproval,
+  AgentFile,
+  AgentFilePart,
+  AgentMessageDetails,
+  AgentNote,
+  AgentRun,
+  AgentTask,
+  AgentText,
+} from './types.ts'
 
 /** Tasks that one agent keeps, besides the turns of its conversation. The oldest finished task makes room. */
 export const agentTasksMax = 32
@@ -13,6 +22,14 @@ export interface StoredTask extends AgentTask {
   readonly atMs?: number
   readonly caller?: string | undefined
   readonly files?: readonly AgentFile[]
+  /** Characters of base64 in the uploads that `files` refer to. */
+  readonly uploadedLength?: number
+  readonly body?: unknown
+  readonly messageId?: string
+  /** The tool calls of the turns that this turn has replaced. */
+  readonly abandonedCalls?: Digest['calls']
+  /** The task that runs this task as a tool. */
+  readonly parent?: { agent: string; key: string; id: string; caller: string | undefined }
 }
 
 export interface Entry {
@@ -29,6 +46,33 @@ export interface AgentState {
   archive?: { readonly turns: number; readonly spentUsd: number }
   /** The fingerprints of their ids and prompts, by which a repeat is recognized. */
   archivedPrompts?: Map<string, string>
+  /** The cost of replaced turns. */
+  abandonedUsd?: number
+  uploads?: Map<string, { length: number; parts: number }>
+  /** Kept here once the first turn is archived. */
+  opening?: Opening
+}
+
+interface Opening {
+  readonly owner: string
+  readonly title: string
+  readonly body: unknown
+}
+
+const titleLength = 100
+
+export function openingOf({ caller = '', prompt, files, body }: StoredTask): Opening {
+  const title = (prompt.trim() || (files?.[0]?.filename ?? '')).slice(0, titleLength).toWellFormed()
+  return { owner: caller, title, body }
+}
+
+export const turnsOf = ({ tasks }: AgentState): Entry[] =>
+  [...tasks.values()].filter(({ task }) => task.isTurn)
+
+/** The first tool call that has no result. */
+export function pendingCall({ transcript }: AgentRun): ToolCall | undefined {
+  const last = transcript.findLastIndex(({ role }) => role === 'assistant')
+  return transcript[last]?.tool_calls?.[transcript.length - last - 1]
 }
 
 export const fingerprint = (text: string): string => hash('sha256', text, 'base64').slice(0, 12)
@@ -46,6 +90,7 @@ export interface Step {
   readonly message: ChatMessage
   readonly costUsd: number
   readonly isTruncated?: boolean
+  readonly details?: AgentMessageDetails
   readonly files?: readonly AgentFile[]
   /** Stored only with a reply, so that one oversized message does not shrink the context for good. */
   readonly digest?: Digest
@@ -82,6 +127,23 @@ function ofTask<P>(apply: (entry: Entry, payload: P, state: AgentState) => void)
   }
 }
 
+function clearDraft(run: AgentRun): void {
+  delete run.draft
+  delete run.draftReasoning
+}
+
+function started({ tasks }: AgentState, task: StoredTask): void {
+  tasks.set(task.id, { task, run: { status: 'running', answer: '', steps: 0, spentUsd: 0, transcript: [] } })
+  const evictable = [...tasks.values()].filter((entry) => !entry.task.isTurn)
+  if (evictable.length > agentTasksMax) tasks.delete(evictable[0]?.task.id ?? '')
+}
+
+function remove(state: AgentState, { id, prompt }: StoredTask): void {
+  state.tasks.delete(id)
+  state.archivedPrompts ??= new Map()
+  state.archivedPrompts.set(fingerprint(id), fingerprint(prompt))
+}
+
 export function agentEvents(memoryMax: number) {
   const remembered = ({ memory }: AgentState, note: AgentNote): void => {
     memory.push(note)
@@ -89,32 +151,41 @@ export function agentEvents(memoryMax: number) {
   }
   return {
     remembered,
-    started({ tasks }: AgentState, task: StoredTask): void {
-      tasks.set(task.id, {
-        task,
-        run: { status: 'running', answer: '', steps: 0, spentUsd: 0, transcript: [] },
-      })
-      const evictable = [...tasks.values()].filter((entry) => !entry.task.isTurn)
-      if (evictable.length > agentTasksMax) tasks.delete(evictable[0]?.task.id ?? '')
+    started,
+    attached(state: AgentState, { id, offset, base64 }: AgentFilePart): void {
+      const uploads = (state.uploads ??= new Map<string, { length: number; parts: number }>())
+      uploads.set(id, { length: offset + base64.length, parts: (uploads.get(id)?.parts ?? 0) + 1 })
     },
+    /** One event, so that no crash removes the old turns without adding the new turn. */
+    replaced(state: AgentState, { ids, task }: { ids: string[]; task: StoredTask }): void {
+      for (const old of ids.flatMap((id) => state.tasks.get(id) ?? [])) {
+        remove(state, old.task)
+        state.abandonedUsd = (state.abandonedUsd ?? 0) + old.run.spentUsd
+      }
+      if ((state.digest?.turns ?? 0) > turnsOf(state).length + (state.archive?.turns ?? 0))
+        delete state.digest
+      started(state, task)
+    },
+    reasoned: ofTask<{ offset: number; reasoning: string }>(({ run }, { offset, reasoning }) => {
+      run.draftReasoning = (run.draftReasoning ?? '').slice(0, offset) + reasoning
+    }),
     streamed: ofTask<Omit<AgentText, 'id'>>(({ run }, { offset, text }) => {
       run.draft = (run.draft ?? '').slice(0, offset) + text
     }),
     archived(state: AgentState, entries: Entry[]): void {
       for (const { task, run } of entries) {
         const { turns = 0, spentUsd = 0 } = state.archive ?? {}
-        state.tasks.delete(task.id)
-        state.archivedPrompts ??= new Map()
-        state.archivedPrompts.set(fingerprint(task.id), fingerprint(task.prompt))
+        state.opening ??= openingOf(task)
+        remove(state, task)
         state.archive = { turns: turns + 1, spentUsd: spentUsd + run.spentUsd }
       }
     },
     waited: ofTask<Wait>(({ run }, { cause, spentUsd, hasBegun }) => {
-      if (cause) delete run.draft
+      if (cause) clearDraft(run)
       Object.assign(run, { spentUsd }, cause && { waitingFor: cause }, hasBegun !== undefined && { hasBegun })
     }),
     paused: ofTask<Pause>(({ run }, { cause, approval }) => {
-      delete run.draft
+      clearDraft(run)
       Object.assign(run, { status: 'paused', waitingFor: cause })
       if (approval) (run.approvals ??= []).push({ ...approval })
     }),
@@ -125,17 +196,23 @@ export function agentEvents(memoryMax: number) {
       if (approval && decision) approval.decision = decision
     }),
     stepped: ofTask<Step>(
-      ({ task, run }, { message, costUsd, isTruncated, results = [], fault, files, digest }, state) => {
+      (
+        { task, run },
+        { message, costUsd, isTruncated, results = [], fault, files, digest, details },
+        state,
+      ) => {
         if (digest) state.digest = digest
+        if (task.isTurn && state.digest) run.shortenedTurns = state.digest.turns
+        if (details) (run.details ??= {})[run.transcript.length] = details
         if (files) (run.files ??= {})[run.transcript.length] = files
         delete run.hasBegun
-        delete run.draft
+        clearDraft(run)
         run.transcript.push(message, ...results)
+        run.spentUsd += costUsd
         if (message.role === 'tool') return
         // Snapshots of earlier versions lack the costs of the calls before.
         run.costsUsd = [...(run.costsUsd ?? Array.from({ length: run.steps }, () => null)), costUsd]
         run.steps++
-        run.spentUsd += costUsd
         if (isTruncated && !message.tool_calls) run.isTruncated = true
         if (fault) Object.assign(run, { status: 'failed', fault })
         if (fault || message.tool_calls) return

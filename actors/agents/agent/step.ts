@@ -1,11 +1,15 @@
 // Performs the next step of a task, which follows from its transcript: a pending tool call, or else a model call.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault, formatLevels } from 'troupe'
+import { Fault, formatLevels, requireFormatLevel } from 'troupe'
 import { chat } from 'troupe/gateway'
+import { childOf, runChild } from './child.ts'
 import { contextLengthDefault, fitContext, lengthOf } from './context.ts'
 import { parseExactly, validatorOf } from './json-schema.ts'
 import { denial, requestOf } from './request.ts'
+import { pendingCall } from './state.ts'
+import { ToolOutput } from './tool-output.ts'
 import { unknownEffect } from './toolbox.ts'
+import { withUploads } from './uploads.ts'
 import { approvalId, approvalsOf } from './view.ts'
 import type { ChatMessage, ChatResult, ToolCall } from 'troupe/gateway'
 import type { Validator } from './json-schema.ts'
@@ -19,9 +23,14 @@ const outagePauseMsMax = 15_000
 /** Text that arrives within this time shares one journal record. */
 const textBatchMs = 50
 
-export type Progress = Wait | { readonly offset: number; readonly text: string }
+export type Progress =
+  | Wait
+  | { readonly offset: number; readonly text: string }
+  | { readonly offset: number; readonly reasoning: string }
 
 interface StepInput extends RequestInput {
+  readonly address: { agent: string; key: string }
+  logBug(tool: string, error: unknown): void
   /** Resolves when the progress is stored. */
   report(progress: Progress): Promise<void>
   /** Adds the cost of a cancelled model call. */
@@ -35,8 +44,7 @@ export async function performStep(input: StepInput, context: ToolContext): Promi
     throw new Fault('agent-steps-exceeded', `The agent has no answer after ${stepsMax} model calls`, {
       hint: 'Simplify the task, use a stronger model, or raise stepsMax.',
     })
-  const last = run.transcript.findLastIndex(({ role }) => role === 'assistant')
-  const call = run.transcript[last]?.tool_calls?.[run.transcript.length - last - 1]
+  const call = pendingCall(run)
   return throughOutage(input, context.signal, (attempt) =>
     call ? callTool(attempt, context, call) : callModel(attempt, context),
   )
@@ -46,28 +54,41 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
   const { task, run, toolbox } = input
   const first = approvalId(task.id, run.transcript.length)
   const approvals = approvalsOf(first, run.approvals)
-  const decision = approvals.at(-1)?.decision
-  const resultOf = (content: string): Step => ({
-    message: { role: 'tool', tool_call_id: call.id, content },
-    costUsd: 0,
+  const { name: tool, arguments: json } = call.function
+  const child = childOf(input.spec, tool, context.self, context.idempotencyKey)
+  // The approvals of a child's call are about the child's own tools.
+  const decision = child ? undefined : approvals.at(-1)?.decision
+  const resultOf = ({ text, files, details }: ToolOutput, costUsd = 0): Step => ({
+    message: { role: 'tool', tool_call_id: call.id, content: text },
+    costUsd,
+    details,
+    ...(files.length > 0 && { files }),
   })
+  const { activeTools } =
+    run.details?.[run.transcript.findLastIndex(({ role }) => role === 'assistant')] ?? {}
+  if (activeTools?.includes(tool) === false)
+    return resultOf(ToolOutput.error(`the tool "${tool}" is not permitted; use: ${activeTools.join(', ')}`))
   if (decision?.isApproved === false)
     return resultOf(
       approvals.length > 1
-        ? `Error: a person chose not to repeat this interrupted call. ${unknownEffect}`
-        : denial,
+        ? ToolOutput.error(`a person chose not to repeat this interrupted call. ${unknownEffect}`)
+        : new ToolOutput(denial, [], 'denied'),
     )
   const output = await toolbox.call(call, context, {
     isApproved: decision !== undefined,
     hasBegun: run.hasBegun === true,
+    onBug: (error) => input.logBug(tool, error),
     begin: () => input.report({ hasBegun: true, spentUsd: run.spentUsd }),
   })
-  if (typeof output === 'object')
-    return { ...resultOf(output.text), ...(output.files.length > 0 && { files: output.files }) }
+  if (typeof output === 'object') {
+    if (child === undefined || output.details.outcome === 'error') return resultOf(output)
+    requireFormatLevel(context.self.node, formatLevels.agentChildren, 'run an agent as a tool')
+    const result = await runChild(child, (JSON.parse(json) as { prompt: string }).prompt, input, context)
+    return 'cause' in result ? result : resultOf(result.output, result.costUsd)
+  }
   // After a rollback, 0.2.0 would act on the first approval whatever the second one says.
   if (output === 'uncertain' && context.self.node.formatLevel < formatLevels.agentRepeatedApprovals)
-    return resultOf(`Error: the call was interrupted. ${unknownEffect}`)
-  const { name: tool, arguments: json } = call.function
+    return resultOf(ToolOutput.error(`the call was interrupted. ${unknownEffect}`))
   const [id, problem] =
     output === 'uncertain'
       ? [`${first}.${approvals.length}`, 'may have taken effect, and runs again only if approved again']
@@ -92,24 +113,39 @@ async function callModel(input: StepInput, context: ToolContext): Promise<Step> 
     await Promise.all([input.report({ offset, text }), sleep(textBatchMs)])
     offset += text.length
   }
+  let reasoningOffset = 0
+  const onReasoning = async (reasoning: string) => {
+    if (!spec.showsReasoning || context.self.node.formatLevel < formatLevels.agentStreamedReasoning) return
+    await Promise.all([input.report({ offset: reasoningOffset, reasoning }), sleep(textBatchMs)])
+    reasoningOffset += reasoning.length
+  }
+  const settings = await spec.prepareStep?.({ stepNumber: run.steps, body: task.body }, context)
   for (let lengthMax = contextLengthMax; ;) {
     const fitted = await fitContext(input, lengthMax, context)
+    const earlier = await Array.fromAsync(fitted.earlier, (turn) => withUploads(turn, context))
+    const loaded = { ...input, ...fitted, ...(await withUploads(input, context)), earlier }
     try {
-      const result = await chat(
-        context.self,
-        await requestOf({ ...input, ...fitted }, run.steps === stepsMax - 1),
-        {
-          signal: context.signal,
-          costUsdMax: Math.min(spendUsdMax, task.spendUsdMax ?? Infinity) - run.spentUsd,
-          skipsCache: true,
-          mode: 'native',
-          user: task.caller,
-          onCancelled: input.charge,
-          ...(task.isTurn && { onText }),
-        },
-      )
+      const result = await chat(context.self, await requestOf(loaded, run.steps === stepsMax - 1, settings), {
+        signal: context.signal,
+        costUsdMax: Math.min(spendUsdMax, task.spendUsdMax ?? Infinity) - run.spentUsd,
+        skipsCache: true,
+        mode: 'native',
+        user: task.caller,
+        onCancelled: input.charge,
+        ...(task.isTurn && { onText, onReasoning }),
+      })
       const { digest } = fitted
-      return { ...(await stepOf(result, validator)), ...(digest && digest !== input.digest && { digest }) }
+      const { reasoning, sources = [] } = result
+      const details = {
+        ...(spec.showsReasoning && reasoning && { reasoning }),
+        ...(sources.length > 0 && { sources }),
+        ...(settings?.activeTools && { activeTools: [...settings.activeTools] }),
+      }
+      return {
+        ...(await stepOf(result, validator)),
+        ...(Object.keys(details).length > 0 && { details }),
+        ...(digest && digest !== input.digest && { digest }),
+      }
     } catch (error) {
       if (!Fault.is(error) || error.details?.['costUsd']) throw error
       lengthMax = Math.min(lengthMax, lengthOf(fitted)) / 2

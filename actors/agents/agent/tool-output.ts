@@ -1,9 +1,11 @@
 // Turns what a tool returns into what the model reads.
 import { inspect } from 'node:util'
-import type { AgentFile } from './types.ts'
+import type { AgentFile, AgentMessageDetails } from './types.ts'
 
-/** Characters of a tool's result that an agent stores and sends to its model. */
+/** Characters of a tool's result that an agent sends to its model. */
 const toolResultLengthMax = 8_000
+/** Characters of a tool's result that a page gets whole. Of a longer result, it gets the text that the model got. */
+const pageResultLengthMax = 100_000
 /** Characters in the data URLs of one message to an agent, or of one tool result. */
 export const agentFilesLengthMax = 1_000_000
 
@@ -15,14 +17,25 @@ export const filesLength = (files: readonly AgentFile[] = []): number =>
 export class ToolOutput {
   readonly text: string
   readonly files: readonly AgentFile[]
+  readonly details: AgentMessageDetails
 
-  constructor(result: unknown, files: readonly AgentFile[] = []) {
+  static error(problem: string): ToolOutput {
+    return new ToolOutput(`Error: ${problem}`, [], 'error')
+  }
+
+  constructor(
+    result: unknown,
+    files: readonly AgentFile[] = [],
+    outcome: NonNullable<AgentMessageDetails['outcome']> = typeof result === 'string' ? 'text' : 'json',
+  ) {
     const fits = filesLength(files) <= agentFilesLengthMax
     const text = (fits ? '' : '(The attachments are too large to show.)\n') + textOf(result)
     this.text = (
       text.length > toolResultLengthMax ? `${text.slice(0, toolResultLengthMax)}… (truncated)` : text
     ).toWellFormed()
     this.files = fits ? files : []
+    const keepsWhole = text.length > toolResultLengthMax && text.length <= pageResultLengthMax
+    this.details = { outcome, ...(keepsWhole && { wholeResult: text.toWellFormed() }) }
   }
 }
 

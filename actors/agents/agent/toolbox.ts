@@ -20,6 +20,8 @@ interface Permit {
   /** An earlier attempt under this approval has no known outcome. */
   readonly hasBegun: boolean
   begin(): Promise<void>
+  /** Gets what the tool's own code has thrown, unless that is a fault. */
+  onBug(error: unknown): void
 }
 
 async function fromSdk(name: string, tool: SdkTool): Promise<Tool> {
@@ -28,7 +30,11 @@ async function fromSdk(name: string, tool: SdkTool): Promise<Tool> {
     execute?: Callback<unknown>
     needsApproval?: boolean | Callback<boolean>
   }
-  if (execute === undefined) throw invalid(`the tool "${name}" has no execute function`)
+  if (execute === undefined)
+    throw invalid(
+      `the tool "${name}" has no execute function`,
+      'Tools that run in the browser or at the provider are not supported.',
+    )
   const isLazy = typeof tool.inputSchema === 'function' && !('~standard' in tool.inputSchema)
   const schema = (isLazy ? (tool.inputSchema as () => object)() : tool.inputSchema) as {
     jsonSchema: unknown
@@ -104,7 +110,14 @@ export class Toolbox {
       const ask = (signal: AbortSignal) =>
         typeof rule === 'function' ? rule(input, { ...context, signal }) : rule
       if (!isApproved && (await withTimeout(toolTimeoutMs, ask, context.signal))) return 'unapproved'
-      const run = (signal: AbortSignal): unknown => entry.tool.run(input, { ...context, signal })
+      const run = async (signal: AbortSignal): Promise<unknown> => {
+        try {
+          return await entry.tool.run(input, { ...context, signal })
+        } catch (error) {
+          if (!Fault.is(error) && !signal.aborted) permit.onBug(error)
+          throw error
+        }
+      }
       const result = await withTimeout(toolTimeoutMs, run, context.signal)
       return result instanceof ToolOutput ? result : new ToolOutput(result)
     } catch (error) {
@@ -113,8 +126,8 @@ export class Toolbox {
       const isUnknown = Fault.is(error) && error.outcome === 'unknown'
       if (Fault.is(error) && error.code === 'tool-unavailable' && (isIdempotent || !isUnknown)) throw error
       if (isUnknown && isApproved) return 'uncertain'
-      return new ToolOutput(
-        `Error: ${error instanceof Error ? error.message : String(error)}${isUnknown ? `. ${unknownEffect}` : ''}`,
+      return ToolOutput.error(
+        `${error instanceof Error ? error.message : String(error)}${isUnknown ? `. ${unknownEffect}` : ''}`,
       )
     }
   }

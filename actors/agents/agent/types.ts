@@ -1,4 +1,5 @@
 // The public types of agents, their tools and their tasks.
+import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { FaultRecord, Self } from 'troupe'
 import type { ChatMessage } from 'troupe/gateway'
 
@@ -47,6 +48,14 @@ export interface AgentFile {
   readonly url: string
 }
 
+/** A part of a large image or PDF. A message refers to the whole file with the URL `data:TYPE;upload,ID`. */
+export interface AgentFilePart {
+  readonly id: string
+  /** The characters of base64 before this part. */
+  readonly offset: number
+  readonly base64: string
+}
+
 /** `tools` lists the server's tools that the agent may call, and `needsApproval` those that a person must approve. */
 export type McpServer = {
   readonly tools: readonly string[]
@@ -68,7 +77,49 @@ export interface Sampling {
   readonly reasoningEffort?: string
 }
 
-export interface AgentSpec<C = unknown> extends Sampling {
+/** What `prepareStep` changes for one model call. */
+export interface AgentStepSettings {
+  readonly instructions?: string
+  readonly model?: string
+  /** The model is offered only these tools, and its calls of other tools are refused. */
+  readonly activeTools?: readonly string[]
+}
+
+/** What is stored about a message of the transcript, besides the text that the model reads. */
+export interface AgentMessageDetails {
+  readonly reasoning?: string
+  readonly sources?: readonly { readonly url: string; readonly title?: string }[]
+  readonly activeTools?: readonly string[]
+  /** Whether a tool returned text or another value, failed, or was denied. */
+  readonly outcome?: 'text' | 'json' | 'error' | 'denied'
+  /** A tool's result, if the model got only its start. */
+  readonly wholeResult?: string
+}
+
+export interface AgentSpec<C = unknown, Body = unknown> extends Sampling {
+  /** Validates a message's `body`. Without a schema, the body is ignored. */
+  readonly body?: StandardSchemaV1<unknown, Body>
+  /** Runs before each model call. `stepNumber` starts at 0 in each turn. A task from `start` has no body. */
+  prepareStep?(
+    step: { readonly stepNumber: number; readonly body: Body | undefined },
+    context: ToolContext<C>,
+  ): AgentStepSettings | undefined | Promise<AgentStepSettings | undefined>
+  /** Stores the model's reasoning, and shows it to every watcher. Default false. */
+  readonly showsReasoning?: boolean
+  /** Adds the tool `recall`, which searches the turns and notes that have left the context. Default false. */
+  readonly recalls?: boolean
+  /**
+   * Returns the app's own query fields, from the conversation's first message. Declaring it makes the index fit for
+   * customers: rows get `owner` and `title`, and have neither costs nor raw errors.
+   */
+  index?(first: {
+    readonly key: string
+    readonly owner: string
+    readonly title: string
+    readonly body: Body | undefined
+  }): Record<string, string | number | boolean | null | readonly string[]>
+  /** Raise it when `index` computes other values for existing conversations. Default 1. */
+  readonly indexVersion?: number
   /** A gateway alias. A task can override it. */
   readonly model?: string
   readonly instructions: string
@@ -84,7 +135,7 @@ export interface AgentSpec<C = unknown> extends Sampling {
   readonly outputTokensMax?: number
   /** The tools' context for a turn, from the entity's key and the id of the client that sent it. */
   context?(turn: { readonly key: string; readonly caller: string | undefined }): C
-  /** Characters of earlier turns that the model sees. Default 60,000. */
+  /** Characters of earlier turns that the model sees. Default 400,000. */
   readonly contextLengthMax?: number
   /** Returns the summary that replaces the previous one and these messages. Default: excerpts. */
   compact?(
@@ -131,6 +182,10 @@ export interface AgentMessage {
   readonly id: string
   readonly text: string
   readonly files?: readonly AgentFile[]
+  /** Checked against the agent's `body` schema. */
+  readonly body?: unknown
+  /** The first id of a message to remove with all later turns. A file with an empty `url` is taken from it by name. */
+  readonly replaces?: string
 }
 
 export interface AgentDecision {
@@ -167,13 +222,28 @@ export interface AgentText {
 export interface AgentTurn extends Readonly<Pick<AgentRun, 'status' | 'spentUsd' | 'waitingFor' | 'fault'>> {
   readonly id: string
   readonly prompt: string
+  /** The id of the message that this turn has replaced, by which the page still knows it. */
+  readonly messageId?: string
+  /** How many earlier turns the model saw only in shortened form. */
+  readonly shortenedTurns?: number
+  readonly draftReasoning?: string
+  /** The media types of the attachments. */
+  readonly fileTypes?: readonly string[]
   /** The names of the attachments. */
   readonly files?: readonly string[]
   /** One for each finished model call. The last reply of a completed turn is its answer. */
   readonly replies: {
     readonly text: string
     readonly costUsd: number | null
-    readonly calls: readonly (Omit<AgentApproval, 'id'> & { readonly result?: string })[]
+    readonly reasoning?: string
+    readonly sources?: NonNullable<AgentMessageDetails['sources']>
+    readonly calls: readonly (Omit<AgentApproval, 'id'> &
+      Pick<AgentMessageDetails, 'outcome' | 'wholeResult'> & {
+        readonly result?: string
+        /** The tool is in the agent's `tools`, and is not an MCP server's. */
+        readonly isDeclared?: boolean
+        readonly approval?: { readonly id: string; readonly isApproved?: boolean }
+      })[]
   }[]
   /** The text of the model call in progress, or of one that was stopped. */
   readonly draft: string
@@ -201,6 +271,9 @@ export type AgentSummary = {
   readonly spentUsd: number
   /** When the latest turn or task was received. */
   readonly startedAtMs: number
+  /** The sender and the start of the first message, if the agent declares `index`. Its rows then lack `spentUsd`. */
+  readonly owner?: string
+  readonly title?: string
 }
 
 export interface AgentRun {
@@ -217,6 +290,10 @@ export interface AgentRun {
   waitingFor?: FaultRecord
   /** The text of a turn's model call in progress. */
   draft?: string
+  draftReasoning?: string
+  /** By position in the transcript. */
+  details?: Record<number, AgentMessageDetails>
+  shortenedTurns?: number
   /** The cost of each model call. */
   costsUsd?: (number | null)[]
   approvals?: AgentApproval[]

@@ -1,9 +1,17 @@
 // What watchers and queries see of an agent. A task's context and the provider's reasoning state are left out.
-import { isUnfinished } from './state.ts'
+import { isUnfinished, openingOf } from './state.ts'
 import type { FaultRecord } from 'troupe'
 import type { ChatMessage } from 'troupe/gateway'
 import type { AgentState, Entry } from './state.ts'
-import type { AgentApproval, AgentRun, AgentSummary, AgentTurn, AgentView, WatchedTurn } from './types.ts'
+import type {
+  AgentApproval,
+  AgentRun,
+  AgentSpec,
+  AgentSummary,
+  AgentTurn,
+  AgentView,
+  WatchedTurn,
+} from './types.ts'
 
 const textOf = ({ content }: ChatMessage): string => (typeof content === 'string' ? content : '')
 
@@ -14,7 +22,11 @@ export const approvalId = (taskId: string, position: number): string => `${taskI
 export const approvalsOf = (id: string, approvals: readonly AgentApproval[] = []): AgentApproval[] =>
   approvals.filter((one) => one.id === id || one.id.startsWith(`${id}.`))
 
-export function repliesOf(id: string, { transcript, approvals, costsUsd }: AgentRun): AgentTurn['replies'] {
+export function repliesOf(
+  id: string,
+  { transcript, approvals, costsUsd, details }: AgentRun,
+  spec?: AgentSpec,
+): AgentTurn['replies'] {
   const replies: AgentTurn['replies'] = []
   for (const [index, message] of transcript.entries()) {
     if (message.role !== 'assistant') continue
@@ -25,24 +37,58 @@ export function repliesOf(id: string, { transcript, approvals, costsUsd }: Agent
       return {
         tool: call.name,
         arguments: call.arguments,
-        ...(result && { result: textOf(result) }),
+        // Before release 0.4.0, only its text showed that a call had failed.
+        ...(result && {
+          result: textOf(result),
+          outcome: textOf(result).startsWith('Error:') ? ('error' as const) : ('text' as const),
+          ...details?.[position],
+        }),
+        ...(Object.hasOwn(spec?.tools ?? {}, call.name) && { isDeclared: true }),
+        ...(approval && {
+          approval: {
+            id: approval.id,
+            ...(approval.decision && { isApproved: approval.decision.isApproved }),
+          },
+        }),
         ...(approval?.decision && { decision: { ...approval.decision } }),
       }
     })
-    replies.push({ text: textOf(message), calls, costUsd: costsUsd?.[replies.length] ?? null })
+    const { reasoning, sources } = details?.[index] ?? {}
+    replies.push({
+      text: textOf(message),
+      ...(spec?.showsReasoning && reasoning && { reasoning }),
+      ...(sources && { sources }),
+      calls,
+      costUsd: costsUsd?.[replies.length] ?? null,
+    })
   }
   return replies
 }
 
-export function turnOf({ task: { id, prompt, files }, run }: Entry): AgentTurn {
-  const { status, draft = '', spentUsd, isTruncated = false, waitingFor, fault } = run
+export function turnOf({ task: { id, prompt, files, messageId }, run }: Entry, spec: AgentSpec): AgentTurn {
+  const {
+    status,
+    draft = '',
+    spentUsd,
+    isTruncated = false,
+    waitingFor,
+    fault,
+    draftReasoning,
+    shortenedTurns,
+  } = run
   const approval = status === 'paused' ? run.approvals?.find(({ decision }) => !decision) : undefined
   return {
     id,
     prompt,
-    ...(files && { files: files.map(({ filename = '' }) => filename) }),
+    ...(files && {
+      files: files.map(({ filename = '' }) => filename),
+      fileTypes: files.map(({ url }) => url.slice('data:'.length, url.indexOf(';'))),
+    }),
+    ...(messageId && { messageId }),
+    ...(shortenedTurns && { shortenedTurns }),
+    ...(spec.showsReasoning && draftReasoning && { draftReasoning }),
     status,
-    replies: repliesOf(id, run),
+    replies: repliesOf(id, run, spec),
     draft,
     spentUsd,
     isTruncated,
@@ -52,8 +98,11 @@ export function turnOf({ task: { id, prompt, files }, run }: Entry): AgentTurn {
   }
 }
 
-export function viewOf({ tasks, archive }: AgentState): AgentView {
-  return { turns: Array.from(tasks.values(), turnOf), ...(archive && { before: `${archive.turns}:` }) }
+export function viewOf({ tasks, archive }: AgentState, spec: AgentSpec): AgentView {
+  return {
+    turns: Array.from(tasks.values(), (entry) => turnOf(entry, spec)),
+    ...(archive && { before: `${archive.turns}:` }),
+  }
 }
 
 const masked = ({ code }: FaultRecord, message: string): FaultRecord => ({ code, message, hint: '' })
@@ -64,25 +113,29 @@ const publicCauses: Record<string, string> = {
   'model-request-rejected': 'The model did not accept the message',
 }
 
+function pick<T extends object, K extends keyof T>(value: T, keys: readonly K[]): Pick<T, K> {
+  return Object.fromEntries(keys.filter((key) => key in value).map((key) => [key, value[key]])) as Pick<T, K>
+}
+
 /** Lists what a customer may see, so that a new field is private until it is added here. */
 export function forCustomer(view: AgentView): AgentView<WatchedTurn> {
   const turns = Array.from(
     view.turns,
-    ({ id, prompt, files, status, replies, draft, isTruncated, approval, waitingFor, fault }) => ({
+    ({ id, prompt, files, status, replies, draft, isTruncated, approval, waitingFor, fault, ...turn }) => ({
       id,
       prompt,
       status,
       draft,
       isTruncated,
-      replies: replies.map(({ text, calls }) => ({
-        text,
+      ...pick(turn, ['messageId', 'fileTypes', 'shortenedTurns', 'draftReasoning']),
+      replies: Array.from(replies, (reply) => ({
+        ...pick(reply, ['text', 'reasoning', 'sources']),
         costUsd: null,
-        calls: Array.from(calls, ({ tool, arguments: json, result }) => ({
-          tool,
-          arguments: json,
-          ...(result !== undefined && {
-            result: result.startsWith('Error:') ? 'Error: the call has no result.' : result,
-          }),
+        calls: Array.from(reply.calls, (call) => ({
+          ...pick(call, ['tool', 'arguments', 'outcome', 'isDeclared', 'approval']),
+          ...(call.outcome === 'error' || call.outcome === 'denied'
+            ? { result: 'Error: the call has no result.' }
+            : pick(call, ['result', 'wholeResult'])),
         })),
       })),
       ...(files && { files }),
@@ -96,7 +149,28 @@ export function forCustomer(view: AgentView): AgentView<WatchedTurn> {
   return { ...view, turns }
 }
 
-export function summaryOf({ tasks, archive }: AgentState): AgentSummary | undefined {
+/** The row of an agent that declares `index`. Whoever may query sees every field, so it has no staff data. */
+export function listingOf(
+  state: AgentState & { key: string },
+  spec: AgentSpec,
+): Omit<AgentSummary, 'spentUsd'> | undefined {
+  const summary = summaryOf(state)
+  const [first] = state.tasks.values()
+  if (summary === undefined || first === undefined) return undefined
+  const { status, turns, startedAtMs } = summary
+  const { owner, title, body } = state.opening ?? openingOf(first.task)
+  return {
+    owner,
+    title,
+    ...spec.index?.({ key: state.key, owner, title, body }),
+    status,
+    cause: '',
+    turns,
+    startedAtMs,
+  }
+}
+
+export function summaryOf({ tasks, archive, abandonedUsd = 0 }: AgentState): AgentSummary | undefined {
   const entries = [...tasks.values()]
   const last = entries.at(-1)
   if (last === undefined) return undefined
@@ -105,7 +179,7 @@ export function summaryOf({ tasks, archive }: AgentState): AgentSummary | undefi
     status: run.status,
     cause: (run.waitingFor ?? run.fault)?.message ?? '',
     turns: entries.length + (archive?.turns ?? 0),
-    spentUsd: entries.reduce((sum, entry) => sum + entry.run.spentUsd, archive?.spentUsd ?? 0),
+    spentUsd: abandonedUsd + entries.reduce((sum, entry) => sum + entry.run.spentUsd, archive?.spentUsd ?? 0),
     startedAtMs: last.task.atMs ?? 0,
   }
 }

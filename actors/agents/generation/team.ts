@@ -1,6 +1,6 @@
 // Workflow steps that give agents tasks, deliver their messages and record progress.
 import { Fault } from 'troupe'
-import { runAgent } from '../agent/define-agent.ts'
+import { runAgent } from '../agent/run-agent.ts'
 import { withoutReasoning } from './answers.ts'
 import { generationRecord } from './record.ts'
 import { roleNames, roles } from './roles.ts'

@@ -2,6 +2,7 @@
 import { Fault, defineCommand, param } from 'troupe'
 import { definedAgents } from '../agent/define-agent.ts'
 import { printable } from './render.ts'
+import type { Ref } from 'troupe'
 import type { AgentSummary, AgentView } from '../agent/types.ts'
 
 export type ConversationRow = AgentSummary & { readonly agent: string; readonly key: string }
@@ -26,7 +27,16 @@ const list = defineCommand({
     const lists = await Promise.all(
       agents.map(async (agent) => {
         const { rows } = await node.query(agent, query)
-        return Array.from(rows, ({ key, fields }) => ({ agent: agent.name, key, ...fields }))
+        // An index that customers may query has no costs or errors, so the entity supplies them.
+        const summaryOf = (key: string) =>
+          (node.entity(agent, key) as unknown as Ref<{ summary(): AgentSummary }>).ask('summary', undefined, {
+            retry: true,
+          })
+        return Array.fromAsync(rows, async ({ key, fields }) => ({
+          agent: agent.name,
+          key,
+          ...(fields.owner === undefined ? fields : await summaryOf(key)),
+        }))
       }),
     )
     return lists

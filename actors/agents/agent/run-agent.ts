@@ -1,0 +1,26 @@
+// Waits for an agent's task.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { invalid } from './input.ts'
+import type { Ref } from 'troupe'
+import type { AgentProtocol, AgentRun, AgentTask } from './types.ts'
+
+const pollMs = 100
+
+/**
+ * Starts a task and waits, through failovers and outages, until it has completed, failed or paused. Call it again
+ * after `decide` or `retry`. The signal stops only the waiting.
+ */
+export async function runAgent<C>(
+  agent: Ref<AgentProtocol<C>>,
+  task: AgentTask<C>,
+  { signal }: { signal?: AbortSignal } = {},
+): Promise<AgentRun> {
+  const ref = agent as unknown as Ref<AgentProtocol>
+  let run: AgentRun | undefined = await ref.ask('start', task, { retry: { signal } })
+  for (let waitMs = pollMs; run?.status === 'running'; waitMs = Math.min(1_000, waitMs * 1.2)) {
+    await sleep(waitMs, undefined, { signal })
+    run = await ref.ask('status', task.id, { retry: { signal } })
+  }
+  if (run === undefined) throw invalid(`newer tasks have replaced the result of "${task.id}"`)
+  return run
+}

@@ -1,0 +1,261 @@
+// The AI SDK's chat on an agent, with `streamText` as the oracle.
+import { createOpenAI } from '@ai-sdk/openai'
+import { Chat } from '@ai-sdk/react'
+import { convertToModelMessages, stepCountIs, streamText, tool } from 'ai'
+import fc from 'fast-check'
+import { agentTool, defineAgent } from 'troupe/agents'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { z } from 'zod'
+import { eventually } from '../../support/readiness.ts'
+import { startChatApp, streamDeltas } from './chat-app.ts'
+
+let app, script, seen, paid
+const results = [{ celsius: 21 }, 'Error: disk full', '17', null, [1, 'é'], { long: 'x'.repeat(9_000) }]
+const look = tool({
+  inputSchema: z.object({ index: z.number() }),
+  execute({ index }) {
+    if (index === results.length) throw new Error('private')
+    return results[index]
+  },
+})
+const pay = {
+  description: 'Pay.',
+  needsApproval: true,
+  run: (_, { caller }) => `Receipt ${paid.push(caller)}`,
+}
+const base = { model: 'chat', instructions: 'Help.' }
+const clerk = defineAgent('clerk', { ...base, instructions: 'Pay.', tools: { pay } })
+const plain = defineAgent('plain', { ...base, tools: { look, pay, clerk: agentTool(clerk, 'Pays.') } })
+const shaped = defineAgent('shaped', {
+  ...base,
+  tools: { look, pay },
+  showsReasoning: true,
+  body: z.object({ project: z.string().default('none') }),
+  prepareStep: ({ body }) => ({ instructions: body.project, model: 'large', activeTools: ['look'] }),
+  index: ({ body }) => ({ project: body.project }),
+})
+const small = defineAgent('small', { ...base, contextLengthMax: 2_000, memoryMax: 1, recalls: true })
+
+beforeAll(async () => {
+  app = await startChatApp([clerk, plain, shaped, small], (request, response) => {
+    seen.push(request)
+    return script(request, response)
+  })
+})
+beforeEach(() => {
+  seen = []
+  paid = []
+})
+afterAll(() => app?.close())
+
+const ignored = new Set(['id', 'toolCallId', 'sourceId', 'providerExecuted', 'errorText'])
+const comparable = ({ messages }) =>
+  JSON.parse(JSON.stringify(messages, (key, value) => (ignored.has(key) ? undefined : value)))
+const lastRequest = () => JSON.stringify(seen.at(-1).messages)
+const callOnce =
+  (name, input = {}) =>
+  ({ messages }) =>
+    messages.at(-1).role === 'tool' ? messages.at(-1).content : { tool: name, input }
+const delegate = (request) =>
+  (request.messages[0].content === 'Pay.' ? callOnce('pay') : callOnce('clerk', { prompt: 'Go' }))(request)
+const fileOf = (mediaType, data) => ({
+  type: 'file',
+  filename: 'contract',
+  mediaType,
+  url: `data:${mediaType};base64,${Buffer.from(data).toString('base64')}`,
+})
+
+async function approvalIn(chat) {
+  await eventually(() => expect(chat.lastMessage.parts.at(-1).state).toBe('approval-requested'))
+  return chat.lastMessage.parts.at(-1).approval.id
+}
+
+test('ends with the same messages as streamText, also after a reload', async () => {
+  const words = fc.array(fc.constantFrom('Да', ' so\n', '🙂'), { maxLength: 3 })
+  const calls = fc.array(fc.nat(results.length), { minLength: 1, maxLength: 3 })
+  const action = fc.record({
+    kind: fc.constantFrom('send', 'send', 'edit', 'regenerate'),
+    position: fc.nat(),
+    steps: fc.array(fc.record({ words, calls }), { maxLength: 2 }),
+    cites: fc.boolean(),
+    finish: fc.constantFrom('stop', 'length'),
+  })
+  const model = createOpenAI({ baseURL: app.providerUrl, apiKey: 'test' }).chat('chat')
+  const sendMessages = async ({ messages }) =>
+    streamText({
+      model,
+      tools: { look },
+      stopWhen: stepCountIs(10),
+      messages: await convertToModelMessages(messages),
+    }).toUIMessageStream({ sendSources: true })
+  const annotations = [
+    {
+      type: 'url_citation',
+      url_citation: { url: 'https://example.com/', title: 'A', start_index: 0, end_index: 1 },
+    },
+  ]
+  const property = fc.asyncProperty(fc.array(action, { minLength: 3, maxLength: 5 }), async (actions) => {
+    const key = crypto.randomUUID()
+    const { transport } = await app.open('plain', key)
+    const reasons = []
+    const chats = [transport, { sendMessages }].map(
+      (one) => new Chat({ transport: one, onFinish: ({ finishReason }) => reasons.push(finishReason) }),
+    )
+    for (const [turn, { kind, position, steps, cites, finish }] of actions.entries()) {
+      for (const chat of chats) {
+        const left = [...steps]
+        script = ({ messages }, response) => {
+          const step = left.shift()
+          // The answer repeats the questions, so that a wrong history changes it.
+          const questions = JSON.stringify(messages).match(/Q\d/g).join('').toLowerCase()
+          if (!step)
+            return streamDeltas(response, [{ content: questions }, cites ? { annotations } : {}], finish)
+          const tool_calls = step.calls.map((value, index) => ({
+            index,
+            id: crypto.randomUUID(),
+            type: 'function',
+            function: { name: 'look', arguments: `{"index":${value}}` },
+          }))
+          return streamDeltas(
+            response,
+            [...step.words.map((content) => ({ content })), { tool_calls }],
+            'tool_calls',
+          )
+        }
+        const messageId =
+          kind === 'send' ? undefined : chat.messages[(position * 2) % chat.messages.length]?.id
+        await (messageId && kind === 'regenerate'
+          ? chat.regenerate({ messageId })
+          : chat.sendMessage({ text: `Q${turn}`, messageId }))
+        expect(chat.error).toBeUndefined()
+      }
+      expect(reasons.splice(0)).toEqual([finish, finish])
+      expect(comparable(chats[0])).toEqual(comparable(chats[1]))
+    }
+    expect(comparable((await app.open('plain', key)).chat)).toEqual(comparable(chats[1]))
+  })
+  await fc.assert(property, {
+    seed: Number(process.env.TEST_SEED ?? 1),
+    numRuns: Number(process.env.TEST_RUNS ?? 6),
+    endOnFailure: true,
+  })
+})
+
+test('shows reasoning only where the agent allows it', async () => {
+  script = (_, response) =>
+    streamDeltas(response, [{ reasoning_content: 'Hm' }, { reasoning: 'm' }, { content: 'Yes' }])
+  for (const [type, texts] of [
+    ['shaped', ['Hmm', 'Yes']],
+    ['plain', ['Yes']],
+  ]) {
+    const { chat } = await app.open(type, 'reasoning')
+    await chat.sendMessage({ text: 'Well?' })
+    expect(chat.lastMessage.parts.flatMap(({ text }) => text ?? [])).toEqual(texts)
+    expect(comparable((await app.open(type, 'reasoning')).chat)).toEqual(comparable(chat))
+  }
+})
+
+test('tells the model of an abandoned payment, and does not reuse its approval', async () => {
+  script = callOnce('pay')
+  const { chat } = await app.open('plain', 'again')
+  for (const isApproved of [true, false, false]) {
+    const answered = isApproved ? chat.sendMessage({ text: 'Pay' }) : chat.regenerate()
+    await app.node.entity(plain, 'again').ask('decide', { id: await approvalIn(chat), isApproved })
+    await answered
+    expect(chat.lastMessage.parts[1].state).toBe(isApproved ? 'output-available' : 'output-denied')
+    expect(lastRequest()).toContain('Receipt 1')
+  }
+  expect(paid).toEqual(['ada'])
+})
+
+test('keeps an attachment through a reload, a regeneration and another question', async () => {
+  script = () => 'Fine'
+  const text = 'The parties agree. '.repeat(10_000)
+  await (
+    await app.open('plain', 'file')
+  ).chat.sendMessage({ text: 'Read', files: [fileOf('text/plain', text)] })
+  const { chat } = await app.open('plain', 'file')
+  await chat.regenerate()
+  await chat.sendMessage({ text: 'And?' })
+  expect(seen.map((request) => JSON.stringify(request).includes(text))).toEqual([true, true, true])
+})
+
+test('gives the model a 10 MB PDF at each question, and refuses a larger one', async () => {
+  script = () => 'Fine'
+  const file = fileOf('application/pdf', Buffer.alloc(10 * 2 ** 20, '%PDF-1.7 abcd'))
+  await (await app.open('plain', 'pdf')).chat.sendMessage({ text: 'Read', files: [file] })
+  const { chat } = await app.open('plain', 'pdf')
+  await chat.regenerate()
+  await chat.sendMessage({ text: 'And?' })
+  expect(chat.error).toBeUndefined()
+  expect(seen.map(({ messages }) => messages[1].content[1].file.file_data === file.url)).toEqual([
+    true,
+    true,
+    true,
+  ])
+  await chat.sendMessage({ text: 'More', files: [fileOf('application/pdf', Buffer.alloc(11e6))] })
+  expect(chat.error.message).toContain('10.5 MB')
+})
+
+test("shapes a call from the validated body, and lists only a customer's own data", async () => {
+  script = callOnce('pay')
+  const { chat, client } = await app.open('shaped', 'list', 'bob')
+  await chat.sendMessage({ text: 'Plan' }, { body: { project: 7 } })
+  expect(chat.error.message).toContain('the body is invalid')
+  await chat.regenerate({ body: { project: 'roof' } })
+  expect(seen[0]).toMatchObject({
+    model: 'large',
+    messages: [{ content: 'roof' }, {}],
+    tools: [{ function: { name: 'look' } }],
+  })
+  expect(lastRequest()).toContain('not permitted')
+  script = (_, response) => void response.writeHead(400).end('{"error":{"message":"org-private"}}')
+  await chat.sendMessage({ text: 'More' })
+  expect((await client.query('shaped', { timeoutMs: 60_000 })).rows.map(({ fields }) => fields)).toEqual([
+    {
+      owner: 'bob',
+      title: 'Plan',
+      project: 'roof',
+      status: 'failed',
+      cause: '',
+      turns: 2,
+      startedAtMs: expect.any(Number),
+    },
+  ])
+  expect(await app.node.apps.call('conversation ls', { status: 'failed' })).toMatchObject([
+    { spentUsd: 0.0001, cause: expect.stringContaining('org-private') },
+  ])
+})
+
+test("gives a child its parent's approvals, caller, costs and Stop", async () => {
+  script = delegate
+  const { chat, transport } = await app.open('plain', 'parent')
+  const parent = app.node.entity(plain, 'parent')
+  const answered = chat.sendMessage({ text: 'Pay' })
+  await parent.ask('decide', { id: await approvalIn(chat), isApproved: true })
+  await answered
+  expect(chat.lastMessage.parts.at(-1).text).toBe('Receipt 1')
+  expect((await parent.ask('view')).turns[0].spentUsd).toBeCloseTo(0.0002, 9)
+  const stopped = chat.sendMessage({ text: 'Again' })
+  await approvalIn(chat)
+  await transport.stop()
+  await stopped
+  await eventually(async () =>
+    expect((await app.node.query(clerk, { where: { status: 'failed' } })).rows).toHaveLength(1),
+  )
+  expect(paid).toEqual(['ada'])
+})
+
+test('reports shortened turns, and recalls them and old notes', async () => {
+  script = () => 'Fine'
+  for (const text of ['The key is blue', 'Other'])
+    await app.node.entity(small, 'a').ask('remember', { id: text, from: 'staff', text })
+  const { chat } = await app.open('small', 'a')
+  for (const text of [`${'so '.repeat(500)}code 4711 ${'so '.repeat(500)}`, 'Next'])
+    await chat.sendMessage({ text })
+  expect(chat.lastMessage.metadata).toEqual({ shortenedTurns: 1 })
+  expect(lastRequest()).not.toMatch(/4711|blue/)
+  script = callOnce('recall', { words: 'code key' })
+  await chat.sendMessage({ text: 'Which?' })
+  expect(lastRequest()).toMatch(/(?=.*4711).*blue/)
+})
