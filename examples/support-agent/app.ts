@@ -21,7 +21,7 @@ export const app = defineApp({
     support: [
       {
         role: 'user',
-        messages: ['send', 'cancel', 'history'],
+        messages: ['send', 'attach', 'cancel', 'history'],
         watch: true,
         allows: ({ caller, key }) => key === caller.id,
       },

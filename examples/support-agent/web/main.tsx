@@ -12,7 +12,7 @@ const client = connect()
 const root = createRoot(document.querySelector('main') ?? document.body)
 
 function Chat({ transport, earlier }: { transport: AgentChatTransport; earlier: Message[] }) {
-  const { messages, sendMessage, status, error } = useChat<Message>({
+  const { messages, sendMessage, regenerate, status, error } = useChat<Message>({
     transport,
     messages: earlier,
     resume: true,
@@ -45,6 +45,9 @@ function Chat({ transport, earlier }: { transport: AgentChatTransport; earlier: 
         <button disabled={isBusy}>Send</button>
         <button type="button" disabled={!isBusy} onClick={() => void transport.stop()}>
           Stop
+        </button>
+        <button type="button" disabled={isBusy || messages.length === 0} onClick={() => void regenerate()}>
+          Retry
         </button>
       </form>
     </>
