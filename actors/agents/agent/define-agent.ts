@@ -174,7 +174,10 @@ export function defineAgent<C = undefined, const N extends string = string, Body
   const definition = defineActor(name, {
     state: (key: string): AgentState & { key: string } => ({ key, tasks: new Map(), memory: [] }),
     events: agentEvents(spec.memoryMax ?? 20),
-    resources: { toolbox: () => new Toolbox({ ...spec, tools }), running: () => ({ step: '' }) },
+    resources: {
+      toolbox: (self: Pick<Self, 'node'>) => new Toolbox({ ...spec, tools }, self.node),
+      running: () => ({ step: '' }),
+    },
     view: (state, { roles }) =>
       roles.some((role) => role === 'view' || role === spec.staffRole)
         ? viewOf(state, spec)

@@ -6,7 +6,8 @@ import type { Transport } from '@modelcontextprotocol/sdk/shared/transport.js'
 import type { CallToolResult } from '@modelcontextprotocol/sdk/types.js'
 import type { AgentFile, McpServer, Tool } from './types.ts'
 
-const connections = new WeakMap<McpServer, McpConnection>()
+/** By node, because a process can run several nodes, and a session's timers end with a simulated node. */
+const connectionsByNode = new WeakMap<object, WeakMap<McpServer, McpConnection>>()
 /** The HTTP status, the negative JSON-RPC code, or the socket's error code. */
 const codeOf = (error: unknown): string => {
   const { code, cause } = Object(error) as { code?: string | number; cause?: { code?: string } }
@@ -48,7 +49,9 @@ export class McpConnection {
   }
 
   /** The session ends when all who opened it have closed it. */
-  static open(server: McpServer): McpConnection {
+  static open(server: McpServer, node: object): McpConnection {
+    const connections = connectionsByNode.get(node) ?? new WeakMap<McpServer, McpConnection>()
+    connectionsByNode.set(node, connections)
     const connection = connections.get(server) ?? new McpConnection(server)
     connections.set(server, connection)
     connection.#users++

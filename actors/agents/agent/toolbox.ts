@@ -70,10 +70,12 @@ async function fromSdk(name: string, tool: SdkTool): Promise<Tool> {
 
 export class Toolbox {
   readonly #spec: AgentSpec
+  readonly #node: object
   readonly #connections = new AsyncDisposableStack()
   #tools: Promise<Tools> | undefined
 
-  constructor(spec: AgentSpec) {
+  constructor(spec: AgentSpec, node: object) {
+    this.#node = node
     this.#spec = spec
   }
 
@@ -146,7 +148,7 @@ export class Toolbox {
       const unlisted = server.needsApproval?.find((name) => !server.tools.includes(name))
       if (unlisted !== undefined) throw invalid(`needsApproval names "${unlisted}", which is not in tools`)
       for (const [name, tool] of await opened
-        .adopt(McpConnection.open(server), (one) => one.close())
+        .adopt(McpConnection.open(server, this.#node), (one) => one.close())
         .tools()) {
         if (tools.has(name)) throw invalid(`two tools are named "${name}"`, 'Remove one of them.')
         tools.set(name, tool)

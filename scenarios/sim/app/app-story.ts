@@ -27,13 +27,15 @@ export class AppStory<A extends App, S> implements Story {
   readonly #options: SimulateAppOptions<A, S>
   readonly #writes = new AcknowledgedWrites()
   #rates: QueueRates | undefined = undefined
+  readonly #required: readonly App[]
   #hasPlayed = false
   #arena!: Arena
   #surroundings!: Surroundings<A>
   #releases: BadReleases | undefined = undefined
   #simulation!: AppSimulation<A> & { readonly state: S }
 
-  constructor(app: A, options: SimulateAppOptions<A, S>) {
+  constructor(app: A, options: SimulateAppOptions<A, S>, required: readonly App[] = []) {
+    this.#required = required
     this.#app = app
     this.#options = options
   }
@@ -41,7 +43,7 @@ export class AppStory<A extends App, S> implements Story {
   nodeOptions(isUpgraded: boolean): ClusterNodeOptions {
     const { newer = this.#app, config = {} } = this.#options
     const app = isUpgraded ? newer : this.#app
-    return { apps: [identityStub, app], config: { [app.name]: config } }
+    return { apps: [identityStub, ...this.#required, app], config: { [app.name]: config } }
   }
 
   substitutes(arena: Arena): Substitutes {

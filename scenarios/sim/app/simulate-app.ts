@@ -9,6 +9,7 @@ import { outsideKinds } from '../injected-fault.ts'
 import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'
 import { runSimulation } from '../simulation.ts'
+import { loadRequiredApps } from './required-apps.ts'
 import { timelineOf } from './timeline.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { InjectedFault, InjectedFaultKind } from '../injected-fault.ts'
@@ -56,7 +57,8 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   const { seeds = 10, from = 1, only, shrinkMs = 30_000 } = options
   // The HTTP server is slow to load, and other users of the test kit do not need it.
   const { AppStory } = await import('./app-story.ts')
-  const play = (plan: Plan): Promise<Outcome> => runSimulation(plan, new AppStory(app, options))
+  const required = await loadRequiredApps([app, options.newer ?? app])
+  const play = (plan: Plan): Promise<Outcome> => runSimulation(plan, new AppStory(app, options, required))
   for (let seed = from; seed < from + seeds; seed++) {
     const drawn = planOf(seed, options)
     const missing = only?.find((number) => drawn.mishaps[number - 1] === undefined)
