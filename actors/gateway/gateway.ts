@@ -248,7 +248,11 @@ export class Gateway {
         call,
         orderTargets(route, complexity, { ...bound, output: Math.min(bound.output, typicalOutputTokens) }),
         bill,
-      ).finally(store)
+      ).catch(async (error: unknown) => {
+        await store()
+        throw error
+      })
+      await store()
       if (cacheKey && copy !== undefined)
         this.cache.put(cacheKey, { text: copy + text, costUsd: bill.attemptCost / nanosPerUsd, semantic })
       return text

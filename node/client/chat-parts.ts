@@ -49,7 +49,9 @@ type Part =
   | { type: 'file'; filename: string; mediaType: string; url: string }
   | Source
   | ToolPart
-export type Message = { id: string; role: 'user' | 'assistant'; parts: Part[] }
+type Message<P = Part> = { id: string; role: 'user' | 'assistant'; parts: P[] }
+/** Fits a page's `UIMessage` type whichever tools that declares. */
+export type UntypedMessage = Message<Exclude<Part, { type: `tool-${string}` }>>
 export type Chunk =
   | { type: 'start'; messageId: string }
   | { type: 'start-step' | 'finish-step' | 'reset-step' }

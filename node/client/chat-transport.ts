@@ -1,7 +1,7 @@
 // Connects the AI SDK's `useChat` to an agent. It derives each answer's stream from the watched view.
 import { Fault } from '../../runtime/fault.ts'
 import { encoder, isOpen, messagesOf } from './chat-parts.ts'
-import type { Chunk, Message, Turn } from './chat-parts.ts'
+import type { Chunk, Turn, UntypedMessage } from './chat-parts.ts'
 import type { Live } from './live.ts'
 
 type View = { turns: readonly Turn[] }
@@ -13,8 +13,11 @@ interface Conversation {
 
 export interface AgentChatTransport {
   readonly resumeStreamIsReplay: true
-  /** The recent messages, for `useChat({ messages })`. An unfinished answer follows with `resume: true`. */
-  messages(): Promise<Message[]>
+  /**
+   * The recent messages, for `useChat({ messages })`. An unfinished answer follows with `resume: true`.
+   * With `typedParts`, name the page's `UIMessage` type as `M`.
+   */
+  messages<M = UntypedMessage>(): Promise<M[]>
   sendMessages(options: {
     trigger: string
     messageId?: string | undefined
@@ -109,10 +112,10 @@ export function chatTransport(
       await agent.ask('cancel', {}, { retry: true })
     },
     resumeStreamIsReplay: true,
-    async messages() {
+    async messages<M>() {
       const all = await turns()
       unanswered = all.find(isOpen)?.id
-      return all.flatMap((turn) => messagesOf(turn, typedParts))
+      return all.flatMap((turn) => messagesOf(turn, typedParts)) as M[]
     },
     async sendMessages({ trigger, messages, messageId, body }) {
       const last = messages.at(-1)

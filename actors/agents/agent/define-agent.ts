@@ -20,7 +20,6 @@ import type {
   AgentFilePart,
   AgentMessage,
   AgentNote,
-  AgentProtocol,
   AgentRun,
   AgentSpec,
   AgentSummary,
@@ -338,7 +337,7 @@ export function agentTool<C>(agent: Agent<C>, description: string): Tool<C> {
     parameters: { type: 'object', properties: { prompt: { type: 'string' } }, required: ['prompt'] },
     // The parent's step starts the child after this check, because the child can outlast a tool's timeout.
     run: ({ prompt }) => checkTexts({ prompt }),
-    openChild: (self, key) => self.entity(agent as Agent, key) as unknown as Ref<AgentProtocol>,
+    openChild: (self, key) => self.entity(agent, key),
   }
   return tool
 }

@@ -1,7 +1,7 @@
 // The AI SDK's chat on an agent, with `streamText` as the oracle.
 import { createOpenAI } from '@ai-sdk/openai'
 import { Chat } from '@ai-sdk/react'
-import { convertToModelMessages, stepCountIs, streamText, tool } from 'ai'
+import { convertToModelMessages, stepCountIs, streamText, toUIMessageStream, tool } from 'ai'
 import fc from 'fast-check'
 import { agentTool, defineAgent } from 'troupe/agents'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
@@ -82,12 +82,16 @@ test('ends with the same messages as streamText, also after a reload', async () 
   })
   const model = createOpenAI({ baseURL: app.providerUrl, apiKey: 'test' }).chat('chat')
   const sendMessages = async ({ messages }) =>
-    streamText({
-      model,
+    toUIMessageStream({
       tools: { look },
-      stopWhen: stepCountIs(10),
-      messages: await convertToModelMessages(messages),
-    }).toUIMessageStream({ sendSources: true })
+      sendSources: true,
+      stream: streamText({
+        model,
+        tools: { look },
+        stopWhen: stepCountIs(10),
+        messages: await convertToModelMessages(messages),
+      }).stream,
+    })
   const annotations = [
     {
       type: 'url_citation',
