@@ -5,7 +5,7 @@ import { simulateApp } from 'troupe/testing'
 import { app } from './app.ts'
 
 const customers = ['ada', 'bob', 'eve']
-const patiently = { retry: { signal: new AbortController().signal } }
+const patiently = { retry: { forMs: 300_000 } }
 
 /** Asks for a refund, unless the conversation shows that it has asked before. */
 const model = scriptedModel(({ messages }) =>
@@ -56,7 +56,7 @@ export async function simulateRefunds(seeds: number): Promise<void> {
         const chat = as({ id: 'sam', roles: ['supervisor'] }).entity('support', customer)
         for (; ; await sleep(500)) {
           const turn = (await chat.ask('view', {}, patiently)).turns.at(-1)
-          assert.notEqual(turn?.status, 'failed', turn?.fault?.message)
+          assert.equal(turn?.fault, undefined)
           if (turn?.status === 'completed') return
           // The supervisor looks at the payments only when the agent says that the outcome is unknown.
           const isApproved = !(turn?.waitingFor?.message.includes('may have') && paid.includes(customer))
