@@ -1,4 +1,5 @@
 // Maps errors to faults, and fault codes to HTTP statuses.
+import { isClusterOutage } from '../../runtime/messaging/outage.ts'
 import { Fault } from '../../runtime/fault.ts'
 
 /** The first match wins. */
@@ -21,7 +22,8 @@ const statuses: readonly (readonly [RegExp, number])[] = [
   [/^(ask|offer)-expired$/, 504],
 ]
 
-export function statusOf({ code, details }: Fault): number {
+export function statusOf(fault: Fault): number {
+  const { code, details } = fault
   const own = details?.['status']
   if (typeof own === 'number' && Number.isInteger(own) && own >= 400 && own < 600) return own
   if (
@@ -29,7 +31,7 @@ export function statusOf({ code, details }: Fault): number {
     (code === 'transaction-aborted' && details?.['isTransient'] === true)
   )
     return 503
-  return statuses.find(([pattern]) => pattern.test(code))?.[1] ?? 400
+  return statuses.find(([pattern]) => pattern.test(code))?.[1] ?? (isClusterOutage(fault) ? 503 : 400)
 }
 
 export function faultHeaders(fault: Fault): (readonly [name: string, value: string])[] {

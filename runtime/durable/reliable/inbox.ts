@@ -26,10 +26,16 @@ export const sendersMax = 100_000
 const acksTogetherMax = 16
 /** Maximum batching delay for acknowledgements. */
 const ackDelayMs = 10
+/** Waiting messages whose senders are looked up in the archive together. */
+const lookAhead = 128
 
 /** Survives restarts. Also holds a non-durable actor's marks, which move with it. */
 export class Inbox implements ReliableInbox {
   readonly tries: Tries = new Map()
+  /** What the archive has for the senders of waiting messages. It holds until that incarnation archives again. */
+  prefetched:
+    | { readonly durable: DurableContext; readonly marks: Map<string, Handled | undefined> }
+    | undefined = undefined
   readonly #cell: Cell
   readonly #marks = new Map<string, Handled>()
   #acks = new Map<string, AckMessage>()
@@ -156,6 +162,17 @@ export function receiveReliable(cell: Cell, outer: Envelope): Envelope | Postpon
   const marks = inbox.handled()
   const known = inbox.latest(message.from)
   const durable = cell.extrasIfAny?.durable
+  const { prefetched } = inbox
+  // The last sender of a batch is looked up again, which archives the marks that the others have added.
+  if (
+    prefetched?.marks.has(message.from) === true &&
+    prefetched.marks.size > 1 &&
+    prefetched.durable === durable
+  ) {
+    const former = prefetched.marks.get(message.from)
+    prefetched.marks.delete(message.from)
+    return receiveInOrder(cell, outer, message, known ?? former)
+  }
   const isFull =
     marks.size + (durable?.ahead.length ?? 0) >= recentPeersMax &&
     cell.host.formatLevel() >= formatLevels.archivedPeers
@@ -170,14 +187,11 @@ export function receiveReliable(cell: Cell, outer: Envelope): Envelope | Postpon
   return 'dropped'
 }
 
-/** Returns a sender's archived mark, and makes room for it. */
-async function findFormer(
-  cell: Cell,
-  { duties, durability, ahead, gate }: DurableContext,
-  from: string,
-): Promise<Handled | undefined> {
-  const archive = new KeyArchive(cell.path, durability)
-  const former = duties.handled.has(formerPeers) ? await archive.findMark(from) : undefined
+/** Returns a sender's archived mark, and makes room for it. The messages behind it then run without a pause, and share a sync. */
+async function findFormer(cell: Cell, durable: DurableContext, from: string): Promise<Handled | undefined> {
+  const { duties, durability, ahead, gate } = durable
+  const [inbox, archive] = [inboxOf(cell), new KeyArchive(cell.path, durability)]
+  inbox.prefetched = undefined
   // Each record in flight may add a mark, or advance one past what would be archived.
   if (duties.handled.size + ahead.length >= recentPeersMax) await gate?.opened()
   if (duties.handled.size >= recentPeersMax) {
@@ -185,7 +199,19 @@ async function findFormer(
     await archive.addMarks(older, cell.host.clock.wall())
     duties.dropSenders(older.map(([path]) => path))
   }
-  return former
+  const waiting = cell.mailbox
+    .peek(lookAhead)
+    .flatMap(({ name, payload }) => (name === reliableName ? (parseReliable(payload)?.from ?? []) : []))
+  const unknown = new Set([from, ...waiting.filter((sender) => inbox.latest(sender) === undefined)])
+  const find = async (sender: string): Promise<[string, Handled | undefined]> => [
+    sender,
+    duties.handled.has(formerPeers) ? await archive.findMark(sender) : undefined,
+  ]
+  const marks = new Map(await Promise.all(unknown.values().map(find)))
+  const own = marks.get(from)
+  marks.delete(from)
+  if (marks.size > 1) inbox.prefetched = { durable, marks }
+  return own
 }
 
 function receiveInOrder(
