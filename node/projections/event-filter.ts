@@ -47,6 +47,8 @@ export interface CompiledFilter {
   readonly tags: readonly string[] | undefined
   /** The definition whose states are followed. */
   readonly statesOf?: ActorDefinition | undefined
+  /** Set if the reader seems to expect events of a definition that has none. */
+  readonly withoutEvents?: Fault | undefined
   matches(record: Pick<JournalRecord, 'id' | 'kind'>): boolean
 }
 
@@ -74,15 +76,13 @@ export function compileFilter(
     throw refused(attempt, 'states needs a definition that saves its state instead of events')
   // A reader may also be after the deletions and reverts of such entities, or the events of their children.
   const hasOtherUse = '$forgotten' in on || '$reverted' in on || (actor?.split('/').length ?? 0) > 2
-  if (saved !== undefined && !states && ('$state' in on || !hasOtherUse))
-    throw new Fault(
-      'filter-invalid',
-      `Cannot ${attempt}: "${saved.name}" saves its state and has no events`,
-      {
-        hint: 'Set states: true to get each saved state as the event $state.',
-      },
-    )
+  const lacksEvents = saved !== undefined && !states && ('$state' in on || !hasOtherUse)
   return {
+    withoutEvents: lacksEvents
+      ? new Fault('filter-invalid', `Cannot ${attempt}: "${saved.name}" saves its state and has no events`, {
+          hint: 'Set states: true to get each saved state as the event $state.',
+        })
+      : undefined,
     statesOf: states ? saved : undefined,
     tags: tags === undefined ? undefined : [...tags],
     matches: ({ id, kind }) =>

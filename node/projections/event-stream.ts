@@ -90,11 +90,18 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
     }
   }
   async *#events(reader: RecordReader): AsyncGenerator<RecordedEvent, void, void> {
+    // A stream does not declare what it wants, and may be after the deletions of entities without events.
+    const { withoutEvents } = this.#filter
+    if (withoutEvents !== undefined) this.#context.warn?.(`${withoutEvents.message}. ${withoutEvents.hint}`)
+    let isEmpty = true
     for (let page = await reader.page(); page !== undefined; page = await reader.page())
       for (const event of this.#eventsOf(page)) {
         if (reader.isClosed) return
+        isEmpty = false
         yield event
       }
+    const isWholeHistory = this.#options.live !== true && this.#options.from === undefined && !reader.isClosed
+    if (withoutEvents !== undefined && isEmpty && isWholeHistory) throw withoutEvents
   }
 
   *#eventsOf({ records }: FeedPage): Generator<RecordedEvent, void, void> {

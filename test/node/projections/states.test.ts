@@ -11,7 +11,8 @@ const definition = defineEntity('plain', {
 test('follows states, and refuses to read events that cannot exist', async () => {
   await using node = await startTestNode()
   for (const total of [1, 2]) await node.entity(definition, 'a').ask('place', total)
-  expect(() => node.events({ definition })).toThrow('has no events')
+  await expect(Array.fromAsync(node.events({ definition }))).rejects.toThrow('has no events')
+  expect(await Array.fromAsync(node.events({ definition, from: 'start' }))).toEqual([])
   expect((await Array.fromAsync(node.events({ definition, states: true }))).at(-1)).toMatchObject({
     actor: 'plain/a',
     event: '$state',

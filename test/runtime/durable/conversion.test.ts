@@ -142,10 +142,13 @@ describe('keys', () => {
     on: { visit: ({ state }) => `secret ${++state.visits}`, leave: (self) => (self.forget(), 'secret') },
   })
   const storedText = async ({ runtime }) => {
-    const { journal } = runtime.host.durability
+    const { journal, codec } = runtime.host.durability
     const heads = (await journal.heads('user/', 100)).filter(({ isEnded }) => !isEnded)
     const records = await Promise.all(heads.map(({ id, firstSeq }) => journal.read(id, firstSeq, 1_000)))
-    return Buffer.concat(records.flat().map(({ body }) => body)).toString()
+    // A record that only drops keys has no cause.
+    const withoutCause = ({ body }) =>
+      Buffer.from(codec.encode({ ...codec.decode(body), cause: undefined }, 'measure'))
+    return Buffer.concat(records.flat().map(withoutCause)).toString()
   }
 
   test('replies for retry expire on idle, busy and forgotten entities, and explicit keys stay', async () => {
