@@ -14,6 +14,8 @@ export const contextLengthDefault = 400_000
 const contextTurnsMax = 60
 /** Characters of JSON in the turns that an agent sends to its model whole, with their files and whole results. */
 const contextStoredLengthMax = 2_400_000
+/** The default room for a digest's summary, and for its calls. Every snapshot has the digest, so it stays small. */
+const digestPartLength = 12_000
 
 export type Context = Pick<RequestInput, 'digest' | 'earlier'>
 
@@ -72,10 +74,12 @@ export async function fitContext(
     : [before, ...excerpts].join('\n').slice(0, 200_000)
   checkTexts({ 'the result of compact': summary })
 
+  const partLength =
+    spec.contextLengthMax === undefined ? Math.min(lengthMax / 5, digestPartLength) : lengthMax / 5
   const calls = [...(digest?.calls ?? []), ...old.flatMap(callsOf)]
   const counts = new Map(digest?.counts)
   // Approved calls keep their details longest.
-  for (let length = JSON.stringify(calls).length; length > lengthMax / 5 && calls.length > 0;) {
+  for (let length = JSON.stringify(calls).length; length > partLength && calls.length > 0;) {
     for (const call of calls.splice(
       Math.max(
         0,
@@ -89,7 +93,7 @@ export async function fitContext(
   }
   const turns = (digest?.turns ?? 0) + cut
   return {
-    digest: { turns, summary: clip(summary, lengthMax / 5), calls, counts: [...counts] },
+    digest: { turns, summary: clip(summary, partLength), calls, counts: [...counts] },
     earlier: earlier.slice(cut),
   }
 }
