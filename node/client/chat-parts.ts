@@ -105,7 +105,11 @@ function outcomeOf(call: ToolCall, turn: Turn, isTyped: boolean): Outcome {
     return { state: 'output-denied', approval: { id, approved: false } }
   if (outcome === 'denied' || outcome === 'error')
     return { ...decided, state: 'output-error', errorText: result }
-  return { ...decided, state: 'output-available', output: outcome === 'json' ? valueOf(result) : result }
+  return {
+    ...decided,
+    state: 'output-available',
+    output: isTyped && outcome === 'json' ? valueOf(result) : result,
+  }
 }
 
 /** The replies of a turn, and then its draft. */

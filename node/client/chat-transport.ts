@@ -86,7 +86,8 @@ function follow(agent: Conversation, id: string, isTyped: boolean): ReadableStre
 
 /**
  * A transport for `useChat` of AI SDK 7. The caller needs `send`, `cancel` and `watch` on the agent's entity.
- * With `typedParts`, the agent's own tools arrive as `tool-NAME` parts, and calls have the SDK's approval states.
+ * With `typedParts`, the agent's own tools arrive as `tool-NAME` parts, results are values instead of JSON text, and calls
+ * have the SDK's approval states.
  */
 export function chatTransport(
   entity: { watch(): unknown },
