@@ -167,6 +167,17 @@ class ReleaseCheck {
     if (body === undefined) {
       for (const problem of shapeProblems(replay, entity.fresh())) add(problem)
       add(await this.#replayProblem(store, definition, head, replay))
+      if (definition.version === 1 && definition.spec.upgrade !== undefined)
+        add({
+          level: 'failure',
+          claim: 'are not converted, because the definition has an upgrade and its version is still 1',
+        })
+      if (replay.conversion === 'upgraded' && !definition.keepsState)
+        found.note(
+          'its upgrade gets a state from before the latest events, so only event functions can derive a field from those',
+        )
+      if (replay.conversion === 'added-fields')
+        found.note('it has new fields; run "troupe migrate" before a later release changes or converts them')
       if (replay.conversion === 'upgraded' && definition.spec.downgrade === undefined)
         found.note(
           'it has an upgrade and no downgrade, so an entity that changes cannot return to the previous release',

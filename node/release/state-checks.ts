@@ -51,11 +51,13 @@ export function* shapeProblems({ state, conversion, removed }: Replay, initial: 
     if (Object.hasOwn(initial, field) && !Object.hasOwn(state, field))
       yield warning(`were stored without the field "${field}", so it gets no default`)
   for (const [field, value] of Object.entries(initial))
-    for (const claim of differences(state[field], value, field)) yield warning(claim)
+    if (Object.hasOwn(state, field))
+      for (const claim of differences(state[field], value, field)) yield warning(claim)
 }
 
 function* differences(stored: unknown, initial: unknown, path: string): Generator<string> {
   if (Number.isNaN(stored) && !Number.isNaN(initial)) yield `have NaN in "${path}"`
+  if (stored === undefined && initial !== undefined) yield `have undefined in "${path}"`
   if (stored === null || stored === undefined || initial === null || initial === undefined) return
   if (typeOf(stored) !== typeOf(initial))
     yield `have a value of type ${typeOf(stored)} in "${path}", where state() has ${typeOf(initial)}`

@@ -43,6 +43,11 @@ export const migrate: Command<{ readonly type: string; readonly redo: boolean },
     print: ({ type, entities, converted, failed, failures }, style) =>
       [
         `converted ${converted} of ${entities} entities`,
+        ...(converted + failed < entities
+          ? [
+              `${entities - converted - failed} are left as they are, because they were last stored in this shape.`,
+            ]
+          : []),
         ...failures.map(({ path, message }) => style.paint('bad', style.safe(`${path}: ${message}`, 500))),
         failed > 0
           ? `${failed} failed. Fix the cause, and run this again.`
@@ -72,7 +77,7 @@ export const migrate: Command<{ readonly type: string; readonly redo: boolean },
       }
     }
     for await (const { entities, versions } of node.queries.walk({ type, ignoresConversions: redo })) {
-      if (new Set(versions).size > 1)
+      if (new Set([...versions, node.entityManager.register.get(type)?.definition.version]).size > 1)
         throw new Fault(
           'definition-differs',
           `Cannot migrate "${type}": the nodes have different versions of it`,

@@ -7,7 +7,7 @@ import type { Project } from './project.ts'
 export function transform(file: string, source: string, project: Project): string {
   const { transformSync } = library('@swc/wasm')
   try {
-    return transformSync(source, optionsFor(file, project)).code
+    return withImportedEnumValues(transformSync(source, optionsFor(file, project)).code)
   } catch (thrown) {
     // SWC throws a report with a message, the location and an excerpt.
     const report = String(thrown)
@@ -16,6 +16,24 @@ export function transform(file: string, source: string, project: Project): strin
     error.stack = `${String(error)}\n    at ${pathToFileURL(file).href}:${/:(\d+):\d+\]/.exec(report)?.[1] ?? 1}`
     throw error
   }
+}
+
+/**
+ * SWC sees one file, so it does not know the value of an enum member that comes from an import. It gives the next member
+ * `undefined`, and maps a string back to its name as if it were a number. This decides both at run time, on the same line.
+ */
+function withImportedEnumValues(code: string): string {
+  let previous = '-1'
+  return code.replaceAll(
+    /^( +)([\w$]+)\[\2\[(".*?")\] = (.+)\] = \3;$/gm,
+    (line: string, ...[indent, name, key, given]: string[]) => {
+      const value = given === 'void 0' ? `${previous} + 1` : given
+      previous = `${name}[${key}]`
+      return Number.isFinite(Number(value))
+        ? line
+        : `${indent}if (typeof (${previous} = ${value}) !== "string") ${name}[${previous}] = ${key};`
+    },
+  )
 }
 
 function optionsFor(file: string, { options, problem }: Project): object {

@@ -4,7 +4,7 @@ import { recordsOf } from './records-of.ts'
 import { DeliveryState } from '../delivery-state.ts'
 import { Fault } from '../../fault.ts'
 import { escapeText } from '../../escape.ts'
-import { addNewFields, pickFields, fieldsOf, initialState } from './state-fields.ts'
+import { addNewFields, pickFields, fieldsOf, initialState, isRecord } from './state-fields.ts'
 import type { ActorDefinition } from '../../definition.ts'
 import type { Commit, CommitCodec, JournalEvent } from '../../contracts/commit.ts'
 import type { Claim, Journal, JournalHead, JournalRecord, RecordKind } from '../../contracts/journal.ts'
@@ -221,7 +221,9 @@ export class Replay {
 
   #takeConverted(converted: NonNullable<Commit['state']>): void {
     const { definition, ignoresConversions = false } = this.#actor
-    if (ignoresConversions || !this.#hasAllDuties || !isUsable(definition, converted.version)) return
+    // An earlier version's conversion stays, because `upgrade` may no longer know what came before it.
+    if (ignoresConversions && converted.version === definition.version) return
+    if (!this.#hasAllDuties || !isUsable(definition, converted.version)) return
     const isReplayed = !this.hasGap && this.#failure === undefined && !definition.keepsState
     const { state: replayed, conversion } = this
     const defaults = this.#actor.fresh()
@@ -258,7 +260,7 @@ function restoredState(
     )
   }
   try {
-    return definition.spec.upgrade?.(data, version)
+    return checkedUpgrade(definition, data, version)
   } catch (error) {
     throw Fault.wrap(
       error,
@@ -266,6 +268,26 @@ function restoredState(
       `Cannot recover "${id}": cannot upgrade "${definition.name}" from version ${version}`,
     )
   }
+}
+
+/** Refuses the results that only a mistake gives, before they replace good data. */
+function checkedUpgrade({ spec, keepsState }: ActorDefinition, old: unknown, version: number): unknown {
+  const hadNaN = fieldWithNaN(old) !== undefined
+  const state = spec.upgrade?.(old, version)
+  if (state instanceof Promise) throw new TypeError('upgrade must not be async')
+  // Events can still replace what an upgrade has made of their initial state.
+  if (!keepsState) return state
+  if (state === undefined && isRecord(old)) throw new TypeError('upgrade has returned nothing')
+  const field = hadNaN ? undefined : fieldWithNaN(state)
+  if (field !== undefined && fieldWithNaN(spec.state?.('key')) === undefined)
+    throw new TypeError(
+      `upgrade has put NaN into "${escapeText(field, 64)}"; the stored state may lack a field that it reads`,
+    )
+  return state
+}
+
+function fieldWithNaN(state: unknown): string | undefined {
+  return isRecord(state) ? Object.keys(state).find((field) => Number.isNaN(state[field])) : undefined
 }
 
 /** Applies one event. @throws {Fault} `event-unknown` `event-failed` */

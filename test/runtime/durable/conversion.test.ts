@@ -57,6 +57,21 @@ describe.each([false, true])('with events: %s', (hasEvents) => {
     expect(await run(first, get)).toEqual({ size: 5 })
   })
 
+  test('a redo starts from the result of the previous migration', async () => {
+    using run = releases()
+    await run(first, fill)
+    await run(
+      team(() => ({ cents: 0 }), { version: 2, upgrade: (old) => ({ ...old, cents: 700 }) }),
+      get,
+    )
+    const third = team(() => ({ total: 0 }), {
+      version: 3,
+      upgrade: ({ size, cents }) => ({ size, total: cents }),
+    })
+    await run(third, (_, node) => node.apps.call('migrate', { type: 'team', redo: true }))
+    expect(await run(third, get)).toEqual({ size: 5, total: 700 })
+  })
+
   test('migrate can be redone, and makes the upgrade unnecessary', async () => {
     using run = releases()
     const migrate = (code, redo) =>
@@ -195,3 +210,22 @@ describe('keys', () => {
     expect(await node.entity(user, 'a').ask('visit')).toBe('secret 2')
   })
 })
+
+test.each([() => {}, async (old) => old, (old) => ({ cents: old.missing * 100 })])(
+  'the broken upgrade %s changes nothing',
+  async (upgrade) => {
+    using run = releases()
+    const purse = (options = {}) =>
+      defineEntity('purse', {
+        state: () => ({ cents: 0 }),
+        on: { add: ({ state }) => ++state.cents },
+        ...options,
+      })
+    const add = (ask) => ask('a', 'add')
+    await run(purse(), add)
+    const migrated = await run(purse({ version: 2, upgrade }), (_, node) =>
+      node.apps.call('migrate', { type: 'purse' }),
+    )
+    expect([migrated.failed, await run(purse(), add)]).toEqual([1, 2])
+  },
+)

@@ -92,3 +92,24 @@ test('a record names the messages and the caller that changed the state', async 
   await node.transact(refs, transfer(2), { metadata: { caller: 'zoë' } })
   expect(await lastChange()).toMatchObject({ state: { data: { balance: 103 } }, cause: ['add', 'zoë'] })
 })
+
+test.each([{ timeoutMs: NaN }, { idempotencyKey: 'zoë' }])(
+  'a timer whose handler asks with %o waits for the fix',
+  async (mistake) => {
+    await using node = await startTestNode()
+    let options: object = mistake
+    const payer = defineEntity('payer', {
+      state: () => ({}),
+      on: {
+        plan: (self) => void self.after(1, 'pay', undefined, { durable: true }),
+        pay: async (self) => await self.entity(account, 'a').ask('add', 1, options),
+      },
+    })
+    const refs = refsOf(node, 'a')
+    await node.entity(payer, 'p').ask('plan')
+    await node.advance(30_000)
+    options = {}
+    await node.advance(120_000)
+    expect(await balances(refs)).toEqual([101])
+  },
+)
