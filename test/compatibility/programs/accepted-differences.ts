@@ -53,5 +53,18 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
       'An event that throws was stored, and its actor could never recover.',
     ],
   ],
-  '0.3.0': [],
+  '0.3.0': [
+    [
+      'test/actors/graph/vault-files.integration.test.ts: a copy over the same folder reverts nothing',
+      'Files that a user had deliberately copied back were overwritten. The folder now pauses and asks.',
+    ],
+    [
+      'test/node/http/mount/mount.integration.test.ts: names a wrong argument',
+      'A module that created a client for its page could not be rendered on a server.',
+    ],
+    [
+      'test/scenarios/sim/simulate-app.integration.test.ts: code that cannot be repeated is named',
+      'A simulation refused an app that reads the clock.',
+    ],
+  ],
 }
