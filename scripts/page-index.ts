@@ -1,23 +1,81 @@
-// Lists the manual's pages by folder, with their titles.
+// The manual's pages in the order of a reader's tasks, for its index, the site's navigation and llms.txt.
 import { pathsUnder, readText } from './source-tree.ts'
 
-const sections = {
-  Start: '',
-  Guides: 'guides/',
-  Operations: 'operations/',
-  Reference: 'reference/',
-  Internals: 'internals/',
+export interface Section {
+  readonly title: string
+  /** Paths are relative to `docs`. */
+  readonly pages: readonly { readonly title: string; readonly path: string }[]
+}
+
+const order: readonly (readonly [title: string, folder: string, pages: string])[] = [
+  ['Start', '', 'getting-started comparison glossary'],
+  [
+    'Build',
+    'guides/',
+    'building entities timers transactions workflows queries live reads access errors simulation testing releases',
+  ],
+  ['Integrate', 'guides/', 'typescript apps embedding http-api identity single-sign-on search'],
+  [
+    'Recipes',
+    'recipes/',
+    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user',
+  ],
+  [
+    'Operate',
+    'operations/',
+    'checklist service deployment backup inspector console logging monitoring overload entities workflows erasure security keys platforms',
+  ],
+  [
+    'Operate a cluster',
+    'operations/',
+    'cluster postgres replication upgrade recovery chaos scenarios mesh restrictive-networks message-policies',
+  ],
+  [
+    'Advanced actors',
+    'guides/',
+    'actors handlers supervision durability reliable slow-work patterns projections threads migration sandbox',
+  ],
+  ['Self-healing', 'guides/', 'healing governance ledger'],
+  ['Pipelines', 'guides/', 'pipelines connectors entity-pipelines replicate pii'],
+  ['Agents and the gateway', 'guides/', 'agents gateway'],
+  ['Knowledge graph', 'guides/', 'graph graph-folder graph-sync graph-agents'],
+  ['Academy', 'guides/', 'academy academy-teaching'],
+  [
+    'Reference',
+    'reference/',
+    'api/README commands console configuration faults limits guarantees healing benchmarks',
+  ],
+  [
+    'Internals',
+    'internals/',
+    'architecture write-path decisions commands ordering transactions journal-format formats backup postgres council membership move-protocol wire',
+  ],
+]
+
+/** @throws {Error} if a page is in no section */
+export function sections(): Section[] {
+  const listed = order.map(([title, folder, names]) => ({
+    title,
+    pages: names
+      .split(' ')
+      .map((name) => ({
+        path: `${folder}${name}.md`,
+        title: /^# (.*)/.exec(readText(`docs/${folder}${name}.md`))?.[1] ?? name,
+      })),
+  }))
+  const known = new Set(listed.flatMap(({ pages }) => pages.map(({ path }) => `docs/${path}`)))
+  const missing = pathsUnder('docs').find(
+    (path) => /^docs\/(?!README|reference\/api).*\.md$/.test(path) && !known.has(path),
+  )
+  if (missing !== undefined) throw new Error(`Add ${missing} to a section in scripts/page-index.ts`)
+  return listed
 }
 
 export function pageIndex(): string {
-  const paths = pathsUnder('docs').map((path) => path.slice('docs/'.length))
-  return Object.entries(sections)
-    .map(([title, folder]) => {
-      const own = paths.filter(
-        (path) => path !== 'README.md' && new RegExp(`^${folder}([\\w-]+|api/README)\\.md$`).test(path),
-      )
-      const links = own.map((path) => `- [${/^# (.*)/.exec(readText(`docs/${path}`))?.[1] ?? path}](${path})`)
-      return `## ${title}\n\n${links.toSorted().join('\n')}`
-    })
+  return sections()
+    .map(
+      ({ title, pages }) =>
+        `## ${title}\n\n${pages.map((page) => `- [${page.title}](${page.path})`).join('\n')}`,
+    )
     .join('\n\n')
 }

@@ -82,6 +82,8 @@ const readme = `A Troupe app. \`app.ts\` declares its actors and commands, and \
 | \`npm start\` | Run the app as in production. |
 
 The data is in \`troupe-data\`. To start afresh, stop the app and delete that folder.
+
+The manual begins at \`node_modules/troupe/docs/README.md\`.
 `
 
 const compilerOptions = {

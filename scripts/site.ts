@@ -1,0 +1,66 @@
+// Builds the manual's site into site/dist with VitePress, and previews it unless `--build` is given. A dead link fails it.
+import { execSync } from 'node:child_process'
+import { cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { sections } from './page-index.ts'
+import { pathsUnder, readText, root } from './source-tree.ts'
+
+const site = join(root, 'site')
+const pages = join(site, '.pages')
+const run = (line: string): void => void execSync(line, { cwd: site, stdio: 'inherit' })
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(pages, path)), { recursive: true })
+  writeFileSync(join(pages, path), text)
+}
+
+/** The site has no source files, so a link to one becomes its text. */
+function forSite(markdown: string): string {
+  return markdown
+    .replaceAll(/^<!--.*-->$/gm, '')
+    .replaceAll(/\[([^\]\n]+)\]\((\.\.\/[^)\s]*)\)/g, (link, text: string, target: string) =>
+      /\.(md|png)(#|$)/.test(target) ? link : text,
+    )
+}
+
+rmSync(pages, { recursive: true, force: true })
+for (const path of pathsUnder().filter((one) => /^((docs|examples|deploy)\/.*|\w+)\.md$/.test(one)))
+  write(path, forSite(readText(path)))
+write('index.md', forSite(readText('README.md')))
+cpSync(join(root, 'docs/images'), join(pages, 'docs/images'), { recursive: true })
+
+const config = {
+  title: 'Troupe',
+  base: process.env['SITE_BASE'] ?? '/',
+  outDir: '../dist',
+  themeConfig: {
+    search: { provider: 'local' },
+    sidebar: sections().map((section, index) => ({
+      text: section.title,
+      collapsed: index > 1,
+      items: section.pages.map(({ title, path }) => ({ text: title, link: `/docs/${path}` })),
+    })),
+  },
+}
+// Anchors are GitHub's, which the links use. Vue must not evaluate the braces in a page's text.
+write(
+  '.vitepress/config.mjs',
+  String.raw`export default {
+  ...${JSON.stringify(config)},
+  markdown: {
+    html: false,
+    attrs: { disable: true },
+    anchor: { slugify: (title) => title.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-') },
+    config(md) {
+      const render = md.renderer.render.bind(md.renderer)
+      md.renderer.render = (...args) => render(...args).replaceAll('{{', '&#123;&#123;')
+    },
+  },
+}`,
+)
+
+run('npm install --no-package-lock --no-audit --no-fund --ignore-scripts')
+run('npx vitepress build .pages')
+cpSync(join(root, 'docs'), join(site, 'dist/docs'), { recursive: true })
+writeFileSync(join(site, 'dist/llms.txt'), readText('docs/llms.txt').replaceAll('](', '](docs/'))
+if (!process.argv.includes('--build')) run('npx vitepress dev .pages --host 127.0.0.1')
