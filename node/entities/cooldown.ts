@@ -35,6 +35,12 @@ export class Cooldowns {
     return this.#byPath.get(path)?.fault
   }
 
+  /** The entities that have failed lately. One with waiting work fails again and again, and so stays among them. */
+  *recentFailures(nowMs: number): Generator<[path: string, fault: FaultRecord]> {
+    for (const [path, { fault, untilMs }] of this.#byPath)
+      if (fault !== undefined && nowMs <= untilMs + cooldownMsMax) yield [path, fault]
+  }
+
   /** Records a final exit and returns whether it starts a cooldown. */
   note(path: string, exit: Exit, nowMs: number): boolean {
     if (exit.cause !== 'failed') return false

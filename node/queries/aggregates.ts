@@ -52,6 +52,14 @@ function sumOf(field: string, tallies: readonly Tally[]): number {
     else if (value !== null)
       throw queryInvalid(`"${field}" holds a value that is not a number, so it has no sum`)
   }
+  if (counts.keys().every(Number.isSafeInteger)) {
+    const exact = counts
+      .entries()
+      .reduce((total, [value, count]) => total + BigInt(value) * BigInt(count), 0n)
+    if (BigInt(Number(exact)) !== exact)
+      throw aggregateTooLarge(`the sum of "${field}" is ${exact}, which a number cannot hold exactly`)
+    return Number(exact)
+  }
   return [...counts].toSorted(([a], [b]) => a - b).reduce((total, [value, count]) => total + value * count, 0)
 }
 

@@ -75,8 +75,11 @@ export const erase: Command<EraseInput, Erased> = defineCommand({
 
 async function eraseOne(input: EraseInput, context: MainContext): Promise<Erased> {
   const unlock = input.status ? undefined : await lockForErasure(context.node, input.actor)
-  const { absent, ...progress } = await eraseWithCopies(input, context).catch((error: unknown) => {
+  const { absent, ...progress } = await eraseWithCopies(input, context).catch(async (error: unknown) => {
     unlock?.()
+    // The lock has activated an entity without records, and looking for them has ended its claim.
+    if (unlock !== undefined && Fault.is(error) && error.code === 'actor-unknown')
+      await killAll(context, input.actor, [])
     throw error
   })
   const awaited = absent.filter((name) => !input.retired.includes(name))

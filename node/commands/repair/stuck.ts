@@ -3,6 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { defineCommand } from '../define.ts'
 import { acrossNodes, count, option, optional, optionOr, path, text } from '../parameters.ts'
 import { actOnItems, describeItem, matchingItems } from './stuck-items.ts'
+import { mayRetry } from '../../../runtime/messaging/outage.ts'
 import type { Command } from '../define.ts'
 import type { StuckFilter, StuckLine } from './stuck-items.ts'
 
@@ -12,6 +13,8 @@ export interface StuckList {
   /** The oldest first. */
   readonly items: readonly StuckLine[]
   readonly total: number
+  /** Entities that have lately failed, such as in their upgrade. Work for them waits too, but is not itemized. */
+  readonly failing?: readonly { readonly path: string; readonly message: string }[]
 }
 
 export interface StuckActed {
@@ -48,7 +51,14 @@ export const stuckLs: Command<Selection & { readonly limit: number }, StuckList>
       // For a while after a move, two nodes list the same item.
       const items = [...new Map(all.map((item) => [item.id, item])).values()]
       const total = parts.reduce((sum, { data }) => sum + data.total, items.length - all.length)
-      return { items: items.slice(0, limit), total }
+      return {
+        items: items.slice(0, limit),
+        total,
+        ...failingPart(
+          parts.flatMap(({ data }) => data.failing ?? []),
+          limit,
+        ),
+      }
     },
   },
   view: async () => (await import('../views/inspect/stuck.ts')).stuckLs,
@@ -57,9 +67,26 @@ export const stuckLs: Command<Selection & { readonly limit: number }, StuckList>
     const oldest = matching.toSorted(([, a], [, b]) => a.sinceMs - b.sinceMs).slice(0, input.limit)
     const lines = await Array.fromAsync(oldest, (entry) => describeItem(node, entry))
     const items = lines.filter((line) => line !== undefined)
-    return { items, total: matching.length - lines.length + items.length }
+    const failing = node.entityManager.cooldowns
+      .recentFailures(node.runtime.host.clock.now())
+      .filter(
+        ([entity, { code }]) =>
+          !mayRetry({ code }) &&
+          input.id === undefined &&
+          `${entity}/`.startsWith(`${input.path ?? entity}/`),
+      )
+      .map(([entity, { message }]) => ({ path: entity, message }))
+    return {
+      items,
+      total: matching.length - lines.length + items.length,
+      ...failingPart([...failing], input.limit),
+    }
   },
 })
+
+function failingPart(failing: NonNullable<StuckList['failing']>, limit: number): Pick<StuckList, 'failing'> {
+  return failing.length === 0 ? {} : { failing: failing.slice(0, limit) }
+}
 
 export const stuckActions: readonly Command[] = [
   actionCommand('retry', {

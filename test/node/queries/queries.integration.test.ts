@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { defineActor, startNode } from '../../../index.ts'
+import { defineActor, defineEntity, startNode } from '../../../index.ts'
 import { item, savedItem } from './item.ts'
 import { QueryModel } from './query-model.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -207,4 +207,17 @@ test('a list field takes only "contains", and a scalar field does not', async ()
     { note: { contains: 'x' } },
   ])
     await expect(node.query(definition, { where })).rejects.toThrow('contains')
+})
+
+test('erasing an entity without records leaves it usable, and a sum is never rounded', async () => {
+  await using node = await startNode({ journal: folder(), threads: 0 })
+  const purse = defineEntity('purse', {
+    state: () => ({ cents: 0 }),
+    index: (state) => state,
+    on: { set: ({ state }, cents: number) => (state.cents = cents) },
+  })
+  await expect(node.admin.erase(node.entity(purse, 'a'))).rejects.toMatchObject({ code: 'actor-unknown' })
+  await node.entity(purse, 'a').ask('set', 2)
+  await node.entity(purse, 'b').ask('set', Number.MAX_SAFE_INTEGER)
+  await expect(node.query(purse, { sum: 'cents' })).rejects.toThrow('9007199254740993')
 })

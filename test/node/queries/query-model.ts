@@ -28,7 +28,7 @@ const values = [
 /** Each word as a text has it, and as a user types it. */
 const words = [
   ['Tea', 'tEA'],
-  ['teapot', 'teapot'],
+  ['tea\u00adpot', 'teapot'],
   ['Straße', 'STRASSE'],
   ['ΟΔΟΣ', 'οδος'],
   ['東京都庁', '京都'],

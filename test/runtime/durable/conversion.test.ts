@@ -229,3 +229,20 @@ test.each([() => {}, async (old) => old, (old) => ({ cents: old.missing * 100 })
     expect([migrated.failed, await run(purse(), add)]).toEqual([1, 2])
   },
 )
+
+test('stuck ls names an entity whose upgrade fails', async () => {
+  using run = releases()
+  const purse = (options = {}) =>
+    defineEntity('purse', {
+      state: () => ({ cents: 0 }),
+      on: { add: ({ state }) => ++state.cents },
+      ...options,
+    })
+  await run(purse(), (ask) => ask('a', 'add'))
+  await run(purse({ version: 2, upgrade: (old) => old.missing.field }), async (ask, node) => {
+    await expect(ask('a', 'add')).rejects.toThrow('upgrade')
+    expect((await node.apps.call('stuck ls')).failing).toEqual([
+      { path: 'purse/a', message: expect.stringContaining('upgrade') },
+    ])
+  })
+})

@@ -6,10 +6,19 @@ import type { StuckLine } from '../../repair/stuck-items.ts'
 import type { StuckActed, StuckList } from '../../repair/stuck.ts'
 
 export const stuckLs: View<StuckList> = {
-  print({ items, total }, style) {
-    if (total === 0) return style.paint('good', `${style.characters.ok} nothing is stuck`)
+  print({ items, total, failing = [] }, style) {
+    const failures = failing.map(({ path, message }) =>
+      style.paint(
+        'bad',
+        style.safe(`${path} has failed lately, so work for it may be waiting: ${message}`, 600),
+      ),
+    )
+    if (total === 0)
+      return failures.join('\n') || style.paint('good', `${style.characters.ok} nothing is stuck`)
     const shown = items.length < total ? `; ${items.length} are shown` : ''
-    return [...items.flatMap((item) => itemLines(item, style)), `${total} stuck${shown}`].join('\n')
+    return [...items.flatMap((item) => itemLines(item, style)), ...failures, `${total} stuck${shown}`].join(
+      '\n',
+    )
   },
 }
 
