@@ -49,6 +49,7 @@ write(
   ...${JSON.stringify(config)},
   markdown: {
     html: false,
+    linkify: false,
     attrs: { disable: true },
     anchor: { slugify: (title) => title.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-') },
     config(md) {
