@@ -9,7 +9,7 @@ import { Live, Presence } from './live.ts'
 import { MessageRouter } from './message-router.ts'
 import { streamWindow } from './protocol.ts'
 import { LivePages } from './live-pages.ts'
-import type { Page, PageBounds } from './live-pages.ts'
+import type { PageWatch, PageBounds } from './live-pages.ts'
 import type { AnyProtocol, Ref, RetryOptions } from '../../runtime/actor.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/query.ts'
@@ -261,7 +261,7 @@ export class Client {
    * client.watchPages((page) => client.watchQuery('post', { orderBy: 'createdAt', limit: 20, ...page }))
    */
   watchPages<Row extends { readonly key: string }>(
-    watch: (page: PageBounds) => Live<Page<Row>>,
+    watch: (page: PageBounds) => PageWatch<Row>,
   ): LivePages<Row> {
     return new LivePages(watch)
   }

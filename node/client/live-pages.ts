@@ -17,6 +17,9 @@ export interface Page<Row> {
   readonly next: string | null
 }
 
+/** What `watchQuery` or `watchRead` returns for one page. */
+export type PageWatch<Row> = Pick<Live<Page<Row>>, 'state' | 'subscribe' | 'caughtUp' | 'close'>
+
 export interface PagesState<Row> extends LiveState<readonly Row[]> {
   readonly hasMore: boolean
   readonly isLoadingMore: boolean
@@ -25,7 +28,7 @@ export interface PagesState<Row> extends LiveState<readonly Row[]> {
 export const noPages: PagesState<never> = { ...loading, hasMore: false, isLoadingMore: false }
 
 interface OpenPage<Row> extends PageBounds {
-  readonly live: Live<Page<Row>>
+  readonly live: PageWatch<Row>
   /** Its last result reached the end of the list, so that all of its rows are shown. */
   wasWhole: boolean
 }
@@ -33,14 +36,14 @@ interface OpenPage<Row> extends PageBounds {
 export class LivePages<Row extends { readonly key: string }> {
   /** Replaced at each change. */
   state: PagesState<Row> = noPages
-  readonly #watch: (bounds: PageBounds) => Live<Page<Row>>
+  readonly #watch: (bounds: PageBounds) => PageWatch<Row>
   readonly #pages: OpenPage<Row>[] = []
   readonly #listeners = new Set<(state: PagesState<Row>) => void>()
   /** A row has left its page, and the other pages are being asked whether it has moved to them. */
   #confirming: Promise<void> | undefined
 
   /** @internal */
-  constructor(watch: (bounds: PageBounds) => Live<Page<Row>>) {
+  constructor(watch: (bounds: PageBounds) => PageWatch<Row>) {
     this.#watch = watch
     this.#pages.push(this.#open(undefined, undefined))
   }

@@ -4,7 +4,7 @@ import { toExactJson } from '../../../transports/codec/exact-json.ts'
 import { subjectOf } from '../initial-value.ts'
 import { loading } from '../live.ts'
 import { noPages } from '../live-pages.ts'
-import type { Page, PageBounds, PagesState } from '../live-pages.ts'
+import type { PageWatch, PageBounds, PagesState } from '../live-pages.ts'
 import type { IndexFields, Query, QueryResult } from '../../../runtime/contracts/query.ts'
 import type {
   AppTypes,
@@ -111,7 +111,7 @@ export function useRead(
 /** Watches a list that grows page by page. It starts again when one of the `dependencies` of `watch` changes. */
 export function usePages<Row extends { readonly key: string }>(
   { untyped: client }: AnyClient,
-  watch: (page: PageBounds) => Live<Page<Row>>,
+  watch: (page: PageBounds) => PageWatch<Row>,
   dependencies: readonly unknown[],
 ): PagesState<Row> & Watched<readonly Row[]> & { readonly loadMore: () => void } {
   const open = useCallback(() => client.watchPages(watch), [client, textOf(dependencies)])

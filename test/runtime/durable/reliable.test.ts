@@ -313,8 +313,7 @@ test('rejects stashing a reliable message', async () => {
   const odd = await node.spawn(stasher, 'odd')
   await ada.ask('notify', { to: odd as never, ids: ['a'] })
   await node.advance(100_000)
-  const [letter] = node.runtime.host.deadLetters.list()
-  expect(letter).toMatchObject({ reason: 'handler-failed', fault: { code: 'stash-misused' } })
+  expect(node.entityManager.stuck.itemsOf('bank/ada')).toMatchObject([{ fault: { code: 'stash-misused' } }])
   await node[Symbol.asyncDispose]()
 })
 
