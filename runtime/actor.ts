@@ -577,6 +577,8 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
   readonly orders?: readonly (readonly string[])[]
   /** Fields of `index` that rows only return. They cannot be compared, cost less, and do not count towards its 16. */
   readonly carries?: readonly string[]
+  /** Fields of `index` that a client with these roles may neither see nor compare. @internal */
+  hiddenFields?(roles: ReadonlySet<string>): readonly string[]
   /** The text in which a query's `words` are looked for. */
   search?(state: NoInfer<S>): string
   /** What a client that watches a durable entity sees. It must depend only on its arguments, and change neither. */

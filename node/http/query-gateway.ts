@@ -32,5 +32,8 @@ export async function acceptQuery(
   const query = decodePayload(given, codec) as Query | null
   if ((query?.timeoutMs ?? 0) > clientQueryMsMax)
     throw requestInvalid(`"timeoutMs" must be at most ${clientQueryMsMax}`)
-  return { type, query: query as Query, ...access }
+  const hidden = node.entityManager.register
+    .get(type)
+    ?.definition.spec.hiddenFields?.(node.apps.access.rolesOf(caller))
+  return { type, query: query as Query, hidden, ...access }
 }

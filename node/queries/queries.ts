@@ -41,6 +41,8 @@ export interface QueryAccess {
   /** A second `where` that must hold too. */
   readonly scope?: unknown
   readonly mayShow?: ((path: string) => Promise<boolean>) | undefined
+  /** Fields that the query may not use, and that its rows lack. */
+  readonly hidden?: readonly string[] | undefined
   /** Leaves out all other entities. */
   readonly paths?: readonly string[]
   /** Gets the matching entities that the result depends on, unless it counts more than it has read. */
@@ -54,13 +56,15 @@ export async function runQuery(
   source: QuerySource,
   type: string,
   query: Query,
-  { scope, mayShow, paths, dependsOn }: QueryAccess = {},
+  { scope, hidden = [], mayShow, paths, dependsOn }: QueryAccess = {},
 ): Promise<QueryResult> {
   const plan = { ...planQuery(type, query, scope), ...(paths && { paths }) }
   if (mayShow !== undefined && isAggregate(plan))
     throw queryInvalid(
       `the access rule of "${type}" decides for each row, so it cannot be grouped or summed; use defineRead`,
     )
+  const forbidden = hidden.find((field) => usedFields(planQuery(type, query)).includes(field))
+  if (forbidden !== undefined) throw queryInvalid(`only staff may use the field "${forbidden}"`)
   // A count or a cursor must not tell of hidden rows, so they are computed from the permitted ones.
   const candidates = {
     ...plan,
@@ -95,7 +99,7 @@ export async function runQuery(
   return {
     rows: found.slice(offset, end).map(({ id, data }) => ({
       key: decodeKey(id.slice(type.length + 1)) ?? '',
-      fields: source.codec.decode(data.slice()).events?.[0]?.[1] as IndexFields,
+      fields: without(hidden, source.codec.decode(data.slice()).events?.[0]?.[1] as IndexFields),
     })),
     next: last === undefined ? null : cursorAfter(last, plan),
     ...(plan.count && { total }),
@@ -107,6 +111,11 @@ export async function runQuery(
     isComplete,
     ...(!isComplete && { waiting: waitingIn(parts) }),
   }
+}
+
+function without(hidden: readonly string[], fields: IndexFields): IndexFields {
+  for (const field of hidden) Reflect.deleteProperty(fields, field)
+  return fields
 }
 
 /** A result may leave out some odd entities, but a release that cannot index its type must not look like an empty list. */

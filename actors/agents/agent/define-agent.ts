@@ -183,6 +183,10 @@ export function defineAgent<C = undefined, const N extends string = string, Body
         : forCustomer(viewOf(state, spec)),
     index: (state) => (spec.index ? listingOf(state, spec) : summaryOf(state)),
     ...(spec.index && { indexVersion: spec.indexVersion ?? 1 }),
+    hiddenFields: (roles) =>
+      spec.index !== undefined || roles.has('view') || roles.has(spec.staffRole ?? 'view')
+        ? []
+        : ['spentUsd', 'cause'],
     internal: ['stepProgress', 'stepDone', 'stepFailed', 'charge', 'recall', 'summary', 'upload'],
     on: {
       async start(self, task: StoredTask) {

@@ -137,9 +137,12 @@ export class LiveGateway {
     ): Promise<Awaited<ReturnType<typeof acceptQuery>> & { text: string }> => {
       const accepted = await acceptQuery(this.#node, caller, input)
       const viewer = accepted.mayShow && JSON.stringify(caller)
-      return { ...accepted, text: JSON.stringify(toExactJson([accepted.query, accepted.scope, viewer])) }
+      return {
+        ...accepted,
+        text: JSON.stringify(toExactJson([accepted.query, accepted.scope, accepted.hidden, viewer])),
+      }
     }
-    const { type, query, scope, mayShow, text } = await accept(channel.caller)
+    const { type, query, scope, hidden, mayShow, text } = await accept(channel.caller)
     const plan = planQuery(type, query, scope)
     if (plan.staleMs > 0 || plan.allowIncomplete)
       throw queryInvalid(
@@ -150,7 +153,7 @@ export class LiveGateway {
       name: `${type} ${text}`,
       compute: (dependencies) =>
         dependencies.query(type, plan, (dependsOn) =>
-          queries.query(type, query, { scope, mayShow, dependsOn }),
+          queries.query(type, query, { scope, hidden, mayShow, dependsOn }),
         ),
     }
     await this.#watch(channel, (watcher) => {

@@ -35,8 +35,8 @@ export function propertyAdapter(
 export function typeAdapter(url: string, types: readonly string[], hasDefault: boolean): string {
   return moduleUrl([
     `export * from ${quote(url)}`,
-    ...(hasDefault ? [`export { default } from ${quote(url)}`] : []),
-    `export let ${types.join()}`,
+    ...(hasDefault && !types.includes('default') ? [`export { default } from ${quote(url)}`] : []),
+    `let absent; export { ${types.map((name) => `absent as ${name}`).join()} }`,
   ])
 }
 

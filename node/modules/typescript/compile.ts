@@ -32,6 +32,7 @@ export function compile(file: string, source: string): CompiledModule | undefine
     const analysis = stripped(file, source) ?? transformed(file, source)
     if (analysis === undefined) return undefined
     const types = Array.from(source.matchAll(typeExport), ([, name = '']) => name)
+    if (/\bexport\s+default\s+interface\s/.test(source)) types.push('default')
     result = { ...analysis, digest, types }
     writeCache(file, result)
   }

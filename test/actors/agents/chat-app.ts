@@ -24,7 +24,9 @@ export async function startChatApp(agents, script) {
     requires: ['agents'],
     entities: agents,
     auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),
-    access: Object.fromEntries(agents.map(({ name }) => [name, rule])),
+    access: Object.fromEntries(
+      agents.map(({ name }) => [name, name === 'plain' ? { ...rule, query: true } : rule]),
+    ),
   })
   const route = (model) => ({ targets: [{ provider: 'p', model, price: { input: 0, output: 10 } }] })
   const gateway = {

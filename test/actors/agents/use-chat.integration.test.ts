@@ -263,3 +263,16 @@ test('reports shortened turns, and recalls them and old notes', async () => {
   await chat.sendMessage({ text: 'Which?' })
   expect(lastRequest()).toMatch(/(?=.*4711).*blue/)
 })
+
+test('without an index of its own, an agent hides costs and errors from a customer', async () => {
+  script = (_, response) => void response.writeHead(400).end('{"error":{"message":"org-private"}}')
+  const { chat, client } = await app.open('plain', 'hidden')
+  await chat.sendMessage({ text: 'Hello' })
+  const query = { keys: ['hidden'], timeoutMs: 60_000 }
+  const watch = client.watchQuery('plain', query)
+  await watch.caughtUp()
+  expect(JSON.stringify(await app.node.query(plain, query))).toContain('org-private')
+  for (const { rows } of [await client.query('plain', query), watch.state.value])
+    expect(JSON.stringify(rows[0].fields)).not.toMatch(/org-private|spentUsd/)
+  await expect(client.query('plain', { sum: 'spentUsd' })).rejects.toThrow('only staff')
+})

@@ -10,6 +10,10 @@ const commonJs = { 'package.json': { type: 'commonjs' } }
 
 export const habits: Record<string, ProjectFiles> = {
   'no extension': { 'main.ts': from('./a.service'), 'a.service.ts': seven },
+  'a default interface that is exported again': {
+    'main.ts': "export { default as Shape, seven as value } from './a'",
+    'a.ts': `export default interface Shape {}\n${seven}`,
+  },
   'an index file': { 'main.ts': from('./lib'), 'lib/index.ts': seven },
   '.js for .ts': { 'main.ts': from('./a.js'), 'a.ts': seven },
   'a .js file beside its source': {
