@@ -31,6 +31,7 @@ import { lazyAdmin } from './commands/api/node-admin.ts'
 import { MainServices } from './handler-api/main-services.ts'
 import { readStandalonePlace, StandaloneChildren, StandaloneSingletons } from './handler-api/standalone.ts'
 import { nodeAccessOf } from '../runtime/work/node-access.ts'
+import { ownerOf } from './projections/committed-records.ts'
 import type { liveServerOf } from './live/live-server.ts'
 import type { NodeAdmin } from './commands/api/node-admin.ts'
 import type {
@@ -362,6 +363,8 @@ export class Node implements AsyncDisposable {
   enter(cluster: Cluster, live?: typeof liveServerOf): void {
     this.#cluster = cluster
     this.queries.serve(cluster)
+    this.entityManager.stuck.isElsewhere = (path) =>
+      (ownerOf(cluster, path) || cluster.member) !== cluster.member
     const serveLive = async (request: unknown): Promise<unknown> =>
       (live ?? (await import('./live/live-server.ts')).liveServerOf)(this).serve(request as never)
     cluster.peerRpc.extraMethods.set('live', rpcMethod('trusted', anyInput, serveLive))

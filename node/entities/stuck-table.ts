@@ -31,6 +31,8 @@ interface Holder {
 export class StuckTable {
   /** The number of listed items. */
   count = 0
+  /** Set in a cluster. Another node reports the work of an actor that has moved to it. */
+  isElsewhere: (path: string) => boolean = () => false
   readonly #host: Host
   /** The holder that has reported last goes last, so that all get their turn. */
   readonly #holders = new Map<string, Holder>()
@@ -106,7 +108,8 @@ export class StuckTable {
       const isDue = holder.untilMs <= nowMs
       // A wake time of 0 is that of an active sender.
       const hasOtherTimer = holder.wakeMs > 0 && holder.wakeMs <= wallMs
-      if (holder.phase === 'expected') {
+      if (this.isElsewhere(path)) this.remove(path)
+      else if (holder.phase === 'expected') {
         if (isDue) this.remove(path)
       } else if (hasOtherTimer || (isDue && budget > 0)) {
         budget -= holder.items.length
