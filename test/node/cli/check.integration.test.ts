@@ -12,7 +12,7 @@ const user = defineEntity('user', { state: () => ({ name: '' }), on: { set: ({ s
   indexVersion: 1, index: ({ name }) => ({ name: name${isBroken ? '.toUpperCase()' : ''} }) })
 const seat = defineEntity('seat', { state: () => ({}), on: { hold: (self) => self.after(1e9, 'expire', 1, { durable: true }), ${isBroken ? 'release' : 'expire'}() {} } })
 const cart = defineEntity('cart', { state: () => ({}), on: { add: ({ state }) => void (state.at = new Date(0)) } })
-const order = defineWorkflow('order', (flow) => flow.waitFor('${isBroken ? 'paid' : 'charged'}'))
+const order = defineWorkflow('order', (flow) => flow.waitFor('${isBroken ? 'paid' : 'charged'}'), { indexVersion: 1 })
 const commands = ['check', 'migrate'].map((name) => defineCommand({ name, summary: 'Own.', role: 'view', run: () => 'own ' + name }))
 export const app = defineApp({ name: 'shop', commands, entities: [user, seat, order, ${isBroken ? '' : 'cart'}] })`
 
