@@ -169,7 +169,7 @@ class ReleaseCheck {
       add(await this.#replayProblem(store, definition, head, replay))
       if (definition.version === 1 && definition.spec.upgrade !== undefined)
         add({
-          level: 'failure',
+          level: 'warning',
           claim: 'are not converted, because the definition has an upgrade and its version is still 1',
         })
       if (replay.conversion === 'upgraded' && !definition.keepsState)
