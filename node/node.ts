@@ -364,7 +364,7 @@ export class Node implements AsyncDisposable {
     this.#cluster = cluster
     this.queries.serve(cluster)
     this.entityManager.stuck.isElsewhere = (path) =>
-      (ownerOf(cluster, path) || cluster.member) !== cluster.member
+      ![undefined, 0, cluster.member].includes(ownerOf(cluster, path))
     const serveLive = async (request: unknown): Promise<unknown> =>
       (live ?? (await import('./live/live-server.ts')).liveServerOf)(this).serve(request as never)
     cluster.peerRpc.extraMethods.set('live', rpcMethod('trusted', anyInput, serveLive))
