@@ -56,12 +56,10 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
 export function sections(): Section[] {
   const listed = order.map(([title, folder, names]) => ({
     title,
-    pages: names
-      .split(' ')
-      .map((name) => ({
-        path: `${folder}${name}.md`,
-        title: /^# (.*)/.exec(readText(`docs/${folder}${name}.md`))?.[1] ?? name,
-      })),
+    pages: names.split(' ').map((name) => ({
+      path: `${folder}${name}.md`,
+      title: /^# (.*)/.exec(readText(`docs/${folder}${name}.md`))?.[1] ?? name,
+    })),
   }))
   const known = new Set(listed.flatMap(({ pages }) => pages.map(({ path }) => `docs/${path}`)))
   const missing = pathsUnder('docs').find(
