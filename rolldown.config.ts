@@ -22,7 +22,7 @@ const entries = [
   ...globSync('scenarios/chaos/members/{member,intruder,recording-actors,ledger,thread-crasher}.ts', {
     cwd: root,
   }),
-  ...globSync('scenarios/*/*.ts', { cwd: root, exclude: ['scenarios/{chaos,demo,sim,stage,testing}/**'] }),
+  ...globSync('scenarios/stories/*/*.ts', { cwd: root }),
 ].map((file) => file.replaceAll('\\', '/'))
 
 /** Makes `import.meta.url` refer to the path of the source module, whichever chunk it ends up in. */

@@ -233,7 +233,7 @@ export type ClusterPlace =
 export interface StartOptions extends SpawnOptions {
   /**
    * Defaults to the parent's location. A placed child is a root on the chosen node, so its name is a full path,
-   * unique in the cluster. It is supervised like any child, including on node loss; see docs/guides/supervision.md.
+   * unique in the cluster. It is supervised like any child, including on node loss; see docs/actors/supervision.md.
    */
   readonly place?: ClusterPlace | undefined
 }

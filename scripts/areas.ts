@@ -2,7 +2,7 @@
 
 /** The first match counts. */
 const areas: readonly (readonly [title: string, paths: RegExp])[] = [
-  ['Workflows and patterns', /^node\/patterns\//],
+  ['Workflows and patterns', /^node\/(workflows|patterns)\//],
   ['Queries and projections', /^node\/(queries|projections)\/|^runtime\/durable\/index-/],
   ['PostgreSQL', /^node\/postgres\//],
   ['Durability and backups', /^runtime\/durable\/|^node\/(journal|mirrors|backup|entities)\//],

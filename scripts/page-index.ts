@@ -8,13 +8,13 @@ export interface Section {
 }
 
 const order: readonly (readonly [title: string, folder: string, pages: string])[] = [
-  ['Start', '', 'getting-started comparison glossary'],
+  ['Start', '', 'getting-started getting-started-cluster comparison glossary'],
   [
     'Build',
-    'guides/',
+    'build/',
     'building entities timers transactions workflows queries live reads access errors simulation testing releases',
   ],
-  ['Integrate', 'guides/', 'typescript apps embedding http-api identity single-sign-on search'],
+  ['Integrate', 'integrate/', 'typescript apps embedding http-api identity single-sign-on search'],
   [
     'Recipes',
     'recipes/',
@@ -32,18 +32,18 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   ],
   [
     'Advanced actors',
-    'guides/',
+    'actors/',
     'actors handlers supervision durability reliable slow-work patterns projections threads migration sandbox',
   ],
-  ['Self-healing', 'guides/', 'healing governance ledger'],
-  ['Pipelines', 'guides/', 'pipelines connectors entity-pipelines replicate pii'],
-  ['Agents and the gateway', 'guides/', 'agents gateway'],
-  ['Knowledge graph', 'guides/', 'graph graph-folder graph-sync graph-agents'],
-  ['Academy', 'guides/', 'academy academy-teaching'],
+  ['Self-healing', 'apps/healing/', 'healing governance ledger'],
+  ['Pipelines', 'apps/pipelines/', 'pipelines connectors entity-pipelines replicate pii'],
+  ['Agents and the gateway', 'apps/agents/', 'agents gateway'],
+  ['Knowledge graph', 'apps/graph/', 'graph graph-folder graph-sync graph-agents'],
+  ['Academy', 'apps/academy/', 'academy academy-teaching'],
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration faults limits guarantees healing benchmarks',
+    'api/README commands console configuration workflows faults limits guarantees healing benchmarks',
   ],
   [
     'Internals',
@@ -52,7 +52,10 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   ],
 ]
 
-/** @throws {Error} if a page is in no section */
+/**
+ * `guides/` is left out: it only forwards the paths that the messages of earlier releases name.
+ * @throws {Error} if a page is in no section
+ */
 export function sections(): Section[] {
   const listed = order.map(([title, folder, names]) => ({
     title,
@@ -63,7 +66,7 @@ export function sections(): Section[] {
   }))
   const known = new Set(listed.flatMap(({ pages }) => pages.map(({ path }) => `docs/${path}`)))
   const missing = pathsUnder('docs').find(
-    (path) => /^docs\/(?!README|reference\/api).*\.md$/.test(path) && !known.has(path),
+    (path) => /^docs\/(?!README|guides|reference\/api).*\.md$/.test(path) && !known.has(path),
   )
   if (missing !== undefined) throw new Error(`Add ${missing} to a section in scripts/page-index.ts`)
   return listed

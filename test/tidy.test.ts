@@ -24,7 +24,7 @@ test.each([
   ['layers', 'node/unranked/a.ts', ''],
   ['layers', 'node/unranked.ts', ''],
   ['layers', 'actors/graph/a.ts', `import '../../runtime/fault.ts'`],
-  ['layers', 'scenarios/hello/a.ts', `import '../../runtime/fault.ts'`],
+  ['layers', 'scenarios/stories/hello/a.ts', `import '../../../runtime/fault.ts'`],
   ['cycles', 'runtime/a.ts', `import './a.ts'`],
   ['cycles', 'node/node.ts', `import type { Node } from './node.ts'`],
   ['determinism', 'runtime/a.ts', `Date.now()`],

@@ -33,7 +33,8 @@ export function gatewayStatus({ routes, statistics, cache, table }: Gateway): Ga
 export function renderStatus({ totals, p50Ms, p95Ms, cache, targets, settingsError }: GatewayStatus): string {
   if (targets.length === 0)
     return (
-      settingsError ?? 'No models are configured. Use "gateway provider set"; see docs/guides/gateway.md.'
+      settingsError ??
+      'No models are configured. Use "gateway provider set"; see docs/apps/agents/gateway.md.'
     )
   return [
     `${totals.requests} requests, ${totals.failures} failed, ${totals.exactHits + totals.semanticHits} cached, $${totals.spentUsd.toFixed(4)} spent`,

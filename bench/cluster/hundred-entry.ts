@@ -6,8 +6,8 @@ import { inputOf, tell } from './parent.ts'
 import { MemoryFiles } from '../../scenarios/testing/disk/memory-files.ts'
 import { MemoryNetwork } from '../../transports/memory/memory-network.ts'
 import { Node } from '../../node/node.ts'
-import { SystemClock } from '../../node/platform/system-clock.ts'
-import { SystemRandom } from '../../node/platform/system-random.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
+import { SystemRandom } from '../../node/platform/system/system-random.ts'
 
 const count = 100
 const first = 'node-0'

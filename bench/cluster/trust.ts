@@ -1,8 +1,8 @@
 // Creates the keys of benchmark nodes.
 import { join } from 'node:path'
 import { connectToJoinServer } from '../../node/cluster/security/join-client.ts'
-import { SystemClock } from '../../node/platform/system-clock.ts'
-import { SystemDurableDisk } from '../../node/platform/system-durable-disk.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
+import { SystemDurableDisk } from '../../node/platform/system/system-durable-disk.ts'
 import { scryptPowerBounds } from '../../node/trust/file-cipher.ts'
 import { SystemPathGuard } from '../../node/trust/path-guard.ts'
 import { foundCluster, joinCluster, makeToken } from '../../node/trust/trust-commands.ts'

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { inSyncMembers, shardKey } from '../../runtime/cluster/state/replica-set.ts'
 import { invariant } from '../../runtime/invariant.ts'
-import { list } from '../../scenarios/restart/list.ts'
+import { list } from '../../scenarios/stories/restart/list.ts'
 import { LocalEnvironment } from '../../scenarios/stage/local-environment.ts'
 import type { Node } from '../../node/node.ts'
 import type { Report, Workloads } from '../standalone.ts'
@@ -26,7 +26,7 @@ async function measure(count: number, report: Report): Promise<number> {
     count: 2,
     kinds: {},
     threads: 0,
-    load: [new URL('../../scenarios/restart/list.ts', import.meta.url).href],
+    load: [new URL('../../scenarios/stories/restart/list.ts', import.meta.url).href],
     isDurable: true,
     signal: new AbortController().signal,
     seed: 0,

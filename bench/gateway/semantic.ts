@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { ResponseCache } from '../../actors/gateway/cache/response-cache.ts'
 import { AppClock } from '../../node/platform/app-clock.ts'
-import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import type { SemanticKey } from '../../actors/gateway/cache/response-cache.ts'
 import type { Report } from '../standalone.ts'
 

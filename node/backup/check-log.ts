@@ -6,7 +6,7 @@ import { frameHeadAt } from '../journal/log/frame.ts'
 import { frameHeaderBytes, segmentNumber } from '../journal/log/layout.ts'
 import { isUninitialized, listSegments, supersededSegments } from '../journal/log/list-segments.ts'
 import { LogWalk } from '../journal/log/log-walk.ts'
-import { SystemDurableDisk } from '../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import { pathInBackup } from './manifest.ts'
 import type { BackupFile } from './manifest.ts'
 

@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { diskErrorKindOf } from '../../runtime/contracts/disk-fault.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { SystemDurableDisk } from '../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import { writeAll } from '../journal/log/write-all.ts'
 
 const disk = new SystemDurableDisk()

@@ -4,7 +4,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isMissingData } from './missing-data.ts'
 import { isSealedKey } from './identity-key.ts'
-import { SystemDisk } from '../platform/system-disk.ts'
+import { SystemDisk } from '../platform/system/system-disk.ts'
 import type { MissingData } from './missing-data.ts'
 import type { SealedKey } from './identity-key.ts'
 

@@ -15,7 +15,7 @@ import {
 import { openSnapshot } from './file-snapshot.ts'
 import { readIdentity } from '../journal/log/identity-file.ts'
 import { requireEmpty, writeDurably } from './durable-copy.ts'
-import { SystemDurableDisk } from '../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
 import { checkLogs } from './check-log.ts'
 import type { BackupFile, BackupSummary, FolderKind, Manifest } from './manifest.ts'
 import type { SealedKey } from './identity-key.ts'

@@ -18,7 +18,7 @@ import type { Command } from '../commands/define.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'
 import type { Node } from '../node.ts'
 import type { NodeContracts } from '../node-options.ts'
-import type { SystemClock } from '../platform/system-clock.ts'
+import type { SystemClock } from '../platform/system/system-clock.ts'
 import type { SystemThreads } from '../threads/system-threads.ts'
 
 /** Conventional exit codes for termination by a signal. */
@@ -90,7 +90,7 @@ async function run(
   if (target.kind === 'program') return await runProgram(target.name, args, options)
   if (target.kind === 'offline') {
     const { runOffline } = await import('./offline.ts')
-    const { SystemClock: Clock } = await import('../platform/system-clock.ts')
+    const { SystemClock: Clock } = await import('../platform/system/system-clock.ts')
     const own = { stdin, stdout, stderr, env, clock: new Clock(), signal: shutdownSignal() }
     return await runOffline(target.group, options, own)
   }
@@ -193,10 +193,10 @@ async function programCommand(name: string): Promise<CliCommand> {
 /** Runs a console session. The kernel is imported lazily to keep `--help` fast. */
 async function runSession(options: SessionOptions, moreCommands: readonly Command[] = []): Promise<number> {
   const { Session: SessionClass } = await import('./session.ts')
-  const { SystemClock: Clock } = await import('../platform/system-clock.ts')
-  const { SystemDisk } = await import('../platform/system-disk.ts')
-  const { SystemDurableDisk } = await import('../platform/system-durable-disk.ts')
-  const { SystemRandom } = await import('../platform/system-random.ts')
+  const { SystemClock: Clock } = await import('../platform/system/system-clock.ts')
+  const { SystemDisk } = await import('../platform/system/system-disk.ts')
+  const { SystemDurableDisk } = await import('../platform/system/system-durable-disk.ts')
+  const { SystemRandom } = await import('../platform/system/system-random.ts')
   const clock = new Clock()
   const { input } = options
   const contracts = {
@@ -244,7 +244,7 @@ async function runSession(options: SessionOptions, moreCommands: readonly Comman
 /** Runs `troupe up`: starts a local cluster and a console node in it. */
 async function runLocalCluster(options: SessionOptions): Promise<number> {
   const { readUp, runUp } = await import('./up.ts')
-  const { SystemClock: Clock } = await import('../platform/system-clock.ts')
+  const { SystemClock: Clock } = await import('../platform/system/system-clock.ts')
   const style = new Style({ env, isTerminal: stdout.isTTY, columns: stdout.columns })
   const order = await readUp(options.words.slice(1), style)
   if (typeof order === 'string') {
@@ -296,7 +296,7 @@ async function journalOf(
 
 async function printVersion(isJson: boolean): Promise<void> {
   const { packageVersion } = await import('../version.ts')
-  const { SystemClock } = await import('../platform/system-clock.ts')
+  const { SystemClock } = await import('../platform/system/system-clock.ts')
   const version = packageVersion()
   const data = { version, node: process.versions.node, envelope: envelopeSchema }
   stdout.write(
@@ -311,7 +311,7 @@ async function printFault(fault: Fault, isJson: boolean): Promise<void> {
     stderr.write(`${faultText(fault, new Style({ env, isTerminal: stderr.isTTY }))}\n`)
     return
   }
-  const { SystemClock } = await import('../platform/system-clock.ts')
+  const { SystemClock } = await import('../platform/system/system-clock.ts')
   const named = fault.code === 'data-missing' ? fault.details?.['command'] : undefined
   const name = typeof named === 'string' ? named : commandName
   stdout.write(`${envelope(name, new SystemClock().wall(), { error: fault })}\n`)

@@ -203,5 +203,5 @@ export function styleOf(
 /** The actors of the hello scenario, as sources or built. */
 const helloFiles: readonly string[] = ['account', 'counter', 'greeter'].map((name) => {
   const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js'
-  return new URL(`../../scenarios/hello/${name}${extension}`, import.meta.url).href
+  return new URL(`../../scenarios/stories/hello/${name}${extension}`, import.meta.url).href
 })

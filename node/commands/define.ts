@@ -109,6 +109,6 @@ function checkDefaults(name: string, parameters: ParameterTable): void {
 
 function commandInvalid(name: string, problem: string): Fault {
   return new Fault('command-invalid', `Cannot define the command "${name}": ${problem}`, {
-    hint: 'See docs/guides/apps.md.',
+    hint: 'See docs/integrate/apps.md.',
   })
 }

@@ -144,7 +144,7 @@ function taken(name: string): Fault {
     'entity-taken',
     `Cannot register entities of "${name}": another definition of that name is already registered`,
     {
-      hint: 'Give one of the two definitions another name. If a bundler or a hot reload evaluates one module twice, see docs/guides/embedding.md.',
+      hint: 'Give one of the two definitions another name. If a bundler or a hot reload evaluates one module twice, see docs/integrate/embedding.md.',
     },
   )
 }

@@ -59,11 +59,11 @@ function justBefore(path: string): string {
 export async function entityDetails(node: Node, path: string): Promise<EntityDetails> {
   const stored = await readStored(node, path)
   if (stored === undefined) return { isRun: false, pending: [], pendingCount: 0 }
-  const { definition, duties } = stored
-  const timers = [...duties.timers.values()]
+  const { definition, deliveryState } = stored
+  const timers = [...deliveryState.timers.values()]
     .filter(({ name }) => !name.startsWith('$'))
     .toSorted((a, b) => a.dueMs - b.dueMs)
-  const messages = duties.unacked
+  const messages = deliveryState.unacked
     .values()
     .flatMap((list) => list)
     .take(pageRows)
@@ -79,7 +79,7 @@ export async function entityDetails(node: Node, path: string): Promise<EntityDet
       to: 'to' in work ? work.to : path,
       dueMs: work.dueMs,
     })),
-    pendingCount: timers.length + duties.unackedCount,
+    pendingCount: timers.length + deliveryState.unackedCount,
   }
 }
 

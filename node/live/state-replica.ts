@@ -18,7 +18,7 @@ export interface CommittedState {
   /** Valid until the next `read`. */
   readonly state: unknown
   readonly hasData: boolean
-  readonly duties: Replay['duties']
+  readonly deliveryState: Replay['deliveryState']
 }
 
 export class StateReplica {
@@ -56,7 +56,7 @@ export class StateReplica {
       version: this.#replay.seq,
       state: this.#replay.state,
       hasData: this.#replay.hasData,
-      duties: this.#replay.duties,
+      deliveryState: this.#replay.deliveryState,
     }
   }
 

@@ -75,7 +75,7 @@ export class Mirrors implements Mirroring {
       beforeReset: (id) => this.sets.exclude(peer, id),
       damaged: (id) => void this.replaceDamaged([id]),
       acceptsFirst: () =>
-        !this.upgrade.isActive && (deps.facts().member(peer)?.speaks ?? 0) >= firstRecordVersion,
+        !this.upgrade.isActive && (deps.facts().member(peer)?.supportedLevel ?? 0) >= firstRecordVersion,
     }))
     const shared = {
       ...this.#context,

@@ -45,9 +45,10 @@ export class ReplicatorPool {
       nextNumber: () => ++this.#lastNumber,
       send: (bytes, room) => send(member, bytes, room),
       setsAside: (isDiverged) => {
-        const { name = '', speaks = 0 } = facts().member(member) ?? {}
+        const { name = '', supportedLevel = 0 } = facts().member(member) ?? {}
         return (
-          speaks >= replicaSetsVersion && (isDiverged || facts().journalOf(name)?.isLossAccepted === true)
+          supportedLevel >= replicaSetsVersion &&
+          (isDiverged || facts().journalOf(name)?.isLossAccepted === true)
         )
       },
     })

@@ -10,6 +10,10 @@ export abstract class LoadableApp {
   abstract readonly definitions: readonly ActorDefinition[]
 }
 
-export function appInvalid(name: string, problem: string, hint: string = 'See docs/guides/apps.md.'): Fault {
+export function appInvalid(
+  name: string,
+  problem: string,
+  hint: string = 'See docs/integrate/apps.md.',
+): Fault {
   return new Fault('app-invalid', `Cannot use the app "${name}": ${problem}`, { hint })
 }

@@ -250,6 +250,6 @@ function checkSize(name: string, size: number): void {
 
 function invalid(name: string, problem: string): Fault {
   return new Fault('pool-invalid', `Cannot configure the pool "${name}": ${problem}`, {
-    hint: 'See docs/guides/patterns.md for the options of a pool.',
+    hint: 'See docs/actors/patterns.md for the options of a pool.',
   })
 }

@@ -2,7 +2,7 @@
 import { addAbortListener } from 'node:events'
 import { Fault } from '../../runtime/fault.ts'
 import { timeoutOf } from '../../runtime/messaging/ask.ts'
-import { SystemClock } from './system-clock.ts'
+import { SystemClock } from './system/system-clock.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 
 export class AppClock {

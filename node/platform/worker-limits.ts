@@ -2,7 +2,7 @@
 import { readFileSync, readlinkSync } from 'node:fs'
 import { basename } from 'node:path'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
-import { memoryLimitBytes } from './system-usage.ts'
+import { memoryLimitBytes } from './system/system-usage.ts'
 import type { Worker } from 'node:worker_threads'
 
 const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ').replaceAll('_', '-')

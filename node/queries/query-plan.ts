@@ -253,6 +253,6 @@ function countOf(name: string, value: number, max: number): number {
 
 export function queryInvalid(problem: string): Fault {
   return new Fault('query-invalid', `Cannot run the query: ${escapeText(problem, 400)}`, {
-    hint: 'See docs/guides/queries.md.',
+    hint: 'See docs/build/queries.md.',
   })
 }

@@ -13,7 +13,7 @@ export const allShards: readonly number[] = Array.from({ length: shardCount }, (
 /** The shards that have records, by their owner. @throws {Fault} `records-unavailable` */
 export function shardOwners(cluster: Cluster, type: string): (readonly [member: number, shards: number[]])[] {
   const { facts } = cluster
-  requireFormatLevel({ formatLevel: facts.language }, replicaSetsVersion, `query "${type}"`)
+  requireFormatLevel({ formatLevel: facts.formatLevel }, replicaSetsVersion, `query "${type}"`)
   const used = allShards
     .flatMap((shard) => shardAt(cluster, type, shard) ?? [])
     .filter(({ shard }) => holdersOf(facts.replicas(shardKey(shard))).length > 0)

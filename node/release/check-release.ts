@@ -8,8 +8,8 @@ import { unwrapped } from '../../runtime/messaging/call-message.ts'
 import { loadedApps } from '../apps/app.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../journal/walk.ts'
 import { familyNames } from '../modules/families.ts'
-import { isActive } from '../patterns/workflow/history.ts'
-import { bodyOfWorkflow } from '../patterns/workflow/workflow.ts'
+import { isActive } from '../workflows/history.ts'
+import { bodyOfWorkflow } from '../workflows/workflow.ts'
 import { findTable } from '../queries/index-catalog.ts'
 import { indexSignature } from '../queries/index-signature.ts'
 import { TypeFindings } from './findings.ts'
@@ -21,7 +21,7 @@ import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { DeliveryState } from '../../runtime/durable/delivery-state.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'
 import type { Definitions } from '../modules/definitions.ts'
-import type { History } from '../patterns/workflow/history.ts'
+import type { History } from '../workflows/history.ts'
 import type { IndexDatabase } from '../queries/index-database.ts'
 import type { IndexRow, IndexTable } from '../queries/index-table.ts'
 import type { Problem, ReleaseFinding } from './findings.ts'
@@ -150,7 +150,7 @@ class ReleaseCheck {
       found.entities++
       return add(loadProblem(error))
     }
-    await this.#checkPending(definition, id, replay.duties)
+    await this.#checkPending(definition, id, replay.deliveryState)
     if (!replay.hasData) return
     found.entities++
     // A dormant entity's random default differs each time, until the entity is converted.

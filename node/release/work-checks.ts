@@ -2,13 +2,13 @@
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { validatePayload } from '../../runtime/messaging/validation.ts'
-import { replayFault } from '../patterns/workflow/check-replay.ts'
+import { replayFault } from '../workflows/check-replay.ts'
 import { thrownProblem } from './state-checks.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Message } from '../../runtime/messaging/call-message.ts'
-import type { History } from '../patterns/workflow/history.ts'
-import type { WorkflowBody } from '../patterns/workflow/replayer.ts'
+import type { History } from '../workflows/history.ts'
+import type { WorkflowBody } from '../workflows/replayer.ts'
 import type { Problem } from './findings.ts'
 
 export async function pendingProblem(

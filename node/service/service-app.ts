@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { defineCommand } from '../apps/app-command.ts'
 import { defineApp } from '../apps/app.ts'
-import { healthOf } from '../http/health-routes.ts'
+import { healthOf } from '../http/routes/health-routes.ts'
 import { completeLine, runLine } from './remote-console.ts'
 import { serviceCheck } from './doctor/cluster-checks.ts'
 import { acknowledgeLoss } from './doctor/lost-writes.ts'

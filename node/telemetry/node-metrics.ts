@@ -1,6 +1,6 @@
 // The node's metrics, computed from its counters at each scrape. No label holds an actor path or key.
 import { cluster as clusterStatus } from '../commands/cluster/status.ts'
-import { healthOf } from '../http/health-routes.ts'
+import { healthOf } from '../http/routes/health-routes.ts'
 import { packageVersion } from '../version.ts'
 import { execute } from '../commands/dispatch/execute.ts'
 import type { AppMetric } from '../apps/app.ts'

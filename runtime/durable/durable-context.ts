@@ -24,6 +24,7 @@ export interface CapturedDurable extends Claim {
   readonly snapshotSeq: number
   /** NaN if it is not known. */
   readonly wakeMs: number
+  /** The delivery state, under the name that it has on the wire. */
   readonly duties: Commit
   /** Whether any event or state is stored; undefined if that is not known. */
   readonly hasData?: boolean | undefined
@@ -145,7 +146,7 @@ export interface DurableContext {
   /** Sequence number of the last durable, applied record. */
   readonly seq: number
   readonly epoch: number
-  readonly duties: DeliveryState
+  readonly deliveryState: DeliveryState
   /** Set if the actor must restart: a commit has an unknown outcome or cannot be applied. */
   readonly fatalFault: Fault | undefined
   /** Returns the mutable changes for the next commit. */

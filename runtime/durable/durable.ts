@@ -20,7 +20,7 @@ import type { WriteMode } from './writes/write-mode.ts'
 
 export class Durable implements DurableContext, LogOwner {
   readonly durability: Durability
-  readonly duties: DeliveryState
+  readonly deliveryState: DeliveryState
   readonly gate: OutputGate | undefined
   readonly stored: StoredState
   readonly atomic: Atomic | undefined = undefined
@@ -33,12 +33,12 @@ export class Durable implements DurableContext, LogOwner {
   #reminders: Reminders | undefined = undefined
   #stuck: StuckWork | undefined = undefined
 
-  constructor(cell: Cell, durability: Durability, captured: CapturedDurable, duties: DeliveryState) {
+  constructor(cell: Cell, durability: Durability, captured: CapturedDurable, deliveryState: DeliveryState) {
     const { hasOutputGate, isAtomic } = cell.definition
     cell.host.hasGates ||= hasOutputGate
     this.#cell = cell
     this.durability = durability
-    this.duties = duties
+    this.deliveryState = deliveryState
     this.gate = hasOutputGate ? new OutputGate(durability.codec) : undefined
     this.#log = new CommitLog(cell, this, captured)
     this.stored = new StoredState(cell, this.#log, captured.snapshotSeq)
@@ -85,13 +85,13 @@ export class Durable implements DurableContext, LogOwner {
 
   /** An entity that was activated for a timer must stay until the timer has fired. */
   get isQuiet(): boolean {
-    return (this.#stuck?.wakeMs ?? this.duties.wakeMsAfter([])) > this.#cell.host.clock.wall()
+    return (this.#stuck?.wakeMs ?? this.deliveryState.wakeMsAfter([])) > this.#cell.host.clock.wall()
   }
 
   start(): void {
     if (!this.isQuiet) void this.stuck.adopt()
-    if (this.duties.unacked.size > 0) this.outbox.start()
-    if (this.duties.timers.size > 0) this.reminders.arm()
+    if (this.deliveryState.unacked.size > 0) this.outbox.start()
+    if (this.deliveryState.timers.size > 0) this.reminders.arm()
   }
 
   stage(): Staged {
@@ -168,7 +168,7 @@ export class Durable implements DurableContext, LogOwner {
       snapshotSeq: snapshotSeq === 'forgotten' ? Infinity : snapshotSeq,
       wakeMs,
       hasData,
-      duties: this.duties.capture(),
+      duties: this.deliveryState.capture(),
       shared: findSharedObjects(this.#cell.state),
       removed: this.stored.current().removed,
     }

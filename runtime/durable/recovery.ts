@@ -36,11 +36,11 @@ export async function recoverActor(cell: Cell): Promise<void> {
   if (cell.incarnation !== incarnation) return
   const hasWrites = (): boolean =>
     (spec.recovered ?? spec.started) !== undefined ||
-    durable.duties.timers.values().some(({ catchUp }) => catchUp === 'skip')
+    durable.deliveryState.timers.values().some(({ catchUp }) => catchUp === 'skip')
   if (durable.participant !== undefined && hasWrites() && durable.participant.relock() !== undefined)
     await awaitVerdict(cell)
   if (cell.incarnation !== incarnation) return
-  if (durable.duties.timers.size > 0) durable.reminders.skipMissed()
+  if (durable.deliveryState.timers.size > 0) durable.reminders.skipMissed()
   durable.start()
   const self = host.makeSelf(cell)
   cell.self = self
@@ -70,7 +70,10 @@ async function awaitVerdict(cell: Cell): Promise<void> {
 
 /** @throws {Fault} `definition-differs` */
 function withTransactions(cell: Cell, durable: Durable): Durable {
-  if (durable.duties.timers.size === 0 || !durable.duties.timers.values().some(isTransactionTimer))
+  if (
+    durable.deliveryState.timers.size === 0 ||
+    !durable.deliveryState.timers.values().some(isTransactionTimer)
+  )
     return durable
   if (durable.atomic === undefined)
     throw new Fault('definition-differs', `Cannot recover "${cell.path}": it has an unfinished transaction`, {
@@ -95,8 +98,8 @@ export function journalMissing(path: string): Fault {
 
 /** Rebuilds the durable context of a moved actor. */
 export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
-  const duties = new DeliveryState()
-  duties.apply(captured.duties)
+  const deliveryState = new DeliveryState()
+  deliveryState.apply(captured.duties)
   // Version 0.2.0 keeps `hasData` current only for a definition with an index.
   const isDoubtful =
     captured.hasData === false && captured.seq > 0 && cell.host.formatLevel() < formatLevels.exactHasData
@@ -106,7 +109,7 @@ export function restoreDurable(cell: Cell, captured: CapturedDurable): Durable {
       cell,
       durabilityOf(cell),
       isDoubtful ? { ...captured, hasData: undefined } : captured,
-      duties,
+      deliveryState,
     ),
   )
 }
@@ -165,12 +168,12 @@ async function recovered(
       source.read(from, (record, isChecked) => runHook(host, () => take(record, isChecked))),
     )
     invariant(source.claim !== undefined, 'A recovery has not claimed its records')
-    const { state, duties, hasData } = replay
+    const { state, deliveryState, hasData } = replay
     // Deleted records do not count towards the next snapshot.
     const snapshotSeq = replay.seq === 0 ? source.claim.seq : replay.snapshotSeq
-    const found = { ...source.claim, snapshotSeq, wakeMs: duties.wakeMsAfter([]), duties: {}, hasData }
+    const found = { ...source.claim, snapshotSeq, wakeMs: deliveryState.wakeMsAfter([]), duties: {}, hasData }
     return {
-      durable: withTransactions(cell, new Durable(cell, durability, found, duties)),
+      durable: withTransactions(cell, new Durable(cell, durability, found, deliveryState)),
       state,
       isConverted: replay.conversion !== 'none',
     }

@@ -4,7 +4,7 @@ import { readArguments, usage } from './arguments.ts'
 import { Report } from './report.ts'
 import { minimalFaults, runSeed } from './seed-run.ts'
 import { SeedPool } from './seed-pool.ts'
-import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import type { SeedResult } from './seed-run.ts'
 import type { SimRequest } from './arguments.ts'
 

@@ -3,7 +3,7 @@ import { missingHolders, shardIn } from '../../runtime/cluster/state/replica-set
 import { Fault } from '../../runtime/fault.ts'
 import { ScratchFolder } from './scratch-folder.ts'
 import { startNode } from '../../node/start-node.ts'
-import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'

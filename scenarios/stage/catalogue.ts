@@ -40,9 +40,9 @@ export interface LoadedScenario extends ScenarioSpec {
 
 const extension = import.meta.url.endsWith('.ts') ? '.ts' : '.js'
 
-const scripts = globSync(`*/play${extension}`, { cwd: new URL('..', import.meta.url) })
+const scripts = globSync(`*/play${extension}`, { cwd: new URL('../stories/', import.meta.url) })
 
-/** Every folder of `scenarios/` that has a `play.ts`. */
+/** Every folder of `scenarios/stories/` that has a `play.ts`. */
 export const names: readonly string[] = [
   ...new Set([...runtimeScenarios, ...scripts.map(dirname).toSorted()]),
 ]
@@ -68,7 +68,7 @@ export async function findScenario(name: string): Promise<LoadedScenario> {
 }
 
 async function loadBuiltIn(name: string): Promise<LoadedScenario> {
-  return await loadScenario(name, new URL(`../${name}/play${extension}`, import.meta.url))
+  return await loadScenario(name, new URL(`../stories/${name}/play${extension}`, import.meta.url))
 }
 
 async function loadScenario(name: string, url: URL): Promise<LoadedScenario> {

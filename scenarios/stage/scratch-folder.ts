@@ -1,6 +1,6 @@
 // A temporary folder for the data of a scenario's nodes.
 import { secretBytes } from '../../transports/libp2p/identity/keys.ts'
-import { SystemDurableDisk } from '../../node/platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../node/platform/system/system-durable-disk.ts'
 import { tmpdir } from 'node:os'
 import { toHex } from '../../transports/libp2p/identity/byte-text.ts'
 

@@ -8,7 +8,7 @@ import { checkPrefix } from './checkers/check-prefix.ts'
 import { checkQueue } from './checkers/check-queue.ts'
 import { checkSupervision } from './checkers/check-supervision.ts'
 import { checkTree } from './checkers/check-tree.ts'
-import { dutyTriesDefault } from '../../runtime/durable/reliable/delivery-receipt.ts'
+import { deliveryTriesDefault } from '../../runtime/durable/reliable/delivery-receipt.ts'
 import { deliveryHistoryOf, poisonOf } from './history/extract-deliveries.ts'
 import { registerModel } from './linearizability/built-in-models.ts'
 import { withoutReplicated } from './history/journal-history.ts'
@@ -45,7 +45,7 @@ export function judgeHistories(log: RunLog): HistoryVerdict[] {
     add('D3 C-QUEUE', 'reliable messages keep their order', [checkQueue(letters)])
   }
   if (poison.some(({ type }) => type === 'stumbled'))
-    add('D3 C-POISON', 'poison messages are quarantined', [checkPoison(poison, dutyTriesDefault)])
+    add('D3 C-POISON', 'poison messages are quarantined', [checkPoison(poison, deliveryTriesDefault)])
   if (calls.length > 0)
     add('M1 C-LIN', 'a durable register is linearizable', [checkLinearizable(registerModel, calls)])
   add(

@@ -1,5 +1,5 @@
 // A virtual clock that advances only when a test moves it.
-import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { AlarmQueue } from './alarm-queue.ts'

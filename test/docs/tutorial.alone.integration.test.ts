@@ -1,6 +1,7 @@
 // Follows the tutorial in one shell, with the packed package in an empty folder, and keeps its page open in Chromium.
-import { execFileSync, spawn } from 'node:child_process'
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import type { Page } from 'playwright-core'
+import { spawn } from 'node:child_process'
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
@@ -13,33 +14,49 @@ import { blocksOf } from './page.ts'
 import { userEnvironment } from './program.ts'
 import { isTranscript } from './transcript.ts'
 
-const path = 'docs/getting-started.md'
+const paths = ['docs/getting-started.md', 'docs/getting-started-cluster.md']
 const endMark = 'end of block'
-/** What the open page shows after the block with this line. */
-const pageTexts = new Map([
-  ['troupe shop buy o1 tea', '9 (live)'],
-  ['kill -9 $n1', '14 (live)'],
-])
+const pageShows = (page: Page, text: string) => page.getByText(text).waitFor({ timeout: 120_000 })
+
+/** What the reader does in the browser and the editor while `troupe dev` runs. */
+async function buyAndMakeMistake(page: Page, file: string, printed: (text: string) => Promise<void>) {
+  await pageShows(page, '10 (live)')
+  await page.getByText('Buy').click()
+  await pageShows(page, '9 (live)')
+  const source = readFileSync(file, 'utf8')
+  writeFileSync(file, source.replace('change(', 'adjust('))
+  await printed('Reloaded')
+  await page.reload()
+  await pageShows(page, '9 (live)')
+  await page.getByText('Buy').click()
+  await printed('paused')
+  writeFileSync(file, source)
+  await pageShows(page, '8 (live)')
+}
 
 test.skipIf(!hasChromium || postgresBin() === undefined)('the tutorial works as written', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-tutorial-'))
   await using database = await startPostgres({ fsync: 'off' })
-  const packed = execFileSync(
-    'npm',
-    ['pack', '--silent', '--ignore-scripts', '--pack-destination', folder.path],
-    { cwd: root },
-  )
-  let text = readText(path).replaceAll(/(74[01])\$1/g, '$(port $1$$1)')
+  const project = join(folder.path, 'shop')
   const ports = new Map<string, number>()
   for (const name of ['7401', '7402', '7403', '7411', '7412', '7413']) ports.set(name, await freePort())
-  text = text.replaceAll(/\b74[01][1-3]\b/g, (name) => String(ports.get(name)))
+  const blocks = paths.flatMap((path) =>
+    blocksOf(
+      path,
+      readText(path)
+        .replaceAll('../shop', project)
+        .replaceAll(/(74[01])\$1/g, '$(port $1$$1)')
+        .replaceAll(/\b74[01][1-3]\b/g, (name) => String(ports.get(name))),
+    ),
+  )
+  const url = `http://127.0.0.1:${ports.get('7401')}`
   const shell = spawn('bash', ['-e'], {
-    cwd: folder.path,
+    cwd: root,
     detached: true,
     env: {
       ...userEnvironment(),
       PATH: `${dirname(process.execPath)}:${process.env['PATH']}`,
-      PACKAGE: join(folder.path, String(packed).trim()),
+      TROUPE_LOG: 'info',
       DATABASE_URL: database.url,
       npm_config_prefer_offline: 'true',
       npm_config_audit: 'false',
@@ -57,17 +74,28 @@ test.skipIf(!hasChromium || postgresBin() === undefined)('the tutorial works as 
   await using browser = await launchChromium()
   const page = await browser.newPage()
 
-  for (const { note, lines, shows, place } of blocksOf(path, text)) {
+  for (const { note, lines, shows, place } of blocks) {
     const [kind, file] = note.split(' ')
     if (kind !== 'tutorial') continue
     if (file !== undefined) {
-      writeFileSync(join(folder.path, 'shop', file), `${lines.join('\n')}\n`)
+      writeFileSync(join(project, file), `${lines.join('\n')}\n`)
       continue
     }
-    const pageText = lines.map((line) => pageTexts.get(line)).find(Boolean)
-    if (pageText !== undefined) {
-      await page.goto(`http://127.0.0.1:${ports.get('7401')}`)
-      await page.getByText('0 (live)').waitFor({ timeout: 60_000 })
+    if (lines[0]?.startsWith('npx troupe dev')) {
+      const log = join(project, 'dev.log')
+      const logged = (text: string) => expect.poll(() => readFileSync(log, 'utf8')).toContain(text)
+      // Without npx in between, the signal below reaches Troupe as Ctrl+C would.
+      shell.stdin.write(`${lines[0].replace('npx ', 'node_modules/.bin/')} > dev.log 2>&1 & dev=$!\n`)
+      await logged('Listening on')
+      await page.goto(url)
+      await buyAndMakeMistake(page, join(project, 'stock.ts'), logged)
+      shell.stdin.write('kill $dev; wait $dev\n')
+      continue
+    }
+    const isFailover = lines.includes('kill -9 $n1')
+    if (isFailover) {
+      await page.goto(url)
+      await pageShows(page, '10 (live)')
     }
     shell.stdin.write(`{\n${lines.join('\n')}\n} < /dev/null\necho ${endMark}\n`)
     const printed: string[] = []
@@ -76,6 +104,6 @@ test.skipIf(!hasChromium || postgresBin() === undefined)('the tutorial works as 
       printed.push(line.value)
     }
     expect(shows === undefined || isTranscript(shows, printed), `${place}\n${printed.join('\n')}`).toBe(true)
-    if (pageText !== undefined) await page.getByText(pageText).waitFor({ timeout: 60_000 })
+    if (isFailover) await pageShows(page, '8 (live)')
   }
 })

@@ -1,7 +1,7 @@
 // Tests that malicious barrier, council and failure messages cannot stop or remove a correct member.
 import { expect, test } from 'vitest'
 import { barrierMsMax } from '../../node/cluster/peers/peer-connection.ts'
-import { counter } from '../../scenarios/hello/counter.ts'
+import { counter } from '../../scenarios/stories/hello/counter.ts'
 import { encodeCommand } from '../../runtime/cluster/commands/command-codec.ts'
 import { encodeMessage } from '../../runtime/cluster/raft/message-codec.ts'
 import { FailureCodec } from '../../node/cluster/membership/failure-codec.ts'
@@ -14,7 +14,7 @@ import type { Message } from '../../runtime/cluster/raft/message.ts'
 import type { FailureMessage } from '../../runtime/cluster/failure/failure-message.ts'
 import type { PeerConnection } from '../../node/cluster/peers/peer-connection.ts'
 
-const counterFile = new URL('../../scenarios/hello/counter.ts', import.meta.url).pathname
+const counterFile = new URL('../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 const names = ['a', 'b', 'c', 'd', 'm']
 
 async function five(

@@ -36,7 +36,7 @@ export const appMutants = [
   },
   {
     name: 'a queued run acts as the one before it',
-    file: 'node/patterns/workflow/step-runner.ts',
+    file: 'node/workflows/steps/step-runner.ts',
     find: 'withMetadata(history.metadata && metadata, () => task(signal))',
     plant: 'task(signal)',
     seenAs: /deep-equal/,

@@ -252,7 +252,7 @@ const actors: readonly Mutant[] = [
   {
     name: 'a snapshot omits pending deliveries',
     file: 'runtime/durable/state/stored-state.ts',
-    find: '{ state: this.current(), ...duties }',
+    find: '{ state: this.current(), ...deliveryState }',
     plant: '{ state: this.current() }',
     tests: tests.snapshot,
   },
@@ -274,7 +274,7 @@ const actors: readonly Mutant[] = [
     name: 'a timer is cancelled in memory alone',
     file: 'runtime/durable/timers/durable-timer.ts',
     find: ';(staged.timers ??= []).push({ key })',
-    plant: 'durable.duties.timers.delete(key); void staged',
+    plant: 'durable.deliveryState.timers.delete(key); void staged',
     tests: tests.timer,
   },
 ]
@@ -297,9 +297,9 @@ const letters: readonly Mutant[] = [
   {
     name: 'reliable messages leave before their commit is durable',
     file: 'runtime/durable/reliable/outbox.ts',
-    find: 'unacked: () => this.#durable.duties.unacked.get(to) ?? none,',
+    find: 'unacked: () => this.#durable.deliveryState.unacked.get(to) ?? none,',
     plant:
-      'unacked: () => [...(this.#durable.duties.unacked.get(to) ?? none), ...this.#durable.ahead.flatMap(({ sent = [] }) => sent.filter((one) => one.to === to))],',
+      'unacked: () => [...(this.#durable.deliveryState.unacked.get(to) ?? none), ...this.#durable.ahead.flatMap(({ sent = [] }) => sent.filter((one) => one.to === to))],',
     tests: tests.reliable,
   },
   {

@@ -4,7 +4,7 @@ import { builtInScenarios } from '../../scenarios/stage/catalogue.ts'
 import { playScenario } from 'troupe/testing'
 import { expectKept } from '../support/scenario.ts'
 import { startLocalNodes } from '../../node/cluster/local/local-nodes.ts'
-import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
 
 const count = 3
 /** Needs an idle machine; run it manually. */

@@ -1,7 +1,7 @@
 // Tests the purse actor of the bank scenario.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { purse } from '../../scenarios/bank/purse.ts'
+import { purse } from '../../scenarios/stories/bank/purse.ts'
 
 test('a purse rejects overdrafts and delivers transfers', async () => {
   await using node = await startTestNode()

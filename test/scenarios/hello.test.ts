@@ -1,9 +1,9 @@
 // Tests the introductory actors, including invalid input.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { account } from '../../scenarios/hello/account.ts'
-import { counter } from '../../scenarios/hello/counter.ts'
-import { greeter } from '../../scenarios/hello/greeter.ts'
+import { account } from '../../scenarios/stories/hello/account.ts'
+import { counter } from '../../scenarios/stories/hello/counter.ts'
+import { greeter } from '../../scenarios/stories/hello/greeter.ts'
 
 test('a counter counts by one unless told otherwise', async () => {
   await using node = await startTestNode()

@@ -1,9 +1,9 @@
 // Tests the tally actor of the moving scenario.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { sender, tally } from '../../scenarios/moving/tally.ts'
+import { sender, tally } from '../../scenarios/stories/moving/tally.ts'
 
-const load = ['scenarios/moving/tally.ts']
+const load = ['scenarios/stories/moving/tally.ts']
 
 test('a tally that moves between bursts has the same sum in each thread', async () => {
   await using node = await startTestNode({ threads: 2, load })

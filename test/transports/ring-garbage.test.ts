@@ -1,6 +1,6 @@
 // Tests that corrupt ring or port data cuts the wire.
 import { expect, test } from 'vitest'
-import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import {
   frameHeadBytes,
   headAt,

@@ -2,7 +2,7 @@
 import { Worker } from 'node:worker_threads'
 import fc from 'fast-check'
 import { afterEach, describe, expect, test } from 'vitest'
-import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { newThreadWire, openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import { drainRecordsMax, lookRecordsMax } from '../../transports/thread/thread-wire.ts'
 import { frameOf, wireContract } from '../contracts/wire.ts'

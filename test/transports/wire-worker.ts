@@ -1,6 +1,6 @@
 // A test worker that echoes or counts frames, or exits on request.
 import { parentPort, workerData } from 'node:worker_threads'
-import { SystemClock } from '../../node/platform/system-clock.ts'
+import { SystemClock } from '../../node/platform/system/system-clock.ts'
 import { openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import type { Frame, Lane } from '../../runtime/contracts/wire.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'

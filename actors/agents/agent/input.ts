@@ -11,7 +11,7 @@ const agentLabelLengthMax = 1_000
 /** Characters of JSON in the body of a message to an agent. */
 const agentBodyLengthMax = 20_000
 
-export function invalid(problem: string, hint = 'See docs/guides/agents.md.'): Fault {
+export function invalid(problem: string, hint = 'See docs/apps/agents/agents.md.'): Fault {
   return new Fault('agent-invalid', `Cannot use the agent: ${problem}`, { hint })
 }
 

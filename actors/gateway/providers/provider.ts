@@ -29,7 +29,7 @@ export type ReadSecret = (name: string) => Promise<string>
 
 export function invalidConfig(problem: string): Fault {
   return new Fault('gateway-config-invalid', `Cannot configure the gateway: ${problem}`, {
-    hint: 'Correct the configuration; see docs/guides/gateway.md.',
+    hint: 'Correct the configuration; see docs/apps/agents/gateway.md.',
   })
 }
 

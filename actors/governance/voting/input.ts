@@ -67,7 +67,7 @@ export class Input {
 
   invalid(problem: string): Fault {
     return new Fault(`${this.#noun}-invalid`, `Invalid ${this.#noun.replace('-', ' ')}: ${problem}`, {
-      hint: 'See docs/guides/governance.md for the fields.',
+      hint: 'See docs/apps/healing/governance.md for the fields.',
     })
   }
 }

@@ -28,7 +28,7 @@ const lists = ['read', 'write', 'messaging', 'hosts'] as const
 export const check: Validator = new Validator(
   (problem) =>
     new Fault('graph-agent-invalid', `Invalid agent: ${problem}`, {
-      hint: 'See docs/guides/graph-agents.md.',
+      hint: 'See docs/apps/graph/graph-agents.md.',
     }),
 )
 

@@ -52,6 +52,6 @@ export function secureUrl(setting: string, text: string): URL {
 
 export function settingInvalid(setting: string, problem: string): Fault {
   return new Fault('config-invalid', `Cannot use the setting "identity.${setting}": ${problem}`, {
-    hint: 'See docs/guides/single-sign-on.md.',
+    hint: 'See docs/integrate/single-sign-on.md.',
   })
 }

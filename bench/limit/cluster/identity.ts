@@ -4,7 +4,7 @@ import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts
 import { issueOwnLeaf } from '../../../node/trust/leaf.ts'
 import { pemOf } from '../../../transports/libp2p/identity/certificate-reader.ts'
 import { SecureContexts } from '../../../transports/libp2p/tls/secure-contexts.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import type { Credentials, CredentialSource } from '../../../transports/libp2p/credentials.ts'
 
 /** Plain data: it is made in one process and given to another. */

@@ -2,7 +2,7 @@
 import { AppClock } from '../../platform/app-clock.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
-import { SystemClock } from '../../platform/system-clock.ts'
+import { SystemClock } from '../../platform/system/system-clock.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { Log, RetryOptions } from '../../../runtime/actor.ts'
 

@@ -5,7 +5,7 @@ import { hostname } from 'node:os'
 import { join, resolve } from 'node:path'
 import { codeOf, systemDiskFault } from '../../platform/disk-errors.ts'
 import { replaceFile } from '../../platform/replace-file.ts'
-import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { backupDamaged, backupNewer } from '../manifest.ts'
 import type { Holder } from './archive.ts'
 

@@ -1,7 +1,7 @@
 // Brings an erasure into the continuous backup when no service is backing the data up, as on a stopped service's folder.
 import { Fault } from '../../../runtime/fault.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
-import { SystemDisk } from '../../platform/system-disk.ts'
+import { SystemDisk } from '../../platform/system/system-disk.ts'
 import { passphraseFrom } from '../../trust/passphrase.ts'
 import { SystemPathGuard } from '../../trust/path-guard.ts'
 import { ArchiveAccess } from './archive-access.ts'

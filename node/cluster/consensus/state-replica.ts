@@ -31,10 +31,10 @@ export class StateReplica implements CouncilMachine {
 
   apply(index: number, bytes: Uint8Array): Uint8Array {
     this.index = index
-    const { language } = this.#state
+    const { formatLevel } = this.#state
     // Skipping a command or applying old semantics would make this replica diverge, so stop instead.
-    if (language > supportedClusterVersion) throw outdated(index, language)
-    const isSupported = encodedVersionOf(bytes) <= language
+    if (formatLevel > supportedClusterVersion) throw outdated(index, formatLevel)
+    const isSupported = encodedVersionOf(bytes) <= formatLevel
     const command = isSupported ? decodeCommand(bytes) : undefined
     if (command === undefined) return encodeResult(refusedCommand)
     const { answer, changes } = this.#state.apply(command)
@@ -63,10 +63,10 @@ export class StateReplica implements CouncilMachine {
   }
 }
 
-function outdated(index: number, language: number): Fault {
+function outdated(index: number, formatLevel: number): Fault {
   return new Fault(
     'council-outdated',
-    `Cannot apply council command ${index}: the cluster version is ${language}, and this build supports ${supportedClusterVersion}`,
+    `Cannot apply council command ${index}: the cluster version is ${formatLevel}, and this build supports ${supportedClusterVersion}`,
     { hint: 'Start the node with the version of Troupe that the others run.' },
   )
 }

@@ -2,7 +2,7 @@
 import { checkLocalName, LocalTrust, passphraseFileIn } from './local-trust.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { LocalProcess } from './local-process.ts'
-import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { tmpdir } from 'node:os'
 import { toHex } from '../../../transports/libp2p/identity/byte-text.ts'
 import { secretBytes } from '../../../transports/libp2p/identity/keys.ts'

@@ -87,11 +87,12 @@ export class Connectivity {
 export function yieldDelayMs(
   own: number,
   hosts: readonly Pick<Member, 'number'>[],
-  unreachable: readonly Pick<Member, 'number' | 'speaks'>[],
+  unreachable: readonly Pick<Member, 'number' | 'supportedLevel'>[],
 ): number {
   const hasMajority = unreachable.length * 2 < hosts.length
   // Older releases never yield, and a majority must not give way to them.
-  if (hasMajority && unreachable.every(({ speaks }) => speaks < selfCheckVersion)) return Infinity
+  if (hasMajority && unreachable.every(({ supportedLevel }) => supportedLevel < selfCheckVersion))
+    return Infinity
   const hasOldest = unreachable.every(({ number }) => number !== hosts[0]?.number)
   const isOlder = unreachable.every(({ number }) => number > own)
   return partitionMsMin + yieldStepMs * (4 * Number(hasMajority) + 2 * Number(hasOldest) + Number(isOlder))

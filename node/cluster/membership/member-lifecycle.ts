@@ -352,7 +352,7 @@ export class MemberLifecycle {
   /** A leader of an older release would remove this member after the default lease. */
   #embeddedLeaseMs(): number {
     const { councilClient, leaseMs = leaseMsDefault, note } = this.#deps
-    if (leaseMs === leaseMsDefault || councilClient.facts.language >= selfCheckVersion) return leaseMs
+    if (leaseMs === leaseMsDefault || councilClient.facts.formatLevel >= selfCheckVersion) return leaseMs
     const message = `The lease stays at ${leaseMsDefault} ms until all nodes run this release and this one restarts`
     note('log', { level: 'warn', message })
     return leaseMsDefault

@@ -17,7 +17,7 @@ export const aloneMsMax = 250
 export interface MembershipDeps {
   readonly clock: Clock
   /** This node's fields of the join command. */
-  self(): Omit<Join, 'type' | 'uid' | 'atMs' | 'speaks'>
+  self(): Omit<Join, 'type' | 'uid' | 'atMs' | 'supportedLevel'>
   /** The cluster version to declare. */
   version(): Promise<number>
   uid(): string
@@ -47,17 +47,21 @@ export class Membership {
     let last: unknown
     while (clock.now() < untilMs && !this.#isClosed) {
       try {
-        const speaks = await version()
+        const supportedLevel = await version()
         const answer = await this.#deps.propose({
           type: 'join',
           ...self(),
-          speaks,
+          supportedLevel,
           uid: uid(),
           atMs: clock.wall(),
         })
         if (answer.type === 'joined') return answer.number
         // The replica has caught up with the join, and may have learnt that the cluster was finalized.
-        if (answer.type === 'refused' && answer.code === 'member-outdated' && (await version()) > speaks)
+        if (
+          answer.type === 'refused' &&
+          answer.code === 'member-outdated' &&
+          (await version()) > supportedLevel
+        )
           continue
         if (answer.type === 'refused') throw refused(self().name, answer)
       } catch (fault) {

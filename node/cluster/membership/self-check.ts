@@ -51,10 +51,10 @@ export class SelfCheck {
   /** A member without a connection does not count: after a full stop, the state still lists the old processes. */
   #outdatedPeer(): Diagnosis | undefined {
     const { facts } = this.#deps.councilClient
-    if (facts.language >= oldestFormatLevel) return undefined
+    if (facts.formatLevel >= oldestFormatLevel) return undefined
     const old = [...facts.members()].find(
-      ({ number, speaks }) =>
-        speaks < oldestFormatLevel && this.#deps.connection(number)?.line.isAttached === true,
+      ({ number, supportedLevel }) =>
+        supportedLevel < oldestFormatLevel && this.#deps.connection(number)?.line.isAttached === true,
     )
     if (old === undefined) return undefined
     const fault = new Fault(

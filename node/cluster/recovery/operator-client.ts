@@ -5,7 +5,7 @@ import { issueOwnLeaf } from '../../trust/leaf.ts'
 import { NodeCredentials } from '../../trust/node-credentials.ts'
 import { noAuthority, readAuthority } from '../../trust/trust.ts'
 import { readRevocations } from '../../trust/revocations.ts'
-import { SystemRandom } from '../../platform/system-random.ts'
+import { SystemRandom } from '../../platform/system/system-random.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { TrustFolder } from '../../trust/trust-folder.ts'
 

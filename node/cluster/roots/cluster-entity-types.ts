@@ -70,7 +70,7 @@ export class ClusterEntityTypes {
     if (key === undefined || facts.shardGroups.has(name)) return true
     const isKnown = facts.setting(key) !== undefined
     if (!isKnown && !this.#unannounced.has(name)) return false
-    if (facts.language < shardGroupsVersion || (!isKnown && !isTrusted(this.#deps))) return true
+    if (facts.formatLevel < shardGroupsVersion || (!isKnown && !isTrusted(this.#deps))) return true
     this.#place(name)
     return false
   }

@@ -4,7 +4,7 @@ import { gather } from '../dispatch/gather.ts'
 import { getHeapStatistics } from 'node:v8'
 import { mirrorsOf } from '../cluster/mirrors.ts'
 import { queryNodes, threadTimeoutMs } from './node-query.ts'
-import { systemUsage } from '../../platform/system-usage.ts'
+import { systemUsage } from '../../platform/system/system-usage.ts'
 import type { Cell } from '../../../runtime/cell.ts'
 import type {
   DefinitionStatistics,

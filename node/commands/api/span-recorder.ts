@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { describeThrown } from '../../../runtime/thrown.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { parseTraceParent } from './trace-context.ts'
-import type { WorkSpan } from '../../patterns/workflow/step-report.ts'
+import type { WorkSpan } from '../../workflows/steps/step-report.ts'
 import type { InterceptedCall, Interceptor } from '../../../runtime/actor.ts'
 import type { Runtime } from '../../../runtime/runtime.ts'
 

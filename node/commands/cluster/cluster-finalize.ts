@@ -35,7 +35,7 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
       return { previousLevel: newestFormatLevel, formatLevel: newestFormatLevel, isAlone: true as const }
     const { council, proposals } = cluster.councilClient
     await council.read()
-    const { language: previousLevel, lastMember } = cluster.facts
+    const { formatLevel: previousLevel, lastMember } = cluster.facts
     const members = [...cluster.facts.members()]
     if (previousLevel < newestFormatLevel) {
       await checkReleases(cluster, members)
@@ -45,7 +45,7 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
     }
     // Also when the level has risen already, since an earlier attempt may have been interrupted here.
     for (const member of members)
-      if (member.speaks < formatLevels.finalizeCommand)
+      if (member.supportedLevel < formatLevels.finalizeCommand)
         await proposals.order(fenceFor(member, newestFormatLevel))
     // The reply tells the operator that the new features work, on whichever node. One that is lost learns it later.
     await Promise.allSettled(members.map((member) => supportedLevel(cluster, member)))
@@ -77,7 +77,7 @@ async function checkReleases(cluster: Cluster, members: readonly Member[]): Prom
         hint: 'Nothing was changed. Start those nodes with this release, or wait ten minutes until a lost one is no voter.',
       },
     )
-  if (cluster.facts.language < oldestFormatLevel)
+  if (cluster.facts.formatLevel < oldestFormatLevel)
     throw new Fault('member-outdated', 'Cannot finalize: the upgrade from 0.1.0 is incomplete', {
       hint: 'Restart any one node, which completes it.',
     })

@@ -28,7 +28,8 @@ export async function readStored(node: CommandNode, path: string): Promise<Store
   const entity = { definition: type.definition, key, path }
   const { liveHubOf } = await import('../../live/live-hub.ts')
   const stored = await liveHubOf(node).read(entity)
-  if (!stored.hasData && stored.duties.timers.size + stored.duties.unackedCount === 0) return undefined
+  if (!stored.hasData && stored.deliveryState.timers.size + stored.deliveryState.unackedCount === 0)
+    return undefined
   return {
     ...entity,
     ...stored,

@@ -93,7 +93,7 @@ export const info: Command<InfoInput, Info> = defineCommand({
 })
 
 function storedInfo(entity: StoredEntity): Info {
-  const { definition, duties, idleMs, version: seq } = entity
+  const { definition, deliveryState, idleMs, version: seq } = entity
   return {
     ...passivatedView(entity),
     parent: '',
@@ -107,7 +107,7 @@ function storedInfo(entity: StoredEntity): Info {
     timers: 0,
     watchers: 0,
     watching: 0,
-    journal: { seq, epoch: 0, letters: duties.unackedCount, durableTimers: duties.timers.size },
+    journal: { seq, epoch: 0, letters: deliveryState.unackedCount, durableTimers: deliveryState.timers.size },
     upMs: null,
     entity: { idleMs, keptAwakeBy: null },
   }
@@ -115,6 +115,6 @@ function storedInfo(entity: StoredEntity): Info {
 
 function journalOf(durable: DurableContext | undefined): JournalView | null {
   if (durable === undefined) return null
-  const { seq, epoch, duties } = durable
-  return { seq, epoch, letters: duties.unackedCount, durableTimers: duties.timers.size }
+  const { seq, epoch, deliveryState } = durable
+  return { seq, epoch, letters: deliveryState.unackedCount, durableTimers: deliveryState.timers.size }
 }

@@ -1,6 +1,6 @@
 // journal export: writes the records to a file.
 import { exportJournal } from '../../journal/backup/journal-export.ts'
-import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { defineCommand } from '../define.ts'
 import { file, option, text } from '../parameters.ts'
 import { journalAccess } from './journal-access.ts'

@@ -1,6 +1,6 @@
 // journal import: appends the records of an export file.
 import { importJournal } from '../../journal/backup/journal-import.ts'
-import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { defineCommand } from '../define.ts'
 import { file } from '../parameters.ts'
 import { journalAccess } from './journal-access.ts'

@@ -101,7 +101,7 @@ const rotateSecret = defineCommand<RotateInput, { readonly store: string }>({
     const database = await openDatabase(urlOf(input))
     try {
       if (input.identityKey) {
-        const { language: formatLevel } = await readFacts(database)
+        const { formatLevel } = await readFacts(database)
         requireFormatLevel({ formatLevel }, formatLevels.identityKeyChange, 'replace the identity key')
       }
       await database.transaction((query) =>

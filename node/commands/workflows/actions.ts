@@ -11,7 +11,7 @@ import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import type { Command } from '../define.ts'
 import type { CommandNode, MainContext } from '../context.ts'
 import type { Parameters } from '../parameters.ts'
-import type { RunDetails, WorkflowStatus } from '../../patterns/workflow/types.ts'
+import type { RunDetails, WorkflowStatus } from '../../workflows/types.ts'
 import type { RunFilter } from './run-filter.ts'
 
 const runsAtOnce = 32

@@ -3,10 +3,10 @@ import { entityPath } from '../../../runtime/entity-key.ts'
 import { ChangeMonitor } from '../../live/change-monitor.ts'
 import { RecordClient } from '../../live/record-client.ts'
 import { StateReplica } from '../../live/state-replica.ts'
-import { ancestorsOf } from '../../patterns/workflow/child.ts'
+import { ancestorsOf } from '../../workflows/child.ts'
 import { journalAccess } from '../journal/journal-access.ts'
 import { matchingKeys, workflowTypes } from './run-filter.ts'
-import type { History } from '../../patterns/workflow/history.ts'
+import type { History } from '../../workflows/history.ts'
 import type { CommandNode } from '../context.ts'
 
 const runsAtOnce = 100

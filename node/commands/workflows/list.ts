@@ -17,7 +17,7 @@ import { sortKey } from '../../queries/sort-key.ts'
 import type { Command } from '../define.ts'
 import type { CommandNode } from '../context.ts'
 import type { Query } from '../../../runtime/contracts/query.ts'
-import type { RunFields } from '../../patterns/workflow/types.ts'
+import type { RunFields } from '../../workflows/types.ts'
 import type { RunFilter } from './run-filter.ts'
 
 const rowsDefault = 50

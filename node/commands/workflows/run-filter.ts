@@ -1,15 +1,15 @@
 // The filter that selects workflow runs, and the entity types that it covers.
-import { bodyOfWorkflow } from '../../patterns/workflow/workflow.ts'
+import { bodyOfWorkflow } from '../../workflows/workflow.ts'
 import { choice, flag, option, text } from '../parameters.ts'
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { queryRowsMax } from '../../queries/query-plan.ts'
-import { meets, severalSteps } from '../../patterns/workflow/summary.ts'
+import { meets, severalSteps } from '../../workflows/summary.ts'
 import { timeOf } from '../date-text.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { CommandNode } from '../context.ts'
 import type { Parameters } from '../parameters.ts'
-import type { RunFields } from '../../patterns/workflow/types.ts'
+import type { RunFields } from '../../workflows/types.ts'
 import type { Where } from '../../../runtime/contracts/query.ts'
 
 export const runStatuses = [

@@ -1,5 +1,5 @@
 // Describes the entity and workflow messages that access rules expose, each as an operation with its payload's schema.
-import { bodyOfWorkflow } from '../../patterns/workflow/workflow.ts'
+import { bodyOfWorkflow } from '../../workflows/workflow.ts'
 import {
   convertSchema,
   idempotencyKeyHeader,

@@ -65,7 +65,7 @@ export class RecordFetcher {
       if (fault !== undefined) throw fault
       try {
         await (this.#running.get(unit.key) ?? this.#start(this.#batchOf(unit.key)))
-        if (facts().language < replicaSetsVersion) return
+        if (facts().formatLevel < replicaSetsVersion) return
       } catch (error) {
         if (++failures >= fetchAttemptsMax) throw error
         await pause(clock, fetchRetryMs)
@@ -131,7 +131,7 @@ export class RecordFetcher {
         source,
         some.map(({ key }) => key),
       )
-    if (facts().language < replicaSetsVersion) return
+    if (facts().formatLevel < replicaSetsVersion) return
     const submitted = fetches.map((fetch) => {
       const { key, epoch, set } = fetch
       // An unused shard has no records, so the mirrors are in sync already.

@@ -25,12 +25,12 @@ export class RollingUpgrade {
   }
 
   get isActive(): boolean {
-    return this.#deps.facts().language < replicaSetsVersion
+    return this.#deps.facts().formatLevel < replicaSetsVersion
   }
 
   /** Without an older member, the upgrade waits for an absent node, which may have any entity's newest records. */
   get mayServeEntities(): boolean {
-    return [...this.#deps.facts().members()].some(({ speaks }) => speaks < replicaSetsVersion)
+    return [...this.#deps.facts().members()].some(({ supportedLevel }) => supportedLevel < replicaSetsVersion)
   }
 
   /** @throws {Fault} `records-unreachable` another member has, or may have, newer records */

@@ -35,7 +35,7 @@ export class JournalRegistration {
   /** Registers once per membership, if the cluster version allows. @throws {Fault} `journal-foreign` `name-taken` */
   async register(): Promise<void> {
     const member = this.#context.member()
-    if (member === 0 || this.#context.facts().language < replicaSetsVersion) return
+    if (member === 0 || this.#context.facts().formatLevel < replicaSetsVersion) return
     if (this.#registration?.member !== member) this.#registration = { member, done: this.#register(member) }
     await this.#registration.done
   }

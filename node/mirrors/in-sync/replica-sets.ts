@@ -68,7 +68,7 @@ export class ReplicaSets {
     const facts = this.#deps.facts()
     const { key } = unit
     const mirrors = isNew ? this.mirrorsOf(unit) : []
-    if (facts.language < replicaSetsVersion) return { members: this.mirrorsOf(unit), isBlocked: false }
+    if (facts.formatLevel < replicaSetsVersion) return { members: this.mirrorsOf(unit), isBlocked: false }
     const set = facts.replicas(key)
     const inSync = inSyncMembers(facts, set).map(({ number }) => number)
     if (!inSync.includes(unit.member)) return { members: [], isBlocked: true }

@@ -12,7 +12,7 @@ import { prefixesOf } from '../../../runtime/cluster/state/home-table.ts'
 import { isTrusted, keepsJournal } from '../../../runtime/cluster/state/member.ts'
 import { holdersOf, replicaSetsVersion, shardKey } from '../../../runtime/cluster/state/replica-set.ts'
 import { StateReplica } from '../../cluster/consensus/state-replica.ts'
-import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import type { Stored } from '../../../runtime/cluster/council/log-frame.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Compatibility } from '../../../runtime/compatibility.ts'
@@ -40,7 +40,8 @@ export function findMissingData(
 ): string | undefined {
   if (facts === undefined)
     return nodes.length > 1 ? 'there are several journals, but no cluster folder' : undefined
-  if (facts.language < replicaSetsVersion) return 'the cluster must first run once on this version of Troupe'
+  if (facts.formatLevel < replicaSetsVersion)
+    return 'the cluster must first run once on this version of Troupe'
   const names = new Set(nodes.map(({ name }) => name))
   const short = nodes.find(({ name, journal }) => journal.tip < (facts.journalOf(name)?.position ?? Infinity))
   if (short !== undefined)

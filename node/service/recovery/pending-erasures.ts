@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Fault } from '../../../runtime/fault.ts'
 import { retryOn } from '../../../runtime/messaging/retry.ts'
 import { backupNewer, pendingErasuresName } from '../../backup/manifest.ts'
-import { SystemDurableDisk } from '../../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import type { Node } from '../../node.ts'
 
 /** The time of the restored cut, so that a node that starts later does not erase what was written since. */

@@ -39,9 +39,9 @@ export function encodeCommand(command: Command): Uint8Array {
 /** Never throws. @returns undefined if malformed or from a newer cluster version */
 export function decodeCommand(bytes: Uint8Array): Command | undefined {
   try {
-    const language = encodedVersionOf(bytes)
-    const command = fromBytes(commandSchema, language, bytes)
-    return requiredVersionOf(command) === language ? command : undefined
+    const formatLevel = encodedVersionOf(bytes)
+    const command = fromBytes(commandSchema, formatLevel, bytes)
+    return requiredVersionOf(command) === formatLevel ? command : undefined
   } catch {
     return undefined
   }

@@ -41,7 +41,7 @@ export const commandSchema: BinarySchema<commands.Command> = variants<commands.C
       labels: field.labels,
       hosts: field.hosts,
       atMs: field.wallMs,
-      speaks: optional(uint()),
+      supportedLevel: optional(uint()),
     }),
   ],
   update: [

@@ -43,7 +43,7 @@ export interface Join {
   readonly hosts: readonly string[]
   readonly atMs: number
   /** The cluster version that it declares; default 1. */
-  readonly speaks?: number
+  readonly supportedLevel?: number
 }
 
 /** Raises the cluster version. The proposer has checked that the members up to `lastMember` support it. */

@@ -49,7 +49,7 @@ export function endMember(
   endLeases(tables, number)
   const successor = member.mirrors.find((one) => members.get(one)?.status === 'up')
   // Logs of cluster version 1 must replay with its rule.
-  if (tables.language < replicaSetsVersion && successor !== undefined)
+  if (tables.formatLevel < replicaSetsVersion && successor !== undefined)
     noteShards(tables, tables.shards.failOver(number, successor))
   rebalanceShards(tables)
   return ended
@@ -76,7 +76,7 @@ function assignmentDeps(tables: StateTables): AssignmentDeps {
 export function rebalanceShards(tables: StateTables): void {
   const { members, shards, settings } = tables
   const isLiving = (number: number): boolean => members.get(number) !== undefined
-  if (tables.language < replicaSetsVersion) {
+  if (tables.formatLevel < replicaSetsVersion) {
     noteShards(tables, shards.rebalance(shardOwners(members.all(), settings.keys()), isLiving))
     return
   }

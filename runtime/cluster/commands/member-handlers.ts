@@ -16,7 +16,7 @@ export const revokedPeersMax = 10_000
 
 export function join(tables: StateTables, command: Join): CommandResult {
   const { members } = tables
-  const { peer, uid, name, kind, addresses, labels, hosts, atMs, speaks = 1 } = command
+  const { peer, uid, name, kind, addresses, labels, hosts, atMs, supportedLevel = 1 } = command
   if (isFence(command)) return { type: 'done', view: members.view }
   const again = members.byUid(uid)
   if (again?.peer === peer) return { type: 'joined', number: again.number, view: members.view }
@@ -40,9 +40,9 @@ export function join(tables: StateTables, command: Join): CommandResult {
     door: '',
     mirrors: [],
     mirrorsSince: 0,
-    speaks,
+    supportedLevel,
   })
-  const previousVersion = tables.language
+  const previousVersion = tables.formatLevel
   raiseClusterVersion(tables)
   tables.emit({ type: 'member-joined', member, view: members.view })
   migrateReplicas(tables, member, previousVersion)
@@ -54,7 +54,7 @@ export function finalize(tables: StateTables, { level, lastMember }: Finalize): 
   const { members } = tables
   if (members.lastNumber !== lastMember)
     return refused('member-outdated', 'a node joined meanwhile, and its release has not been checked')
-  tables.language = Math.max(tables.language, level)
+  tables.formatLevel = Math.max(tables.formatLevel, level)
   return { type: 'done', view: members.view }
 }
 
@@ -158,15 +158,15 @@ function setStatus(tables: StateTables, number: number, status: MemberStatus): C
 
 function joinRefusal(
   tables: StateTables,
-  { peer, uid, name, speaks = 1 }: Join,
+  { peer, uid, name, supportedLevel = 1 }: Join,
   older: Member | undefined,
 ): Refusal | undefined {
-  const { members, revoked, ended, language } = tables
+  const { members, revoked, ended, formatLevel } = tables
   if (revoked.has(peer)) return refused('member-revoked', `peer ${peer} is revoked`)
-  if (speaks < language)
+  if (supportedLevel < formatLevel)
     return refused(
       'member-outdated',
-      `it supports cluster version ${speaks}, but the cluster uses ${language}`,
+      `it supports cluster version ${supportedLevel}, but the cluster uses ${formatLevel}`,
     )
   // A delayed join from a removed process must not supersede its successor.
   const past = ended.find((one) => one.uid === uid)

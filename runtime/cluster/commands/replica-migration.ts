@@ -8,7 +8,7 @@ import type { StateTables } from '../state/state-tables.ts'
 
 /** Called after each join. @param previousVersion the cluster version before it */
 export function migrateReplicas(tables: StateTables, joined: Member, previousVersion: number): void {
-  if (tables.language < replicaSetsVersion || joined.number === 1) return
+  if (tables.formatLevel < replicaSetsVersion || joined.number === 1) return
   if (previousVersion < replicaSetsVersion) createSets(tables)
   else if (!storesShards(joined) && isUnregisteredPeer(tables, joined)) excludeFromShards(tables, joined.name)
 }

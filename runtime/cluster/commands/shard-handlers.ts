@@ -26,10 +26,10 @@ export function placeEntityType(tables: StateTables, { name }: PlaceEntityType):
 
 /** Called after each join. Before groups existed, every announced type could have records in group 0. */
 export function migrateEntityTypes(
-  { language, settings, shards }: StateTables,
+  { formatLevel, settings, shards }: StateTables,
   previousVersion: number,
 ): void {
-  if (previousVersion >= shardGroupsVersion || language < shardGroupsVersion) return
+  if (previousVersion >= shardGroupsVersion || formatLevel < shardGroupsVersion) return
   for (const name of settings.keys().flatMap((key) => [entityNameIn(key) ?? []].flat())) shards.place(name, 0)
 }
 

@@ -33,7 +33,7 @@ export interface ClusterFacts extends ReplicaFacts {
   /** Increases with every member change except load. */
   readonly view: number
   /** The cluster version: the command set that all members support. */
-  readonly language: number
+  readonly formatLevel: number
   /** The highest epoch issued for any name. */
   readonly lastEpoch: number
   readonly shardGroups: ShardGroups

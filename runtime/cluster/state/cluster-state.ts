@@ -56,8 +56,8 @@ export class ClusterState implements ClusterFacts {
     return this.#tables.members.view
   }
 
-  get language(): number {
-    return this.#tables.language
+  get formatLevel(): number {
+    return this.#tables.formatLevel
   }
 
   get lastEpoch(): number {

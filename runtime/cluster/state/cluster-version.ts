@@ -5,7 +5,7 @@ import type { ClusterFacts } from './cluster-facts.ts'
 import type { Member } from './member.ts'
 import type { StateTables } from './state-tables.ts'
 
-/** A changed command handler must keep its old behaviour while `StateTables.language` is lower. */
+/** A changed command handler must keep its old behaviour while `StateTables.formatLevel` is lower. */
 export const supportedClusterVersion: number = newestFormatLevel
 
 /** The version that introduced each command; default 1. */
@@ -28,14 +28,14 @@ export function requiredVersionOf({ type }: Pick<Command, 'type'>): number {
  * called on departures, since the node may return with its old build.
  */
 export function raiseClusterVersion(tables: StateTables): void {
-  const supported = [...tables.members.all()].map(({ speaks }) => speaks)
-  if (supported.length > 0) tables.language = Math.max(tables.language, Math.min(...supported))
+  const supported = [...tables.members.all()].map(({ supportedLevel }) => supportedLevel)
+  if (supported.length > 0) tables.formatLevel = Math.max(tables.formatLevel, Math.min(...supported))
 }
 
 /** A node declares no more than its cluster uses, because the last join would otherwise end the chance to roll back. */
-export function declaredVersion({ language, lastMember }: ClusterFacts): number {
+export function declaredVersion({ formatLevel, lastMember }: ClusterFacts): number {
   if (lastMember === 0) return supportedClusterVersion
-  return Math.min(supportedClusterVersion, Math.max(oldestFormatLevel, language))
+  return Math.min(supportedClusterVersion, Math.max(oldestFormatLevel, formatLevel))
 }
 
 const fencePrefix = 'fence-'
@@ -44,9 +44,9 @@ const fencePrefix = 'fence-'
  * Version 0.2.0 skips `finalize`, and learns the version from joins alone. One of these for each member takes its
  * replica to the new version, at which it stops. It stores their addresses. Later releases ignore them.
  */
-export function fenceFor({ number, peer, name, kind, addresses }: Member, speaks: number): Join {
+export function fenceFor({ number, peer, name, kind, addresses }: Member, supportedLevel: number): Join {
   const uid = `${fencePrefix}${number}`
-  return { type: 'join', peer, uid, name, kind, addresses, labels: [], hosts: [], atMs: 0, speaks }
+  return { type: 'join', peer, uid, name, kind, addresses, labels: [], hosts: [], atMs: 0, supportedLevel }
 }
 
 export function isFence({ uid }: Join): boolean {

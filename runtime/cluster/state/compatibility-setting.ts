@@ -11,7 +11,7 @@ const key = 'troupe.compatibility'
 export function clusterCompatibility(facts: ClusterFacts): Compatibility {
   const stored = facts.setting(key)
   if (isCompatibility(stored)) return stored
-  return facts.language < formatLevels.finalizeCommand ? '0.2' : 'current'
+  return facts.formatLevel < formatLevels.finalizeCommand ? '0.2' : 'current'
 }
 
 export function setCompatibility(value: Compatibility): SetSetting {

@@ -42,7 +42,7 @@ export interface Member {
   /** The view in which `mirrors` was set. */
   readonly mirrorsSince: number
   /** The cluster version that it declared when it joined. */
-  readonly speaks: number
+  readonly supportedLevel: number
 }
 
 /**

@@ -28,7 +28,7 @@ const formats = { withoutReplicas: 3, withoutGroups: 4, current: 5 } as const
 
 interface Snapshot {
   readonly view: number
-  readonly language: number
+  readonly formatLevel: number
   readonly lastNumber: number
   readonly lastEpoch: number
   readonly members: readonly Member[]
@@ -61,10 +61,10 @@ interface Setting {
 
 export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
   const { members, homes, shards, leases, settings, revoked, ended } = tables
-  const written = formatAt(tables.language)
+  const written = formatAt(tables.formatLevel)
   return toBytes(schemas[written], written, {
     view: members.view,
-    language: tables.language,
+    formatLevel: tables.formatLevel,
     lastNumber: members.lastNumber,
     lastEpoch: homes.lastEpoch,
     members: [...members.all()],
@@ -81,9 +81,9 @@ export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
   })
 }
 
-function formatAt(language: number): keyof typeof schemas {
-  if (language < replicaSetsVersion) return formats.withoutReplicas
-  return language < shardGroupsVersion ? formats.withoutGroups : formats.current
+function formatAt(formatLevel: number): keyof typeof schemas {
+  if (formatLevel < replicaSetsVersion) return formats.withoutReplicas
+  return formatLevel < shardGroupsVersion ? formats.withoutGroups : formats.current
 }
 
 /** @throws {Fault} `snapshot-malformed` */
@@ -104,7 +104,7 @@ export function restoreState(bytes: Uint8Array): ClusterState {
 
 function tablesOf(snapshot: Snapshot): StateTables {
   const tables = new StateTables()
-  tables.language = snapshot.language
+  tables.formatLevel = snapshot.formatLevel
   const { members, homes, shards, leases, settings, revoked } = tables
   members.restore(snapshot.members, snapshot.lastNumber, snapshot.view)
   homes.restore(snapshot.homes, snapshot.lastEpoch)
@@ -147,7 +147,7 @@ const member = record<Member>({
   door: field.door,
   mirrors: field.mirrors,
   mirrorsSince: uint(),
-  speaks: uint(),
+  supportedLevel: uint(),
 })
 
 const ended = record<Ended>({
@@ -195,7 +195,7 @@ const versionless = { ...shardFields, needs: constant(undefined), isReturning: c
 
 const fields: Fields<Snapshot> = {
   view: uint(),
-  language: uint(),
+  formatLevel: uint(),
   lastNumber: uint(),
   lastEpoch: uint(),
   members: list(member, membersMax),

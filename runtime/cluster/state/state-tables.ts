@@ -17,7 +17,7 @@ export class StateTables {
   readonly settings: Map<string, string> = new Map()
   readonly revoked: Set<string> = new Set()
   /** The cluster version; see `supportedClusterVersion`. */
-  language = 1
+  formatLevel = 1
   /** The last members that have ended, the oldest first. */
   ended: readonly Ended[] = []
   #changes: ClusterChange[] = []

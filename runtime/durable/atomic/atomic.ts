@@ -183,7 +183,7 @@ export class Atomic implements AtomicContext, WriteMode {
 
   forget(): Promise<void> {
     const { staging, owner } = this.#log
-    for (const timer of staging.dutiesAfter(staging.now)?.timers ?? [])
+    for (const timer of staging.deliveryStateAfter(staging.now)?.timers ?? [])
       if (!isTransactionTimer(timer) && !isKeyExpiry(timer))
         (owner.stage().timers ??= []).push({ key: timer.key })
     this.forgetState()
@@ -312,12 +312,16 @@ export class Atomic implements AtomicContext, WriteMode {
     if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged)))
       return this.write(Object.assign(this.#recordOf(change, staged), { cause }), undefined, retired)
     // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
-    const duties = log.staging.dutiesAfter(staged) ?? {}
-    const hasDuties = Object.keys(duties).length > 0
+    const deliveryState = log.staging.deliveryStateAfter(staged) ?? {}
+    const hasDeliveryState = Object.keys(deliveryState).length > 0
     const hasState = saved !== undefined || (!forgets && log.willHaveData !== false)
-    const commit = hasState ? { state: stored.current(), ...duties } : duties
-    const kind = hasState || hasDuties ? 'whole' : 'end'
-    this.write({ kind, commit, staged, body: hasDuties ? undefined : saved, cause }, undefined, retired)
+    const commit = hasState ? { state: stored.current(), ...deliveryState } : deliveryState
+    const kind = hasState || hasDeliveryState ? 'whole' : 'end'
+    this.write(
+      { kind, commit, staged, body: hasDeliveryState ? undefined : saved, cause },
+      undefined,
+      retired,
+    )
     stored.snapshotSeq = log.appendedSeq
     if (forgets) stored.noteInitial()
   }

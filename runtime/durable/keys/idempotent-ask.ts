@@ -242,7 +242,7 @@ class IdempotentAsk implements Origin, Receipt {
   }
 
   get #isStored(): boolean {
-    const row = this.#durable.duties.keys?.get(this.#request.id)
+    const row = this.#durable.deliveryState.keys?.get(this.#request.id)
     const entry = row && entryOf(row)
     return entry?.expiresMs === this.#expiresMs && entry.round === undefined
   }

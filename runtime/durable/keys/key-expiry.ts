@@ -25,14 +25,14 @@ export function briefExpiry(
   const { host, definition } = cell
   if (!definition.isAtomic || host.formatLevel() < formatLevels.briefKeys) return undefined
   const expiresMs = host.clock.wall() + briefKeyMsMax
-  if (!durable.duties.timers.has(expiryTimer)) (durable.stage().timers ??= []).push(timerAt(expiresMs))
+  if (!durable.deliveryState.timers.has(expiryTimer)) (durable.stage().timers ??= []).push(timerAt(expiresMs))
   return { isBrief: true, expiresMs }
 }
 
 /** The key stays for a while, against a delayed duplicate. One that is archived already stays for good. */
 export function releaseKey(cell: Cell, durable: DurableContext, payload: unknown): void {
   const once = parseOnce(payload)
-  const row = once && durable.duties.keys?.get(keyId(cell, once))
+  const row = once && durable.deliveryState.keys?.get(keyId(cell, once))
   const expiry = row && briefExpiry(cell, durable)
   if (row !== undefined && expiry !== undefined)
     durable.stage().replies = [[row[0], { ...entryOf(row), ...expiry }]]
@@ -40,19 +40,19 @@ export function releaseKey(cell: Cell, durable: DurableContext, payload: unknown
 
 /** Handles the timer. If this fails, the timer stays due and fires again. */
 export async function expireKeys(cell: Cell, durable: DurableContext): Postponed {
-  const { duties, durability } = durable
+  const { deliveryState, durability } = durable
   try {
     await durable.settle(false)
     const nowMs = cell.host.clock.wall()
-    const { briefUntilMs = Infinity } = duties.keys?.justArchived ?? duties.keys?.archived ?? {}
+    const { briefUntilMs = Infinity } = deliveryState.keys?.justArchived ?? deliveryState.keys?.archived ?? {}
     if (briefUntilMs <= nowMs && cell.extras.durable === durable)
       await new KeyArchive(cell.path, durability).clear(
         { timed: false, lasting: false, unscoped: false, briefUntilMs },
         nowMs,
       )
     if (cell.extras.durable !== durable) return () => 'taken'
-    const nextMs = duties.keys?.dropBrief(nowMs)
-    if (duties.keys?.capture().length === 0) duties.keys = undefined
+    const nextMs = deliveryState.keys?.dropBrief(nowMs)
+    if (deliveryState.keys?.capture().length === 0) deliveryState.keys = undefined
     durable.stage().timers = [nextMs === undefined ? { key: expiryTimer } : timerAt(nextMs)]
     durable.atomic?.rewrite()
     await durable.settle(false)

@@ -55,7 +55,7 @@ export function lookUpKey(
   durable: DurableContext,
   key: ScopedKey,
 ): KeyEntry[] | Promise<KeyEntry[]> {
-  const { keys } = durable.duties
+  const { keys } = durable.deliveryState
   const prefetched = keys?.prefetched?.get(key.id)
   keys?.prefetched?.delete(key.id)
   const isPending = (row: KeyRow): boolean => entryOf(row)?.id === key.id || entryOf(row)?.isLarge === true
@@ -83,7 +83,7 @@ export function lookUpKey(
 
 /** The rows that go before a new key's own. */
 export function archivingRows(durable: DurableContext): KeyRow[] {
-  const archived = durable.duties.keys?.justArchived
+  const archived = durable.deliveryState.keys?.justArchived
   return archived === undefined || isInFlight(durable, () => true) ? [] : [[archivedKey, archived]]
 }
 

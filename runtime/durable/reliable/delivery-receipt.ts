@@ -10,9 +10,9 @@ import type { Directive } from '../../supervision.ts'
 import type { DurableContext, Staged } from '../durable-context.ts'
 
 /** Failed attempts after which a reliable message or durable timer of `defineActor` is stuck, unless it sets `triesMax`. */
-export const dutyTriesDefault = 3
+export const deliveryTriesDefault = 3
 /** Attempt counters per actor; the least recently failed is evicted. */
-export const dutiesTriedMax = 1_000
+export const deliveriesTriedMax = 1_000
 
 /** Records that one message has been handled. */
 export interface Mark {
@@ -90,7 +90,7 @@ export class DeliveryReceipt implements Origin, Receipt {
 
   get isLastTry(): boolean {
     const tries = (this.#tries.get(this.#mark.key)?.count ?? 0) + 1
-    return tries >= (this.#cell.definition.spec.triesMax ?? dutyTriesDefault)
+    return tries >= (this.#cell.definition.spec.triesMax ?? deliveryTriesDefault)
   }
 
   abandon(): void {
@@ -189,6 +189,6 @@ export class DeliveryReceipt implements Origin, Receipt {
     this.#tries.delete(key)
     this.#tries.set(key, { count, atMs: this.#cell.host.clock.now(), stuck })
     const [oldest] = this.#tries.keys()
-    if (this.#tries.size > dutiesTriedMax && oldest !== undefined) this.#tries.delete(oldest)
+    if (this.#tries.size > deliveriesTriedMax && oldest !== undefined) this.#tries.delete(oldest)
   }
 }

@@ -53,7 +53,7 @@ export class Inbox implements ReliableInbox {
 
   /** Highest handled sequence number per sender. */
   handled(): ReadonlyMap<string, Handled> {
-    return this.#cell.extrasIfAny?.durable?.duties.handled ?? this.#marks
+    return this.#cell.extrasIfAny?.durable?.deliveryState.handled ?? this.#marks
   }
 
   /** A sender's mark, including the records in flight. */
@@ -189,15 +189,17 @@ export function receiveReliable(cell: Cell, outer: Envelope): Envelope | Postpon
 
 /** Returns a sender's archived mark, and makes room for it. The messages behind it then run without a pause, and share a sync. */
 async function findFormer(cell: Cell, durable: DurableContext, from: string): Promise<Handled | undefined> {
-  const { duties, durability, ahead, gate } = durable
+  const { deliveryState, durability, ahead, gate } = durable
   const [inbox, archive] = [inboxOf(cell), new KeyArchive(cell.path, durability)]
   inbox.prefetched = undefined
   // Each record in flight may add a mark, or advance one past what would be archived.
-  if (duties.handled.size + ahead.length >= recentPeersMax) await gate?.opened()
-  if (duties.handled.size >= recentPeersMax) {
-    const older = [...duties.handled].filter(([path]) => path !== formerPeers).slice(0, -recentPeersMax / 4)
+  if (deliveryState.handled.size + ahead.length >= recentPeersMax) await gate?.opened()
+  if (deliveryState.handled.size >= recentPeersMax) {
+    const older = [...deliveryState.handled]
+      .filter(([path]) => path !== formerPeers)
+      .slice(0, -recentPeersMax / 4)
     await archive.addMarks(older, cell.host.clock.wall())
-    duties.dropSenders(older.map(([path]) => path))
+    deliveryState.dropSenders(older.map(([path]) => path))
   }
   const waiting = cell.mailbox
     .peek(lookAhead)
@@ -205,7 +207,7 @@ async function findFormer(cell: Cell, durable: DurableContext, from: string): Pr
   const unknown = new Set([from, ...waiting.filter((sender) => inbox.latest(sender) === undefined)])
   const find = async (sender: string): Promise<[string, Handled | undefined]> => [
     sender,
-    duties.handled.has(formerPeers) ? await archive.findMark(sender) : undefined,
+    deliveryState.handled.has(formerPeers) ? await archive.findMark(sender) : undefined,
   ]
   const marks = new Map(await Promise.all(unknown.values().map(find)))
   const own = marks.get(from)

@@ -33,14 +33,14 @@ export class Outbox implements ReliableOutbox {
   constructor(cell: Cell, durable: DurableContext) {
     this.#cell = cell
     this.#durable = durable
-    this.#sender = durable.duties.sender
+    this.#sender = durable.deliveryState.sender
     this.#writeLater = new Deadline(() => this.#wantWrite())
   }
 
   /** Unacknowledged messages, including uncommitted ones. */
   get count(): number {
-    const { duties, ahead, staged } = this.#durable
-    let count = duties.unackedCount + (staged?.sent?.length ?? 0)
+    const { deliveryState, ahead, staged } = this.#durable
+    let count = deliveryState.unackedCount + (staged?.sent?.length ?? 0)
     for (const { sent } of ahead) count += sent?.length ?? 0
     return count
   }
@@ -68,7 +68,7 @@ export class Outbox implements ReliableOutbox {
     const draft = this.#durable.stage()
     ;(draft.sent ??= []).push(message)
     this.#sender ??= this.#newSenderId()
-    if (this.#durable.duties.sender !== this.#sender) draft.sender = this.#sender
+    if (this.#durable.deliveryState.sender !== this.#sender) draft.sender = this.#sender
   }
 
   renew(): void {
@@ -76,7 +76,7 @@ export class Outbox implements ReliableOutbox {
   }
 
   start(): void {
-    for (const to of this.#durable.duties.unacked.keys()) this.#windowFor(to).push()
+    for (const to of this.#durable.deliveryState.unacked.keys()) this.#windowFor(to).push()
   }
 
   stop(): void {
@@ -85,7 +85,7 @@ export class Outbox implements ReliableOutbox {
   }
 
   applied({ sent, arrived }: Commit): void {
-    const { unacked: messages } = this.#durable.duties
+    const { unacked: messages } = this.#durable.deliveryState
     for (const [to, upTo] of arrived ?? []) {
       const sendWindow = this.#windows.get(to)
       // An operator has discarded a message. The next one tells the receiver so, through `settled`.
@@ -96,7 +96,8 @@ export class Outbox implements ReliableOutbox {
       sendWindow.stop()
       this.#windows.delete(to)
     }
-    if (this.#cell.host.formatLevel() >= formatLevels.archivedPeers) this.#durable.duties.dropIdleReceivers()
+    if (this.#cell.host.formatLevel() >= formatLevels.archivedPeers)
+      this.#durable.deliveryState.dropIdleReceivers()
     const receivers = new Set(sent?.map(({ to }) => to))
     for (const to of receivers) this.#windowFor(to).push()
   }
@@ -104,7 +105,7 @@ export class Outbox implements ReliableOutbox {
   take(payload: unknown): boolean {
     const ack = parseAck(payload)
     if (ack === undefined) return false
-    if (ack.sender !== this.#durable.duties.sender) return true
+    if (ack.sender !== this.#durable.deliveryState.sender) return true
     this.#acked(ack)
     return true
   }
@@ -172,7 +173,7 @@ export class Outbox implements ReliableOutbox {
     const known = this.#windows.get(to)
     if (known !== undefined) return known
     const sendWindow = new SendWindow(this.#cell, to, {
-      unacked: () => this.#durable.duties.unacked.get(to) ?? none,
+      unacked: () => this.#durable.deliveryState.unacked.get(to) ?? none,
       isOver: () => this.#cell.extrasIfAny?.durable !== this.#durable,
       send: (ref, message, settled, isForced) =>
         ref.tellFrom(this.#cell, reliableName, {
@@ -186,7 +187,7 @@ export class Outbox implements ReliableOutbox {
 
   #message({ number, name, payload }: ReliableMessage, settled: number): ReliablePayload {
     // The id is committed with the first message.
-    const sender = this.#durable.duties.sender ?? ''
+    const sender = this.#durable.deliveryState.sender ?? ''
     return { from: this.#cell.path, sender, number, settled, name, payload }
   }
 

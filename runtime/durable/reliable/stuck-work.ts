@@ -33,7 +33,7 @@ export class StuckWork implements StuckItems {
 
   /** When the actor must be active for work that is not stuck. */
   get wakeMs(): number {
-    const { unacked, timers } = this.#durable.duties
+    const { unacked, timers } = this.#durable.deliveryState
     if (unacked.keys().some((to) => !this.has('message', to))) return 0
     let wakeMs = Infinity
     for (const { key, dueMs } of timers.values())
@@ -99,7 +99,7 @@ export class StuckWork implements StuckItems {
 
   #isPending({ kind, key, number }: Pick<StuckItem, 'kind' | 'key' | 'number'>): boolean {
     if (kind === 'message') return this.#durable.outbox.firstPending(key) === number
-    return kind !== 'timer' || this.#durable.duties.timers.get(key)?.dueMs === number
+    return kind !== 'timer' || this.#durable.deliveryState.timers.get(key)?.dueMs === number
   }
 
   #reportSoon(): void {

@@ -42,7 +42,7 @@ export async function downgradeStored(
         runHook(host, () => take(record, isChecked))
       }),
     )
-    const timer = replay.duties.timers.get(preparedTimer)
+    const timer = replay.deliveryState.timers.get(preparedTimer)
     if (source.claim === undefined || !(found.newerState || found.events || timer !== undefined)) return
     const older = (data: unknown) => ({ version, data: runHook(host, () => spec.downgrade?.(data, version)) })
     // A prepared transaction cannot be decided during the handoff, so its change becomes an older state too.
@@ -54,12 +54,15 @@ export async function downgradeStored(
       const body = new Uint8Array(
         codec.encode({ ...rest, ...((stored ?? events) && { state: older(next) }) }, `downgrade "${id}"`),
       )
-      replay.duties.apply({ timers: [{ ...timer, payload: { ...prepared, body } }] })
+      replay.deliveryState.apply({ timers: [{ ...timer, payload: { ...prepared, body } }] })
     }
     const { epoch } = source.claim
     const seq = source.claim.seq + 1
     const state = replay.hasData && { state: older(replay.state) }
-    const body = codec.encode({ ...replay.duties.capture(), ...state }, `write record ${seq} of "${id}"`)
+    const body = codec.encode(
+      { ...replay.deliveryState.capture(), ...state },
+      `write record ${seq} of "${id}"`,
+    )
     const keepFrom = keepsState ? seq : undefined
     await appendTo(journal, {
       id,

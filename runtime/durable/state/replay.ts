@@ -78,12 +78,12 @@ export async function storedDeliveryState(
   codec: CommitCodec,
   id: string,
 ): Promise<DeliveryState> {
-  const duties = new DeliveryState()
+  const deliveryState = new DeliveryState()
   await journalSource(journal, id)('snapshot', (record) => {
-    if (record.kind !== 'commit') duties.clear()
-    duties.apply(commitOf(codec, record))
+    if (record.kind !== 'commit') deliveryState.clear()
+    deliveryState.apply(commitOf(codec, record))
   })
-  return duties
+  return deliveryState
 }
 
 /** A replica's tombstone has no body. */
@@ -119,13 +119,13 @@ export class Replay {
   conversion: 'none' | 'added-fields' | 'upgraded' = 'none'
   /** The factory's fields that the last stored state had removed. */
   removed: readonly string[] | undefined = undefined
-  readonly duties: DeliveryState = new DeliveryState()
+  readonly deliveryState: DeliveryState = new DeliveryState()
   readonly #actor: StoredActor
   readonly #from: 'snapshot' | 'start'
   /** Kept rather than thrown, since a later state makes the failed record irrelevant. */
   #failure: { readonly error: unknown } | undefined = undefined
-  /** No record is missing from `duties`. Unlike the state, they can be read from a snapshot of any version. */
-  #hasAllDuties = true
+  /** No record is missing from `deliveryState`. Unlike the state, they can be read from a snapshot of any version. */
+  #isDeliveryStateWhole = true
 
   /** @param from with `start`, a snapshot is used only if the records before it are not */
   constructor(actor: StoredActor, from: 'snapshot' | 'start') {
@@ -137,17 +137,17 @@ export class Replay {
   take({ kind, seq }: Pick<StoredRecord, 'kind' | 'seq'>, commit: Commit, isChecked = false): void {
     if (this.seq === 0) this.snapshotSeq = seq - 1
     if (kind === 'commit') {
-      this.#hasAllDuties &&= isChecked || seq === this.seq + 1
-      this.hasGap ||= !this.#hasAllDuties
+      this.#isDeliveryStateWhole &&= isChecked || seq === this.seq + 1
+      this.hasGap ||= !this.#isDeliveryStateWhole
     } else if (kind !== 'snapshot' || this.#usesSnapshot(seq, commit)) this.#restartAt(seq)
     else if (seq <= this.seq) return
     else {
-      this.hasGap = this.#hasAllDuties = true
-      this.duties.clear()
+      this.hasGap = this.#isDeliveryStateWhole = true
+      this.deliveryState.clear()
     }
     this.seq = seq
     if (kind === 'end') return
-    this.duties.apply(commit)
+    this.deliveryState.apply(commit)
     // A saved state does not depend on the states before it.
     if (commit.state !== undefined && commit.events === undefined && kind === 'commit')
       this.#failure = undefined
@@ -186,10 +186,10 @@ export class Replay {
     if (this.hasData) this.state = this.#actor.fresh()
     this.hasData = this.hasGap = this.lacksFields = false
     this.#failure = undefined
-    this.#hasAllDuties = true
+    this.#isDeliveryStateWhole = true
     this.conversion = 'none'
     this.snapshotSeq = seq
-    this.duties.clear()
+    this.deliveryState.clear()
   }
 
   #apply(kind: RecordKind, commit: Commit): void {
@@ -223,7 +223,7 @@ export class Replay {
     const { definition, ignoresConversions = false } = this.#actor
     // An earlier version's conversion stays, because `upgrade` may no longer know what came before it.
     if (ignoresConversions && converted.version === definition.version) return
-    if (!this.#hasAllDuties || !isUsable(definition, converted.version)) return
+    if (!this.#isDeliveryStateWhole || !isUsable(definition, converted.version)) return
     const isReplayed = !this.hasGap && this.#failure === undefined && !definition.keepsState
     const { state: replayed, conversion } = this
     const defaults = this.#actor.fresh()

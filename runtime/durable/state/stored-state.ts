@@ -73,7 +73,7 @@ export class StoredState {
   whole(staged: Staged | undefined): NewRecord {
     return {
       kind: 'whole',
-      commit: { state: this.current(), ...this.log.staging.dutiesAfter(staged) },
+      commit: { state: this.current(), ...this.log.staging.deliveryStateAfter(staged) },
       staged,
     }
   }
@@ -110,7 +110,7 @@ export class StoredState {
     const { owner, staging, appendedSeq } = this.log
     // Version 0.2.0 expects a saved state in the last record.
     if (this.#cell.host.formatLevel() < formatLevels.statesInCommits) return true
-    if (owner.duties.isEmpty && staged === undefined && staging.ahead.length === 0) return true
+    if (owner.deliveryState.isEmpty && staged === undefined && staging.ahead.length === 0) return true
     const records = this.#recordsSinceSnapshot(appendedSeq + 1)
     return records >= betweenWholes.records || records * (saved?.byteLength ?? 0) >= betweenWholes.bytes
   }
@@ -119,13 +119,13 @@ export class StoredState {
   snapshot(recordsMin: number): void {
     const { seq, owner } = this.log
     if (this.#isSnapshotDue(seq, recordsMin) && owner.gate?.isClosed !== true)
-      this.#captureSnapshot(seq, owner.duties.capture())?.()
+      this.#captureSnapshot(seq, owner.deliveryState.capture())?.()
   }
 
   /** Encodes a snapshot if one is due at this record. @returns a function to call once the record is durable */
   captureDueSnapshot(seq: number): (() => void) | undefined {
     if (!this.#isSnapshotDue(seq, this.#cell.definition.snapshotEvery)) return undefined
-    return this.#captureSnapshot(seq, this.log.staging.dutiesAfter(undefined))
+    return this.#captureSnapshot(seq, this.log.staging.deliveryStateAfter(undefined))
   }
 
   indexFields(state: unknown): NotedFields {
@@ -167,7 +167,7 @@ export class StoredState {
     )
   }
 
-  #captureSnapshot(seq: number, duties: Commit | undefined): (() => void) | undefined {
+  #captureSnapshot(seq: number, deliveryState: Commit | undefined): (() => void) | undefined {
     const { log, snapshotSeq } = this
     const { isAtomic, spec } = this.#cell.definition
     if (log.isReleased || log.fatalFault !== undefined || snapshotSeq === 'forgotten') return undefined
@@ -178,7 +178,7 @@ export class StoredState {
     const keepFrom = spec.snapshots?.deletesEvents === true ? snapshotSeq : undefined
     this.snapshotSeq = seq
     try {
-      const encoded = log.encode(seq, { state: this.current(), ...duties })
+      const encoded = log.encode(seq, { state: this.current(), ...deliveryState })
       const body = seq === log.seq ? encoded : Uint8Array.from(encoded)
       return () => {
         if (this.snapshotSeq !== 'forgotten')

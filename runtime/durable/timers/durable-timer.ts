@@ -39,17 +39,17 @@ export function startDurableTimer(
   checkInHandler(cell, attempt)
   checkMessage(cell, attempt, message)
   checkTime(attempt, time, catchUp)
-  const { duties } = durable
+  const { deliveryState } = durable
   const countOwn = (): number =>
-    [...duties.timers.values()].filter((one) => !isTransactionTimer(one) && !isKeyExpiry(one)).length
+    [...deliveryState.timers.values()].filter((one) => !isTransactionTimer(one) && !isKeyExpiry(one)).length
   if (
-    duties.timers.size >= durableTimersMax &&
+    deliveryState.timers.size >= durableTimersMax &&
     countOwn() >= durableTimersMax &&
-    !duties.timers.has(message.key)
+    !deliveryState.timers.has(message.key)
   ) {
     throw new Fault(
       'timers-full',
-      `${attempt}: it has ${duties.timers.size} of ${durableTimersMax} durable timers`,
+      `${attempt}: it has ${deliveryState.timers.size} of ${durableTimersMax} durable timers`,
       { hint: 'Reuse a key, or handle several tasks with one timer.' },
     )
   }
@@ -90,10 +90,10 @@ function redeclared(
 }
 
 /** The timer after all changes that are staged or in flight. */
-function timerOf({ duties, ahead, staged }: DurableContext, key: string): DurableTimer | undefined {
+function timerOf({ deliveryState, ahead, staged }: DurableContext, key: string): DurableTimer | undefined {
   const changes = [...ahead, ...(staged === undefined ? [] : [staged])].flatMap(({ timers = [] }) => timers)
   const last = changes.findLast((change) => change.key === key)
-  if (last === undefined) return duties.timers.get(key)
+  if (last === undefined) return deliveryState.timers.get(key)
   return last.name === undefined ? undefined : last
 }
 

@@ -46,7 +46,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
   /** Applies the `skip` policy at activation; the changes commit with the start hooks. */
   skipMissed(): void {
     const nowMs = this.#cell.host.clock.wall()
-    for (const timer of this.#durable.duties.timers.values()) {
+    for (const timer of this.#durable.deliveryState.timers.values()) {
       const next = afterActivation(timer, nowMs)
       if (next.skipped === 0) continue
       this.countSkipped(next.skipped)
@@ -63,7 +63,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
     timers.remove(this)
     const wallMs = clock.wall()
     let nextMs = Infinity
-    for (const timer of this.#durable.duties.timers.values())
+    for (const timer of this.#durable.deliveryState.timers.values())
       nextMs = Math.min(nextMs, this.#nextCheckMs(timer))
     if (nextMs === Infinity) return
     const waitMs = Math.min(clockCheckMs, Math.max(0, nextMs - wallMs))
@@ -82,7 +82,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
     )
       return
     const wallMs = cell.host.clock.wall()
-    for (const timer of this.#durable.duties.timers.values()) {
+    for (const timer of this.#durable.deliveryState.timers.values()) {
       if (this.#nextCheckMs(timer) > wallMs) continue
       const { key, dueMs } = timer
       const failures = this.#sent.get(key)?.failures ?? 0
@@ -100,7 +100,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
       drop(cell, outer, 'message-unknown')
       return 'dropped'
     }
-    const timer = this.#durable.duties.timers.get(firing.key)
+    const timer = this.#durable.deliveryState.timers.get(firing.key)
     // Behind a gate, the message before this one may have cancelled or replaced the timer.
     const isChanging = this.#durable.ahead.some(({ timers }) => timers?.some(({ key }) => key === firing.key))
     if (
@@ -135,14 +135,14 @@ export class Reminders implements TimerEntry, ReminderHandler {
 
   retryStuck(key: string, isForced: boolean): void {
     const cell = this.#cell
-    const firing = { key, dueMs: this.#durable.duties.timers.get(key)?.dueMs, isForced }
+    const firing = { key, dueMs: this.#durable.deliveryState.timers.get(key)?.dueMs, isForced }
     // Otherwise this activation is about to make its first attempt.
     if (this.#sent.has(key) || isForced)
       deliver(cell, new Envelope(cell, reminderName, firing, cell, undefined))
   }
 
   discard(key: string): void {
-    const timer = this.#durable.duties.timers.get(key)
+    const timer = this.#durable.deliveryState.timers.get(key)
     if (timer !== undefined) (this.#durable.stage().timers ??= []).push(this.nextOf(timer).timer ?? { key })
   }
 
@@ -175,7 +175,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
 
   /** Drops pending firings of timers that were replaced or cancelled. */
   #prune(): void {
-    const { timers } = this.#durable.duties
+    const { timers } = this.#durable.deliveryState
     for (const [key, { dueMs }] of this.#sent) if (timers.get(key)?.dueMs !== dueMs) this.#sent.delete(key)
   }
 
@@ -206,7 +206,7 @@ class ReminderMark implements Mark {
   }
 
   get isRecorded(): boolean {
-    return this.#durable.duties.timers.get(this.#timer.key)?.dueMs !== this.#timer.dueMs
+    return this.#durable.deliveryState.timers.get(this.#timer.key)?.dueMs !== this.#timer.dueMs
   }
 
   stage(staged: Staged): void {

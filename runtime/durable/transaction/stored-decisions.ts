@@ -11,14 +11,14 @@ export async function storedDecisions(
   codec: CommitCodec,
   read: (from: number | 'snapshot') => Promise<readonly JournalRecord[]>,
 ): Promise<Extract<TimerChange, { readonly name: string }>[]> {
-  let duties = new DeliveryState()
+  let deliveryState = new DeliveryState()
   try {
     for (let from: number | 'snapshot' = 'snapshot'; ;) {
       const records = await read(from)
       if (records.length === 0) break
       for (const record of records) {
-        if (record.kind !== 'commit') duties = new DeliveryState()
-        duties.apply(commitOf(codec, record))
+        if (record.kind !== 'commit') deliveryState = new DeliveryState()
+        deliveryState.apply(commitOf(codec, record))
         from = record.seq + 1
       }
     }
@@ -26,5 +26,5 @@ export async function storedDecisions(
     // Erasing is the remedy for records that nobody can read.
     if (!Fault.is(error) || !/-(damaged|malformed)$/.test(error.code)) throw error
   }
-  return [...duties.timers.values()].filter(({ name }) => name === decidedTimer)
+  return [...deliveryState.timers.values()].filter(({ name }) => name === decidedTimer)
 }

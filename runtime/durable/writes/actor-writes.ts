@@ -57,8 +57,10 @@ export class ActorWrites implements WriteMode {
 
   forget(): Promise<void> {
     const { id, staging, owner } = this.log
-    const keys = archivedIn(staging.dutiesAfter(staging.now)?.replies)
-    const archived = owner.duties.handled.has(formerPeers) ? { ...onlyLasting, ...keys, lasting: true } : keys
+    const keys = archivedIn(staging.deliveryStateAfter(staging.now)?.replies)
+    const archived = owner.deliveryState.handled.has(formerPeers)
+      ? { ...onlyLasting, ...keys, lasting: true }
+      : keys
     const forgotten = this.#append({ kind: 'end', commit: {}, staged: undefined })
     if (archived === undefined) return forgotten
     const archive = new KeyArchive(id, owner.durability)
@@ -98,7 +100,7 @@ export class ActorWrites implements WriteMode {
     const seq: number = log.append(record, {
       apply: () => {
         if (kind !== 'end') return this.applyEvents(seq, events)
-        log.owner.duties.clear()
+        log.owner.deliveryState.clear()
         stored.snapshotSeq = 'forgotten'
       },
       ended: (failure, isApplied) => {

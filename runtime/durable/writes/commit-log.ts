@@ -34,7 +34,7 @@ export interface Completion {
 /** The part of `Durable` that the log and the write modes use. */
 export interface LogOwner {
   readonly durability: Durability
-  readonly duties: DeliveryState
+  readonly deliveryState: DeliveryState
   readonly gate: OutputGate | undefined
   readonly isHeld: boolean
   stage(): Staged
@@ -44,7 +44,7 @@ export interface LogOwner {
   beginCommitting(): void
   /** Undoes `beginCommitting`, unless something is still unwritten. */
   endCommitting(): void
-  /** These changes are durable, and `duties` has them. */
+  /** These changes are durable, and `deliveryState` has them. */
   applied(staged: Staged): void
   /** No record is in flight any more, and the log has a fatal fault. */
   mustRecover(fault: Fault): void
@@ -77,7 +77,7 @@ export class CommitLog {
   constructor(cell: Cell, owner: LogOwner, captured: CapturedDurable) {
     this.#cell = cell
     this.owner = owner
-    this.staging = new Staging(owner.duties)
+    this.staging = new Staging(owner.deliveryState)
     this.id = cell.path
     this.epoch = captured.epoch
     this.seq = this.appendedSeq = captured.seq
@@ -186,7 +186,7 @@ export class CommitLog {
     if (this.fatalFault !== undefined) return false
     this.seq = seq
     if (record.staged !== undefined) {
-      this.owner.duties.apply(record.staged)
+      this.owner.deliveryState.apply(record.staged)
       this.owner.applied(record.staged)
     }
     return true

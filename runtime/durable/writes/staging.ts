@@ -11,10 +11,10 @@ export class Staging {
   readonly ahead: Staged[] = []
   /** Changes from rejected records, to be retried with the next one. */
   #returned: Staged[] = []
-  readonly #duties: DeliveryState
+  readonly #deliveryState: DeliveryState
 
-  constructor(duties: DeliveryState) {
-    this.#duties = duties
+  constructor(deliveryState: DeliveryState) {
+    this.#deliveryState = deliveryState
   }
 
   get isEmpty(): boolean {
@@ -45,9 +45,9 @@ export class Staging {
   }
 
   /** The delivery state after in-flight and `staged` changes; undefined if empty. */
-  dutiesAfter(staged: Staged | undefined): Commit | undefined {
-    if (this.#duties.isEmpty && this.ahead.length === 0 && staged === undefined) return undefined
-    const after = this.#duties.copy()
+  deliveryStateAfter(staged: Staged | undefined): Commit | undefined {
+    if (this.#deliveryState.isEmpty && this.ahead.length === 0 && staged === undefined) return undefined
+    const after = this.#deliveryState.copy()
     for (const commit of this.ahead) after.apply(commit)
     if (staged !== undefined) after.apply(staged)
     return after.capture()
@@ -55,7 +55,7 @@ export class Staging {
 
   /** The wake time after in-flight and `staged` changes. */
   wakeMsAfter(staged: Staged | undefined): number {
-    return this.#duties.wakeMsAfter(staged === undefined ? this.ahead : [...this.ahead, staged])
+    return this.#deliveryState.wakeMsAfter(staged === undefined ? this.ahead : [...this.ahead, staged])
   }
 
   /** Assigns sequence numbers when a record is built, so rejected records leave no gaps. */
@@ -63,7 +63,7 @@ export class Staging {
     const last = new Map<string, number>()
     for (const { sent } of this.ahead) for (const { to, number } of sent ?? []) last.set(to, number)
     return messages.map((message) => {
-      const number = (last.get(message.to) ?? this.#duties.lastNumberFor(message.to)) + 1
+      const number = (last.get(message.to) ?? this.#deliveryState.lastNumberFor(message.to)) + 1
       last.set(message.to, number)
       return { ...message, number }
     })

@@ -2,7 +2,7 @@
 // to the test's services.
 import { createServer } from 'node:http'
 import { defineApp } from '../../../node/apps/app.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { patchFetchDispatcher, patchHttpAgents } from '../../sim/substitutes/outgoing-http.ts'
 import { loadAppTest } from '../../testing/app/app-test.ts'
 import { fetchOver } from '../../testing/app/http-messages.ts'

@@ -2,7 +2,7 @@
 import { closeSync, openSync, read, writeSync } from 'node:fs'
 import { dlopen } from 'node:ffi'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { EmulatedLink } from './emulated-link.ts'
 import type { NetworkConditions } from './emulated-link.ts'
 

@@ -1,5 +1,5 @@
 // Waits for conditions that depend on the output of other processes.
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 
 export class ConditionWaiter {
   readonly #waits = new Set<() => void>()

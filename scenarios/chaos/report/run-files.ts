@@ -5,7 +5,7 @@ import { htmlReport } from './html-report.ts'
 import { join, resolve } from 'node:path'
 import { junitReport } from './junit-report.ts'
 import { runLineText } from '../../testing/history/run-log.ts'
-import { SystemDisk } from '../../../node/platform/system-disk.ts'
+import { SystemDisk } from '../../../node/platform/system/system-disk.ts'
 import type { ChaosReport, RunSummary } from './chaos-report.ts'
 import type { RunLog } from '../../testing/history/run-log.ts'
 

@@ -1,14 +1,14 @@
 // Checks that a simulated app's runs keep the limits of their queues, and end or wait for a stated reason.
-import { parentMetadata } from '../../../node/patterns/workflow/child.ts'
+import { parentMetadata } from '../../../node/workflows/child.ts'
 import { queueLimits } from '../../../node/patterns/queue.ts'
-import { awaitsFix, isActive, isOpen } from '../../../node/patterns/workflow/history.ts'
-import { ticketsIn } from '../../../node/patterns/workflow/tickets.ts'
+import { awaitsFix, isActive, isOpen } from '../../../node/workflows/history.ts'
+import { ticketsIn } from '../../../node/workflows/tickets.ts'
 import { isWorkflow } from '../../testing/app/node-work.ts'
 import { isFromBadRelease, isStuckForGood } from './bad-release.ts'
 import { entityAt, readStored, storedEntities } from './stored-entities.ts'
 import { note } from './timeline.ts'
 import type { Replay } from '../../../runtime/durable/state/replay.ts'
-import type { History, StepRecord, Ticket } from '../../../node/patterns/workflow/history.ts'
+import type { History, StepRecord, Ticket } from '../../../node/workflows/history.ts'
 import type { Problem } from '../../testing/app/node-work.ts'
 import type { Arena } from '../workloads/story.ts'
 
@@ -72,7 +72,7 @@ export async function settleRuns(arena: Arena): Promise<(Problem & { readonly is
     const busy = stored.filter(
       ({ node, path, replay }) =>
         !isStuckForGood(node, path) &&
-        (replay.duties.unackedCount > 0 ||
+        (replay.deliveryState.unackedCount > 0 ||
           node.entityManager.stuck.itemsOf(path).length > 0 ||
           hasWork(arena, runs, path)),
     )
@@ -130,10 +130,10 @@ function hasActiveChild(runs: ReadonlyMap<string, History>, path: string): boole
 }
 
 /** A run's watchdog writes records without getting anywhere. */
-function progressOf({ duties }: Replay, run: History | undefined): string {
+function progressOf({ deliveryState }: Replay, run: History | undefined): string {
   return String([
     run?.generation,
     run?.finished.length,
-    ...duties.unacked.values().map(([first]) => first?.number),
+    ...deliveryState.unacked.values().map(([first]) => first?.number),
   ])
 }

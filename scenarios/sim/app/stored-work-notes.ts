@@ -11,7 +11,7 @@ export function noteStoredWork(arena: Arena, { runtime }: Node, { id, kind, body
   if (kind === 'snapshot' || kind === 'end' || cell === undefined) return
   if (isWorkflow(cell.definition) || queueLimits.has(cell.definition)) return
   const { clock, durability } = runtime.host
-  const before = cell.extrasIfAny?.durable?.duties
+  const before = cell.extrasIfAny?.durable?.deliveryState
   const { timers = [], sent = [], handled = [] } = durability?.codec.decode(new Uint8Array(body)) ?? {}
   // A record with the whole state repeats everything that is outstanding, so only the differences are shown.
   for (const [from, , number] of handled)

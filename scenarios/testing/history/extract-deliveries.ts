@@ -1,5 +1,5 @@
 // Extracts accepted, applied and abandoned reliable messages from a run log.
-import { dutyTriesDefault } from '../../../runtime/durable/reliable/delivery-receipt.ts'
+import { deliveryTriesDefault } from '../../../runtime/durable/reliable/delivery-receipt.ts'
 import { exhaustedMessages } from '../checkers/check-poison.ts'
 import type { AcceptedMessage, MessageId, DeliveryHistory } from './delivery-history.ts'
 import type { DeliveriesLine, RunLog } from './run-log.ts'
@@ -13,9 +13,9 @@ export function deliveryHistoryOf(
   const effects = seen.flatMap(({ by, taken }) => taken.map((id) => ({ id, by })))
   const done = new Set(effects.map(({ id }) => id))
   const givenUp = new Set(
-    [...exhaustedMessages(poison, dutyTriesDefault, false)].filter((id) => !done.has(id)),
+    [...exhaustedMessages(poison, deliveryTriesDefault, false)].filter((id) => !done.has(id)),
   )
-  const certain = exhaustedMessages(poison, dutyTriesDefault, true)
+  const certain = exhaustedMessages(poison, deliveryTriesDefault, true)
   const stumbled = new Set(poison.flatMap((event) => (event.type === 'stumbled' ? [event.id] : [])))
   const accepted = seen.flatMap(({ by, sent }) => {
     const letters = sent.map(({ id, to }) => ({ id, from: by, to }))

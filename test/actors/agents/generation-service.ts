@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { startScriptedProvider } from 'troupe/gateway'
 import { afterAll, beforeAll, beforeEach, expect, vi } from 'vitest'
-import { invoices, scriptedTeam, senderOf } from '../../../scenarios/agents/script.ts'
+import { invoices, scriptedTeam, senderOf } from '../../../scenarios/stories/agents/script.ts'
 import { serveInProcess } from '../../support/serve.ts'
 
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 })

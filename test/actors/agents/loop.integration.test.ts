@@ -4,7 +4,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { defineAgent } from 'troupe/agents'
 import { startScriptedProvider } from 'troupe/gateway'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
-import { invoices, revenueSql, senderOf } from '../../../scenarios/agents/script.ts'
+import { invoices, revenueSql, senderOf } from '../../../scenarios/stories/agents/script.ts'
 import { hasChromium, openInspector } from '../../support/browser.ts'
 import { serveInProcess } from '../../support/serve.ts'
 

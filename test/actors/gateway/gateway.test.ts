@@ -396,8 +396,8 @@ test('accepts the flags that its hints, page and guides suggest', async () => {
     'actors/agents/config.ts',
     'actors/gateway/gateway.ts',
     'actors/gateway/web/gateway.page.tsx',
-    'docs/guides/agents.md',
-    'docs/guides/gateway.md',
+    'docs/apps/agents/agents.md',
+    'docs/apps/agents/gateway.md',
   ]
   const flags = new Set(files.map((file) => /--set '(gateway[^']+)'/.exec(readFileSync(file, 'utf8'))[1]))
   expect(flags.size).toBe(1)

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { renameNode } from '../../../actors/graph/files/rename.ts'
-import { DeviceProcess } from '../../../scenarios/graph-sync/device-process.ts'
+import { DeviceProcess } from '../../../scenarios/stories/graph-sync/device-process.ts'
 import { edit, linkedPair, move, read, write } from './linked.ts'
 import {
   deliver,

@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { chunkOf } from '../../../actors/graph/attachments/manifest.ts'
 import { backUpNode } from '../../../node/backup/write-backup.ts'
 import { restoreNode } from '../../../node/backup/restore.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { contents, eventually, fault, filesContaining, filesIn, folderWith, open } from './support.ts'
 import type { Device } from 'troupe/graph'
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { quickHealing } from '../../../scenarios/self-heal/incidents.ts'
+import { quickHealing } from '../../../scenarios/stories/self-heal/incidents.ts'
 import { serveProcesses } from '../../support/serve.ts'
 import { eventsOf, eventually, incidentWith } from './support.ts'
 

@@ -4,7 +4,7 @@ import { faults } from '../../../bench/healing/faults.ts'
 import { detectorScore } from '../../../bench/healing/models.ts'
 import { hasNab, loadNab } from '../../../bench/healing/nab.ts'
 import { runTrial } from '../../../bench/healing/trial.ts'
-import { quickHealing } from '../../../scenarios/self-heal/incidents.ts'
+import { quickHealing } from '../../../scenarios/stories/self-heal/incidents.ts'
 
 const config = {
   healing: { ...quickHealing, stuckMs: 2_000, backlog: 30 },

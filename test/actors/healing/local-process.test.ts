@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { isAlive, startTroupe, stopProcess } from '../../../actors/healing/providers/local-process.ts'
 import { AppClock } from '../../../node/platform/app-clock.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 
 test('a child is alive until it exits, even if its command line is not visible', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'troupe-provider-'))

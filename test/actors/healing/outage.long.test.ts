@@ -2,7 +2,7 @@
 import { defineApp } from 'troupe'
 import { expect, test } from 'vitest'
 import { feedReader, priceFeed } from '../../../actors/healing/demo.ts'
-import { quickHealing } from '../../../scenarios/self-heal/incidents.ts'
+import { quickHealing } from '../../../scenarios/stories/self-heal/incidents.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { eventually, incidentWith, startReceiver } from './support.ts'

@@ -1,7 +1,7 @@
 // The incident and health pages in a browser.
 import { expect, test } from 'vitest'
 import { thumbnailCache } from '../../../actors/healing/demo.ts'
-import { quickHealing } from '../../../scenarios/self-heal/incidents.ts'
+import { quickHealing } from '../../../scenarios/stories/self-heal/incidents.ts'
 import { hasChromium, openInspector } from '../../support/browser.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { incidentWith } from './support.ts'

@@ -7,7 +7,7 @@ import { addUpgradeAction } from '../../../actors/healing/execute/upgrade.ts'
 import { KubernetesProvider } from '../../../actors/healing/providers/kubernetes.ts'
 import { openLocalProvider } from '../../../actors/healing/providers/local.ts'
 import { AppClock } from '../../../node/platform/app-clock.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { kubernetesBin, patience, startControlPlane } from '../../deploy/control-plane.ts'
 import { scratch } from './support.ts'
 

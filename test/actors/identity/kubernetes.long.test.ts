@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { LocalTrust } from '../../../node/cluster/local/local-trust.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { kubernetesBin, startControlPlane } from '../../deploy/control-plane.ts'
 import { runCli, serveInProcess } from '../../support/serve.ts'
 

@@ -19,6 +19,11 @@ export const releases: readonly Release[] = [
   { version: '0.3.0', commit: 'cea627fa', compatibility: '' },
 ]
 
+/** Where a harness module of the releases is today. */
+const movedModules: Readonly<Record<string, string>> = {
+  'node/platform/system-clock.ts': 'node/platform/system/system-clock.ts',
+}
+
 export const hasHistory = releases.every(
   ({ commit }) => spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0,
 )
@@ -64,7 +69,8 @@ export class ReleaseTree implements Disposable {
   /** Uses today's source, because the harness modules are not in the package. */
   useSource(): void {
     this.#replaceImplementation((path) => join(root, path))
-    for (const path of harnessModules) this.#write(path, `export * from ${JSON.stringify(join(root, path))}`)
+    for (const path of harnessModules)
+      this.#write(path, `export * from ${JSON.stringify(join(root, movedModules[path] ?? path))}`)
   }
 
   /** Resolves with the program's output if it fails. */

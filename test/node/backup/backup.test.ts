@@ -8,7 +8,7 @@ import { openSnapshot } from '../../../node/backup/file-snapshot.ts'
 import { restoreNode, verifyBackup } from '../../../node/backup/restore.ts'
 import { backUpNode } from '../../../node/backup/write-backup.ts'
 import { sealKey } from '../../../node/backup/identity-key.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { rootList } from '../cluster/recovery/list-actors.ts'
 
 const segment = 'log/0000000000000001.log'

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest'
 import { startNode } from 'troupe'
 import { BackupServer } from '../../../node/backup/backup-server.ts'
 import { withCut } from '../../../node/backup/cut.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { account } from './bank-app.ts'
 
 test.each(['backup-open', 'backup-pause', 'backup-resume'])(

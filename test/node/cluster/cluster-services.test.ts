@@ -1,7 +1,7 @@
 // Tests cluster singletons, groups, leases, settings and sharding.
 import { describe, expect, test } from 'vitest'
 import { defineActor } from 'troupe'
-import { counter } from '../../../scenarios/hello/counter.ts'
+import { counter } from '../../../scenarios/stories/hello/counter.ts'
 import { drainNode } from '../../../node/cluster/moves/drain.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -103,7 +103,7 @@ test('passivates and reactivates entities when a join moves their shards', async
 })
 
 describe('an actor stays in its groups', () => {
-  const load = [new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname]
+  const load = [new URL('../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname]
 
   /** Three nodes, a group member on b, and the group events seen by the other two. */
   async function openChoir(cluster: TestCluster, onNodeLoss: 'rehome' | 'wait' = 'rehome') {

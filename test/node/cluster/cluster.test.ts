@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
 import { choosy, mood } from './fixtures/gated-start.ts'
-import { counter as fileCounter } from '../../../scenarios/hello/counter.ts'
+import { counter as fileCounter } from '../../../scenarios/stories/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-const counterFile = new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname
+const counterFile = new URL('../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 
 const counter = defineActor('counter', {
   state: (start: number) => ({ count: start }),

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { encodeGroupMessage } from '../../../runtime/cluster/groups/group-message.ts'
 import { entriesMax } from '../../../runtime/cluster/groups/local-entries.ts'
-import { counter } from '../../../scenarios/hello/counter.ts'
+import { counter } from '../../../scenarios/stories/hello/counter.ts'
 import { GroupsApi } from '../../../node/cluster/groups-api.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'

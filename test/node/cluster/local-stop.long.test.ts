@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { LocalProcess } from '../../../node/cluster/local/local-process.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { eventually } from '../../support/readiness.ts'
 
 test('a local node exits by itself after the longest wait for a request', async () => {

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { startLocalNodes } from '../../../node/cluster/local/local-nodes.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import type { LocalNodes } from '../../../node/cluster/local/local-nodes.ts'
 
 async function data(nodes: LocalNodes, name: string, line: string): Promise<Record<string, unknown>> {

@@ -1,7 +1,7 @@
 // A cluster of real nodes on loopback: real keys, real sockets, real time; what `startNode` does with the option `cluster`.
 import { expect, test } from 'vitest'
 import { defineActor } from 'troupe'
-import { counter } from '../../../scenarios/hello/counter.ts'
+import { counter } from '../../../scenarios/stories/hello/counter.ts'
 import {
   addressesOf,
   clusterOf,

@@ -1,9 +1,9 @@
 // Tests that an undefined payload stays undefined across nodes, so that default parameters apply.
 import { expect, test } from 'vitest'
-import { counter } from '../../../scenarios/hello/counter.ts'
+import { counter } from '../../../scenarios/stories/hello/counter.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-const file = new URL('../../../scenarios/hello/counter.ts', import.meta.url).pathname
+const file = new URL('../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 
 test('preserves an undefined payload, including in the first message on a route', async () => {
   await using cluster = new TestCluster()

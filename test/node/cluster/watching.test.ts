@@ -1,11 +1,11 @@
 // Tests cluster watches. Failover of a root is not a termination.
 import { expect, test } from 'vitest'
-import { counter } from '../../../scenarios/hello/counter.ts'
+import { counter } from '../../../scenarios/stories/hello/counter.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../scenarios/testing/test-cluster.ts'
 
-const load = ['scenarios/hello/counter.ts']
+const load = ['scenarios/stories/hello/counter.ts']
 
 /** Watches a root from outside any actor on several nodes. @returns the exits each has seen */
 function listenIn(nodes: readonly ClusterNode[], path: string): string[] {

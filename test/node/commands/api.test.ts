@@ -1,12 +1,12 @@
 // `node.admin`: statistics and actions across threads and nodes.
 import { expect, test } from 'vitest'
-import { counter } from '../../../scenarios/hello/counter.ts'
+import { counter } from '../../../scenarios/stories/hello/counter.ts'
 import { nodes } from '../../../node/commands/cluster/nodes.ts'
 import { startNode } from 'troupe'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { execute } from '../../../node/commands/dispatch/execute.ts'
 
-const load = ['scenarios/hello/counter.ts']
+const load = ['scenarios/stories/hello/counter.ts']
 
 test('reads and controls actors on a standalone node', async () => {
   await using node = await startNode()

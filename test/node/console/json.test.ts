@@ -66,7 +66,7 @@ const lines: Readonly<Record<string, readonly [line: string, data: object]>> = {
   migrate: ['migrate report', { entities: 1, converted: 0 }],
   'schedule ls': ['schedule ls', { lines: [{ path: 'report/a' }] }],
   load: [
-    `load ${new URL('../../../scenarios/hello/greeter.ts', import.meta.url).pathname}`,
+    `load ${new URL('../../../scenarios/stories/hello/greeter.ts', import.meta.url).pathname}`,
     { definitions: ['greeter'] },
   ],
   run: ['run script', { file: 'script', lines: 1 }],

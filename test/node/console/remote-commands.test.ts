@@ -145,7 +145,7 @@ test('returns a large remote result in full', async () => {
 })
 
 test("shows and replays a remote actor's journal", async () => {
-  const file = new URL('../../../scenarios/hello/account.ts', import.meta.url).pathname
+  const file = new URL('../../../scenarios/stories/hello/account.ts', import.meta.url).pathname
   await using consoles = await openDesks(['a', 'b'], { load: [file] })
   const a = consoles.desk('a')
   await a.run(`spawn account bank/ada 'Ada' --node b`, 'ask bank/ada deposit 5', 'ask bank/ada deposit 7')

@@ -1,9 +1,9 @@
 // Tests shard handoff of entities that are never idle.
-import { account } from '../../../scenarios/hello/account.ts'
+import { account } from '../../../scenarios/stories/hello/account.ts'
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
-const load = [new URL('../../../scenarios/hello/account.ts', import.meta.url).pathname]
+const load = [new URL('../../../scenarios/stories/hello/account.ts', import.meta.url).pathname]
 /** Concurrent askers that keep each mailbox non-empty. */
 const askers = 10
 const keys = ['e0', 'e1']

@@ -1,7 +1,7 @@
 // Tests a missing, stale or corrupt index, and holes in the log.
 import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { Writer } from '../../contracts/journal-writer.ts'

@@ -1,5 +1,5 @@
 // A test environment with an in-memory disk and tables that can simulate crashes.
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
 import { CrashDisk } from '../../../scenarios/testing/disk/crash-disk.ts'
 import { MemoryTables } from '../../../scenarios/testing/disk/memory-table.ts'

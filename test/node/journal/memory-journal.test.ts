@@ -4,7 +4,7 @@ import { appendOf, keep, told, Writer } from '../../contracts/journal-writer.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { testJournal, testMainJournal } from '../../contracts/journal.ts'
 import type { OpenJournal } from '../../contracts/journal-fixture.ts'
 

@@ -10,8 +10,8 @@ const [bank, ada] = ['bank', 'bank/ada']
 const discarded = new Fault('journal-failed', 'Cannot append: nothing was stored', { hint: 'Retry.' })
 
 /** The bank lives in a, and its mirror b is in sync. */
-async function begin(speaks?: number): Promise<MirrorFixture> {
-  const nodes = new MirrorFixture(speaks)
+async function begin(supportedLevel?: number): Promise<MirrorFixture> {
+  const nodes = new MirrorFixture(supportedLevel)
   nodes.town.claim(a, bank, { onLoss: 'follow' })
   nodes.decide({ type: 'mirror', number: a, mirrors: [b] })
   await nodes.persist(a, bank)

@@ -1,5 +1,5 @@
 // A process that writes up to its file size limit and prints the results.
-import { SystemDurableDisk } from '../../../node/platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
 import { Fault } from '../../../runtime/fault.ts'
 
 const [path = ''] = process.argv.slice(2)

@@ -1,6 +1,6 @@
 // Tests of the system clock: the contract, in real time of a few milliseconds.
 import { expect, test } from 'vitest'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { clockContract } from '../../contracts/clock.ts'
 
 clockContract(

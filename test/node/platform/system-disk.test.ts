@@ -3,7 +3,7 @@ import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test } from 'vitest'
-import { SystemDisk } from '../../../node/platform/system-disk.ts'
+import { SystemDisk } from '../../../node/platform/system/system-disk.ts'
 import { testDisk } from '../../contracts/disk.ts'
 
 const folders: string[] = []

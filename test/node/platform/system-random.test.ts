@@ -1,6 +1,6 @@
 // Tests the unseeded random source.
 import { expect, test } from 'vitest'
-import { SystemRandom } from '../../../node/platform/system-random.ts'
+import { SystemRandom } from '../../../node/platform/system/system-random.ts'
 import { randomContract } from '../../contracts/random.ts'
 
 randomContract(() => new SystemRandom())

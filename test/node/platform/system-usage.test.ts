@@ -1,6 +1,6 @@
 // Tests process utilization readings.
 import { expect, test } from 'vitest'
-import { systemUsage } from '../../../node/platform/system-usage.ts'
+import { systemUsage } from '../../../node/platform/system/system-usage.ts'
 
 test('active time grows with work, and memory use is a fraction', async () => {
   await new Promise((resolve) => setImmediate(resolve))

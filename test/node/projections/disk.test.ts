@@ -5,7 +5,7 @@ import { CrashDisk } from '../../../scenarios/testing/disk/crash-disk.ts'
 import { MemoryTables } from '../../../scenarios/testing/disk/memory-table.ts'
 import { openJournal } from '../../../node/journal/open-journal.ts'
 import { Projections } from '../../../node/projections/projections.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { all, sums } from './journal-fixture.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
 

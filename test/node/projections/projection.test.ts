@@ -5,7 +5,7 @@ import { positionWaitsMax } from '../../../node/projections/position-waits.ts'
 import { projectionReadAheadMax } from '../../../node/projections/journal-reader.ts'
 import { passedMax, stopMsMax, turnEventsMax } from '../../../node/projections/projection.ts'
 import { projectionsMax } from '../../../node/projections/projections.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { counted, JournalFixture, sums } from './journal-fixture.ts'
 import type { RecordedEvent } from '../../../node/projections/recorded-event.ts'
 

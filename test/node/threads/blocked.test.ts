@@ -1,10 +1,10 @@
 // Tests the replacement of a blocked thread.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { counter } from '../../../scenarios/hello/counter.ts'
+import { counter } from '../../../scenarios/stories/hello/counter.ts'
 
 test('a ready thread that blocks gets the stall timeout, not the startup timeout', async () => {
-  await using node = await startTestNode({ threads: 1, load: ['scenarios/hello/counter.ts'] })
+  await using node = await startTestNode({ threads: 1, load: ['scenarios/stories/hello/counter.ts'] })
   const lost: unknown[] = []
   node.runtime.host.events.follow(({ kind, atMs, detail }) => {
     if (kind === 'thread-lost') lost.push([atMs, Object(detail).code])

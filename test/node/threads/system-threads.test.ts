@@ -1,6 +1,6 @@
 // Tests real workers, including faulty ones.
 import { describe, expect, test } from 'vitest'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { SystemThreads } from '../../../node/threads/system-threads.ts'
 import { startIn, threadsContract } from '../../contracts/threads.ts'
 import type { Started } from '../../contracts/threads.ts'

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { expect, onTestFinished, test } from 'vitest'
 import { keyOptions, systemTrustContext, withNewKey } from '../../../node/commands/offline/trust-context.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { TrustFolder } from '../../../node/trust/trust-folder.ts'
 
 const context = {

@@ -9,9 +9,9 @@ import { permissionProblem, openGuard, SystemPathGuard } from '../../../node/tru
 import { makePassphrase, passphraseFrom } from '../../../node/trust/passphrase.ts'
 import { readIdentity, Trust } from '../../../node/trust/trust.ts'
 import { TrustFolder, trustFileBytesMax } from '../../../node/trust/trust-folder.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
-import { SystemDisk } from '../../../node/platform/system-disk.ts'
-import { SystemDurableDisk } from '../../../node/platform/system-durable-disk.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
+import { SystemDisk } from '../../../node/platform/system/system-disk.ts'
+import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
 import { passphrase, TrustFixture } from './trust-fixture.ts'
 
 const code = (name: string): unknown => expect.objectContaining({ code: name })

@@ -16,7 +16,7 @@ test('300 peers, three times over: each message counts once, and so does a late 
   await using node = await startTestNode()
   const hub = node.entity(peer, 'hub')
   const others = Array.from({ length: 300 }, (_, index) => node.entity(peer, `p${index}`))
-  const dutiesOf = ({ path }) => node.runtime.cellAt(path).extras.durable.duties
+  const dutiesOf = ({ path }) => node.runtime.cellAt(path).extras.durable.deliveryState
   for (const round of [1, 2, 3]) {
     await Promise.all(others.flatMap((other) => [other.ask('send', hub.path), hub.ask('send', other.path)]))
     await node.advance(3_000)

@@ -27,7 +27,7 @@ async function bank(journal = new MemoryJournal(new ManualClock())) {
   const ada = await node.spawn(teller, 'bank/ada')
   const bob = await node.spawn(teller, 'bank/bob')
   const owes = (path: string): number =>
-    node.runtime.cellAt(path)?.extrasIfAny?.durable?.duties.unackedCount ?? -1
+    node.runtime.cellAt(path)?.extrasIfAny?.durable?.deliveryState.unackedCount ?? -1
   return { node, journal, ada, bob, owes }
 }
 
@@ -275,7 +275,7 @@ test('a mark whose record was refused goes into the next one', async () => {
   await node.spawn(stubborn, 'odd')
   await node.advance(1_500)
   expect(await odd.ask('log')).toEqual(['a'])
-  const mark = node.runtime.cellAt('odd')?.extrasIfAny?.durable?.duties.handled.get('bank/ada')
+  const mark = node.runtime.cellAt('odd')?.extrasIfAny?.durable?.deliveryState.handled.get('bank/ada')
   expect(mark).toMatchObject({ upTo: 1 })
   await node.advance(100_000)
   expect(await odd.ask('log')).toEqual(['a'])
@@ -459,8 +459,8 @@ test('a full outbox rejects sends until it has capacity', async () => {
 test('a receiver at its sender limit rejects new senders until its cluster is finalized', async () => {
   const { node, ada, bob } = await bank()
   node.runtime.host.formatLevel = () => 3
-  const { duties } = node.runtime.cellAt('bank/bob')!.extras.durable!
-  duties.apply({ handled: Array.from({ length: sendersMax }, (_, i) => [`s${i}`, 's', 1] as const) })
+  const { deliveryState } = node.runtime.cellAt('bank/bob')!.extras.durable!
+  deliveryState.apply({ handled: Array.from({ length: sendersMax }, (_, i) => [`s${i}`, 's', 1] as const) })
   await ada.ask('notify', { to: bob, ids: ['a'] })
   await node.settle()
   expect(node.runtime.host.deadLetters.counts()).toEqual({ 'senders-full': 1 })

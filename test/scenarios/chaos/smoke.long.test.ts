@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { Namespaces } from '../../../scenarios/chaos/hosts/namespaces.ts'
 import { resolveRunConfig } from '../../../scenarios/chaos/run-config.ts'
 import { runChaos } from '../../../scenarios/chaos/chaos-run.ts'
-import { SystemDisk } from '../../../node/platform/system-disk.ts'
+import { SystemDisk } from '../../../node/platform/system/system-disk.ts'
 
 const input = {
   plan: 'smoke',

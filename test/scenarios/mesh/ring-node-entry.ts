@@ -6,8 +6,8 @@ import { foundCluster, joinCluster, makeToken } from '../../../node/trust/trust-
 import { scryptPowerBounds } from '../../../node/trust/file-cipher.ts'
 import { Stage } from '../../../scenarios/stage/stage.ts'
 import { startNode } from '../../../node/start-node.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
-import { SystemDurableDisk } from '../../../node/platform/system-durable-disk.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
+import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
 import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
 import type { Environment } from '../../../scenarios/stage/environment.ts'
 

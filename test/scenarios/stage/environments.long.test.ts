@@ -1,14 +1,14 @@
 // Contract tests for scenario environments.
 import { describe, expect, test } from 'vitest'
 import { AttachedEnvironment } from '../../../scenarios/stage/attached-environment.ts'
-import { counter } from '../../../scenarios/hello/counter.ts'
+import { counter } from '../../../scenarios/stories/hello/counter.ts'
 import { LocalEnvironment } from '../../../scenarios/stage/local-environment.ts'
 import { SimEnvironment } from '../../../scenarios/stage/sim-environment.ts'
 import { startLocalNodes } from '../../../node/cluster/local/local-nodes.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import type { Environment, EnvironmentOptions } from '../../../scenarios/stage/environment.ts'
 
-const load = [new URL('../../../scenarios/hello/counter.ts', import.meta.url).href]
+const load = [new URL('../../../scenarios/stories/hello/counter.ts', import.meta.url).href]
 const order: EnvironmentOptions = {
   count: 1,
   kinds: {},

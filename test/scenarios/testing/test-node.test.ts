@@ -67,12 +67,12 @@ test('a timer fires on time and not before', async () => {
 })
 
 test('definitions are loaded from files', async () => {
-  await using node = await startTestNode({ load: ['scenarios/hello/counter.ts'] })
+  await using node = await startTestNode({ load: ['scenarios/stories/hello/counter.ts'] })
   expect(node.definitions.get('counter').name).toBe('counter')
 })
 
 test('a file that does not load fails the start', async () => {
-  await expect(startTestNode({ load: ['scenarios/hello/nowhere.ts'] })).rejects.toMatchObject({
+  await expect(startTestNode({ load: ['scenarios/stories/hello/nowhere.ts'] })).rejects.toMatchObject({
     code: 'file-unloadable',
   })
 })

@@ -1,6 +1,6 @@
 // Fixture: a CA and libp2p nodes on loopback.
 import { seededRandom } from '../../../runtime/contracts/random.ts'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { pemOf } from '../../../transports/libp2p/identity/certificate-reader.ts'
 import { writeAuthority, writeLeaf } from '../../../transports/libp2p/identity/certificate-writer.ts'
 import { IdentityKey } from '../../../transports/libp2p/identity/identity-key.ts'

@@ -1,6 +1,6 @@
 // Tests the in-memory network's stream contract and fault injection.
 import { describe, expect, test } from 'vitest'
-import { SystemClock } from '../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
 import { MemoryNetwork } from '../../../transports/memory/memory-network.ts'

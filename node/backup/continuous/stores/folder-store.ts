@@ -4,7 +4,7 @@ import { readdir, readFile, rename, rm, rmdir, stat } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { codeOf, systemDiskFault } from '../../../platform/disk-errors.ts'
-import { SystemDurableDisk } from '../../../platform/system-durable-disk.ts'
+import { SystemDurableDisk } from '../../../platform/system/system-durable-disk.ts'
 import { writeDurably } from '../../durable-copy.ts'
 import type { ObjectStore, StoredObject } from './contract.ts'
 

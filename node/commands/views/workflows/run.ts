@@ -3,7 +3,7 @@ import { dateText } from '../../date-text.ts'
 import { tableLines } from '../../format/columns.ts'
 import type { Acted } from '../../workflows/actions.ts'
 import type { Column } from '../../format/columns.ts'
-import type { RunDetails, StepDetails } from '../../../patterns/workflow/types.ts'
+import type { RunDetails, StepDetails } from '../../../workflows/types.ts'
 import type { View } from '../../format/view.ts'
 
 const timeText = (ms: number | undefined): string => (ms === undefined ? '' : dateText(ms))

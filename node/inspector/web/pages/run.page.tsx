@@ -24,7 +24,7 @@ import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
 import { LogsOf } from '../entity/log-entries.tsx'
 import { CallerLink } from '../entity/caller-link.tsx'
 import type { ReactNode } from 'react'
-import type { RunDetails, StepDetails } from '../../../patterns/workflow/types.ts'
+import type { RunDetails, StepDetails } from '../../../workflows/types.ts'
 
 /** A run may have thousands. */
 const stepsShown = 200

@@ -15,7 +15,7 @@ import type { Command } from '../../../../runtime/cluster/commands/command.ts'
 
 const newer = supportedClusterVersion + 1
 
-function join(name: string, speaks?: number): Command {
+function join(name: string, supportedLevel?: number): Command {
   const uid = Buffer.from(name).toString('hex').padEnd(32, '0')
   const rest = { addresses: [], labels: [], hosts: [], atMs: 1 }
   return {
@@ -25,7 +25,7 @@ function join(name: string, speaks?: number): Command {
     name,
     kind: 'trusted',
     ...rest,
-    ...(speaks === undefined ? {} : { speaks }),
+    ...(supportedLevel === undefined ? {} : { supportedLevel }),
   }
 }
 
@@ -49,34 +49,34 @@ class Log {
 
 test('raises the version once all members support it, then rejects older nodes', () => {
   const state = new ClusterState()
-  const language = (): number => state.language
+  const formatLevel = (): number => state.formatLevel
   state.apply(join('a', newer))
-  expect(language()).toBe(newer)
+  expect(formatLevel()).toBe(newer)
   expect(state.apply(join('b')).answer).toMatchObject({ type: 'refused', code: 'member-outdated' })
   const mixed = new ClusterState()
   mixed.apply(join('a'))
   mixed.apply(join('b', newer))
-  expect(mixed.language).toBe(1)
+  expect(mixed.formatLevel).toBe(1)
   // The same node starts again, upgraded.
   mixed.apply({ ...join('a', newer + 1), uid: 'anew' } as Command)
-  expect(mixed.language).toBe(newer)
-  expect(restoreState(snapshotState(mixed)).language).toBe(newer)
+  expect(mixed.formatLevel).toBe(newer)
+  expect(restoreState(snapshotState(mixed)).formatLevel).toBe(newer)
 })
 
 test('lets a crashed node rejoin with its old version during an upgrade', () => {
   const state = new ClusterState()
-  for (const [name, speaks] of [
+  for (const [name, supportedLevel] of [
     ['a', 1],
     ['b', newer],
     ['c', newer],
   ] as const)
-    state.apply(join(name, speaks))
+    state.apply(join(name, supportedLevel))
   const decision = { why: 'gone', atMs: 1, by: 2, facts: [] }
   state.apply({ type: 'remove', number: 1, decision })
-  expect(state.language).toBe(1)
+  expect(state.formatLevel).toBe(1)
   expect(state.apply({ ...join('a', 1), uid: 'anew' } as Command).answer.type).toBe('joined')
   expect(state.apply({ ...join('a', 1), uid: 'again' } as Command).answer.type).toBe('joined')
-  expect(state.language).toBe(1)
+  expect(state.formatLevel).toBe(1)
 })
 
 test('all replicas reject a command above the cluster version', () => {
@@ -103,7 +103,7 @@ test('only finalize raises the level of 0.2.0, and only for the members that wer
   for (const name of ['a', 'b'])
     log.take({ ...join(name, declaredVersion(facts)), uid: `new-${name}` } as Command)
   expect(log.take({ type: 'finalize', level: 4, lastMember: 3 })).toMatchObject({ type: 'refused' })
-  expect(facts.language).toBe(3)
+  expect(facts.formatLevel).toBe(3)
   log.take({ type: 'finalize', level: 4, lastMember: 4 })
   const before = log.directory.snapshot()
   for (const member of facts.members()) log.take(fenceFor(member, 4))

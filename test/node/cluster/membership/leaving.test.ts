@@ -1,6 +1,6 @@
 // Tests that nodes leave promptly, alone or together.
 import { expect, test } from 'vitest'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { rebindMs } from '../../../../node/cluster/peers/member-links.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 

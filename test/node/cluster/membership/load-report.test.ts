@@ -1,11 +1,11 @@
 // Tests load reporting and its effect on placement.
 import { expect, test } from 'vitest'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { loadEveryMs, loadOf, loadStepMin } from '../../../../node/cluster/membership/load-report.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import type { NodeUsage } from '../../../../runtime/contracts/usage.ts'
 
-const counterFile = new URL('../../../../scenarios/hello/counter.ts', import.meta.url).pathname
+const counterFile = new URL('../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 
 test('load is the maximum of main-thread, worker and memory load', () => {
   const idle = { mainShare: 0.1, threadShares: [0, 0.1], memoryShare: 0.5 }

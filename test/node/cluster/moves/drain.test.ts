@@ -1,13 +1,13 @@
 // Tests draining a node.
 import { expect, test } from 'vitest'
-import { account } from '../../../../scenarios/hello/account.ts'
+import { account } from '../../../../scenarios/stories/hello/account.ts'
 import { aloneMsMax } from '../../../../node/cluster/membership/membership.ts'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { drainNode } from '../../../../node/cluster/moves/drain.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 
 const fileOf = (name: string): string =>
-  new URL(`../../../../scenarios/hello/${name}.ts`, import.meta.url).pathname
+  new URL(`../../../../scenarios/stories/hello/${name}.ts`, import.meta.url).pathname
 const counterFile = fileOf('counter')
 
 async function openTown(): Promise<TestCluster> {

@@ -4,11 +4,11 @@ import { Fault } from '../../../../runtime/fault.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { album, hoarder, stayer } from './stayer.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import type { MoveEnd } from '../../../../node/cluster/moves/moves.ts'
 import type { ClusterNode, ClusterNodeOptions } from '../../../../scenarios/testing/test-cluster.ts'
 
-const load = [new URL('../../../../scenarios/hello/counter.ts', import.meta.url).pathname]
+const load = [new URL('../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname]
 const stayerFile = new URL('stayer.ts', import.meta.url).pathname
 
 async function trio(

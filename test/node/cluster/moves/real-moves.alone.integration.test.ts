@@ -1,6 +1,6 @@
 // A move between real nodes: real keys, real sockets, real time.
 import { expect, test } from 'vitest'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { found, SystemClusterFixture } from '../fixtures/system-cluster.ts'
 import type { Ref } from '../../../../runtime/actor.ts'
 

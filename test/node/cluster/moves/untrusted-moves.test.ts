@@ -1,11 +1,11 @@
 // Tests moves between local, proxy and trusted nodes.
 import { avatar } from './avatar.ts'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 
-const load = ['avatar.ts', '../../../../scenarios/hello/counter.ts'].map(
+const load = ['avatar.ts', '../../../../scenarios/stories/hello/counter.ts'].map(
   (file) => new URL(file, import.meta.url).pathname,
 )
 

@@ -1,6 +1,6 @@
 // Tests recovery from closed sessions and rejection by peers.
 import { expect, test } from 'vitest'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import { frozenCallMsMax } from '../../../../node/cluster/peers/member-links.ts'
 import { restless, sleeper } from '../fixtures/hanging-actors.ts'
@@ -8,7 +8,7 @@ import { compiled } from '../../../../runtime/definition.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 import type { Exit } from '../../../../runtime/lifecycle/exit.ts'
 
-const counterFile = new URL('../../../../scenarios/hello/counter.ts', import.meta.url).pathname
+const counterFile = new URL('../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 const sleepersFile = new URL('../fixtures/hanging-actors.ts', import.meta.url).pathname
 
 async function opened(cluster: TestCluster): Promise<[ClusterNode, ClusterNode, ClusterNode]> {

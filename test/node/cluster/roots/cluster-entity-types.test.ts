@@ -1,10 +1,10 @@
 // Tests entity types that only some nodes have loaded.
 import { expect, test } from 'vitest'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { refAt } from '../../../../runtime/messaging/ref.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 
-const counterFile = new URL('../../../../scenarios/hello/counter.ts', import.meta.url).pathname
+const counterFile = new URL('../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname
 const keys = Array.from({ length: 24 }, (_, index) => `k${index}`)
 
 test('assigns shards to nodes that host the entity type on first use', async () => {

@@ -1,9 +1,9 @@
 // Tests that stale routes are dropped when a root name is reused.
 import { expect, test } from 'vitest'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 
-const load = [new URL('../../../../scenarios/hello/counter.ts', import.meta.url).pathname]
+const load = [new URL('../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname]
 
 test('a root spawned in a worker replaces a stale remote route on the main thread', async () => {
   await using cluster = new TestCluster()

@@ -1,11 +1,11 @@
 // Tests that an untrusted node's roots reach trusted nodes only with `moves: 'anywhere'`.
 import { avatar } from '../moves/avatar.ts'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import { expect, test } from 'vitest'
 import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
 import type { ClusterNode } from '../../../../scenarios/testing/test-cluster.ts'
 
-const load = ['../moves/avatar.ts', '../../../../scenarios/hello/counter.ts'].map(
+const load = ['../moves/avatar.ts', '../../../../scenarios/stories/hello/counter.ts'].map(
   (file) => new URL(file, import.meta.url).pathname,
 )
 

@@ -7,7 +7,7 @@ import { MemoryTables } from '../../../../scenarios/testing/disk/memory-table.ts
 import { openOfflineJournal } from '../../../../node/journal/maintenance/offline-journal.ts'
 import { runOffline } from '../../../../node/cli/offline.ts'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
-import { SystemClock } from '../../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../../node/platform/system/system-clock.ts'
 import { tokensFrom } from '../../../../node/console/parser/tokens.ts'
 import { plainInput, Sheet } from '../../console/fixtures/tty.ts'
 import { journalTasks } from '../../../../node/commands/offline/journal-tasks.ts'

@@ -113,7 +113,7 @@ test('a disk that is full when a segment begins keeps the old one closed and tri
 })
 
 test('a throwing callback does not block the others', async () => {
-  const { SystemClock } = await import('../../../../node/platform/system-clock.ts')
+  const { SystemClock } = await import('../../../../node/platform/system/system-clock.ts')
   const thrown: unknown[] = []
   const real = new SystemClock()
   const clock = new (class extends SystemClock {

@@ -1,5 +1,5 @@
 // Helpers that open in-memory logs, append self-describing records and read them back.
-import { SystemClock } from '../../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../../node/platform/system/system-clock.ts'
 import { Log } from '../../../../node/journal/log/log.ts'
 import type { Append } from '../../../../runtime/contracts/journal.ts'
 import type { DurableDisk } from '../../../../runtime/contracts/disk.ts'

@@ -231,7 +231,7 @@ test('progress ends with all bytes', async () => {
   await log.close()
   const seen: [number, number][] = []
   const { Log } = await import('../../../../node/journal/log/log.ts')
-  const { SystemClock } = await import('../../../../node/platform/system-clock.ts')
+  const { SystemClock } = await import('../../../../node/platform/system/system-clock.ts')
   await Log.open(
     { disk, folder, identity, clock: new SystemClock() },
     { after: 0, replay() {}, progress: (done, all) => seen.push([done, all]) },

@@ -6,11 +6,11 @@ import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
 import { startTestNode } from 'troupe/testing'
 import { diarist, fickle, hesitant, moods } from '../fixtures/hosted-actors.ts'
 import { returnRetryMs, returnTriesMax } from '../../../../node/threads/recovery/respawner.ts'
-import { counter } from '../../../../scenarios/hello/counter.ts'
+import { counter } from '../../../../scenarios/stories/hello/counter.ts'
 import type { Ref } from 'troupe'
 import type { TestNode } from 'troupe/testing'
 
-const load = [new URL('../../../../scenarios/hello/counter.ts', import.meta.url).pathname]
+const load = [new URL('../../../../scenarios/stories/hello/counter.ts', import.meta.url).pathname]
 const tenants = [new URL('../fixtures/hosted-actors.ts', import.meta.url).href]
 /** Until the last try is over. */
 const triesMs = returnRetryMs * 2 ** returnTriesMax

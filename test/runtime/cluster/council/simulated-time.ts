@@ -1,5 +1,5 @@
 // Simulated time: an event queue and node clocks that drift and stall.
-import { SystemClock } from '../../../../node/platform/system-clock.ts'
+import { SystemClock } from '../../../../node/platform/system/system-clock.ts'
 import type { Alarm, Clock } from '../../../../runtime/contracts/clock.ts'
 
 interface LifecycleEvent {

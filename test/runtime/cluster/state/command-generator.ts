@@ -131,7 +131,7 @@ function joinOf(facts: ClusterFacts, [a, b, c, d]: Step['pick'], index: number):
     hosts: definitions.filter((_, bit) => d % 4 === 0 || (d >> bit) % 2 === 1),
     atMs: index,
     // Most were upgraded.
-    ...(d % 5 === 0 ? {} : { speaks: supportedClusterVersion }),
+    ...(d % 5 === 0 ? {} : { supportedLevel: supportedClusterVersion }),
   }
 }
 

@@ -5,8 +5,8 @@ import { restoreState, snapshotState } from '../../../../runtime/cluster/state/s
 import { StateFixture } from './state-fixture.ts'
 
 function start(fixture, name, journal = {}) {
-  const { number } = fixture.join(name, { speaks: 2, uid: `uid-${fixture.state.lastMember}` })
-  if (fixture.state.language > 1) register(fixture, number, journal)
+  const { number } = fixture.join(name, { supportedLevel: 2, uid: `uid-${fixture.state.lastMember}` })
+  if (fixture.state.formatLevel > 1) register(fixture, number, journal)
   fixture.do({ type: 'up', number })
   return number
 }

@@ -1,7 +1,7 @@
 // The command info of a durable actor: what it has in the journal.
 import { expect, test } from 'vitest'
 import { startTestNode } from 'troupe/testing'
-import { account } from '../../../../../scenarios/hello/account.ts'
+import { account } from '../../../../../scenarios/stories/hello/account.ts'
 import { info } from '../../../../../node/commands/views/inspect/info.ts'
 import { info as verb } from '../../../../../node/commands/inspect/info.ts'
 import { execute } from '../../../../../node/commands/dispatch/execute.ts'

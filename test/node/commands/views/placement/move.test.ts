@@ -8,7 +8,10 @@ import { defineCommand } from '../../../../../node/commands/define.ts'
 const three = ['a', 'b', 'c'] as const
 
 test('confirms a move with children unless --yes is given', async () => {
-  const load = ['../../../../../scenarios/hello/counter.ts', '../../../threads/fixtures/movable-actors.ts']
+  const load = [
+    '../../../../../scenarios/stories/hello/counter.ts',
+    '../../../threads/fixtures/movable-actors.ts',
+  ]
   await using consoles = await openDesks(three, {
     load: load.map((file) => new URL(file, import.meta.url).pathname),
   })

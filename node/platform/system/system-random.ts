@@ -1,0 +1,23 @@
+// The unseeded `Random` implementation. Suitable for jitter and selection, not for secrets.
+import { invariant } from '../../../runtime/invariant.ts'
+import type { Random } from '../../../runtime/contracts/random.ts'
+
+/** There is no seed, so `fork` returns the same instance. */
+export class SystemRandom implements Random {
+  next(): number {
+    return Math.random()
+  }
+
+  integer(limit: number): number {
+    invariant(
+      Number.isSafeInteger(limit) && limit >= 1,
+      'The limit of a random integer must be 1 to 2^53 - 1',
+    )
+    // With 53 random bits, the bias is below limit / 2^53.
+    return Math.floor(Math.random() * limit)
+  }
+
+  fork(_label: string): Random {
+    return this
+  }
+}

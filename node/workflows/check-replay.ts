@@ -1,0 +1,40 @@
+// Checks whether a workflow function can replay a stored history, without running any step.
+import { patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
+import { Replayer } from './replayer.ts'
+import { isBug } from '../../runtime/durable/failure-kind.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Fault } from '../../runtime/fault.ts'
+import type { History } from './history.ts'
+import type { WorkflowBody } from './replayer.ts'
+
+export interface StoredRun {
+  readonly path: string
+  readonly history: History
+  readonly copy: <T>(value: T) => T
+}
+
+/** @returns the fault that would pause the run */
+export async function replayFault(
+  body: WorkflowBody,
+  run: StoredRun,
+  clock: Clock,
+): Promise<Fault | undefined> {
+  const { path, history } = run
+  if (history.steps.size === 0) return undefined
+  const replayer = new Replayer(run, body, clock, { path, rejected() {} })
+  const execution = await replayer.replay()
+  const { outcome } = execution
+  if (outcome !== undefined && 'error' in outcome && isBug(outcome.error))
+    return workflowBroken(path, 'its function', outcome.error)
+  const missing = replayer.missingStep(execution)
+  const patch = replayer.missingPatch(execution)
+  if (missing === undefined && patch !== undefined) return patchMissing(path, patch)
+  return (
+    missing &&
+    workflowDiverged(
+      path,
+      `its history has the ${missing.kind} "${missing.name}", which the code does not reach`,
+      `the ${missing.kind} "${missing.name}"`,
+    )
+  )
+}
