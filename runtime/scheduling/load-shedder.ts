@@ -4,6 +4,8 @@
 // reason to refuse, though, because a burst may well be served in time. A queue counts as overloaded only once an ask has
 // spent most of its timeout there, and the measured pace shows that others will miss theirs. From then on the queue is
 // kept short at the expense of its heaviest callers, until nothing has had to be refused for a while.
+//
+// Until then, and behind a batch with long timeouts, other callers would miss their deadlines. So they may go first.
 import { onceName } from '../durable/system-messages.ts'
 import { lockName } from '../durable/transaction/protocol.ts'
 import { Fault } from '../fault.ts'
@@ -21,6 +23,8 @@ const lateShare = 0.8
 /** The most of its timeout that a heavy caller's ask must have left, so that a batch with a long timeout still fits. */
 const headroomMsMost = 4_000
 const overloadLastsMs = 2_000
+/** A queue with this wait is searched for light callers. A transaction may have to pass it once for each entity. */
+const longWaitMs = 500
 const samplesKept = 32
 const namesKept = 64
 const retryAfterMs = 250
@@ -53,22 +57,37 @@ export class LoadShedder {
       const backlog = this.#mailboxes.get(cell) ?? new Backlog()
       this.#mailboxes.set(cell, backlog)
       if (backlog.needsReview(taken, nowMs)) refuse(backlog.excess(waitingIn(cell), nowMs), 'the actor')
+      overtakeInMailbox(cell, backlog, backlog.turnsToGive(taken, nowMs), nowMs)
     }
     // With many busy actors, the asks wait for the thread.
-    if (scheduler.hasReady && this.#thread.needsReview(taken, nowMs)) {
-      const waiting = scheduler
-        .queued()
-        .filter(({ isBusy }) => !isBusy)
-        .flatMap(waitingIn)
-      refuse(
-        this.#thread.excess(
-          waiting.toSorted((a, b) => a.sinceMs - b.sinceMs),
-          nowMs,
-        ),
-        'its thread',
-      )
-    }
+    if (!scheduler.hasReady) return
+    if (this.#thread.needsReview(taken, nowMs))
+      refuse(this.#thread.excess(waitingForThread(cell), nowMs), 'its thread')
+    const turns = this.#thread.turnsToGive(taken, nowMs)
+    if (turns === 0) return
+    const favoured = ofLightCallers(waitingForThread(cell)).slice(0, turns)
+    scheduler.moveToFront(new Set(favoured.map(({ envelope }) => envelope.to as Cell)))
   }
+}
+
+/**
+ * Lets the asks of light callers pass those that can wait longer, once they would otherwise expire. They pass only other
+ * callers' unanswered asks, because nobody can know that such an ask has arrived.
+ */
+function overtakeInMailbox({ mailbox }: Cell, backlog: Backlog, turns: number, nowMs: number): void {
+  if (turns === 0) return
+  const all = mailbox.peek(mailbox.count).map(describe)
+  const barrier = all.findIndex(
+    ({ envelope, caller }) => envelope.origin?.isAsk !== true || typeof caller !== 'string',
+  )
+  const asks = barrier < 0 ? all : all.slice(0, barrier)
+  const firstDueMs = asks[0]?.dueMs ?? 0
+  const light = ofLightCallers(asks).slice(0, turns)
+  const expiring = backlog.expiring(asks, nowMs)
+  if (!light.some((ask) => ask.dueMs < firstDueMs && expiring.has(ask))) return
+  const favoured = new Set(light.map(({ envelope }) => envelope))
+  for (const envelope of mailbox.extract(mailbox.count, (one) => favoured.has(one)).toReversed())
+    mailbox.unshift(envelope)
 }
 
 class Backlog {
@@ -78,6 +97,18 @@ class Backlog {
   #refused: { readonly caller: Waiting['caller']; readonly atMs: number }[] = []
   #reviewedMs = -Infinity
   #overloadedUntilMs = -Infinity
+  #favouredMs = -Infinity
+  #takenSinceFavoured = 0
+
+  /** How many asks of light callers may go first now. The others keep at least half of the turns. */
+  turnsToGive({ sinceMs }: Waiting, nowMs: number): number {
+    if (nowMs - sinceMs < longWaitMs) return 0
+    const turns = Math.floor(++this.#takenSinceFavoured / 2)
+    if (turns === 0 || nowMs - this.#favouredMs < longWaitMs) return 0
+    this.#favouredMs = nowMs
+    this.#takenSinceFavoured = 0
+    return turns
+  }
 
   interrupt(): void {
     this.#last = undefined
@@ -97,10 +128,21 @@ class Backlog {
     return (isLate || nowMs < this.#overloadedUntilMs) && nowMs - this.#reviewedMs >= reviewMs
   }
 
+  /** The asks that the measured pace would reach too late, of a queue in its order of service. */
+  expiring(queue: readonly Waiting[], nowMs: number): Set<Waiting> {
+    const paces = this.#paces()
+    let answeredMs = nowMs + (paces.get(this.#last?.kind ?? '') ?? 0)
+    return new Set(queue.filter(({ kind, dueMs }) => (answeredMs += paces.get(kind) ?? 0) >= dueMs))
+  }
+
+  #paces(): Map<string, number> {
+    return new Map(Array.from(this.#samples, ([kind, samples]) => [kind, usualOf(samples)]))
+  }
+
   /** The asks to refuse, of a queue in its order of service. */
   excess(queue: readonly Waiting[], nowMs: number): Envelope[] {
     this.#reviewedMs = nowMs
-    const paces = new Map(Array.from(this.#samples, ([kind, samples]) => [kind, usualOf(samples)]))
+    const paces = this.#paces()
     const runningMs = paces.get(this.#last?.kind ?? '') ?? 0
     const select = (isExcess: (waiting: Waiting, answeredInMs: number) => boolean): Waiting[] => {
       let aheadMs = runningMs
@@ -142,6 +184,20 @@ function heavyCallers(asks: readonly Pick<Waiting, 'caller'>[]): Set<Waiting['ca
   )
   const most = byCaller.values().reduce((count, { length }) => Math.max(count, length), 0)
   return new Set(byCaller.entries().flatMap(([caller, { length }]) => (4 * length >= most ? [caller] : [])))
+}
+
+/** Asks without a caller are the program's own, which may have sent the others too. */
+function ofLightCallers(asks: readonly Waiting[]): Waiting[] {
+  const heavy = heavyCallers(asks)
+  return asks.filter(({ caller }) => typeof caller === 'string' && caller !== '' && !heavy.has(caller))
+}
+
+function waitingForThread({ host }: Cell): Waiting[] {
+  return host.scheduler
+    .queued()
+    .filter(({ isBusy }) => !isBusy)
+    .flatMap(waitingIn)
+    .toSorted((a, b) => a.sinceMs - b.sinceMs)
 }
 
 function waitingIn({ mailbox }: Cell): Waiting[] {

@@ -120,6 +120,19 @@ export class Scheduler<R extends Runnable> {
     return queued
   }
 
+  /** Gives these runnables the next turns, as far as they are queued. */
+  moveToFront(favoured: ReadonlySet<R>): void {
+    if (favoured.size === 0) return
+    const queued = this.queued()
+    const order = [
+      ...queued.filter((one) => favoured.has(one)),
+      ...queued.filter((one) => !favoured.has(one)),
+    ]
+    for (const [index, runnable] of order.entries()) runnable.runNext = order[index + 1]
+    this.#first = order[0]
+    this.#last = order.at(-1)
+  }
+
   /** Whether the guard has stopped scheduling. */
   get isFrozen(): boolean {
     return this.#isFrozen

@@ -1,6 +1,6 @@
 // Open-loop load in simulated time, on handlers and transactions that take 50 ms.
-import { expect, test } from 'vitest'
-import { defineEntity } from 'troupe'
+import { expect, test, vi } from 'vitest'
+import { defineEntity, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { faultHeaders, statusOf } from '../../../node/http/fault-status.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
@@ -92,4 +92,47 @@ test('retried asks and reliable messages each take effect once', async () => {
   await bank.node.advance(30_000)
   expect(bank.results.filter(({ fault }) => !fault)).toHaveLength(300)
   expect(await bank.ref('hot0').ask('read')).toBe(320)
+})
+
+test('a quiet user is answered, in order, beside a batch with a long timeout, which also succeeds', async () => {
+  await using bank = await open()
+  for (let index = 0; index < 400; index++) bank.send('ask', 'hot0', 'batch', { timeoutMs: 60_000 })
+  for (let index = 0; index < 30; index++) {
+    bank.send('ask', 'hot0', 'quiet')
+    await bank.node.advance(500)
+  }
+  await bank.node.advance(10_000)
+  expect(bank.results.filter(({ fault }) => !fault)).toHaveLength(430)
+  for (const ids of Map.groupBy(bank.handled, (id) => id < 400).values())
+    expect(ids).toEqual(ids.toSorted((a, b) => a - b))
+})
+
+test('an ask never passes a tell', async () => {
+  await using bank = await open()
+  for (let index = 0; index < 200; index++) bank.send('ask', 'hot0', 'batch', { timeoutMs: 60_000 })
+  bank.ref('hot0').tell('work', -1)
+  bank.send('ask', 'hot0', 'quiet')
+  await bank.node.advance(11_000)
+  expect(bank.handled.indexOf(-1)).toBe(200)
+})
+
+test('a quiet user does not wait for all the entities of a noisy one in the same thread', async () => {
+  // A test node would shuffle the turns.
+  await using node = await startNode({ journal: 'memory', threads: 0 })
+  const { clock } = node.runtime.host
+  const [startMs, order] = [clock.now(), [] as string[]]
+  // Each handler blocks the thread for 10 ms.
+  using _ = vi.spyOn(clock, 'now').mockImplementation(() => startMs + 10 * order.length)
+  const item = defineEntity('item', {
+    state: () => ({}),
+    on: { wake() {}, work: (self) => order.push(self.metadata['caller']!) },
+  })
+  const refs = Array.from({ length: 400 }, (_, key) => node.entity(item, `k${key}`))
+  await Promise.all(refs.map((ref) => ref.ask('wake')))
+  await Promise.all(
+    refs.map((ref, key) =>
+      ref.ask('work', undefined, { metadata: { caller: key < 399 ? 'noisy' : 'quiet' } }),
+    ),
+  )
+  expect(order.indexOf('quiet')).toBeLessThan(100)
 })
