@@ -15,6 +15,7 @@ import { indexSignature } from '../queries/index-signature.ts'
 import { TypeFindings } from './findings.ts'
 import { indexProblem, loadProblem, outdatedRow, shapeProblems, viewProblem } from './state-checks.ts'
 import { pendingProblem, runProblem } from './work-checks.ts'
+import { upgradeProblem } from './upgrade-checks.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -172,10 +173,12 @@ class ReleaseCheck {
           level: 'warning',
           claim: 'are not converted, because the definition has an upgrade and its version is still 1',
         })
-      if (replay.conversion === 'upgraded' && !definition.keepsState)
+      if (replay.conversion === 'upgraded' && !definition.keepsState) {
+        add(await upgradeProblem(store, entity))
         found.note(
           'its upgrade gets a state from before the latest events, so only event functions can derive a field from those',
         )
+      }
       if (replay.conversion === 'added-fields')
         found.note('it has new fields; run "troupe migrate" before a later release changes or converts them')
       if (replay.conversion === 'upgraded' && definition.spec.downgrade === undefined)

@@ -1,0 +1,41 @@
+// An upgrade of an entity with events, whose last stored state is the initial one.
+import { randomUUID } from 'node:crypto'
+import { expect, test } from 'vitest'
+import { defineEntity } from 'troupe'
+import { startTestNode } from 'troupe/testing'
+import { upgradeProblem } from '../../../node/release/upgrade-checks.ts'
+
+const earned = (state, points) => void (state.points += points)
+const tierOf = (points) => (points >= 100 ? 'gold' : 'plain')
+const withTier = (old) => ({ ...old, tier: tierOf(old.points) })
+const member = (spec = {}): any =>
+  defineEntity('member', {
+    state: () => ({ points: 0 }),
+    events: { earned },
+    on: { earn: (self, points: number) => self.persist('earned', points) },
+    ...spec,
+  })
+
+test.for([
+  ['a derived field that no event updates', withTier, earned, expect.stringContaining('outdated "tier"')],
+  [
+    'a derived field that events update',
+    withTier,
+    (state, points) => withTier({ points: state.points + points }),
+    undefined,
+  ],
+  ['a random field', (old) => ({ ...old, code: randomUUID() }), earned, undefined],
+  [
+    'another unit',
+    (old) => ({ points: old.points * 100, isRich: old.points > 1_000 }),
+    (state, points) => earned(state, points * 100),
+    undefined,
+  ],
+])('%s', async ([, upgrade, event, claim]) => {
+  await using node = await startTestNode()
+  await (node.entity(member(), 'ada') as any).ask('earn', 150)
+  const definition = member({ version: 2, upgrade, events: { earned: event } })
+  expect(
+    (await upgradeProblem(node.runtime.host.durability!, { definition, id: 'member/ada' }))?.claim,
+  ).toEqual(claim)
+})
