@@ -1,9 +1,9 @@
 // The suite `counter`: the cost of one synced write through the client, beside its floor and Fastify with PostgreSQL.
-// It uses the built package, and needs Linux. `SYSTEMS=a,b` chooses among the systems of the suite `e2e`.
+// It uses the built package, and needs Linux. `SYSTEMS=a,b` chooses among the systems and layers of the suite `e2e`.
 import { closedLoop, Deposits } from '../e2e/load.ts'
 import { compareInRounds } from '../e2e/rounds.ts'
 import { Servers } from '../e2e/servers.ts'
-import { systems } from '../e2e/systems.ts'
+import { layers, systems } from '../e2e/systems.ts'
 import type { Contender } from '../e2e/rounds.ts'
 import type { Workloads } from '../standalone.ts'
 
@@ -15,7 +15,7 @@ export const workloads: Workloads = {
     await using cleanup = new AsyncDisposableStack()
     const started = await Array.fromAsync(SYSTEMS.split(','), async (peer) => {
       const servers = cleanup.use(new Servers())
-      const system = await systems[peer]?.(servers)
+      const system = await (systems[peer] ?? layers[peer])?.(servers)
       if (system === undefined) throw new Error(`There is no system "${peer}"`)
       return { peer, servers, system, deposits: new Deposits(system) }
     })
@@ -25,8 +25,12 @@ export const workloads: Workloads = {
         return { peer, servers, system, operation: (connection) => deposits.add(connection, keyOf(turn++)) }
       })
     const spread = withKeys((turn) => `k${(turn * 7_919) % keyCount}`)
-    for (const { system, operation } of spread)
-      await closedLoop(system, 64, operation, { ms: 120_000, count: 3 * keyCount })
+    // They warm up together, or the first one's entities would be passivated before its turn.
+    await Promise.all(
+      spread.map(({ system, operation }) =>
+        closedLoop(system, 64, operation, { ms: 300_000, count: 3 * keyCount }),
+      ),
+    )
     await compareInRounds('spread', 64, spread, report)
     await compareInRounds('alone', 1, spread, report)
     await compareInRounds(

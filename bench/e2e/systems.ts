@@ -35,7 +35,7 @@ interface TroupeVariant {
   readonly nodes?: number
   readonly store?: NodeJS.ProcessEnv
   readonly flags?: readonly string[]
-  readonly use?: 'keys' | 'http' | 'index' | 'bank'
+  readonly use?: 'keys' | 'http' | 'index' | 'bank' | 'admin'
 }
 
 type Start = (servers: Servers) => Promise<System>
@@ -63,14 +63,7 @@ export const systems: Readonly<Record<string, Start>> = {
   'bank-statements': (servers) => startBank(servers, 'statements'),
   'bank-function': (servers) => startBank(servers, 'function'),
   floor: async (servers) => ({ open: await startApp(servers, 'floor', {}), account }),
-  async 'floor-threads'(servers) {
-    const url = `127.0.0.1:${await listenApp(servers, 'floor-threads', {})}`
-    const { order: _, ...system } = throughClients(
-      Array.from({ length: 64 }, () => servers.use(connect(url))),
-      undefined,
-    )
-    return system
-  },
+  'floor-threads': (servers) => startBehindSocket(servers, 'floor-threads', {}),
   'fastify-pg': async (servers) => ({ open: await startOnPostgres(servers, 'fastify'), account }),
   restate: startRestate,
   async dbos(servers) {
@@ -78,6 +71,23 @@ export const systems: Readonly<Record<string, Start>> = {
     return { open: await startOnPostgres(servers, 'dbos'), order }
   },
   rivetkit: startRivet,
+}
+
+/** Each leaves out one more layer than the one before. */
+export const layers: Readonly<Record<string, Start>> = {
+  'without-access': (servers) => startTroupe(servers, { use: 'admin' }),
+  'without-service': (servers) => startBehindSocket(servers, 'bare-node', { WITHOUT: 'service' }),
+  'without-disk': (servers) => startBehindSocket(servers, 'bare-node', { WITHOUT: 'disk' }),
+  'without-storage': (servers) => startBehindSocket(servers, 'bare-node', { WITHOUT: 'storage' }),
+}
+
+async function startBehindSocket(servers: Servers, app: string, env: NodeJS.ProcessEnv): Promise<System> {
+  const url = `127.0.0.1:${await listenApp(servers, app, env)}`
+  const { order: _, ...system } = throughClients(
+    Array.from({ length: 64 }, () => servers.use(connect(url))),
+    undefined,
+  )
+  return system
 }
 
 async function startTroupe(
@@ -128,7 +138,10 @@ async function startTroupe(
   if (count > 1) await sleep(4_000)
   const urls = ports.map((port) => `127.0.0.1:${port}`)
   using visitor = connect(urls)
-  const { token } = await visitor.login('ada', randomUUID(), { register: true })
+  const { token } =
+    use === 'admin'
+      ? { token: env.TROUPE_ADMIN_TOKEN }
+      : await visitor.login('ada', randomUUID(), { register: true })
   const open: System['open'] = () => new Connection(ports[0] ?? 0, `authorization: Bearer ${token}\r\n`)
   if (use === 'http')
     return {
