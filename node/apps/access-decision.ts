@@ -65,34 +65,35 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
   return allowing
 }
 
-async function allowingRules(
+/** Returns a promise only if a rule does, since this runs for each request. */
+function allowingRules(
   node: AppNode,
-  { caller, operation, path, message }: ClientAttempt,
+  attempt: ClientAttempt,
   candidates: readonly Rule[],
-): Promise<Rule[]> {
-  const allowing: Rule[] = []
-  for (const rule of candidates) {
-    if (
-      rule.allows === undefined ||
-      (await asks(node, rule, { caller, operation, message: message?.name }, path))
-    )
-      allowing.push(rule)
-    // Each rule opens events of its own.
-    if (allowing.length > 0 && operation !== 'events') break
-  }
-  return allowing
+  found: Rule[] = [],
+): Rule[] | Promise<Rule[]> {
+  const { caller, operation, path, message } = attempt
+  const rule = candidates[0]
+  // Each rule opens events of its own.
+  if (rule === undefined || (found.length > 0 && operation !== 'events')) return found
+  const next = (isAllowed: boolean): Rule[] | Promise<Rule[]> =>
+    allowingRules(node, attempt, candidates.slice(1), isAllowed ? [...found, rule] : found)
+  const answer =
+    rule.allows === undefined || asks(node, rule, { caller, operation, message: message?.name }, path)
+  return typeof answer === 'boolean' ? next(answer) : answer.then(next)
 }
 
 /** Runs the app's part of a decision as one operation, so that a rule that throws or denies everybody is noticed. */
 async function counted<T>(
   { runtime: { host } }: AppNode,
   { rule, caller, path }: { readonly rule: Rule; readonly caller: Caller; readonly path: string },
-  run: () => Promise<T>,
+  run: () => T | Promise<T>,
   isDenial?: (result: T) => boolean,
 ): Promise<T> {
   const operation = host.operations.begin(`${rule.type ?? rule.glob} rule`, '(rule)', path)
   try {
-    const result = await run()
+    const running = run()
+    const result = running instanceof Promise ? await running : running
     operation.end(
       isDenial?.(result) === true
         ? { code: 'access-denied', message: `The rule has refused ${caller.id}` }

@@ -10,9 +10,10 @@ import { asObject, checkDepth, parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
 import { queryFor } from './query-gateway.ts'
 import { pump } from './pump.ts'
-import { Reservation, ValueCounter, requestsFull } from './request-memory.ts'
+import { Reservation, ValueCounter, requestsFull, smallRequestBytes } from './request-memory.ts'
 import { encodeReply, readCodec } from './value-codec.ts'
 import { Cancellation } from './cancellation.ts'
+import { isThenable } from '../../runtime/thenable.ts'
 import type { Recheck } from './authenticator.ts'
 import type { IncomingMessage } from 'node:http'
 import type { WebSocket } from 'ws'
@@ -79,7 +80,8 @@ export class SocketSession {
     this.#socket.on('message', (data: Buffer) => {
       try {
         const values = new ValueCounter()
-        values.add(data)
+        // The memory of a small request is not counted.
+        if (data.length > smallRequestBytes) values.add(data)
         this.#receive(parseObject(data.toString()), { bytes: data.length, values: values.count })
       } catch (error) {
         if (Fault.is(error) && error.code === 'request-too-large')
@@ -191,7 +193,8 @@ export class SocketSession {
   }
 
   async #admit({ id, token, as }: OpenOperation): Promise<Caller> {
-    const caller = await this.#context.authenticator.authenticate(token, this.#request)
+    const found = this.#context.authenticator.authenticate(token, this.#request)
+    const caller = isThenable(found) ? await found : found
     this.#wasAnonymous = caller.kind === 'anonymous'
     this.#context.guard.checkRate(caller, this.#request)
     const actual = caller.kind === 'anonymous' ? null : caller.id

@@ -10,6 +10,7 @@ import { comparedFields, indexFieldsOf, rowFields } from '../../runtime/durable/
 import { Mutex } from '../../runtime/scheduling/mutex.ts'
 import { openIndexTable } from './index-catalog.ts'
 import { journalSource, rebuildState } from '../../runtime/durable/state/replay.ts'
+import type { JournalHead } from '../../runtime/contracts/journal.ts'
 import type { Replay } from '../../runtime/durable/state/replay.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -126,7 +127,13 @@ export class EntityIndex {
       if (this.#isClean) return true
       const dirty = await table.dirty(shards, position, replayedAtOnce)
       const asOf = Math.max(position, this.#deps.durability.journal.tip)
-      const rows = await Promise.all(dirty.map((row) => this.#replay(table, row, asOf)))
+      // In a rebuild the rows are neighbours, so that one listing saves a lookup for each.
+      const listed =
+        dirty.length === replayedAtOnce
+          ? await this.#deps.durability.journal.heads(dirty[0]?.id, replayedAtOnce)
+          : []
+      const heads = new Map(listed.map((head) => [head.id, head]))
+      const rows = await Promise.all(dirty.map((row) => this.#replay(table, row, asOf, heads.get(row.id))))
       await this.#put(table, rows.flat())
       if (dirty.length === replayedAtOnce) return false
       this.#isClean = !this.#deps.database.isShared && (await table.isClean())
@@ -267,10 +274,11 @@ export class EntityIndex {
     table: IndexTable,
     { id, wanted }: { id: string; wanted: number },
     asOf: number,
+    head: JournalHead | undefined,
   ): Promise<IndexRow[]> {
     const { definition } = this
     try {
-      const { seq, hasData, state } = await this.#storedState(id)
+      const { seq, hasData, state } = await this.#storedState(id, head)
       const fields = hasData ? indexFieldsOf(definition, state) : null
       const names = comparedFields(this.definition, fields)
       if (names.some((name) => !table.fields.has(name))) await this.#addColumns(table, names)
@@ -289,12 +297,16 @@ export class EntityIndex {
     }
   }
 
-  async #storedState(id: string): Promise<Replay> {
+  async #storedState(id: string, head?: JournalHead): Promise<Replay> {
     const { definition } = this
     const { journal, codec } = this.#deps.durability
     const actor = { definition, id, fresh: () => definition.spec.state?.(this.#keyOf(id)) }
     for (let attempt = 0; attempt < readAttempts; attempt++) {
-      const replay = await rebuildState(actor, codec, journalSource(journal, id))
+      const replay = await rebuildState(
+        actor,
+        codec,
+        journalSource(journal, id, attempt === 0 ? head : undefined),
+      )
       // A record can be read before its replicas have it, and is lost if they never do.
       if ((await journal.settled?.([id])) !== false) return replay
     }

@@ -2,20 +2,21 @@
 import { workerData } from 'node:worker_threads'
 import { SqliteFile } from './sqlite-file.ts'
 import type { MessagePort } from 'node:worker_threads'
-import type { SqliteRequest } from './sqlite-file.ts'
+import type { SqliteReply, SqliteRequest } from './sqlite-file.ts'
 
 const { path, port } = workerData as { path: string; port: MessagePort }
 const file = new SqliteFile(path)
 
-port.on('message', (request: SqliteRequest | null) => {
-  if (request === null) {
-    file.close()
-    port.close()
-    return
-  }
+function replyTo(request: SqliteRequest): SqliteReply {
   try {
-    port.postMessage({ rows: file.run(request) }, [])
+    return { rows: file.run(request) }
   } catch (error) {
-    port.postMessage({ error: String(error) }, [])
+    return { error: String(error) }
   }
+}
+
+port.on('message', (requests: readonly SqliteRequest[] | null) => {
+  if (requests !== null) return port.postMessage(requests.map(replyTo), [])
+  file.close()
+  port.close()
 })

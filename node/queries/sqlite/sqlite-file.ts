@@ -22,6 +22,8 @@ export interface SqliteRequest {
   readonly rows: readonly (readonly SqlValue[])[]
 }
 
+export type SqliteReply = { readonly rows: unknown[] } | { readonly error: string }
+
 export class SqliteFile {
   #path: string
   readonly #statements = new Map<string, StatementSync>()
