@@ -32,6 +32,7 @@ import { MainServices } from './handler-api/main-services.ts'
 import { readStandalonePlace, StandaloneChildren, StandaloneSingletons } from './handler-api/standalone.ts'
 import { nodeAccessOf } from '../runtime/work/node-access.ts'
 import { ownerOf } from './projections/committed-records.ts'
+import { brokenRetryMs } from './patterns/code-id.ts'
 import type { liveServerOf } from './live/live-server.ts'
 import type { NodeAdmin } from './commands/api/node-admin.ts'
 import type {
@@ -163,7 +164,13 @@ export class Node implements AsyncDisposable {
       else this.#coordinator.directory.awaken(path, 0, () => undefined)
       return true
     }
-    return new ReminderPoller({ clock: host.clock, journal, wake, stuck: this.entityManager.stuck })
+    // This release may be the fix that a paused run waits for.
+    const early = {
+      byMs: brokenRetryMs,
+      includes: (path: string) =>
+        this.entityManager.register.find(path)?.definition.spec.checksEvents === true,
+    }
+    return new ReminderPoller({ clock: host.clock, journal, wake, early, stuck: this.entityManager.stuck })
   }
 
   /** Where this node's cluster keys are, for tools that enrol other nodes. @internal */

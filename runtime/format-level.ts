@@ -25,6 +25,7 @@ export const formatLevels = {
   revert: 4,
   transactions: 4,
   transactionReservations: 5,
+  stepTransactionsByEntity: 5,
   storedConversions: 5,
   briefKeys: 5,
   entityWalk: 5,

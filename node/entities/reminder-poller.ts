@@ -16,6 +16,8 @@ export interface ReminderPollerDeps {
   readonly journal: Journal
   /** Activates an entity. Returns whether the path is an entity's. */
   wake(path: string): boolean
+  /** Entities that the first poll activates ahead of their time. */
+  readonly early?: { readonly byMs: number; includes(path: string): boolean }
   readonly stuck?: { isResting(path: string): boolean }
 }
 
@@ -76,6 +78,7 @@ export class ReminderPoller {
     const { clock, journal } = this.#deps
     const nowMs = clock.wall()
     try {
+      if (this.#recent === undefined) await this.#wakeEarly(nowMs)
       const recent = await this.#scan(nowMs, this.#recent ?? { id: '', wakeMs: nowMs })
       this.#recent = recent.last
       const sweep = await this.#scan(nowMs, this.#swept)
@@ -89,6 +92,13 @@ export class ReminderPoller {
       // Journal failures are reported to writers, and a closed journal is not an error here.
       this.#pollIn(reminderPollMsMax)
     }
+  }
+
+  async #wakeEarly(nowMs: number): Promise<void> {
+    const { journal, wake, early } = this.#deps
+    if (early === undefined) return
+    for (const { id } of await journal.wakes(nowMs + early.byMs, wakesAtOnceMax, { id: '', wakeMs: nowMs }))
+      if (!this.#isClosed && early.includes(id)) wake(id)
   }
 
   async #scan(nowMs: number, after: WakeTime | undefined): Promise<Scan> {

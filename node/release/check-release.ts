@@ -173,8 +173,8 @@ class ReleaseCheck {
           level: 'warning',
           claim: 'are not converted, because the definition has an upgrade and its version is still 1',
         })
+      if (replay.conversion === 'upgraded') add(await upgradeProblem(store, entity))
       if (replay.conversion === 'upgraded' && !definition.keepsState) {
-        add(await upgradeProblem(store, entity))
         found.note(
           'its upgrade gets a state from before the latest events, so only event functions can derive a field from those',
         )

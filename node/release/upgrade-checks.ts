@@ -1,7 +1,4 @@
-// Finds an `upgrade` whose result depends on when an entity with events took its last snapshot.
-//
-// The upgrade gets the last stored state, and the later events are applied to its result. If it derives a field that the
-// event functions do not keep current, that field misses those events.
+// Finds the mistakes in an `upgrade` that give a wrong state without an error.
 import { isDeepStrictEqual } from 'node:util'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
 import { appliedTo, commitOf, journalSource } from '../../runtime/durable/state/replay.ts'
@@ -9,12 +6,12 @@ import { isRecord } from '../../runtime/durable/state/state-fields.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import type { Commit, JournalEvent } from '../../runtime/contracts/commit.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'
-import type { ReplayOf } from '../../runtime/durable/state/replay.ts'
+import type { StoredActor } from '../../runtime/durable/state/replay.ts'
 import type { Problem } from './findings.ts'
 
 export async function upgradeProblem(
   { journal, codec }: Durability,
-  entity: ReplayOf,
+  entity: StoredActor,
 ): Promise<Problem | undefined> {
   const last: { state?: Commit['state']; events: JournalEvent[] } = { events: [] }
   await journalSource(journal, entity.id)('snapshot', (record) => {
@@ -22,18 +19,44 @@ export async function upgradeProblem(
     if (state !== undefined) Object.assign(last, { state, events: [] })
     if (record.kind === 'commit') last.events.push(...events)
   })
-  const field =
-    last.state && last.events.length > 0 ? outdatedField(entity, last.state, last.events) : undefined
-  if (field === undefined) return undefined
+  const { version, spec, keepsState } = entity.definition
+  if (last.state === undefined || last.state.version >= version) return undefined
+  const lost = keepsState ? lostField(entity, last.state) : undefined
+  if (lost !== undefined)
+    return { level: 'failure', claim: `get no value for "${escapeText(lost, 64)}" from the upgrade` }
+  const field = last.events.length > 0 ? outdatedField(entity, last.state, last.events) : undefined
+  if (field === undefined)
+    return last.state.version < version - 1 && spec.upgrade?.length === 1
+      ? {
+          level: 'warning',
+          claim: `still have version ${last.state.version}, and the upgrade does not take the version as its second argument`,
+        }
+      : undefined
   return {
     level: 'failure',
     claim: `get an outdated "${escapeText(field, 64)}", because the upgrade derives it before their latest events and no event function updates it`,
   }
 }
 
-/** Compares an upgrade before the events with an upgrade after them. */
+/** A field that the upgrade leaves out gets its default, although the entity had a value for it. */
+function lostField(entity: StoredActor, { data, version }: NonNullable<Commit['state']>): string | undefined {
+  const [upgraded, initial] = [entity.definition.spec.upgrade?.(copyData(data), version), entity.fresh()]
+  if (!isRecord(data) || !isRecord(upgraded) || !isRecord(initial)) return undefined
+  return Object.keys(initial).find((field) =>
+    Object.hasOwn(upgraded, field)
+      ? upgraded[field] === undefined &&
+        (initial[field] ?? null) !== null &&
+        !(Object.hasOwn(data, field) && data[field] === undefined)
+      : Object.hasOwn(data, field) && !isDeepStrictEqual(data[field], initial[field]),
+  )
+}
+
+/**
+ * The upgrade gets the last stored state, and the later events are applied to its result. A derived field that the event
+ * functions do not keep current therefore differs from what an upgrade after the events would give.
+ */
 function outdatedField(
-  entity: ReplayOf,
+  entity: StoredActor,
   { data, version }: NonNullable<Commit['state']>,
   events: readonly JournalEvent[],
 ): string | undefined {

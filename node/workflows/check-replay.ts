@@ -1,7 +1,7 @@
 // Checks whether a workflow function can replay a stored history, without running any step.
-import { patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
+import { isBugInBody, patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
 import { Replayer } from './replayer.ts'
-import { isBug } from '../../runtime/durable/failure-kind.ts'
+import { wasNeverDelivered } from './history.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { History } from './history.ts'
@@ -24,9 +24,13 @@ export async function replayFault(
   const replayer = new Replayer(run, body, clock, { path, rejected() {} })
   const execution = await replayer.replay()
   const { outcome } = execution
-  if (outcome !== undefined && 'error' in outcome && isBug(outcome.error))
+  if (outcome !== undefined && 'error' in outcome && isBugInBody(outcome.error))
     return workflowBroken(path, 'its function', outcome.error)
   const missing = replayer.missingStep(execution)
+  if (missing !== undefined && wasNeverDelivered(missing)) {
+    const steps = new Map([...history.steps].filter(([key]) => key !== missing.key))
+    return await replayFault(body, { ...run, history: { ...history, steps } }, clock)
+  }
   const patch = replayer.missingPatch(execution)
   if (missing === undefined && patch !== undefined) return patchMissing(path, patch)
   return (

@@ -6,15 +6,15 @@ import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
 import { randomId } from '../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../runtime/messaging/ref.ts'
 import { endAfterCompensation, needsNoResult, nextCompensation, uncertainStep } from './compensation.ts'
-import { patchMissing, stepUncertain, workflowBroken, workflowDiverged } from './faults.ts'
-import { awaitsFix, hasEnded, isActive, isOpen } from './history.ts'
+import { isBugInBody, patchMissing, stepUncertain, workflowBroken, workflowDiverged } from './faults.ts'
+import { awaitsFix, hasEnded, isActive, isOpen, wasNeverDelivered } from './history.ts'
 import { reopened } from './reopen.ts'
 import { Replayer } from './replayer.ts'
 import { RunLog } from './run-log.ts'
 import { SignalTaker } from './signal-taker.ts'
 import { StepRunner } from './steps/step-runner.ts'
 import { checkQueued, requestRepeatMs } from './tickets.ts'
-import { isBug } from '../../runtime/durable/failure-kind.ts'
+import { describeThrown } from '../../runtime/thrown.ts'
 import { brokenRetryMs, codeIdOf } from '../patterns/code-id.ts'
 import { durableDelayMsMax } from '../../runtime/durable/timers/durable-timer.ts'
 import type { Owner } from '../../runtime/context.ts'
@@ -117,6 +117,12 @@ export class RunDriver {
     this.#awaited = undefined
     if (!this.#isAdmitted()) return false
     const execution = await replayer.replay()
+    const missing = replayer.missingStep(execution)
+    if (missing !== undefined && wasNeverDelivered(missing)) {
+      log.record('stepForgotten', missing.key)
+      replayer.discard()
+      return true
+    }
     this.#obstacle = this.#obstacleTo(execution)
     // Even a paused run records what its running steps have done.
     if (this.#obstacle !== undefined) return steps.recordAttempt() || this.#unblockFixed()
@@ -193,10 +199,14 @@ export class RunDriver {
       const bug = this.#bugIn(outcome)
       if (bug !== undefined) return workflowBroken(path, 'its function', bug).toJSON()
     }
+    const reason =
+      outcome !== undefined && 'error' in outcome
+        ? `, because it throws: ${describeThrown(outcome.error).message}`
+        : ''
     if (missing !== undefined)
       return workflowDiverged(
         path,
-        `its history has the ${missing.kind} "${missing.name}"${missing.target === undefined ? '' : ` for "${missing.target}"`}, which the code does not reach`,
+        `its history has the ${missing.kind} "${missing.name}"${missing.target === undefined ? '' : ` for "${missing.target}"`}, which the code does not reach${reason}`,
       ).toJSON()
     const patch = this.replayer.missingPatch(execution)
     if (patch !== undefined) return patchMissing(path, patch).toJSON()
@@ -214,7 +224,7 @@ export class RunDriver {
   }
 
   #bugIn(outcome: NonNullable<Execution['outcome']>): unknown {
-    if ('error' in outcome) return isBug(outcome.error) ? outcome.error : undefined
+    if ('error' in outcome) return isBugInBody(outcome.error) ? outcome.error : undefined
     try {
       this.log.copy(outcome.result)
       return undefined

@@ -2,6 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { stackHead, thrownLine } from '../../runtime/diagnostics/stack-head.ts'
+import { isBug } from '../../runtime/durable/failure-kind.ts'
 import type { WorkflowStep } from './types.ts'
 
 /** Steps, sleeps and waits of one workflow run, and also its stored signals. */
@@ -101,4 +102,13 @@ export function runActive(path: string): Fault {
   return new Fault('delete-conflict', `Cannot delete "${path}": it has not ended`, {
     hint: 'Cancel it first, so that its steps are compensated.',
   })
+}
+
+/** Includes the wrong arguments of `flow` that only a mistake gives, such as an undefined key or a delay of NaN. */
+export function isBugInBody(error: unknown): boolean {
+  if (!Fault.is(error)) return isBug(error)
+  return (
+    /^(name|workflow)-invalid$/.test(error.code) &&
+    /^Cannot .* is (of type undefined|undefined|NaN), not /.test(error.message)
+  )
 }

@@ -36,6 +36,8 @@ export interface StepRecord extends WorkflowStep {
   readonly hasQueried?: boolean
   /** Attempts that met an outage of the cluster, which do not count against the retry policy. */
   readonly outages?: number | undefined
+  /** Attempts whose message the receiver did not know. If all were such, the step has had no effect. */
+  readonly undelivered?: number | undefined
   readonly result?: unknown
   /** The name of the signal that a `waitForAny` consumed. */
   readonly signal?: string
@@ -100,6 +102,8 @@ export interface History {
   generation?: number
   /** When the current generation began. Absent before version 0.4.0. */
   continuedMs?: number | undefined
+  /** How a step numbers its transactions. Runs that started before 0.4.0 count them across all entities. */
+  countsByEntity?: boolean | undefined
   startedMs?: number | undefined
   endedMs?: number | undefined
   /** For a run in a queue. It waits while `isQueued`, and then holds the slot until it ends. */
@@ -108,7 +112,7 @@ export interface History {
 }
 
 export interface HistoryEvents {
-  started: Pick<History, 'input' | 'runId' | 'startedMs' | 'metadata'>
+  started: Pick<History, 'input' | 'runId' | 'startedMs' | 'metadata' | 'countsByEntity'>
   continued: Pick<History, 'input' | 'runId' | 'continuedMs'>
   queued: Ticket
   admitted: undefined
@@ -168,7 +172,8 @@ export function copyHistory(history: History): History {
 }
 
 export const historyEvents: Events<History, HistoryEvents> = {
-  started(history, { input, runId, startedMs, metadata }) {
+  started(history, { input, runId, startedMs, metadata, countsByEntity }) {
+    if (countsByEntity === true) history.countsByEntity = true
     history.metadata = metadata
     history.status = 'running'
     history.input = input
@@ -337,4 +342,9 @@ function cancelSteps({ steps }: History, matches: (step: StepRecord) => boolean)
     const blocked = step.blocked === 'unrecorded' ? step.blocked : undefined
     if (matches(step)) steps.set(step.key, { ...step, status: 'cancelled', dueMs: undefined, blocked })
   }
+}
+
+/** Code that has corrected the name of a step's message need not reach the misspelt step. */
+export function wasNeverDelivered({ attempts, undelivered }: StepRecord): boolean {
+  return undelivered === attempts
 }

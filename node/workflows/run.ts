@@ -21,6 +21,7 @@ import { reopened, retryOf } from './reopen.ts'
 import { meets, runDetails, runFields, statusOf } from './summary.ts'
 import { stuckFaultOf } from '../../runtime/durable/reliable/stuck-work.ts'
 import { publishSpan } from './steps/step-report.ts'
+import { formatLevels } from '../../runtime/format-level.ts'
 import type { Durable } from '../../runtime/durable/durable.ts'
 import type { ChildReport } from './child.ts'
 import type { Cell } from '../../runtime/cell.ts'
@@ -85,6 +86,9 @@ export class WorkflowRun {
       input: log.copy(input),
       runId: randomId(localRef(self.ref).host.random),
       startedMs: self.now(),
+      ...(localRef(self.ref).host.formatLevel() >= formatLevels.stepTransactionsByEntity && {
+        countsByEntity: true,
+      }),
       ...(Object.keys(self.metadata).length > 0 && { metadata: self.metadata }),
     }
     return await this.#change(() => log.record('started', started))
@@ -323,8 +327,16 @@ export class WorkflowRun {
     const { state, ref } = this.#self
     const { stuck } = localRef(ref).cell?.extras.durable ?? {}
     if (!awaitsFix(state) || state.divergence === undefined) return stuck?.remove('run', '')
-    const name = state.steps.values().find(({ blocked }) => blocked !== undefined)?.name ?? '(function)'
-    stuck?.add({ kind: 'run', key: '', number: 0, name, fault: stuckFaultOf(Fault.from(state.divergence)) })
+    const { name = '(function)', target } =
+      state.steps.values().find(({ blocked }) => blocked !== undefined) ?? {}
+    stuck?.add({
+      kind: 'run',
+      key: '',
+      number: 0,
+      name,
+      receivers: target?.split(', '),
+      fault: stuckFaultOf(Fault.from(state.divergence)),
+    })
   }
 
   /** Deleting the run would drop its reliable messages. */

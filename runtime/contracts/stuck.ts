@@ -19,6 +19,8 @@ export interface StuckItem {
   readonly number: number
   /** The name of the handler or step. */
   readonly name: string
+  /** The entities that the step of a run asks. */
+  readonly receivers?: readonly string[] | undefined
   readonly periodMs?: number | undefined
   readonly fault: StuckFault
 }

@@ -99,6 +99,8 @@ export interface StuckItems {
 
 /** Makes each message of an entity all or nothing. */
 export interface AtomicContext {
+  /** The message in progress, with the asks that its handler has made. */
+  readonly open: { readonly asks: { store(durable: DurableContext): Promise<void> } | undefined } | undefined
   /** False while the running handler has applied events, before which no copy of the state was made. */
   readonly mayRead: boolean
   /** Opens a message. @returns the gate that holds its outputs until it commits */

@@ -63,7 +63,8 @@ export function reportsBug(fault: Fault): boolean {
 }
 
 /** An app may well refuse a name or a key with the same code as Troupe does, whose messages all begin alike. */
-function hasBugCode({ code, message }: Fault): boolean {
+function hasBugCode({ code, message, details }: Fault): boolean {
+  if (code === 'key-reused') return details?.['isBug'] === true
   return bugCodes.has(code) && (!/^(key|name)-invalid$/.test(code) || message.startsWith('Cannot '))
 }
 
@@ -86,7 +87,8 @@ export function isBug(error: unknown): boolean {
   if (error instanceof TypeError) return error.cause === undefined
   if (error instanceof ReferenceError || String(describeThrown(error).code).endsWith('MODULE_NOT_FOUND'))
     return true
-  if (!(error instanceof RangeError || error instanceof SyntaxError)) return false
+  if (!(error instanceof RangeError || error instanceof SyntaxError || error instanceof URIError))
+    return false
   // These are also thrown on purpose, and by `JSON.parse` for bad data.
   const [top = ''] = stackHead(error)
   return (

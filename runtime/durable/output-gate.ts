@@ -17,7 +17,7 @@ export interface Gate {
   /** The gate for a request whose answer the sender awaits. @throws {Fault} `ask-after-change` */
   forRequest(attempt: string): OutputGate
   /** The `retryKey` for an ask, if the handler that makes it may be undone and run again. */
-  keyFor?(ask: readonly unknown[]): string | undefined
+  keyFor?(ask: readonly [path: string, name: string, payload: unknown]): string | undefined
 }
 
 export class OutputGate implements Gate {

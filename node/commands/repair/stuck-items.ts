@@ -8,6 +8,8 @@ import { refAt } from '../../../runtime/messaging/ref.ts'
 import { identityOf, isRetriedByNode } from '../../entities/stuck-table.ts'
 import { plain } from '../../plain.ts'
 import { isUnder } from '../dispatch/actor-lookup.ts'
+import { entityPath } from '../../../runtime/entity-key.ts'
+import { isPath } from '../../../runtime/path.ts'
 import type { StuckItem, StuckRequest } from '../../../runtime/contracts/stuck.ts'
 import type { ListedItem } from '../../entities/stuck-table.ts'
 import type { Plain } from '../../plain.ts'
@@ -43,9 +45,16 @@ export interface StuckLine {
 type Entry = readonly [holder: string, item: ListedItem]
 
 export function matchingItems({ entityManager }: CommandNode, { path, id }: StuckFilter): Entry[] {
+  const [name = '', ...key] = path?.split('/') ?? []
+  const encoded =
+    path === undefined || isPath(path) || key.length === 0 ? path : entityPath({ name }, key.join('/'))
   return entityManager.stuck
     .entries()
-    .filter(([holder, item]) => isUnder(holder, path) || (item.kind === 'message' && isUnder(item.key, path)))
+    .filter(([holder, item]) =>
+      [holder, ...(item.kind === 'message' ? [item.key] : (item.receivers ?? []))].some((one) =>
+        isUnder(one, encoded),
+      ),
+    )
     .filter((entry) => id === undefined || idOf(entry) === id)
     .toArray()
 }

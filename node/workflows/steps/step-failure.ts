@@ -45,7 +45,7 @@ export function afterFailure(
   run: RunFacts,
 ): StepRecord {
   const { request, isKeyed } = attempt
-  if (effectCodes.has(fault.code)) return unrecorded(step, fault)
+  if (effectCodes.has(fault.code) && !reportsBug(fault)) return unrecorded(step, fault)
   // An outage says nothing about the attempts before it.
   const isInDoubt = step.attempts > 1 && isOutage(fault)
   const failed = {
@@ -64,7 +64,17 @@ export function afterFailure(
   if (delayMs !== undefined) return { ...failed, status: 'waiting', dueMs: run.nowMs + delayMs }
   const broken = bugBehind(attempt, fault, run.path)
   if (broken === undefined) return failed
-  return { ...step, status: 'waiting', fault: broken.toJSON(), blocked: { codeId: run.codeId } }
+  const isUndelivered =
+    step.target !== undefined &&
+    fault.code === 'message-unknown' &&
+    fault.message.includes(`"${step.target}"`)
+  return {
+    ...step,
+    status: 'waiting',
+    fault: broken.toJSON(),
+    blocked: { codeId: run.codeId },
+    ...(isUndelivered && { undelivered: (step.undelivered ?? 0) + 1 }),
+  }
 }
 
 function bugBehind(

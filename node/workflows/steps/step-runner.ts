@@ -267,7 +267,13 @@ export class StepRunner {
 
   #attempt(request: StepRequest, previous: StepRecord | undefined): void {
     const { key, name, kind, target, options } = request
-    const { attemptsBefore, outages, fault, sent = this.#recordable(request.sent) } = previous ?? {}
+    const {
+      attemptsBefore,
+      outages,
+      undelivered,
+      fault,
+      sent = this.#recordable(request.sent),
+    } = previous ?? {}
     const kept = {
       key,
       name,
@@ -276,6 +282,7 @@ export class StepRunner {
       ...(attemptsBefore !== undefined && { attemptsBefore }),
       ...(sent && { sent }),
       ...(outages !== undefined && { outages }),
+      ...(undelivered !== undefined && { undelivered }),
     }
     this.#lingering.delete(key)
     const ticket = previous !== undefined && this.#isAdmitted(previous) ? previous.ticket : undefined

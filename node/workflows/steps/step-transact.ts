@@ -18,12 +18,16 @@ export function stepTransact(
   stopped: AbortSignal,
   tookEffect: () => void,
 ): StepContext['transact'] {
-  let count = 0
+  const counts = new Map<string | undefined, number>()
   return async (entities, body) => {
     stopped.throwIfAborted()
     const { node, log } = self
     const refs = entities.map(([entity, key]) => self.entity(entity as never, key))
-    const idempotencyKey = digestOf(`${stepKey} ${++count}`)
+    // The first entity stores the key, so transactions on others may come in another order in the next attempt.
+    const decider =
+      self.state.countsByEntity === true ? refs.map(({ path }) => path).toSorted()[0] : undefined
+    counts.set(decider, (counts.get(decider) ?? 0) + 1)
+    const idempotencyKey = digestOf(`${stepKey} ${counts.get(decider)}`)
     const result = await persistently({ ref: refs[0] ?? self.ref, log, stopped }, () =>
       node.transact(
         refs,

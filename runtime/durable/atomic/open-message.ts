@@ -1,8 +1,9 @@
 // What one message of an entity has done so far. Nothing of it leaves before the message commits.
 import { transactionInvalid } from '../transaction/protocol.ts'
-import { digestOf, payloadDigest } from '../keys/digest.ts'
+import { HandlerAsks } from '../keys/handler-asks.ts'
 import { Fault } from '../../fault.ts'
 import { briefKeySuffix } from '../../messaging/retry.ts'
+import type { Cell } from '../../cell.ts'
 import type { VolatileEffect } from './volatile-effect.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope } from '../../messaging/envelope.ts'
@@ -32,10 +33,9 @@ export class OpenMessage implements Gate {
   enlisted: Set<string> | undefined = undefined
   /** Why it cannot commit, whatever its handler returns. */
   failure: { readonly error: unknown } | undefined = undefined
+  asks: HandlerAsks | undefined = undefined
   readonly #owner: MessageOwner
   #outputs: Output[] | undefined = undefined
-  /** How often each ask has been made. */
-  #asks: Map<string, number> | undefined = undefined
   #status: 'open' | 'committed' | 'undone' = 'open'
 
   constructor(owner: MessageOwner, envelope: Envelope) {
@@ -87,16 +87,11 @@ export class OpenMessage implements Gate {
     throw error
   }
 
-  keyFor(ask: readonly unknown[]): string | undefined {
+  keyFor(ask: readonly [path: string, name: string, payload: unknown]): string | undefined {
     const { origin, to } = this.envelope
     if (origin?.receipt === undefined) return undefined
-    const digest = payloadDigest(ask)
-    const count = (this.#asks?.get(digest) ?? 0) + 1
-    ;(this.#asks ??= new Map()).set(digest, count)
-    return (
-      digestOf(`${to.path} ${origin.receipt.id} ${digest} ${count}`) +
-      (origin.receipt.isBrief === true ? briefKeySuffix : '')
-    )
+    this.asks ??= new HandlerAsks(to as Cell, origin.receipt.id)
+    return this.asks.keyFor(ask) + (origin.receipt.isBrief === true ? briefKeySuffix : '')
   }
 
   close(status: 'committed' | 'undone'): void {

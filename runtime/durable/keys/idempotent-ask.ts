@@ -12,7 +12,7 @@ import { entryOf } from './recent-keys.ts'
 import { isOutage } from '../../messaging/outage.ts'
 import { lostReply } from './key-archive.ts'
 import { parseOnce } from '../system-messages.ts'
-import { handlerFault } from '../failure-kind.ts'
+import { handlerFault, reportsBug } from '../failure-kind.ts'
 import { briefKeySuffix } from '../../messaging/retry.ts'
 import { briefExpiry } from './key-expiry.ts'
 import type { CachedResult, KeyEntry, KeyRow } from './recent-keys.ts'
@@ -216,7 +216,14 @@ class IdempotentAsk implements Origin, Receipt {
       return outcome.reply
     }
     const { error } = outcome
+    const asks = durable.atomic?.open?.asks
     await durable.settle(true)
+    if (
+      asks !== undefined &&
+      this.#cell.incarnation === this.#incarnation &&
+      reportsBug(this.#faultOf(error))
+    )
+      await asks.store(durable)
     if (this.#cell.incarnation === this.#incarnation && (this.#isStored || this.#isAnswer(error))) {
       if (durable.atomic !== undefined) durable.stage().replies = archivingRows(durable)
       const round = this.#isStored ? undefined : { round: this.#request.round ?? 0 }
@@ -294,12 +301,21 @@ function replyLost(cell: Cell, { name, key }: Request): Fault {
   )
 }
 
-function keyReused(cell: Cell, { name, key }: Request): Fault {
+function keyReused(cell: Cell, { name, key, isAutomatic }: Request): Fault {
   if (name === stepName)
     return new Fault(
       'key-reused',
       `A transaction with the key "${key}" has already taken effect, on "${cell.path}" and other entities than now`,
       { hint: 'If this call is its retry, treat it as done. Use a new key for a new request.' },
+    )
+  if (isAutomatic === true)
+    return new Fault(
+      'key-reused',
+      `Cannot ask "${cell.path}" for "${name}": an earlier attempt has already taken effect there, with another payload`,
+      {
+        hint: 'Keep the time and random values out of the payload. To go on without repeating the ask, catch this fault.',
+        details: { isBug: true },
+      },
     )
   return new Fault(
     'key-reused',

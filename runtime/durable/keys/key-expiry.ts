@@ -6,15 +6,16 @@ import { KeyArchive } from './key-archive.ts'
 import { keyId } from './key-lookup.ts'
 import { entryOf } from './recent-keys.ts'
 import type { Cell } from '../../cell.ts'
-import type { TimerChange } from '../../contracts/commit.ts'
+import type { DurableTimer } from '../delivery-state.ts'
 import type { Postponed } from '../../messaging/envelope.ts'
 import type { DurableContext } from '../durable-context.ts'
 
-const expiryTimer = '$keys expire 1'
+/** Also begins the keys of the timers that `HandlerAsks` stores. */
+export const expiryTimer = '$keys expire 1'
 
-/** Whether a timer, or the payload of its firing, is the one that deletes keys. */
+/** Whether a timer, or the payload of its firing, is one that deletes keys. */
 export function isKeyExpiry(timer: unknown): boolean {
-  return parseReminder(timer)?.key === expiryTimer
+  return parseReminder(timer)?.key.startsWith(expiryTimer) === true
 }
 
 /** Stages the timer if there is none. @returns the fields of a brief key, unless this actor cannot have one */
@@ -25,7 +26,8 @@ export function briefExpiry(
   const { host, definition } = cell
   if (!definition.isAtomic || host.formatLevel() < formatLevels.briefKeys) return undefined
   const expiresMs = host.clock.wall() + briefKeyMsMax
-  if (!durable.deliveryState.timers.has(expiryTimer)) (durable.stage().timers ??= []).push(timerAt(expiresMs))
+  if (!durable.deliveryState.timers.has(expiryTimer))
+    (durable.stage().timers ??= []).push(expiryTimerAt(expiresMs))
   return { isBrief: true, expiresMs }
 }
 
@@ -53,7 +55,13 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
     if (cell.extras.durable !== durable) return () => 'taken'
     const nextMs = deliveryState.keys?.dropBrief(nowMs)
     if (deliveryState.keys?.capture().length === 0) deliveryState.keys = undefined
-    durable.stage().timers = [nextMs === undefined ? { key: expiryTimer } : timerAt(nextMs)]
+    const due = [...deliveryState.timers.values()].filter(
+      (timer) => isKeyExpiry(timer) && timer.dueMs <= nowMs,
+    )
+    durable.stage().timers = [
+      ...due.map(({ key }) => ({ key })),
+      nextMs === undefined ? { key: expiryTimer } : expiryTimerAt(nextMs),
+    ]
     durable.atomic?.rewrite()
     await durable.settle(false)
   } catch (error) {
@@ -65,7 +73,7 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
   }
 }
 
-function timerAt(dueMs: number): TimerChange {
+export function expiryTimerAt(dueMs: number): DurableTimer {
   return {
     key: expiryTimer,
     name: expiryTimer,

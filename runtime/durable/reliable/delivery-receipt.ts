@@ -1,5 +1,5 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
-import { failureKind, handlerFault } from '../failure-kind.ts'
+import { failureKind, handlerFault, isBug } from '../failure-kind.ts'
 import { stuckFaultOf } from './stuck-work.ts'
 import type { Fault } from '../../fault.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
@@ -105,18 +105,21 @@ export class DeliveryReceipt implements Origin, Receipt {
   async complete(outcome: Outcome): Promise<unknown> {
     const durable = this.#durable
     const cell = this.#cell
+    const asks = durable?.atomic?.open?.asks
     await durable?.settle('error' in outcome)
     if (!('error' in outcome)) return outcome.reply
     const { error } = outcome
     if (durable === undefined || cell.incarnation !== this.#incarnation) throw error
     const directive = cell.host.supervision.directive(cell, error)
+    // Other errors may pass after a few attempts, whose payloads may differ as they do after a crash.
+    const needsFix = isBug(error) || this.isLastTry
     if (this.#isFinalFailure(error, directive)) {
       this.stage()
       await durable.settle(false)
     } else if (this.#hasUnsavedChanges(error, directive)) {
       durable.saveRefused(error)
       await durable.settle(true)
-    }
+    } else if (needsFix && this.#verdict?.type === 'stuck') await asks?.store(durable)
     throw error
   }
 

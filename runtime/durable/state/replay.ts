@@ -126,6 +126,8 @@ export class Replay {
   #failure: { readonly error: unknown } | undefined = undefined
   /** No record is missing from `deliveryState`. Unlike the state, they can be read from a snapshot of any version. */
   #isDeliveryStateWhole = true
+  /** The fields that come from a stored state and its events alone, without an upgrade or a default. */
+  #unconverted: readonly string[] = []
 
   /** @param from with `start`, a snapshot is used only if the records before it are not */
   constructor(actor: StoredActor, from: 'snapshot' | 'start') {
@@ -188,6 +190,7 @@ export class Replay {
     this.#failure = undefined
     this.#isDeliveryStateWhole = true
     this.conversion = 'none'
+    this.#unconverted = []
     this.snapshotSeq = seq
     this.deliveryState.clear()
   }
@@ -202,6 +205,8 @@ export class Replay {
     // A new version without an `upgrade` declares that its events rebuild the state from the new factory.
     if (state !== undefined && (events === undefined || isUsable(actor.definition, state.version))) {
       const fresh = isFresh ? this.state : actor.fresh()
+      if (!actor.definition.keepsState)
+        this.#unconverted = state.version === actor.definition.version ? fieldsOf(state.data) : []
       const hasNewFields = this.#restore(state, fresh)
       if (events !== undefined) this.state = initialState(this.state, fresh)
       else this.lacksFields = hasNewFields && kind === 'snapshot'
@@ -236,6 +241,10 @@ export class Replay {
       isReplayed ? pickFields(replayed, fieldsOf(defaults)) : defaults,
     )
     this.lacksFields = hasNewFields && (this.lacksFields || !isReplayed)
+    // The release that added a field may have had a bug in an event function, which a mere read must not make permanent.
+    if (!isReplayed) this.#unconverted = []
+    if (isRecord(this.state) && isRecord(replayed))
+      this.state = { ...this.state, ...(pickFields(replayed, this.#unconverted) as object) }
     // After a rollback, no event function keeps the newer release's fields current, so a snapshot must not store them.
     if (isReplayed && conversion !== 'upgraded') this.state = pickFields(this.state, fieldsOf(replayed))
   }

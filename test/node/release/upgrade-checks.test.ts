@@ -39,3 +39,20 @@ test.for([
     (await upgradeProblem(node.runtime.host.durability!, { definition, id: 'member/ada' }))?.claim,
   ).toEqual(claim)
 })
+
+test.for([
+  [() => ({ tier: 'plain' }), 2, /no value for "points"/],
+  [(old) => ({ points: old.pionts }), 2, /no value for "points"/],
+  [(old) => old, 3, /still have version 1/],
+  [(old) => old, 2, /^$/],
+] as const)('without events: %s at version %i', async ([upgrade, version, claim]) => {
+  await using node = await startTestNode()
+  const plain = { events: undefined, on: { earn: ({ state }, points) => earned(state, points) } }
+  await (node.entity(member(plain), 'ada') as any).ask('earn', 150)
+  const entity = {
+    definition: member({ ...plain, version, upgrade }),
+    id: 'member/ada',
+    fresh: () => ({ points: 0, tier: '' }),
+  }
+  expect((await upgradeProblem(node.runtime.host.durability!, entity))?.claim ?? '').toMatch(claim)
+})

@@ -14,7 +14,11 @@ export const stuckLs: View<StuckList> = {
       ),
     )
     if (total === 0)
-      return failures.join('\n') || style.paint('good', `${style.characters.ok} nothing is stuck`)
+      return (
+        failures.join('\n') ||
+        style.paint('good', `${style.characters.ok} nothing is stuck on the running nodes`) +
+          '\nWork is listed once it has failed there. For stopped data, use "troupe check".'
+      )
     const shown = items.length < total ? `; ${items.length} are shown` : ''
     return [...items.flatMap((item) => itemLines(item, style)), ...failures, `${total} stuck${shown}`].join(
       '\n',
