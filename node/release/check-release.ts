@@ -15,7 +15,7 @@ import { indexSignature } from '../queries/index-signature.ts'
 import { TypeFindings } from './findings.ts'
 import { indexProblem, loadProblem, outdatedRow, shapeProblems, viewProblem } from './state-checks.ts'
 import { pendingProblem, runProblem } from './work-checks.ts'
-import { upgradeProblem } from './upgrade-checks.ts'
+import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -166,14 +166,16 @@ class ReleaseCheck {
     add(viewProblem(definition, replay.state, entityKeyOf(id) ?? ''))
     const body = bodyOfWorkflow(definition)
     if (body === undefined) {
-      for (const problem of shapeProblems(replay, entity.fresh())) add(problem)
+      // The shape of a cron job's state is Troupe's own.
+      if (!definition.understands('resolveStuck'))
+        for (const problem of shapeProblems(replay, entity.fresh())) add(problem)
       add(await this.#replayProblem(store, definition, head, replay))
       if (definition.version === 1 && definition.spec.upgrade !== undefined)
         add({
           level: 'warning',
           claim: 'are not converted, because the definition has an upgrade and its version is still 1',
         })
-      if (replay.conversion === 'upgraded') add(await upgradeProblem(store, entity))
+      add(await (replay.conversion === 'upgraded' ? upgradeProblem : initialStateProblem)(store, entity))
       if (replay.conversion === 'upgraded' && !definition.keepsState) {
         found.note(
           'its upgrade gets a state from before the latest events, so only event functions can derive a field from those',
@@ -237,7 +239,11 @@ class ReleaseCheck {
       isDeepStrictEqual(full.state, quick.state)
     )
       return undefined
-    return { level: 'warning', claim: 'get another state from their events than from their snapshot' }
+    return {
+      level: 'warning',
+      claim:
+        'get another state from their events than from their snapshot (raise version, without an upgrade, to use the events)',
+    }
   }
 
   /** Records do not name their definition, so only the path tells an entity from a root or a child. */

@@ -38,6 +38,27 @@ export async function upgradeProblem(
   }
 }
 
+/** A new version without an upgrade replays the events on today's defaults, instead of those that the entity began with. */
+export async function initialStateProblem(
+  { journal, codec }: Durability,
+  entity: StoredActor,
+): Promise<Problem | undefined> {
+  const { version, spec, keepsState } = entity.definition
+  if (keepsState || version === 1 || spec.upgrade !== undefined) return undefined
+  const [first] = await journal.read(entity.id, 1, 1)
+  const { state } = first?.kind === 'commit' ? commitOf(codec, first) : {}
+  const [began, initial] = [state?.data, entity.fresh()]
+  if (state?.version === version || !isRecord(began) || !isRecord(initial)) return undefined
+  const field = Object.keys(initial).find(
+    (one) => Object.hasOwn(began, one) && !isDeepStrictEqual(began[one], initial[one]),
+  )
+  if (field === undefined) return undefined
+  return {
+    level: 'warning',
+    claim: `began with another "${escapeText(field, 64)}" than state() gives, which only an upgrade or an earlier migration keeps`,
+  }
+}
+
 /** A field that the upgrade leaves out gets its default, although the entity had a value for it. */
 function lostField(entity: StoredActor, { data, version }: NonNullable<Commit['state']>): string | undefined {
   const [upgraded, initial] = [entity.definition.spec.upgrade?.(copyData(data), version), entity.fresh()]

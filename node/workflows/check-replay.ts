@@ -1,5 +1,5 @@
 // Checks whether a workflow function can replay a stored history, without running any step.
-import { isBugInBody, patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
+import { askMoved, isBugInBody, patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
 import { Replayer } from './replayer.ts'
 import { wasNeverDelivered } from './history.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -31,6 +31,8 @@ export async function replayFault(
     const steps = new Map([...history.steps].filter(([key]) => key !== missing.key))
     return await replayFault(body, { ...run, history: { ...history, steps } }, clock)
   }
+  if (history.abort === undefined && execution.movedAsk !== undefined)
+    return askMoved(path, execution.movedAsk.name)
   const patch = replayer.missingPatch(execution)
   if (missing === undefined && patch !== undefined) return patchMissing(path, patch)
   return (

@@ -6,7 +6,14 @@ import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
 import { randomId } from '../../runtime/messaging/outgoing-call.ts'
 import { localRef } from '../../runtime/messaging/ref.ts'
 import { endAfterCompensation, needsNoResult, nextCompensation, uncertainStep } from './compensation.ts'
-import { isBugInBody, patchMissing, stepUncertain, workflowBroken, workflowDiverged } from './faults.ts'
+import {
+  askMoved,
+  isBugInBody,
+  patchMissing,
+  stepUncertain,
+  workflowBroken,
+  workflowDiverged,
+} from './faults.ts'
 import { awaitsFix, hasEnded, isActive, isOpen, wasNeverDelivered } from './history.ts'
 import { reopened } from './reopen.ts'
 import { Replayer } from './replayer.ts'
@@ -208,6 +215,8 @@ export class RunDriver {
         path,
         `its history has the ${missing.kind} "${missing.name}"${missing.target === undefined ? '' : ` for "${missing.target}"`}, which the code does not reach${reason}`,
       ).toJSON()
+    const moved = abort === undefined ? execution.movedAsk : undefined
+    if (moved !== undefined) return askMoved(path, moved.name).toJSON()
     const patch = this.replayer.missingPatch(execution)
     if (patch !== undefined) return patchMissing(path, patch).toJSON()
     if (outcome === undefined && abort === undefined && pending.length === 0)

@@ -48,6 +48,8 @@ export class Execution {
   /** Undefined where an earlier version of Troupe has recorded no time. */
   #nowMs: number | undefined
   readonly #senders = new Map<string, string | undefined>()
+  /** Completed asks whose result went to a call with another payload. */
+  readonly #changedAsks: StepRecord[] = []
 
   /** @param parent receives the rejections that the function has not awaited yet */
   constructor(history: History, parent: Owner, body: (flow: Flow) => unknown) {
@@ -108,6 +110,19 @@ export class Execution {
     )
   }
 
+  /** A payload may change between releases. But if the old payload comes next, the code has moved that ask, and would repeat it. */
+  get movedAsk(): StepRecord | undefined {
+    return this.#changedAsks.find((done) =>
+      this.pending.some(
+        ({ key, name, target, digest }) =>
+          name === done.name &&
+          target === done.target &&
+          digest === done.digest &&
+          !this.#history.steps.has(key),
+      ),
+    )
+  }
+
   /** The call that a record belongs to, if the function has made it. */
   requestOf({ key, target }: StepRecord): StepRequest | undefined {
     const request = this.requests.get(key)
@@ -125,6 +140,8 @@ export class Execution {
       hasReturned && hasCompensation(request) && request.isChild !== true && !this.unstarted.includes(request)
     this.#pending.delete(request)
     this.delivered++
+    if (fault === undefined && (step.digest ?? request.digest) !== request.digest)
+      this.#changedAsks.push(step)
     this.#nowMs = step.atMs === undefined ? undefined : Math.max(step.atMs, this.#nowMs ?? 0)
     if (step.kind === 'signal' && fault === undefined)
       this.#senders.set(step.signal ?? step.name, step.caller)

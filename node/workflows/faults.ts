@@ -112,3 +112,11 @@ export function isBugInBody(error: unknown): boolean {
     /^Cannot .* is (of type undefined|undefined|NaN), not /.test(error.message)
   )
 }
+
+export function askMoved(path: string, name: string): Fault {
+  return workflowDiverged(
+    path,
+    `the code would repeat the step "${name}", because another ask of that name now comes before it`,
+    `the step "${name}"`,
+  )
+}

@@ -32,6 +32,8 @@ export interface StepRecord extends WorkflowStep {
   readonly child?: string | undefined
   /** What `flow.ask` sent, if its compensation sends the same. Later code may compute another value. */
   readonly sent?: { readonly payload: unknown } | undefined
+  /** Of the payload of `flow.ask`, to notice that later code makes this call at another place. */
+  readonly digest?: string | undefined
   /** It has run a query, so the run is a job over many entities. */
   readonly hasQueried?: boolean
   /** Attempts that met an outage of the cluster, which do not count against the retry policy. */

@@ -1,6 +1,6 @@
 // Asks an entity on behalf of a step: exactly once, and for as long as the cluster is unavailable.
 import { compiled } from '../../../runtime/definition.ts'
-import { digestOf } from '../../../runtime/durable/keys/digest.ts'
+import { digestOf, payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { entityPath } from '../../../runtime/entity-key.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { isOutage } from '../../../runtime/messaging/outage.ts'
@@ -12,6 +12,8 @@ import type { StepRecord, WorkflowSelf } from '../history.ts'
 import type { StepContext, StepOptions } from '../types.ts'
 
 const delaysMs = { first: 100, longest: 5_000, warning: 30_000 }
+/** Enough to tell apart the payloads of one run. */
+const digestCharacters = 8
 
 type Ask = (entity: unknown, key: string, message: string, payload?: unknown) => Promise<unknown>
 export type AskStepOptions = Omit<StepOptions, 'compensate'> & {
@@ -77,6 +79,7 @@ export function askStep(
     kind: 'step',
     name: `${definition.name}.${message}`,
     target: entityPath(definition, key),
+    ...(payload !== undefined && { digest: payloadDigest(payload).slice(0, digestCharacters) }),
     run: (context, { step }) => send(message, context, step),
     ...(typeof compensate === 'string' && {
       sent: { payload },

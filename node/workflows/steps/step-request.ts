@@ -15,7 +15,10 @@ export interface AttemptFacts {
   leaveTo(child: string): void
 }
 
-export interface StepRequest extends Pick<StepRecord, 'key' | 'name' | 'kind' | 'target' | 'sent'> {
+export interface StepRequest extends Pick<
+  StepRecord,
+  'key' | 'name' | 'kind' | 'target' | 'sent' | 'digest'
+> {
   /** Undefined for a sleep or signal. */
   readonly run?: (context: StepContext, facts: AttemptFacts) => unknown
   /** Takes the place of `options.compensate`. */

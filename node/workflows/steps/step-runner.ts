@@ -266,7 +266,7 @@ export class StepRunner {
   }
 
   #attempt(request: StepRequest, previous: StepRecord | undefined): void {
-    const { key, name, kind, target, options } = request
+    const { key, name, kind, target, digest, options } = request
     const {
       attemptsBefore,
       outages,
@@ -281,6 +281,7 @@ export class StepRunner {
       ...(target !== undefined && { target }),
       ...(attemptsBefore !== undefined && { attemptsBefore }),
       ...(sent && { sent }),
+      ...(digest !== undefined && { digest }),
       ...(outages !== undefined && { outages }),
       ...(undelivered !== undefined && { undelivered }),
     }

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { defineEntity } from 'troupe'
 import { startTestNode } from 'troupe/testing'
-import { upgradeProblem } from '../../../node/release/upgrade-checks.ts'
+import { initialStateProblem, upgradeProblem } from '../../../node/release/upgrade-checks.ts'
 
 const earned = (state, points) => void (state.points += points)
 const tierOf = (points) => (points >= 100 ? 'gold' : 'plain')
@@ -55,4 +55,13 @@ test.for([
     fresh: () => ({ points: 0, tier: '' }),
   }
   expect((await upgradeProblem(node.runtime.host.durability!, entity))?.claim ?? '').toMatch(claim)
+})
+
+test.for([0, 50])('a new version without an upgrade, whose default is %i', async (points) => {
+  await using node = await startTestNode()
+  await (node.entity(member(), 'ada') as any).ask('earn', 150)
+  const entity = { definition: member({ version: 2 }), id: 'member/ada', fresh: () => ({ points }) }
+  expect((await initialStateProblem(node.runtime.host.durability!, entity))?.level).toBe(
+    points === 0 ? undefined : 'warning',
+  )
 })

@@ -102,3 +102,22 @@ test('a rollback undoes the bug of an event function in an entity that was only 
   expect(await ask(sum(-1, { note: '' }), 'total')).toBe(-7)
   expect(await ask(sum(1), 'total')).toBe(7)
 })
+
+test('a run pauses instead of repeating the ask that its finally block has made', async () => {
+  using folder = temporary()
+  for (const [fee, code] of [
+    [bug, 'workflow-broken'],
+    [() => 'fee', 'workflow-diverged'],
+  ] as const) {
+    const job = defineWorkflow('job', async (flow: any) => {
+      try {
+        await flow.ask(list, 'a', 'add', fee())
+      } finally {
+        await flow.ask(list, 'a', 'add', 'refund')
+      }
+    })
+    await using node = await start(folder.path, list, job)
+    await expect.poll(async () => (await node.entity(job, 'one').ask('start')).fault?.code).toBe(code)
+    expect(await node.entity(list, 'a').ask('count')).toBe(1)
+  }
+})
