@@ -1,5 +1,6 @@
 // Adds to the sandbox's error messages what a beginner needs to fix them.
 import { messageOf } from '../text.ts'
+import { findCommonMistake } from './common-mistakes.ts'
 import { loadProgram, runHandler } from './program.ts'
 import { scriptApi } from './script-api.ts'
 import { findUnpaired, maskText, namesIn, similarName, wrapLoopConditions } from './source-scan.ts'
@@ -75,6 +76,12 @@ export function missingFunction(name: string, { language, source }: Code): strin
   return `Add the function ${name}.${similar === undefined ? '' : ` You wrote ${similar}: spelling and capitals matter.`}`
 }
 
+export function explainWrongResult({ language, source }: Code): string | undefined {
+  return language === 'javascript' && source.length <= explainedLengthMax
+    ? findCommonMistake(source)
+    : undefined
+}
+
 interface Advice {
   readonly line?: number | undefined
   readonly advice: string | undefined
@@ -87,6 +94,7 @@ function syntaxAdvice(source: string, what: string, lineText: string): Advice {
   if (unpaired !== undefined) return unpaired
   if (/\bawait\b/.test(lineText)) return { advice: `Leave out await. ${noWaiting}` }
   if (/\bimport\b/.test(lineText)) return { advice: unavailable['require'] }
+  if (lineText.includes('=<')) return { advice: 'Write <= instead of =<.' }
   if (what.includes('redefinition'))
     return { advice: 'This name is declared twice. Leave out the second let or const.' }
   const [, first = ''] = /^\s*(\w+)\s+\w/.exec(lineText) ?? []
@@ -120,6 +128,7 @@ function runtimeAdvice(source: string, what: string, lineText: string): string |
       ? 'The value before the dot does not exist yet. Give it a first value, as in memory.list ??= [].'
       : 'The value before the dot does not exist. Check its spelling, and print it with console.log.'
   if (!what.includes('not a function')) return undefined
+  if (/\.length\s*\(/.test(lineText)) return 'length is a number, so write it without brackets.'
   const [advice] = [...lineText.matchAll(/\.(\w+)\s*\(/g)].flatMap(([, method = '']) => {
     const similar = methodNames.includes(method) ? undefined : similarName(method, methodNames)
     return similar === undefined ? [] : `Did you mean ${similar} instead of ${method}?`

@@ -1,6 +1,6 @@
 // Checks code against lessons, by playing each one's scene in a private room.
 import { Fault } from 'troupe'
-import { explainError } from '../avatar/explain.ts'
+import { explainError, explainWrongResult } from '../avatar/explain.ts'
 import { loadProgram } from '../avatar/program.ts'
 import { handlers } from '../avatar/protocol.ts'
 import { clean, fail, messageOf } from '../text.ts'
@@ -68,7 +68,9 @@ export async function gradeLesson(
     ? 'The node crashed before this step. Only memory survived, with the timers: your variables began again.'
     : ''
   room.record('failed', problem.facts)
-  const feedback = clean([problem.facts, cause, problem.advice].filter(Boolean).join(' '))
+  const feedback = clean(
+    [problem.facts, cause, problem.advice || explainWrongResult(code)].filter(Boolean).join(' '),
+  )
   return { lesson: id, isPassed: false, feedback, ...record }
 }
 

@@ -221,3 +221,23 @@ test('the largest code and memory can be checked', async () => {
   const source = `${solution}\nfunction onStart() { memory.text = 'é'.repeat(60000) }\n// ${'x'.repeat(250_000)}`
   expect((await gradeLesson(js(source), lesson)).feedback).toBe('Passed.')
 })
+
+test.each([
+  ['print', 'console.log = "Hello, world"', 'without ='],
+  ['text', 'let name = "Ada"; console.log("Hi " + name); console.log(name.lenght)', 'Did you mean length'],
+  ['text', 'let name = "Ada"; console.log("Hi ${name}"); console.log(name.length)', 'backticks'],
+  ['text', 'console.log("Ada".length())', 'without brackets'],
+  ['conditions', 'function weather(d) { if (d =< 0) return "ice" }', 'Write <='],
+  ['conditions', 'function weather(d) { if (d => 31) return "hot" }', 'Write >='],
+  ['conditions', 'function weather(d) { if (d <= 0); return "ice" }', 'ends the if'],
+  ['conditions', 'function weather(d) { if (0 < d <= 30) return "mild" }', 'chained'],
+  ['messages', 'function onMessage() { tell("from", "pong") }', 'without quotes'],
+  [
+    'sum',
+    'function onMessage({ from, text }) { tell(from, memory.sum = memory.sum ?? 0 + Number(text)) }',
+    'Add brackets',
+  ],
+])('%s: the feedback names the mistake in %s', async (id, code, advice) => {
+  const lesson = builtInLessons().find((each) => each.id === id)!
+  expect((await gradeLesson(js(code), lesson)).feedback).toContain(advice)
+})
