@@ -41,3 +41,29 @@ export const maths: MarkedExtension = {
     },
   ],
 }
+
+/** By `mathvariant`: its letter A, its digit 0, and the letters that Unicode has outside the alphabet's range. */
+const alphabets: Readonly<Record<string, { first: number; zero?: number; others?: string }>> = {
+  bold: { first: 0x1d400, zero: 0x1d7ce },
+  'bold-italic': { first: 0x1d468, zero: 0x1d7ce },
+  script: { first: 0x1d49c, others: 'ℬℰℱℋℐℒℳℛℯℊℴ' },
+  fraktur: { first: 0x1d504, others: 'ℭℌℑℜℨ' },
+  'double-struck': { first: 0x1d538, zero: 0x1d7d8, others: 'ℂℍℕℙℚℝℤ' },
+  'sans-serif': { first: 0x1d5a0, zero: 0x1d7e2 },
+  monospace: { first: 0x1d670, zero: 0x1d7f6 },
+}
+const latinLetters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz'
+
+/** Replaces Latin letters and digits with Unicode's mathematical ones, such as ℝ for a double-struck R. */
+export function styledLetters(text: string, variant: string): string {
+  const { first, zero, others = '' } = alphabets[variant] ?? {}
+  if (first === undefined) return text
+  return text
+    .replaceAll(
+      /[A-Za-z]/g,
+      (letter) =>
+        others[others.normalize('NFKC').indexOf(letter)] ??
+        String.fromCodePoint(first + latinLetters.indexOf(letter)),
+    )
+    .replaceAll(/\d/g, (digit) => (zero === undefined ? digit : String.fromCodePoint(zero + Number(digit))))
+}

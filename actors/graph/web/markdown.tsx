@@ -1,5 +1,4 @@
 // Renders a note with its links, embeds, tasks, footnotes and maths.
-import katex from 'katex'
 import footnotes from 'marked-footnote'
 import { useEffect, useRef } from 'react'
 import { call, toast, useCommand, useSession, useUrlState } from 'troupe/inspector'
@@ -13,6 +12,7 @@ import {
   sectionOf,
   toggleTask,
 } from '../markup.ts'
+import { renderFormula } from './formula.ts'
 import { maths } from '../maths.ts'
 import { replaceConflicts } from '../merge/conflict-markers.ts'
 import { NoteLink, useLive } from './parts.tsx'
@@ -118,18 +118,12 @@ function render(token: Tokens.Generic, children: ReactNode, note: Shown): ReactN
     case 'highlight':
       return <mark>{children}</mark>
     case 'maths': {
-      // MathML needs no fonts or style sheet.
-      const options = {
-        output: 'mathml',
-        displayMode: token['displayMode'] === true,
-        throwOnError: false,
-        strict: false,
-      } as const
+      const displayMode = token['displayMode'] === true
       return (
         <span
           className="note-maths"
-          tabIndex={options.displayMode || raw.length > shortFormulaLength ? 0 : undefined}
-          ref={(element) => void (element && katex.render(String(token['text']), element, options))}
+          tabIndex={displayMode || raw.length > shortFormulaLength ? 0 : undefined}
+          ref={(element) => void (element && renderFormula(String(token['text']), element, displayMode))}
         />
       )
     }

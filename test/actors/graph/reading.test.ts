@@ -1,5 +1,6 @@
 // Formulas in a note, and a note at an earlier time.
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { styledLetters } from '../../../actors/graph/maths.ts'
 import { versionAt } from '../../../actors/graph/api/version-at.ts'
 import { parseMarkdown } from '../../../actors/graph/markup.ts'
 import { maths } from '../../../actors/graph/maths.ts'
@@ -34,4 +35,19 @@ test('finds the version of a date or a time', async () => {
   expect(() => versionAt(graph, 'n', '2026-02-28')).toThrow(fault('graph-node-unknown'))
   for (const at of ['2026-02-30', '03/04/2026', '2026-03-01T12:00', '-1'])
     expect(() => versionAt(graph, 'n', at)).toThrow(fault('argument-invalid'))
+})
+
+test('mathematical alphabets keep every letter', () => {
+  const text = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789'
+  for (const variant of [
+    'bold',
+    'bold-italic',
+    'script',
+    'fraktur',
+    'double-struck',
+    'sans-serif',
+    'monospace',
+  ])
+    expect(styledLetters(text, variant).normalize('NFKC')).toBe(text)
+  expect(styledLetters('RE1', 'double-struck')).toBe('ℝ𝔼𝟙')
 })
