@@ -1,6 +1,6 @@
 // Merges the text of a file. Only the prose of a note can hold conflict markers; anything else keeps both versions.
 import { replaceConflicts, terminated } from './conflict-markers.ts'
-import { mergeText } from './merge-text.ts'
+import { mergeFilledItem, mergeText } from './merge-text.ts'
 import { mergeProperties } from './properties.ts'
 import { breaksBlock, hasMarkers, isJson, isPluginNote, isYaml } from './structured.ts'
 import type { Region } from './merge-text.ts'
@@ -38,7 +38,7 @@ function mergeMatter(sides: Sides, stamps: Stamps | undefined): Merged {
 
 /** `isData` means that a program reads the whole body. */
 function mergeBody([base, ours, theirs]: Sides, isData: boolean): Merged {
-  const merged = mergeText(base, ours, theirs)
+  const merged = mergeText(base, ours, theirs, mergeFilledItem)
   if (merged === ours || merged === theirs) return [merged]
   const isBroken = (text = ''): boolean => breaksBlock(text, [ours, theirs])
   if (isData) return hasMarkers(merged) || isBroken(merged) ? [ours, theirs] : [merged]

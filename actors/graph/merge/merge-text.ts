@@ -113,6 +113,15 @@ function mergeInsertions({ base, ours, theirs }: Region, isWholeText: boolean): 
   return isWholeText || resemble(linesOf(ours), linesOf(theirs)) ? undefined : ours + theirs
 }
 
+/** Both sides have filled in a template's empty list item, so each has added an item. */
+export function mergeFilledItem({ base, ours, theirs }: Region): string | undefined {
+  const [, bullet] = /^([ \t]*[-*+])(?: \[ \])? *\n$/.exec(base.join('')) ?? []
+  const isFilled = (side: string): boolean =>
+    side.startsWith(`${bullet} `) && !/^[ \t]*[-*+](?: \[.\])? *\n/.test(side)
+  if (bullet === undefined || ![ours, theirs].every(isFilled)) return undefined
+  return mergeInsertions({ base: [], ours, theirs }, false)
+}
+
 /** Only within one line: across lines, a word diff could move an edit to another line. */
 function mergeWords({ base, ours, theirs }: Region): string | undefined {
   const [line] = base

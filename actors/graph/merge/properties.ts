@@ -1,4 +1,5 @@
 // Merges front matter one property at a time, so that a conflict in one property does not affect the others.
+import { parse } from 'yaml'
 
 export type Sides = readonly [base: string, ours: string, theirs: string]
 /** The merged text, or the two versions. */
@@ -25,7 +26,7 @@ export function mergeProperties(
   if (base === undefined || ours === undefined || theirs === undefined) return undefined
   const merged = new Map<string, Merged>()
   for (const key of new Set([...ours.keys(), ...theirs.keys()])) {
-    const lines: Sides = [base.get(key) ?? '', ours.get(key) ?? '', theirs.get(key) ?? '']
+    const lines = withoutReformatting([base.get(key) ?? '', ours.get(key) ?? '', theirs.get(key) ?? ''])
     merged.set(key, mergeLines(withSharedKey(stamps.names.has(key) ? withLaterStamp(lines, stamps) : lines)))
   }
   const [ourOrder, theirOrder] = [orderOf(ours, theirs), orderOf(theirs, ours)]
@@ -61,6 +62,28 @@ function withLaterStamp(sides: Sides, stamps: Stamps): Sides {
   const line = firstLine(sides[later === ours ? 1 : 2])
   const stamped = (lines: string): string => line + lines.slice(firstLine(lines).length)
   return [stamped(sides[0]), stamped(sides[1]), stamped(sides[2])]
+}
+
+/** Obsidian rewrites the lists and quotes of all properties when one changes. That does not contest a new value. */
+function withoutReformatting(sides: Sides): Sides {
+  const [base, ours, theirs] = sides
+  if (new Set(sides).size < sides.length) return sides
+  if (isReformatted(base, ours)) return [base, base, theirs]
+  return isReformatted(base, theirs) ? [base, ours, base] : sides
+}
+
+function isReformatted(before: string, after: string): boolean {
+  // Comments and anchors are not part of the value.
+  if (/(^|\s)[#&]/.test(before + after)) return false
+  // The core schema tells 1 from "1", and the failsafe schema tells 1.1 from 1.10.
+  const valueOf = (lines: string): string =>
+    JSON.stringify(['core', 'failsafe'].map((schema): unknown => parse(lines, { schema, logLevel: 'error' })))
+  try {
+    return valueOf(before) === valueOf(after)
+  } catch {
+    // Invalid YAML is merged by its lines.
+    return false
+  }
 }
 
 /** If both sides have started the same list, its items are additions to an empty list. */

@@ -91,3 +91,22 @@ test('a stale save puts no markers into a block', async () => {
   expect(graph.get('n').text).toBe(versions[0])
   expect(graph.conflicts()).toMatchObject([{ conflicts: [{ field: 'content', versions }] }])
 })
+
+test('reformatting a property does not contest its new value', () => {
+  const [base, changed] = [matter('tags: [x]\nt: "hi"\n'), matter('tags: [x, z]\nt: "ho"\n')]
+  const reformatted = matter('tags:\n  - x\nt: hi\n')
+  expect(mergeNote([base, reformatted, changed], stamps)).toEqual([changed])
+  expect(mergeNote([base, changed, reformatted], stamps)).toEqual([changed])
+  expect(mergeNote([matter('v: 1.1\n'), matter('v: 1.10\n'), matter('v: 2\n')], stamps)).toHaveLength(2)
+})
+
+test.each(['- ', '- [ ] '])('two texts for the empty item "%s" become two items', (item) => {
+  const day = (...texts: string[]) =>
+    `## Tasks\n${texts.map((text) => `${item}${text}\n`).join('')}\n## Notes\n`
+  expect(mergeNote([day(''), day('buy milk'), day('fix bike')], stamps)).toEqual([
+    day('buy milk', 'fix bike'),
+  ])
+  expect(mergeNote([day(''), day('take 10 mg daily'), day('take 20 mg daily')], stamps)[0]).toContain(
+    '<<<<<<<',
+  )
+})
