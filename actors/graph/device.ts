@@ -124,8 +124,11 @@ export async function startDevice(
   const replicator = opening.adopt(new Replicator(log, roster, graph, options, warn), (started) =>
     started.stop(),
   )
-  const linked = opening.adopt(new LinkedFolder(graph, log, folder, { warn, isIgnored }), (started) =>
-    started.stop(),
+  const isReceiving = (): boolean =>
+    graph.hasDelayedChanges || replicator.connections.sessions.values().some((session) => session.isReceiving)
+  const linked = opening.adopt(
+    new LinkedFolder(graph, log, folder, { warn, isIgnored, isReceiving }),
+    (started) => started.stop(),
   )
   opening.defer(() => closing.abort())
 

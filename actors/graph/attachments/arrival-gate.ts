@@ -41,6 +41,10 @@ export class ArrivalGate {
     )
   }
 
+  get isHolding(): boolean {
+    return this.#awaited.size > 0
+  }
+
   /** Takes the positions of the unapplied entries, in order, and returns those that may be applied now. */
   admit(positions: number[]): number[] {
     if (this.#transfers.isOnDemand) return positions

@@ -32,13 +32,18 @@ const graphFolderMissingMsMin = 1_000
 const graphFolderScanMsMax = 60_000
 /** A copy over the folder counts as finished when it has reached no further file for this long. */
 const copyGapMs = 500
+/** The gap while the files that went back are too few for a pause, since they may be the first of a slow restore. */
+const restoreGapMs = 2_000
 const copyingMs = 10_000
 const retryMs = 3_000
+const receivingMs = 500
 const lastPassMs = 2_000
 const settlingPasses = 20
 
 export interface FolderOptions extends Pick<FolderParts, 'isIgnored'> {
   readonly warn: (message: string) => void
+  /** Whether more changes of other devices are known to follow those that the graph shows. */
+  readonly isReceiving?: () => boolean
 }
 
 export interface FolderStatus {
@@ -71,6 +76,7 @@ export class FolderSync {
   readonly #mutex = new Mutex()
   readonly #watcher: FolderWatcher
   readonly #warn: (message: string) => void
+  readonly #isReceiving: () => boolean
   readonly #onGraphChange = (): void => this.#schedule(0)
   readonly #changed = new Set<string>(['.'])
   #parts: FolderParts
@@ -85,7 +91,12 @@ export class FolderSync {
   #hasFailed = false
   #copying: { sinceMs: number; files: number; grewAtMs: number } | undefined
 
-  constructor(graph: Graph, log: FeedLog, root: string, { warn, isIgnored }: FolderOptions) {
+  constructor(
+    graph: Graph,
+    log: FeedLog,
+    root: string,
+    { warn, isIgnored, isReceiving = () => false }: FolderOptions,
+  ) {
     const { signal } = this.#stopped
     const [disk, synced] = [new Disk(root), new SyncedFiles(log)]
     const large = new LargeFiles(() => {
@@ -105,6 +116,7 @@ export class FolderSync {
     }
     this.#writer = new FolderWriter(this.#parts)
     this.#warn = warn
+    this.#isReceiving = isReceiving
     this.#watcher = new FolderWatcher(root, (path) => {
       if (isIgnored(path)) return
       this.#changed.add(path)
@@ -235,12 +247,13 @@ export class FolderSync {
     disk.verify()
     let survey = new Survey(this.#parts, files, missing, false)
     const missingMs = choice === undefined ? this.#timeUntilDeleted([...survey.gone], mustScan) : 0
-    const copyMs = this.#timeUntilCopied(survey, isReplaced, savingMs)
-    if (copyMs > 0) return this.#scanAgainIn(copyMs)
     const mass = findMassChange(this.#parts, survey, {
       isReplaced,
       isEmpty: this.#listing.files.length === 0,
     })
+    const gapMs = mass === undefined && survey.reverted.size > 0 ? restoreGapMs : copyGapMs
+    const copyMs = this.#timeUntilCopied(survey, isReplaced, savingMs, gapMs)
+    if (copyMs > 0) return this.#scanAgainIn(copyMs)
     if (mass !== undefined && choice === undefined)
       return missingMs > 0 ? this.#scanAgainIn(missingMs) : this.#pause(mass.cause, mass.changes)
     // A file that is being saved was not counted, so the cause of a pause may only seem to be gone.
@@ -263,6 +276,8 @@ export class FolderSync {
     for (const [signature, { size }] of this.#measured)
       if (size < largeFileBytes) this.#measured.delete(signature)
     if (savingMs === undefined) synced.identity = identity
+    // A conflict copy is permanent, so it must not be made of a save that the next received change replaces.
+    if (this.#isReceiving() && this.#writer.hasNewConflicts()) return this.#scanAgainIn(receivingMs)
     await this.#writer.write()
     this.#parts.large.dropUnclaimed()
     return savingMs ?? (missingMs > 0 ? missingMs : undefined)
@@ -363,16 +378,17 @@ export class FolderSync {
 
   /** A copy is judged as a whole, when it reaches no further files. The wait is limited, since a file may never rest. */
   #timeUntilCopied(
-    { reverted, rewritten }: Survey,
+    { reverted, rewritten, touched }: Survey,
     isReplaced: boolean,
     savingMs: number | undefined,
+    gapMs: number,
   ): number {
-    const [files, nowMs] = [reverted.size + rewritten.size, performance.now()]
+    const [files, nowMs] = [reverted.size + rewritten.size + touched.size, performance.now()]
     if (files === 0 && !isReplaced) return 0
     const copying = (this.#copying ??= { sinceMs: nowMs, files, grewAtMs: nowMs })
     if (files > copying.files) Object.assign(copying, { files, grewAtMs: nowMs })
     const restMs = nowMs < copying.sinceMs + copyingMs ? (savingMs ?? 0) : 0
-    return Math.max(restMs, copying.grewAtMs + copyGapMs - nowMs)
+    return Math.max(restMs, copying.grewAtMs + gapMs - nowMs)
   }
 
   #scanAgainIn(delayMs: number): number {

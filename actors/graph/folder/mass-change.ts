@@ -33,8 +33,12 @@ export function findMassChange(
   const reverted = survey.reverted.size
   if (isReplaced && !isEmpty && changes.some(({ change }) => change !== 'add'))
     return { cause: 'it was replaced by a folder with other contents', mayBeBackup: true, changes }
-  const isMostlyOverwritten = reverted + survey.rewritten.size > Math.max(1, total / 2)
-  if (reverted > 0 && (reverted + lost >= graphFolderReversalsMax || isMostlyOverwritten)) {
+  // Without a reverted file, a new status change time is more likely from chmod than from a copy.
+  const overwritten = reverted + survey.rewritten.size + (reverted > 0 ? survey.touched.size : 0)
+  const isMostlyOverwritten = overwritten > Math.max(1, total / 2)
+  // rsync writes only the files that differ, so restoring a whole backup may change very few.
+  const isFromBackup = survey.backdated.size > 0 && reverted + lost > 1
+  if (reverted > 0 && (reverted + lost >= graphFolderReversalsMax || isMostlyOverwritten || isFromBackup)) {
     const cause = `${reverted} of its files ${reverted === 1 ? 'has' : 'have'} returned to earlier contents`
     return { cause, mayBeBackup: true, changes }
   }

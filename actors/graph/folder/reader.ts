@@ -64,6 +64,7 @@ const describe = ({ file, hash, info, stamp }: FoundFile): Omit<SyncedFile, 'doc
   stamp,
   origin: originOf(info),
   mtimeMs: info.mtimeMs,
+  ctimeMs: info.ctimeMs,
 })
 
 /** Reports a failure as the file's problem. */
@@ -108,6 +109,7 @@ export class FolderReader {
         else if (
           old.stamp !== found.stamp ||
           old.mtimeMs !== found.info.mtimeMs ||
+          old.ctimeMs !== found.info.ctimeMs ||
           old.origin !== originOf(found.info)
         )
           synced.put({ ...old, ...describe(found) })

@@ -20,12 +20,14 @@ import type { DocumentRow } from '../store/document-index.ts'
 import type { Graph } from '../store/graph.ts'
 import type { NodeState } from '../store/node-state.ts'
 
+export function isContested({ index }: Graph, id: string): boolean {
+  return index.database.get('SELECT 1 FROM nodes JOIN conflicts ON node = key WHERE id = ?', id) !== undefined
+}
+
 export function addSideFiles(graph: Graph, { name, id, key }: DocumentRow): void {
   const { documents, database } = graph.index
   const attached = database.value<number>('SELECT count(*) FROM uses WHERE document = ?', key) ?? 0
-  const isContested =
-    database.get('SELECT 1 FROM nodes JOIN conflicts ON node = key WHERE id = ?', id) !== undefined
-  if (!isContested && attached <= Number(graph.index.typeOf(id) === 'file')) return
+  if (!isContested(graph, id) && attached <= Number(graph.index.typeOf(id) === 'file')) return
   graph.transact((transaction) => {
     const state = transaction.document(name)
     if (!state.exists) return

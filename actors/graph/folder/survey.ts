@@ -5,7 +5,7 @@ import { fileHash } from '../files/node-file.ts'
 import { idOf, isMarkdown } from '../files/source-file.ts'
 import { similarity, wordsOf } from '../merge/edits.ts'
 import { graphTextLengthMax } from '../store/operations.ts'
-import { originOf } from './disk.ts'
+import { originOf, signatureOf } from './disk.ts'
 import { baseOf } from './synced-files.ts'
 import type { Stats } from 'node:fs'
 import type { Attachment } from '../model.ts'
@@ -15,6 +15,11 @@ import type { FileVersion, SyncedFile } from './synced-files.ts'
 
 /** How many versions of a note are compared with a file that the link has not seen. */
 const searchedVersions = 200
+/** Two texts are versions of one note from this similarity of their words, and unrelated below the next. */
+const relatedSimilarity = 0.7
+const unrelatedSimilarity = 0.3
+/** Limits the search for renamed files, which compares each replaced text with each new one. */
+const comparedPairs = 10_000
 
 export interface FoundFile extends Attachment {
   readonly file: string
@@ -38,6 +43,10 @@ export class Survey {
   readonly isRestored: boolean
   /** The files that have returned to an earlier content. */
   readonly reverted: Set<FoundFile> = new Set()
+  /** The reverted files whose modification time has gone back too, as backup tools leave them. */
+  readonly backdated: Set<FoundFile> = new Set()
+  /** The files of which only the status change time differs, as after `cp -a` over them, or `chmod`. */
+  readonly touched: Set<FoundFile> = new Set()
   /** The files that were written again with the same content. */
   readonly rewritten: Set<FoundFile> = new Set()
   /** The record that a file continues, which has another path after a move. */
@@ -66,6 +75,7 @@ export class Survey {
     for (const each of this.added) this.#classify(each)
     this.#pair((each) => [this.#unchanged(each)])
     if (this.isRestored) this.#findOutdated()
+    else this.#pairReplaced()
     this.#pair(({ file }) => [synced.byFile.get(file)])
     const byId = Map.groupBy(this.gone, ({ file }) => idOf(file))
     this.#pair(({ file }) => byId.get(idOf(file)))
@@ -127,11 +137,18 @@ export class Survey {
     const known = this.#unchanged(found)
     if (known === undefined) {
       if (size > 0 && this.#hadContent(file, hash)) this.reverted.add(found)
+      const lastMs = this.#parts.synced.byFile.get(file)?.mtimeMs
+      if (this.reverted.has(found) && lastMs !== undefined && info.mtimeMs < lastMs) this.backdated.add(found)
     } else if (
       known.mtimeMs !== undefined &&
       (known.origin !== originOf(info) || known.mtimeMs !== info.mtimeMs)
     )
       this.rewritten.add(found)
+    else if (
+      (known.ctimeMs !== undefined && known.ctimeMs !== info.ctimeMs) ||
+      (known.stamp !== undefined && known.stamp !== signatureOf(info))
+    )
+      this.touched.add(found)
   }
 
   /** A backup of another device may have versions that this folder never held. */
@@ -163,10 +180,57 @@ export class Survey {
     }
   }
 
-  #resembles({ file, size }: FoundFile, old: SyncedFile): boolean {
-    const { disk, graph } = this.#parts
-    if (size > graphTextLengthMax || this.#taken.has(old)) return false
-    const { content = '' } = baseOf(old, graph.index.documents)
-    return similarity(wordsOf(content), wordsOf(readFileSync(join(disk.root, file), 'utf8'))) >= 0.7
+  /**
+   * A tool such as `sed -i` gives a renamed file a new inode. If an unrelated file has the old name by then, the
+   * document continues in the one file that has its text.
+   */
+  #pairReplaced(): void {
+    if (this.added.size < 2 || this.gone.size === 0) return
+    const replaced = new Map<SyncedFile, Set<string>>()
+    const candidates: FoundFile[] = []
+    for (const found of this.added) {
+      const old = this.#parts.synced.byFile.get(found.file)
+      if (old !== undefined && !this.#taken.has(old)) {
+        if (old.origin === originOf(found.info) || this.reverted.has(found)) continue
+        const words = this.#formerWords(old)
+        if (words.size === 0 || similarity(words, this.#words(found)) >= unrelatedSimilarity) continue
+        replaced.set(old, words)
+      }
+      candidates.push(found)
+    }
+    if (replaced.size === 0 || replaced.size * candidates.length > comparedPairs) return
+    const matches = candidates.flatMap((found) => {
+      const words = this.#words(found)
+      return [...replaced]
+        .filter(([old]) => posix.extname(old.file) === posix.extname(found.file))
+        .filter(([, former]) => similarity(former, words) >= relatedSimilarity)
+        .map(([old]) => ({ found, old }))
+    })
+    const [byFound, byOld] = [
+      Map.groupBy(matches, ({ found }) => found),
+      Map.groupBy(matches, ({ old }) => old),
+    ]
+    this.#pair((found) => {
+      const [match, second] = byFound.get(found) ?? []
+      return match && !second && byOld.get(match.old)?.length === 1 ? [match.old] : []
+    })
+  }
+
+  #resembles(found: FoundFile, old: SyncedFile): boolean {
+    if (found.size > graphTextLengthMax || this.#taken.has(old)) return false
+    return similarity(this.#formerWords(old), this.#words(found)) >= relatedSimilarity
+  }
+
+  #formerWords(record: SyncedFile): Set<string> {
+    return wordsOf(baseOf(record, this.#parts.graph.index.documents).content ?? '')
+  }
+
+  #words({ file, size }: FoundFile): Set<string> {
+    try {
+      return wordsOf(size > graphTextLengthMax ? '' : readFileSync(join(this.#parts.disk.root, file), 'utf8'))
+    } catch {
+      // The reader reports a file that cannot be read.
+      return new Set()
+    }
   }
 }

@@ -26,6 +26,8 @@ export interface SyncedFile extends FileVersion {
   readonly hash: string
   readonly origin: string | undefined
   readonly mtimeMs?: number | undefined
+  /** Unknown until a pass has seen the file, because renaming it into place changes this time. */
+  readonly ctimeMs?: number | undefined
   readonly stamp?: string | undefined
   /** Whether the document also had this path at `base`. */
   readonly isPlaced?: boolean
@@ -105,7 +107,7 @@ export class SyncedFiles {
     const writes = this.#log.readLocal<StagedFile[]>(writesRecord) ?? []
     if (writes.length === 0) return
     this.#log.atomically(() => {
-      for (const { record } of writes.filter(isWritten)) this.put(record)
+      for (const { record } of writes.filter(isWritten)) this.put({ ...record, ctimeMs: undefined })
       this.announce([])
     })
   }

@@ -9,7 +9,7 @@ import { changedMeanwhile, nameTaken, originOf, renameAdvice } from './disk.ts'
 import { largeFileBytes } from './large-files.ts'
 import { FileMover } from './mover.ts'
 import { settleSameName } from './same-name.ts'
-import { addSideFiles } from './side-files.ts'
+import { addSideFiles, isContested } from './side-files.ts'
 import type { Stats } from 'node:fs'
 import type { FileProblem } from '../files/listing.ts'
 import type { FileSource } from '../files/source-file.ts'
@@ -40,6 +40,14 @@ export class FolderWriter {
 
   constructor(parts: FolderParts) {
     this.#parts = parts
+  }
+
+  /** Whether a document that changed since the last write has a conflict, or wants the name of another. */
+  hasNewConflicts(): boolean {
+    const { graph } = this.#parts
+    return graph.index.documents
+      .changedAfter(this.#cursor)
+      .some(({ live, id, wanted }) => live === 1 && (id !== wanted || isContested(graph, id)))
   }
 
   async write(): Promise<void> {

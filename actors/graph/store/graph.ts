@@ -107,6 +107,11 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     return this.#formatLevel() < formatLevels.graphStableFileIds ? '2' : '3'
   }
 
+  /** Whether received changes wait for their attachments. @internal */
+  get hasDelayedChanges(): boolean {
+    return this.#gate.isHolding
+  }
+
   get version(): number {
     return this.index.version
   }

@@ -44,7 +44,8 @@ export interface Introduction {
 export type Frame =
   | WantFrame
   | PairFrame
-  | { kind: 'entries'; entries: Entry[] }
+  // `hasMore` announces another batch. Releases up to 0.3 neither send nor read it.
+  | { kind: 'entries'; entries: Entry[]; hasMore?: boolean }
   | ({ kind: 'chunk-request' } & ChunkRequest)
   | ({ kind: 'chunk-response' } & ChunkResponse)
   | { kind: 'ack' }
@@ -97,7 +98,11 @@ export function parseFrame(bytes: Uint8Array): Frame {
         box: frame['box'] ? parseBytes(frame['box']) : undefined,
       }
     case 'entries':
-      return { kind, entries: check.list(frame['entries'], 'entries', graphFrameEntriesMax).map(parseEntry) }
+      return {
+        kind,
+        entries: check.list(frame['entries'], 'entries', graphFrameEntriesMax).map(parseEntry),
+        ...(frame['hasMore'] === true && { hasMore: true }),
+      }
     case 'presence':
       return { kind, online: check.names(frame['online'], 'online') }
     case 'problem':

@@ -7,6 +7,7 @@ import type { FeedLog } from '../store/feed-log.ts'
 import type { Channel, Frame } from './protocol.ts'
 
 const responseMs = 120_000
+const nextBatchMs = 30_000
 const batchLimits = { bytes: 262_144, count: graphFrameEntriesMax }
 
 export class Session {
@@ -23,11 +24,17 @@ export class Session {
   #writing: Promise<void> = Promise.resolve()
   #isAwaitingAck = false
   #isClosed = false
+  #nextBatchDueAtMs = 0
 
   constructor(channel: Channel, log: FeedLog) {
     this.peer = channel.peer
     this.#channel = channel
     this.#log = log
+  }
+
+  /** Whether the peer has announced further entries, and they are not overdue. */
+  get isReceiving(): boolean {
+    return performance.now() < this.#nextBatchDueAtMs
   }
 
   /** Resolves when the connection ends, and rejects on an invalid frame. */
@@ -39,6 +46,8 @@ export class Session {
       if (frame.kind === 'ack') this.#isAwaitingAck = false
       if (frame.kind === 'want') this.heads = new Map(frame.heads)
       if (frame.kind === 'chunk-response') this.#waiting.shift()?.(frame)
+      if (frame.kind === 'entries')
+        this.#nextBatchDueAtMs = frame.hasMore ? performance.now() + nextBatchMs : 0
       handle(frame)
       if (frame.kind !== 'entries') continue
       for (const { feed, sequence } of frame.entries)
@@ -82,7 +91,10 @@ export class Session {
     const entries = this.#log.entriesAfter(heads, batchLimits)
     for (const { feed, sequence } of entries) this.heads.set(feed, sequence)
     this.#isAwaitingAck = entries.length > 0
-    if (this.#isAwaitingAck) this.send({ kind: 'entries', entries })
+    if (this.#isAwaitingAck) {
+      const hasMore = feeds.some((feed) => this.#log.head(feed) > (this.heads.get(feed) ?? 0))
+      this.send({ kind: 'entries', entries, hasMore })
+    }
     return entries.reduce((sum, { body, signature }) => sum + body.length + signature.length, 0)
   }
 

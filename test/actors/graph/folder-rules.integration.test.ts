@@ -169,3 +169,40 @@ test.skipIf(process.platform !== 'linux')(
     ])
   },
 )
+
+test.skipIf(!hasTools).each([
+  ['cp', 1],
+  ['rsync', 2],
+])('a backup that %s -a restores pauses, although it reverts only %i of the files', async (tool, count) => {
+  const { a, left, right, converge } = await linkedPair(notes(12, 'Old'))
+  const backup = folderWith()
+  run(left, 'cp', '-a', '.', backup)
+  for (const [file, text] of Object.entries(notes(count, 'Newer'))) write(right, file, text)
+  const newer = await converge()
+  run(left, tool, '-a', `${backup}/.`, '.')
+  expect((await a.folder.sync()).pending).toHaveLength(count)
+  await a.folder.sync('restore')
+  expect(await converge()).toEqual(newer)
+})
+
+test.skipIf(!hasTools)(
+  'an edit follows a rename with sed -i and reuse of the name, but not a copy',
+  async () => {
+    const [plan, soup] = [
+      'Meier will paint the fence and both doors in May\n',
+      'Meier roasts six tomatoes with garlic, salt and oil\n',
+    ]
+    const { left, right, converge } = await linkedPair({ 'plan.md': plan, 'soup.md': soup })
+    move(left, 'plan.md', 'archive.md')
+    write(left, 'plan.md', 'Nothing yet\n')
+    run(left, 'cp', 'soup.md', 'copy.md')
+    run(left, 'sed', '-i', 's/Meier/Meyer/', 'archive.md', 'soup.md')
+    for (const file of ['plan.md', 'soup.md']) edit(right, file, '\n', '\nDone\n')
+    expect(await converge()).toEqual({
+      'archive.md': `${plan.replace('Meier', 'Meyer')}Done\n`,
+      'plan.md': 'Nothing yet\n',
+      'soup.md': `${soup.replace('Meier', 'Meyer')}Done\n`,
+      'copy.md': soup,
+    })
+  },
+)
