@@ -68,9 +68,8 @@ export async function gradeLesson(
     ? 'The node crashed before this step. Only memory survived, with the timers: your variables began again.'
     : ''
   room.record('failed', problem.facts)
-  const feedback = clean(
-    [problem.facts, cause, problem.advice || explainWrongResult(code)].filter(Boolean).join(' '),
-  )
+  const advice = (problem.advice ?? '') === '' ? explainWrongResult(code) : problem.advice
+  const feedback = clean([problem.facts, cause, advice].filter(Boolean).join(' '))
   return { lesson: id, isPassed: false, feedback, ...record }
 }
 

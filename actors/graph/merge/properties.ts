@@ -72,12 +72,13 @@ function withoutReformatting(sides: Sides): Sides {
   return isReformatted(base, theirs) ? [base, ours, base] : sides
 }
 
+// The core schema tells 1 from "1", and the failsafe schema tells 1.1 from 1.10.
+const valueOf = (lines: string): string =>
+  JSON.stringify(['core', 'failsafe'].map((schema): unknown => parse(lines, { schema, logLevel: 'error' })))
+
 function isReformatted(before: string, after: string): boolean {
   // Comments and anchors are not part of the value.
   if (/(^|\s)[#&]/.test(before + after)) return false
-  // The core schema tells 1 from "1", and the failsafe schema tells 1.1 from 1.10.
-  const valueOf = (lines: string): string =>
-    JSON.stringify(['core', 'failsafe'].map((schema): unknown => parse(lines, { schema, logLevel: 'error' })))
   try {
     return valueOf(before) === valueOf(after)
   } catch {

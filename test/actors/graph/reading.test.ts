@@ -1,9 +1,8 @@
 // Formulas in a note, and a note at an earlier time.
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { styledLetters } from '../../../actors/graph/maths.ts'
 import { versionAt } from '../../../actors/graph/api/version-at.ts'
 import { parseMarkdown } from '../../../actors/graph/markup.ts'
-import { maths } from '../../../actors/graph/maths.ts'
+import { maths, styledLetters } from '../../../actors/graph/maths.ts'
 import { fault, open } from './support.ts'
 
 const formulasIn = (tokens: any[]): string[] =>
