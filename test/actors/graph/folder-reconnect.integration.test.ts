@@ -6,18 +6,21 @@ import { eventually, filesIn, folderWith, open } from './support.ts'
 
 test.each([
   ['image.png', () => `\0${randomBytes(8).toString('hex')}`],
-  ['drawing.canvas', () => JSON.stringify(randomBytes(140_000).toString('base64'))],
+  ['drawing.canvas', () => JSON.stringify(randomBytes(9).toString('base64'))],
 ])('only the last offline saves of %s conflict', async (file, content) => {
-  const [a, b] = [await open('a'), await open('b')]
+  const [a, b] = [await open('a', { ignore: ['padding'] }), await open('b', { ignore: ['padding'] })]
   const [left, right] = [folderWith({ [file]: content() }), folderWith()]
   await Promise.all([a.folder.add(left), b.folder.add(right)])
   await b.sync.pair((await a.sync.invite()).code)
   await eventually(() => Object.keys(filesIn(right))).toEqual([file])
   await b.sync.pause()
   const scan = () => Promise.all([a.folder.sync(), b.folder.sync()])
-  for (let save = 0; save < 4; save++) {
+  for (let save = 0; save < 3; save++) {
     for (const root of [left, right]) write(root, file, content())
     await scan()
+    // An ignored note fills a batch, so that the next save arrives separately.
+    if (file.endsWith('.canvas'))
+      a.put(`padding/${save}`, randomBytes(270_000).toString('base64url').replaceAll(/[-_]/g, ''))
   }
   const starts = (root: string) =>
     Object.values(filesIn(root))
