@@ -228,6 +228,7 @@ const builtIn: readonly Connector[] = [
       tls: { ...setting('connect with TLS, and check the certificate'), type: 'boolean' },
       ...tableOrQuery,
       ...tableSink,
+      parent,
     },
     load: async () => (await import('./mysql/driver.ts')).mysql,
   },

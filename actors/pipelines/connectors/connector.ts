@@ -45,6 +45,8 @@ export interface ReadContext extends ConnectorContext {
   readonly limit?: number | undefined
   /** The input of an HTTP source. */
   readonly parents?: Table | undefined
+  /** For each sink that the rows reach, whether it replaces the child rows of a parent. */
+  readonly replacesChildren?: readonly boolean[] | undefined
   /** Set in a run. See `WriteContext`. */
   readonly loadId?: string | undefined
   readonly typing: TypingOptions

@@ -59,6 +59,16 @@ export async function planLoad(workspace: Workspace, table: Table, options: Sink
     ...own.map((name) => `${quoteName(name)} IS NOT NULL`),
     ...parent.map((name) => `${quoteName(name)} IS NULL`),
   ]
+  const keyless = await workspace.value(`SELECT concat_ws(', ', ${nameList(parent)}) FROM ${latest}
+    GROUP BY ${nameList(parent)} HAVING count(DISTINCT ${isKept.join(' OR ')}) = 2 LIMIT 1`)
+  if (keyless !== null)
+    throw new Fault(
+      'key-invalid',
+      `Cannot upsert: a child of the parent ${keyless} has no value for the key ${nameList(own)}`,
+      {
+        hint: 'Choose a key that every child has, such as its position in the list. If a run can deliver a parent twice, set version.',
+      },
+    )
   const children = await workspace.table(`FROM ${latest} WHERE ${isKept.join(' OR ')}`)
   const rows = await workspace.table(
     `SELECT DISTINCT ${nameList(version ? [...parent, version] : parent)} FROM ${latest}`,
@@ -72,7 +82,7 @@ export async function planLoad(workspace: Workspace, table: Table, options: Sink
 async function planRows(
   workspace: Workspace,
   table: Table,
-  { mode, key = [], scope, version: versionName }: SinkOptions,
+  { mode, key = [], parent, scope, version: versionName }: SinkOptions,
 ): Promise<LoadPlan> {
   if (mode !== 'upsert') return { clears: mode === 'replace', scope, key: [], rows: table }
   for (const name of key) requireColumn(table.columns, name)
@@ -97,7 +107,11 @@ async function planRows(
     )
   }
   const version = versionName === undefined ? undefined : requireColumn(table.columns, versionName)
-  if (repeats !== '0')
+  if (repeats !== '0' && parent !== undefined)
+    workspace.warn(
+      `${repeats} child rows repeat the key ${nameList(key)} and are not written; to keep them, add their position in the list to the key`,
+    )
+  else if (repeats !== '0')
     workspace.log(
       `${repeats} rows repeat a key; the ${version ? 'highest version' : 'last row'} of each key is written`,
     )
@@ -134,6 +148,7 @@ export async function matchColumns<O extends SinkOptions>(
   options: O,
   existing: readonly string[],
 ): Promise<[Table, O]> {
+  if (existing.length === 0 && options.mode === 'upsert') await warnOfMissingSnapshot(workspace, table)
   function targetName(name: string): string {
     if (existing.includes(name)) return name
     const matches = existing.filter((each) => each.toLowerCase() === name.toLowerCase())
@@ -162,6 +177,18 @@ export async function matchColumns<O extends SinkOptions>(
       ),
     },
   ]
+}
+
+/** Changes that begin a new table, as after the table was dropped, lack the rows that have not changed. */
+async function warnOfMissingSnapshot(workspace: Workspace, table: Table): Promise<void> {
+  if (!table.columns.some(({ origin }) => origin !== undefined)) return
+  if (
+    (await workspace.value(`SELECT 1 FROM ${scan(table)} WHERE ${changeColumn} = 'truncate' LIMIT 1`)) ===
+    null
+  )
+    workspace.warn(
+      'The table is new, and lacks the rows of earlier runs; use "pipeline reset" to load all rows again',
+    )
 }
 
 export function cascadeRefused(target: string, child: string): Fault {

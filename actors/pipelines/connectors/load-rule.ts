@@ -114,6 +114,22 @@ export function isStale(
   return `coalesce(${loaded} < ${stored}, ${change === 'delete' ? 'false' : `${stored} IS NOT NULL`})`
 }
 
+/**
+ * SQL that is true if the target has a later version of the parent of a loaded row, which must then not be added.
+ * @param owned the table as `stored`, and a WHERE clause for the scope
+ * @param loaded the alias of the loaded row
+ */
+export function hasStaleParent(
+  plan: LoadPlan,
+  owned: string,
+  loaded: string,
+  comparable: (row: 'stored' | 'loaded', version: Column) => string,
+): string {
+  if (plan.parents === undefined || plan.version === undefined) return 'false'
+  const same = plan.parents.key.map((name) => `stored.${quoteName(name)} = ${loaded}.${quoteName(name)}`)
+  return `EXISTS (SELECT 1 FROM ${owned} AND ${same.join(' AND ')} AND ${isStale(plan, 'delete', comparable)})`
+}
+
 export function reportStale(
   workspace: Workspace,
   { version }: Pick<LoadPlan, 'version'>,

@@ -9,7 +9,7 @@ import { familyOf, fitsNumber, instantType, isInteger, nameList, quoteName, scan
 import { encodeValue } from '../data/records.ts'
 import { typeColumns } from '../data/typing.ts'
 import { cascadeRefused, conflictClause, loadsTable, planLoad } from './load-plan.ts'
-import { claimScope, inScope, isStale, reportStale } from './load-rule.ts'
+import { claimScope, hasStaleParent, inScope, isStale, reportStale } from './load-rule.ts'
 import { project } from './projection.ts'
 import { valueInvalid } from './value-fit.ts'
 import { prepareColumns } from './untyped-columns.ts'
@@ -112,7 +112,13 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
         rows,
       )
     }
-    const insert = `INSERT INTO ${target} AS stored (${nameList(plan.rows.columns)}) VALUES (${placeholders(plan.rows)})`
+    const values = `VALUES (${placeholders(plan.rows)})`
+    const row =
+      plan.parents === undefined
+        ? values
+        : `WITH excluded (${nameList(plan.rows.columns)}) AS (${values})
+            SELECT * FROM excluded WHERE NOT ${hasStaleParent(plan, owned, 'excluded', comparable)}`
+    const insert = `INSERT INTO ${target} AS stored (${nameList(plan.rows.columns)}) ${row}`
     const written = await runForRows(
       `${insert} ${conflictClause(plan, isStale(plan, 'upsert', comparable))}`,
       plan.rows,
@@ -298,29 +304,23 @@ function prepareTarget(
           `${alter} ADD _troupe_typed ${type}; ${alter} DROP ${name}; ${alter} RENAME _troupe_typed TO ${name}`,
         )
     },
-    prepare: () => createColumns(workspace, database, table, plan),
+    prepare: createColumns,
     mark: (name) => database.prepare(`INSERT OR IGNORE INTO ${loadsTable} (id) VALUES (?)`).run(markOf(name)),
   })
-}
 
-async function createColumns(
-  workspace: Workspace,
-  database: DatabaseSync,
-  table: string,
-  plan: LoadPlan,
-): Promise<void> {
-  const existing = columnsOf(database, table)
-  const added = []
-  for (const column of plan.rows.columns) {
-    if (findColumn(existing, column.name) !== undefined) continue
-    added.push(`${quoteName(column.name)} ${await sqliteType(workspace, plan.rows, column)}`)
+  async function createColumns(): Promise<void> {
+    const added = []
+    for (const column of plan.rows.columns) {
+      if (findColumn(existing, column.name) !== undefined) continue
+      added.push(`${quoteName(column.name)} ${await sqliteType(workspace, plan.rows, column)}`)
+    }
+    if (existing.length > 0) {
+      for (const column of added) database.exec(`ALTER TABLE ${quoteName(table)} ADD COLUMN ${column}`)
+      return
+    }
+    if (plan.key.length > 0) added.push(`PRIMARY KEY (${nameList(plan.key)})`)
+    database.exec(`CREATE TABLE ${quoteName(table)} (${added.join(', ')})`)
   }
-  if (existing.length > 0) {
-    for (const column of added) database.exec(`ALTER TABLE ${quoteName(table)} ADD COLUMN ${column}`)
-    return
-  }
-  if (plan.key.length > 0) added.push(`PRIMARY KEY (${nameList(plan.key)})`)
-  database.exec(`CREATE TABLE ${quoteName(table)} (${added.join(', ')})`)
 }
 
 async function sqliteType(workspace: Workspace, table: Table, { name, type }: Column): Promise<string> {

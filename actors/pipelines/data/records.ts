@@ -81,11 +81,24 @@ export class RecordWriter {
     if (this.rows === 0) for (const { name } of options.previous ?? []) this.#column(name)
     for (const name of Object.keys(options.types ?? {})) if (name !== '*') this.#column(name)
     if (this.#columns.size === 0) this.#column(placeholderColumn)
-    const names = uniqueNames([...this.#columns.keys()])
+    const names = uniqueNames(
+      Array.from(this.#columns.keys(), (key) => this.#knownName(key, options.previous ?? [])),
+    )
     const plans = [...this.#columns].map(([key, { index, families }]) =>
       planOf(names[index] ?? key, [...families], origin.find(({ name }) => name === key)?.type),
     )
     return typeColumns(this.#workspace, this.#spool.relation(plans.length), plans, options)
+  }
+
+  /** A field `ID` that became `ID_2` beside `id` keeps that column, also in a run that lacks `id` or has it later. */
+  #knownName(key: string, previous: readonly Column[]): string {
+    const numbered = previous.find(
+      ({ name }) => name.startsWith(key) && /^_\d+$/.test(name.slice(key.length)) && !this.#columns.has(name),
+    )
+    if (numbered === undefined) return key
+    return previous.some(({ name }) => name !== key && name.toLowerCase() === key.toLowerCase())
+      ? numbered.name
+      : key
   }
 
   #column(name: string): { index: number; families: Set<TypeFamily> } {

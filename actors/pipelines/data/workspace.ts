@@ -222,6 +222,10 @@ export class Workspace implements AsyncDisposable {
 
 /** Parquet has no 128-bit integers, and DuckDB would store them, and so every `sum`, as doubles. */
 function parquetType(type: string): string {
-  if (/^U?HUGEINT$/.test(type)) return 'DECIMAL(38,0)'
-  return type === '"NULL"' || /^ENUM.*\)$/.test(type) ? 'VARCHAR' : type
+  if (type === '"NULL"' || /^ENUM.*\)$/.test(type)) return 'VARCHAR'
+  // Quoted parts are the names of fields and the labels of enums.
+  return type.replaceAll(
+    /("[^"]*"|'[^']*')|\bU?HUGEINT\b/g,
+    (_, quoted?: string) => quoted ?? 'DECIMAL(38,0)',
+  )
 }

@@ -161,8 +161,12 @@ export async function checkRejected(
     rejected.rows >
     (task.rejectedMax ?? (!isTolerated && (task.check?.onFailure ?? 'fail') === 'fail' ? 0 : Infinity))
   ) {
+    const remedy =
+      task.write?.['entityKey'] !== undefined && task.write['idempotencyKey'] === undefined
+        ? 'The other rows were sent, and a new run would send them again. Set rejectedMax and use "pipeline rerun", and then load only the corrected rows.'
+        : 'Correct the data, or set rejectedMax on the task.'
     throw new Fault('rows-rejected', message, {
-      hint: 'See them with "pipeline rows --rejected". Correct the data, or set rejectedMax on the task.',
+      hint: `See them with "pipeline rows --rejected". ${remedy}`,
     })
   }
   workspace.warn(message)

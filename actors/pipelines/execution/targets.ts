@@ -14,6 +14,8 @@ export interface SinkNeeds {
   readonly isUpserted: boolean
   readonly isPostgresCopy: boolean
   readonly isReplaced: boolean
+  /** For each sink, whether it has a `parent`. */
+  readonly replacesChildren: readonly boolean[]
   /** Unknown if a sink is invalid. */
   readonly targets: Targets | undefined
 }
@@ -36,6 +38,7 @@ export async function needsOfSinks(
   return {
     allowsRepeats: upserts.every((isUpsert, index) => isUpsert || replaces[index]),
     isUpserted: sinks.length > 0 && !upserts.includes(false),
+    replacesChildren: sinks.map((sink) => sink['parent'] !== undefined),
     isReplaced: replaces.includes(true),
     isPostgresCopy: isDirect && resolved.every((sink) => sink?.connector.name === 'postgres'),
     targets: consumers === undefined || resolved.includes(undefined) ? undefined : targets,

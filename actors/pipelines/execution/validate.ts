@@ -162,6 +162,9 @@ function sinkProblem(
   if (!columns.some(({ name }) => name === changeColumn))
     return ['error', `Keep the column ${changeColumn}, or deleted rows would be written as empty ones`]
   const key = (sink?.options['key'] ?? []) as readonly string[]
+  const isOfEntities = sources.some(({ connector }) => connector.name === 'entities')
+  if (isOfEntities && columns.some(({ name, isKey }) => name === '_key' && isKey) && !key.includes('_key'))
+    return ['error', 'A deleted entity has only its _key, so its row could not be found. Use key: [_key].']
   const primary = columns.filter(({ isKey }) => isKey === true)
   const other = columns.find(
     ({ name, isKey, postgresType }) => key.includes(name) && isKey !== true && postgresType !== undefined,

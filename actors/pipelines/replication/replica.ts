@@ -4,6 +4,7 @@
 // change that the slot does not report. A table with such a change keeps its rows while it is copied to staging. The
 // slot is not confirmed meanwhile, so the log can be read again from the copy's snapshot: by an `Installation` while
 // other tables stream, and otherwise by the batch that installs the copy.
+import assert from 'node:assert/strict'
 import { Fault } from 'troupe'
 import { lsnNumber, lsnText } from '../connectors/postgres/pgoutput.ts'
 import { Background, stageTables } from './background.ts'
@@ -87,6 +88,15 @@ export class Replica {
     this.#state = state
     this.#position = lsnNumber(state.lsn)
     this.#log = log
+  }
+
+  /** Checks the invariants of `Phase`. */
+  #enter(next: Phase): void {
+    const names = [this.#phase.name, next.name]
+    const change = `A replica went from ${names.join(' to ')} with ${this.#staged.size} staged copies`
+    assert.ok(names.includes('streaming') && this.#phase.name !== next.name, change)
+    assert.equal(this.#staged.size > 0, names.includes('installing'), change)
+    this.#phase = next
   }
 
   get #staging(): Background<(Copy | TableFailure)[]> | undefined {
@@ -265,14 +275,14 @@ export class Replica {
   async #endInstallation(): Promise<void> {
     await using installation = this.#installation
     if (installation === undefined) return
-    this.#phase = { name: 'streaming' }
+    this.#enter({ name: 'streaming' })
     this.#turn = 'advance'
   }
 
   async #collectCopies(): Promise<void> {
     const [staging, installation] = [this.#staging, this.#installation]
     if (staging?.isDone === true) {
-      this.#phase = { name: 'streaming' }
+      this.#enter({ name: 'streaming' })
       for (const each of staging.result() ?? []) {
         if (each instanceof TableFailure) await this.#fail(each)
         else this.#staged.set(each.table.name, each)
@@ -299,16 +309,16 @@ export class Replica {
     if (copies.length === 0) {
       const stale = this.#tables.filter(({ name }) => !this.#paused.has(name) && !this.#entry(name)?.shape)
       if (stale.length > 0 && this.#phase.name === 'streaming')
-        this.#phase = {
+        this.#enter({
           name: 'staging',
           copies: new Background(stageTables(source, target, stale, this.#log)),
-        }
+        })
     } else if (this.#phase.name === 'streaming') {
       const transaction = await target.begin(this.#tables, true)
-      this.#phase = {
+      this.#enter({
         name: 'installing',
         installation: new Installation(source, transaction, copies, this.#state.tables),
-      }
+      })
     } else if (this.#turn === 'advance') await this.#installation?.advance(this.#tables, this.#position)
   }
 
@@ -342,7 +352,7 @@ export class Replica {
         Array.from(added, ([id, name]) => ({
           name,
           predecessors: [
-            this.#state.tables.find(({ layout }) => layout?.id === id)?.name ?? [],
+            this.#formerHolders([id, ...(this.#table(name)?.partitions ?? [])]),
             new Map(this.#state.renamed).get(name) ?? [],
           ].flat(),
         })),
@@ -351,6 +361,15 @@ export class Replica {
       this.#log(
         `${name}: It is copied whenever its checksum changes. A logged table with a primary key or REPLICA IDENTITY FULL can stream`,
       )
+  }
+
+  /** The copied tables that had the rows of any of these tables or partitions. */
+  #formerHolders(ids: readonly (number | undefined)[]): string[] {
+    return this.#state.tables
+      .filter(({ layout, shape }) =>
+        ids.some((id) => layout?.id === id || shape?.storage?.[String(id)] !== undefined),
+      )
+      .map(({ name }) => name)
   }
 
   #drop({ name }: CopiedTable): Promise<void> {

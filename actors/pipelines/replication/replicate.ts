@@ -206,7 +206,11 @@ async function follow(
   let replica: Replica | undefined
   try {
     const resync = summary.slot === '' ? (options.resync ?? []) : []
-    const unknown = await source.unknownTable([...resync, ...exclude])
+    const unmatched = exclude.filter(
+      (name) => !ends.stored?.excluded?.some(({ rule, table }) => rule === name && table !== undefined),
+    )
+    await source.checkExclusions(unmatched)
+    const unknown = await source.unknownTable([...resync, ...unmatched])
     if (unknown !== undefined) {
       const problem = `no table "${unknown}" to ${resync.includes(unknown) ? 'copy again' : 'exclude'}`
       // An excluded table may have been dropped since the first start.

@@ -44,9 +44,14 @@ export interface SourceColumn {
   readonly initial: string | null
 }
 
-export interface SourceTable {
+export interface TableIdentity {
   readonly id: number
   readonly name: string
+  /** The ids of its partitions, at any depth. */
+  readonly partitions: readonly number[]
+}
+
+export interface SourceTable extends TableIdentity {
   readonly quoted: string
   /** For a FROM clause: with the table's partitions, but without the tables that inherit from it. */
   readonly from: string
@@ -87,7 +92,7 @@ export interface Selection {
   /** The publication is an administrator's. */
   readonly isGiven: boolean
   /** Without it, a table must be published with all of its columns. */
-  readonly excludesColumn?: (table: Pick<SourceTable, 'id' | 'name'>, column: SourceColumn) => boolean
+  readonly excludesColumn?: (table: TableIdentity, column: SourceColumn) => boolean
 }
 
 /**
@@ -186,10 +191,13 @@ export async function sourceTables(client: Client, selection: Selection): Promis
   )
   return Array.from(rows, ({ isPartitioned, isReadable, membership, parts, labels, ...found }) => {
     const { id, name, key } = found
+    const partitions = parts.map((part) => part.id).filter((each) => each !== id)
     const member = members.get(id)
     const listed = member?.listed?.match(/\d+/g)?.map(Number)
     const hidden = found.columns.filter(
-      (column) => excludesColumn?.(found, column) === true || listed?.includes(column.number) === false,
+      (column) =>
+        excludesColumn?.({ id, name, partitions }, column) === true ||
+        listed?.includes(column.number) === false,
     )
     const columns = found.columns.filter((column) => !hidden.includes(column))
     const quoted = `${quoteName(schema)}.${quoteName(name)}`
@@ -229,6 +237,7 @@ export async function sourceTables(client: Client, selection: Selection): Promis
     const isPublished = isGiven ? member !== undefined : membership !== null
     return {
       ...found,
+      partitions,
       columns,
       hidden,
       quoted,

@@ -173,6 +173,18 @@ export class Source implements AsyncDisposable {
     })
   }
 
+  /** Throws for the exclusion of a key column, before the target can remember it. */
+  async checkExclusions(names: readonly string[]): Promise<void> {
+    for (const table of await this.#describe(this.client)) {
+      if (this.exclusions.matchTable(table)) continue
+      const name = table.key.map((column) => `${table.name}.${column}`).find((each) => names.includes(each))
+      if (name !== undefined)
+        throw new Fault('option-invalid', `Cannot exclude "${name}": it is part of the primary key`, {
+          hint: 'Keep the column, or exclude the whole table.',
+        })
+    }
+  }
+
   async unknownTable(names: readonly string[]): Promise<string | undefined> {
     const all = await this.#describe(this.client)
     return names.find(
@@ -190,7 +202,16 @@ export class Source implements AsyncDisposable {
     for (const table of await this.#describe(this.client)) {
       const { name, from, columns, problem } = table
       if (this.exclusions.matchTable(table)) continue
-      if (!needsColumns || columns.length > 0 || problem !== undefined) tables.push(table)
+      const revealed = this.exclusions.revealedBy(table)
+      if (revealed !== undefined)
+        tables.push({
+          ...table,
+          problem: cannotCapture(
+            name,
+            `a partition has the data of the excluded "${revealed}"; exclude it here too, or include it again`,
+          ),
+        })
+      else if (!needsColumns || columns.length > 0 || problem !== undefined) tables.push(table)
       else if ((await this.client.query(`SELECT FROM ${from} LIMIT 1`)).rowCount !== 0)
         tables.push({
           ...table,

@@ -1,4 +1,6 @@
 // Entities as a source and a sink, judged by `export`.
+import { rmSync } from 'node:fs'
+import { defineApp, defineEntity } from 'troupe'
 import { connect } from 'troupe/client'
 import { expect, test } from 'vitest'
 import { freePort } from '../../support/programs.ts'
@@ -70,4 +72,53 @@ test('sends each row once, and rejects the rows that accepts refuses', async () 
   await expect(local.write({ ...write, message: 'ad' }, [{ id: 'a' }])).rejects.toMatchObject({
     code: 'message-unknown',
   })
+})
+
+test('refuses to continue a load whose sent rows have moved, and does not send NaN as null', async () => {
+  await using service = await serveInProcess({ apps: [app] })
+  const local = project()
+  const write = { ...endpointOf(service), message: 'add', entityKey: 'id' }
+  const send = (...amounts: number[]) =>
+    local.write(
+      write,
+      amounts.map((amount) => ({ id: 'a', amount })),
+      { loadId: 'same' },
+    )
+  await send(1, -2, 4)
+  await expect(send(1, 4)).rejects.toMatchObject({ code: 'source-edited' })
+  await send(1, 2, 4)
+  await local.write(write, [{ id: 'a', amount: 8, weight: Number.NaN }])
+  expect((await local.read(endpointOf(service))).rows[1]).toMatchObject({ total: 7 })
+})
+
+test('follows fields that change their type, and warns of a lost table', async () => {
+  const note = defineEntity('order', {
+    state: () => ({}),
+    on: { set: ({ state }, fields: object) => void Object.assign(state, fields) },
+  })
+  await using service = await serveInProcess({ apps: [defineApp({ name: 'notes', entities: [note] })] })
+  const local = project()
+  const table = { path: 'w.duckdb', table: 't' }
+  const set = (key: string, fields: object) => service.node.entity(note, key).ask('set', fields)
+  const sync = (read = {}, key = '_key') =>
+    local.run({
+      tasks: {
+        a: { read: { ...endpointOf(service), ...read } },
+        b: { inputs: ['a'], write: { ...table, mode: 'upsert', key: [key] } },
+      },
+    })
+  await set('a', { age: 3, tags: [1] })
+  await expect(sync({}, 'age')).rejects.toThrow('key: [_key]')
+  await sync()
+  await set('a', { age: 'three' })
+  await set('b', { tags: '12' })
+  await sync({ fields: ['age', 'tags'] })
+  expect(new Set((await local.read(table)).rows)).toEqual(
+    new Set([
+      { _key: 'a', age: 'three', tags: [1] },
+      { _key: 'b', age: null, tags: '12' },
+    ]),
+  )
+  rmSync(local.path(table.path))
+  expect(JSON.stringify(await sync({ fields: ['age', 'tags'] }))).toContain('lacks the rows of earlier runs')
 })

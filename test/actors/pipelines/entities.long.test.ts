@@ -1,4 +1,6 @@
 // The entity source on a cluster and on PostgreSQL.
+import { readdirSync, readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { connect } from 'troupe/client'
 import { expect, test } from 'vitest'
 import { secret } from '../../node/postgres/servers.ts'
@@ -45,4 +47,60 @@ test.skipIf(postgresBin() === undefined)('follows writes and an erasure on Postg
   await using server = await startPostgres({ fsync: 'off' })
   await using service = await serveInProcess({ apps, store: { url: server.url, secret } })
   await follow(service)
+})
+
+test("the ticket shop's table equals its export after writes, erasures, a release and a failover", async () => {
+  const local = project({ 'package.json': '{"type":"module"}' })
+  const example = new URL('../../../examples/tickets/', import.meta.url)
+  const { resolve } = createRequire(import.meta.url)
+  const modules = { troupe: new URL('../../../index.ts', import.meta.url).href, zod: resolve('zod') }
+  function release(edit = (code: string) => code) {
+    for (const name of readdirSync(example).filter((each) => each.endsWith('.ts'))) {
+      const code = edit(readFileSync(new URL(name, example), 'utf8'))
+      local.put(
+        name,
+        code.replaceAll(/from '(troupe|zod)'/g, (_, id: 'troupe' | 'zod') => `from '${modules[id]}'`),
+      )
+    }
+  }
+  release()
+  await using cluster = await serveProcesses({
+    count: 3,
+    apps: [local.path('app.ts')],
+    env: { TROUPE_THREADS: '0' },
+  })
+  const { url, token } = cluster.nodes[0]!
+  using client = connect(url, { token })
+  const table = { path: 'w.duckdb', table: 'wallets' }
+  async function deposit(users: string) {
+    for (const user of users) await client.entity('wallet', user).ask('deposit', 20, { retry: true })
+  }
+  async function sync() {
+    const run = await local.run({
+      retry: { attemptsMax: 3 },
+      tasks: {
+        a: { read: { connector: 'entities', url, token, type: 'wallet' } },
+        b: { inputs: ['a'], write: { ...table, mode: 'upsert', key: ['_key'] } },
+      },
+    })
+    expect(run.tasks.flatMap(({ fault }) => fault ?? [])).toEqual([])
+    const exported = await Array.fromAsync(
+      client.stream<any>('export', { type: 'wallet' }),
+      ({ key, state }) => ({ _key: key, ...state }),
+    )
+    expect(new Set((await local.read(table)).rows)).toEqual(new Set(exported))
+    return exported
+  }
+  await deposit('abcdefgh')
+  expect(await sync()).toHaveLength(8)
+  await deposit('ai')
+  for (const user of 'bc') await client.call('erase', { actor: `wallet/${user}` })
+  expect(await sync()).toHaveLength(7)
+  release((code) => code.replace('({ credit: 0 })', `({ credit: 0, currency: 'EUR' })`))
+  for (const node of cluster.nodes) await node.restart()
+  expect(await sync()).toContainEqual({ _key: 'd', credit: 20, currency: 'EUR' })
+  await deposit('defg')
+  await cluster.nodes[2]!.kill()
+  await deposit('ahj')
+  expect(await sync()).toHaveLength(8)
 })

@@ -32,6 +32,26 @@ describe.skipIf(postgresBin() === undefined)('a replica', () => {
     expect(await sql('SELECT a.* FROM a, c')).toEqual([{ id: 1, other: 's' }])
   })
 
+  test('hides the data of detached and attached partitions', async () => {
+    const { sql, follow } = await pair('partitions')
+    const partitioned = (name: string) => `${create(`${name}1`)}
+      CREATE TABLE ${name} (LIKE ${name}1 INCLUDING ALL) PARTITION BY RANGE (id);
+      ALTER TABLE ${name} ATTACH PARTITION ${name}1 DEFAULT;`
+    const names = ['a', 'b', 'c']
+    await expect(follow(names.map(partitioned).join(''), { exclude: ['c.id'] })).rejects.toThrow(
+      'primary key',
+    )
+    await follow('', { exclude: ['a.secret', 'b'] })
+    await sql('ALTER TABLE c ENABLE ROW LEVEL SECURITY')
+    await follow(names.map((name) => `ALTER TABLE ${name} DETACH PARTITION ${name}1;`).join(''))
+    expect(await sql(`SELECT *, to_regclass('b1') AS b1 FROM a1`)).toEqual([{ id: 1, n: 1, b1: null }])
+    expect(await sql(`SELECT rowsecurity FROM pg_tables WHERE tablename = 'c1'`)).toEqual([
+      { rowsecurity: true },
+    ])
+    await expect(follow('ALTER TABLE c ATTACH PARTITION b1 DEFAULT')).rejects.toThrow('the excluded "b"')
+    expect(await sql('TABLE c')).toEqual([])
+  })
+
   test('streams a publication with a column list', async () => {
     const { sql, follow } = await pair('listed')
     await follow(`${create('a')} CREATE PUBLICATION p FOR TABLE a (id, n)`, { publication: 'p' })

@@ -1,4 +1,5 @@
 // Increments keep one schema, child rows follow their parents, and HTTP sources make the requests that APIs need.
+import { DuckDBInstance } from '@duckdb/node-api'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
@@ -22,6 +23,17 @@ test.for(['w.db', 'w.duckdb', 'postgres'])(
       new Set([
         { id: 1, sku: 'pen', fee: 900 },
         { id: 2, sku: 'pen', fee: null },
+      ]),
+    )
+    await expect(write([1, 'pen'], [1, null, 5])).rejects.toMatchObject({ code: 'key-invalid' })
+    await local.write(
+      { ...table, mode: 'upsert', key: ['id', 'sku'], parent: ['id'], version: 'fee' },
+      [1, 2].map((id) => ({ id, sku: 'ink', fee: 5 })),
+    )
+    expect(new Set((await local.read(table)).rows)).toEqual(
+      new Set([
+        { id: 1, sku: 'pen', fee: 900 },
+        { id: 2, sku: 'ink', fee: 5 },
       ]),
     )
   },
@@ -108,4 +120,51 @@ test("shows an API's error without the token", async () => {
   await expect(project().read({ connector: 'http', url, token: 's3cret' })).rejects.toThrow(
     '403: Bearer *** lacks a scope',
   )
+})
+
+test('an empty listing removes the children of its parent', async () => {
+  let items: object[] = []
+  const url = await api(() => items)
+  const local = project()
+  const write = {
+    path: 'w.db',
+    table: 't',
+    mode: 'upsert',
+    key: ['_parent_id', 'sku'],
+    parent: ['_parent_id'],
+  }
+  for (items of [[{ sku: 'pen' }], []]) {
+    await local.run({
+      tasks: {
+        a: { sql: 'SELECT 1 AS id' },
+        b: { inputs: ['a'], read: { connector: 'http', url, path: '{id}' } },
+        c: { inputs: ['b'], write },
+      },
+    })
+    expect(local.sql('w.db', 'SELECT sku FROM t')).toEqual(items)
+  }
+})
+
+test('fields that differ only in case keep their columns', async () => {
+  const local = project({ 'in.json': '[{"id":1,"ID":2}]' })
+  const { checkpoint } = await local.read({ path: 'in.json' })
+  local.put('in.json', '[{"ID":3}]')
+  expect((await local.read({ path: 'in.json' }, { checkpoint })).rows).toEqual([{ id: null, ID_2: 3 }])
+})
+
+test('reads the DuckDB types that Parquet lacks, and names a file that it cannot open', async () => {
+  const local = project({ 'bad.duckdb': 'text' })
+  const instance = await DuckDBInstance.create(local.path('in.duckdb'))
+  const connection = await instance.connect()
+  await connection.run(
+    'CREATE TABLE t AS SELECT INTERVAL 4 MICROSECONDS AS i, [9007199254740993::HUGEINT] AS h',
+  )
+  connection.closeSync()
+  instance.closeSync()
+  expect((await local.read({ path: 'in.duckdb', table: 't' })).rows).toEqual([
+    { i: '00:00:00.000004', h: ['9007199254740993'] },
+  ])
+  await expect(local.read({ path: 'bad.duckdb', table: 't' })).rejects.toMatchObject({
+    code: 'connector-failed',
+  })
 })

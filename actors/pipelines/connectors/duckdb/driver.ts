@@ -12,7 +12,7 @@ import {
 import { typeColumns } from '../../data/typing.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { loadsTable, matchColumns, planLoad } from '../load-plan.ts'
-import { claimScope, comparableIn, inScope, isStale, reportStale } from '../load-rule.ts'
+import { claimScope, comparableIn, hasStaleParent, inScope, isStale, reportStale } from '../load-rule.ts'
 import { prepareColumns, untypedComment } from '../untyped-columns.ts'
 import { valueInvalid } from '../value-fit.ts'
 import { attach } from './file.ts'
@@ -33,7 +33,14 @@ export const duckdb: Driver<DuckDbOptions> = {
     await using _ = await attach(own, options.path, 'read')
     // A view in the file could otherwise read any other file.
     await own.confine([])
-    const table = await own.table(`FROM ${nameOf(options)} ${limit === undefined ? '' : `LIMIT ${limit}`}`)
+    // Parquet would drop the microseconds of an interval, and the offset of a time.
+    const list = (await own.describe(`FROM ${nameOf(options)}`)).map(
+      ({ name, type }, index) =>
+        `#${index + 1}${/^(INTERVAL|TIME WITH TIME ZONE)$/.test(type) ? '::VARCHAR' : ''} AS ${quoteName(name)}`,
+    )
+    const table = await own.table(
+      `SELECT ${list.join(', ')} FROM ${nameOf(options)} ${limit === undefined ? '' : `LIMIT ${limit}`}`,
+    )
     if (typing.types === undefined) return { table: await workspace.table(`FROM ${scan(table)}`) }
     const texts = table.columns.map((column, index) => `${toText(column)} AS c${index}`)
     return {
@@ -89,7 +96,8 @@ export const duckdb: Driver<DuckDbOptions> = {
     if (key.length === 0) await own.query(`INSERT INTO ${target} BY NAME FROM ${loaded(rows)}`)
     else {
       const columns = rows.columns.map(({ name }) => quoteName(name))
-      const written = await own.value(`MERGE INTO ${target} AS stored USING ${loaded(rows)} ON ${same(key)}
+      const current = `(FROM ${loaded(rows)} WHERE NOT ${hasStaleParent(plan, owned, 'loaded', comparableIn)}) AS loaded`
+      const written = await own.value(`MERGE INTO ${target} AS stored USING ${current} ON ${same(key)}
         WHEN MATCHED AND NOT ${isStale(plan, 'upsert', comparableIn)}
           THEN UPDATE SET ${columns.map((name) => `${name} = loaded.${name}`).join(', ')}
         WHEN NOT MATCHED THEN INSERT (${nameList(rows.columns)}) VALUES (${columns.map((name) => `loaded.${name}`).join(', ')})`)
@@ -122,7 +130,7 @@ async function columnsOf(
 async function createColumns(
   workspace: Workspace,
   options: DuckDbOptions,
-  { rows }: LoadPlan,
+  { rows, clears, origin, scope = {} }: LoadPlan,
 ): Promise<void> {
   const target = nameOf(options)
   await workspace.query(`CREATE TABLE IF NOT EXISTS ${target} AS FROM ${scan(rows)} LIMIT 0`)
@@ -137,6 +145,14 @@ async function createColumns(
         WHERE TRY_CAST(TRY_CAST(${name} AS ${other}) AS ${own}) IS DISTINCT FROM ${name} LIMIT 1`)
     const misfit = await misfitIn(scan(rows), column.type, type)
     if (misfit === null) continue
+    // A snapshot replaces every stored value, so the column can follow its source to another kind of type.
+    const isSnapshot = clears && origin !== undefined && Object.keys(scope).length === 0
+    if (isSnapshot && familyOf(type) !== familyOf(column.type)) {
+      await workspace.query(
+        `ALTER TABLE ${target} ALTER ${name} TYPE ${column.type} USING TRY_CAST(${name} AS ${column.type})`,
+      )
+      continue
+    }
     const isExact = isInteger(column.type) || column.type.startsWith('DECIMAL')
     const wider = isExact ? `DECIMAL(38,${Math.max(scaleOf(type), scaleOf(column.type))})` : column.type
     if (

@@ -20,9 +20,14 @@ export async function attach(
   // DuckDB's lock excludes only other processes, so two tasks could corrupt the file. SQLite's also excludes threads.
   if (use === 'write' || existsSync(`${path}.lock`))
     await execWhenFree(stack.use(new DatabaseSync(`${path}.lock`)), 'BEGIN IMMEDIATE', workspace.signal)
-  await workspace.query(
-    `ATTACH ${quoteText(path)} AS file (TYPE duckdb${use === 'read' ? ', READ_ONLY' : ''}); BEGIN`,
-  )
+  await workspace
+    .query(`ATTACH ${quoteText(path)} AS file (TYPE duckdb${use === 'read' ? ', READ_ONLY' : ''}); BEGIN`)
+    .catch((error: unknown) => {
+      if (!Fault.is(error) || error.code !== 'sql-failed') throw error
+      throw new Fault('connector-failed', `Cannot open the DuckDB file: ${error.message}`, {
+        hint: 'Close other programs that have the file open, and check its format and permissions.',
+      })
+    })
   stack.defer(async () => {
     // After a commit there is nothing to roll back.
     await workspace.query('ROLLBACK').catch(() => undefined)

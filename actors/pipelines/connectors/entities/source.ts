@@ -2,7 +2,7 @@
 import { Fault } from 'troupe'
 import { asCaptured, changeColumn, nameList } from '../../data/columns.ts'
 import { isRecord } from '../../data/json.ts'
-import { RecordWriter } from '../../data/records.ts'
+import { JsonText, RecordWriter } from '../../data/records.ts'
 import type { Client } from 'troupe/client'
 import type { ReadContext, ReadResult } from '../connector.ts'
 
@@ -33,6 +33,8 @@ export async function readStates(
   writer.declare([keyColumn, changeColumn, ...(fields ?? [])])
   // A state has dates of its own, so a string stays text even if it looks like a date.
   const textColumns = new Set([keyColumn, changeColumn, ...(typing.textColumns ?? [])])
+  // A column that has had nested values stays JSON, in which the text "12" differs from the number.
+  const nested = new Set(typing.previous?.filter(({ type }) => type === 'JSON').map(({ name }) => name))
   const unseen = new Set(since === 'start' ? fields : [])
   const changes = client.stream('export', { type, since }, { signal: workspace.signal })
   for await (const change of changes as AsyncIterable<Change>) {
@@ -55,7 +57,9 @@ export async function readStates(
             },
           )
       }
-      const cells = Object.fromEntries(entries.map(([name, value]) => [name, cellOf(value)]))
+      const cells = Object.fromEntries(
+        entries.map(([name, value]) => [name, nested.has(name) ? jsonCellOf(value) : cellOf(value)]),
+      )
       writer.add({ ...cells, [keyColumn]: change.key, [changeColumn]: 'upsert' })
     }
     if (writer.rows > limit) break
@@ -86,4 +90,8 @@ function cellOf(value: unknown): unknown {
   if ('$date' in value) return value['$date']
   if ('$bigint' in value) return BigInt(String(value['$bigint']))
   return '$number' in value ? Number(value['$number']) : value
+}
+
+function jsonCellOf(value: unknown): JsonText | null {
+  return cellOf(value) === null ? null : new JsonText(JSON.stringify(value))
 }

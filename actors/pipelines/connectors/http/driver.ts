@@ -7,7 +7,8 @@ import { Listing } from './listing.ts'
 import { isRecord } from '../../data/json.ts'
 import { listingsOf, postOf } from './requests.ts'
 import { SavedPages } from './saved-pages.ts'
-import type { Driver } from '../connector.ts'
+import type { Row } from '../../data/columns.ts'
+import type { Driver, ReadContext } from '../connector.ts'
 import type { ClientOptions, Reply } from './client.ts'
 import type { PagingOptions } from './listing.ts'
 
@@ -33,6 +34,7 @@ export const http: Driver<HttpOptions> = {
       excerpt: client.excerpt.bind(client),
     }
     for await (const { path, parent } of listingsOf(options.path, context)) {
+      const rowsBefore = writer.rows
       const url = firstUrl({ ...options, path })
       if (cursor !== undefined && options.cursorParam !== undefined)
         url.searchParams.set(options.cursorParam, cursor.value)
@@ -41,6 +43,7 @@ export const http: Driver<HttpOptions> = {
           writer.add(parent ? { ...(isRecord(record) ? record : { value: record }), ...parent } : record)
         if (writer.rows >= limit) break
       }
+      if (parent !== undefined && writer.rows === rowsBefore) addChildless(writer, parent, context)
       if (writer.rows >= limit) break
     }
     return { table: await writer.finish(typing) }
@@ -55,6 +58,21 @@ export const http: Driver<HttpOptions> = {
       offset += lines.length
     }
   },
+}
+
+/** A row with only the parent's columns makes a sink with `parent` delete the children of earlier runs. */
+function addChildless(
+  writer: RecordWriter,
+  parent: Row,
+  { workspace, typing, replacesChildren = [] }: ReadContext,
+): void {
+  if (typing.previous === undefined || !replacesChildren.includes(true)) return
+  if (replacesChildren.includes(false))
+    return workspace.warn(
+      `The listing of ${JSON.stringify(parent)} is empty, but its stored rows stay, because not every sink of this source has a parent`,
+    )
+  writer.declare(typing.previous.map(({ name }) => name))
+  writer.add(parent)
 }
 
 function firstUrl({ url: base, path, search = {} }: HttpOptions): URL {

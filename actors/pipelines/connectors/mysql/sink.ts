@@ -32,7 +32,7 @@ export async function writeTable(
   const existing = columns.map(({ name }) => name)
   const labelled = columns.filter(({ declared }) => /^(enum|set)\(/.test(declared)).map(({ name }) => name)
   const plan = await planLoad(workspace, ...(await matchColumns(workspace, input, given, existing)))
-  const { key, rows, deletes } = plan
+  const { key, rows, deletes, parents } = plan
   // Changes of tables commit by themselves, so they come first.
   await prepareTarget(workspace, session, table, plan)
   const loads = `${identifier(database)}.${loadsTable}`
@@ -40,10 +40,10 @@ export async function writeTable(
     await session.query(
       `CREATE TABLE IF NOT EXISTS ${loads} (id char(64) PRIMARY KEY, loaded_at datetime DEFAULT CURRENT_TIMESTAMP) ENGINE = InnoDB`,
     )
-  async function stage(name: string, staged: Table): Promise<string> {
+  async function stage(name: string, staged: Table, by = key): Promise<string> {
     const quoted = `${identifier(database)}.${name}`
     await session.query(
-      `CREATE TEMPORARY TABLE ${quoted} (PRIMARY KEY (${list(key)})) SELECT ${list(staged.columns)} FROM ${target} LIMIT 0`,
+      `CREATE TEMPORARY TABLE ${quoted} (PRIMARY KEY (${list(by)})) SELECT ${list(staged.columns)} FROM ${target} LIMIT 0`,
     )
     await insert(workspace, session, quoted, staged, labelled)
     return `${quoted} AS staged`
@@ -51,6 +51,7 @@ export async function writeTable(
   const removed =
     deletes === undefined || deletes.rows === 0 ? undefined : await stage('_troupe_deletes', deletes)
   const staged = key.length === 0 ? undefined : await stage('_troupe_rows', rows)
+  const delivered = parents && (await stage('_troupe_parents', parents.rows, parents.key))
 
   await session.query('START TRANSACTION')
   if (
@@ -73,8 +74,19 @@ export async function writeTable(
     await insert(workspace, session, target, rows, labelled)
   } else {
     // ON DUPLICATE KEY UPDATE would also overwrite a row that is equal in another unique column.
-    const same = key.map((name) => `${target}.${identifier(name)} = staged.${identifier(name)}`).join(' AND ')
+    const sameIn = (names: readonly string[]): string =>
+      names.map((name) => `${target}.${identifier(name)} = staged.${identifier(name)}`).join(' AND ')
+    const same = sameIn(key)
     const names = rows.columns.map(({ name }) => identifier(name))
+    if (parents !== undefined) {
+      const [isChild, isOlder] = [`${sameIn(parents.key)} AND ${scope}`, isStale(plan, 'delete', comparable)]
+      await session.query(`DELETE ${target} FROM ${target} JOIN ${delivered} ON ${isChild}
+        WHERE NOT ${isOlder} AND NOT EXISTS (SELECT 1 FROM ${staged} WHERE ${same})`)
+      const outdated = await session.query(
+        `DELETE ${identifier(database)}.staged FROM ${staged} JOIN ${target} ON ${isChild} WHERE ${isOlder}`,
+      )
+      reportStale(workspace, plan, outdated.affected)
+    }
     if (removed !== undefined)
       await session.query(
         `DELETE ${target} FROM ${target} JOIN ${removed} ON ${same} WHERE ${scope} AND NOT ${isStale(plan, 'delete', comparable)}`,

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises'
 import { familyOf, nameList, quoteName, quoteText, scan } from '../../data/columns.ts'
 import { loadLibrary } from '../../data/libraries.ts'
 import { conflictClause, loadsTable, matchColumns, planLoad } from '../load-plan.ts'
-import { claimScope, inScope, isStale, reportStale } from '../load-rule.ts'
+import { claimScope, hasStaleParent, inScope, isStale, reportStale } from '../load-rule.ts'
 import { project } from '../projection.ts'
 import { connect, copyOut, tableName, withSchema } from './session.ts'
 import { checkNoCascade, columnTypes, prepareTarget, withEnums } from './target.ts'
@@ -107,6 +107,9 @@ export const postgres: Driver<
         )
         await client.query(`DELETE FROM ${owned} AND NOT EXISTS (SELECT FROM troupe_rows excluded WHERE ${same}) AND EXISTS (
           SELECT FROM troupe_parents excluded WHERE ${isChild.join(' AND ')} AND NOT ${isStale(plan, 'delete', comparable)})`)
+        await client.query(
+          `DELETE FROM troupe_rows excluded WHERE ${hasStaleParent(plan, owned, 'excluded', comparable)}`,
+        )
       }
       // Rows that stay are not deleted, which keeps the rows that refer to them.
       if (plan.clears)
