@@ -83,6 +83,12 @@ export async function validatePipeline(source: unknown, options: ValidateOptions
       const sources = sourcesOf(pipeline, name).flatMap(([each]) => endpoints.get(each) ?? [])
       const problem = sinkProblem(task.write, endpoints.get(name), sources, result)
       if (problem !== undefined) report(...problem)
+      const { mode, key } = endpoints.get(name)?.options ?? {}
+      const isOfEntities = task.inputs?.some(
+        (input) => pipeline.tasks[input]?.read && endpoints.get(input)?.connector.name === 'entities',
+      )
+      if (isOfEntities && mode === 'upsert' && Array.isArray(key) && !key.includes('_key'))
+        report('error', 'A deleted entity has only its _key, so its row could not be found. Use key: [_key].')
     } else if (result.columns.length === 0 && ['read', 'javascript', 'python'].includes(kindOf(task))) {
       report('warning', 'Its columns are known only in a run, so later tasks are checked for syntax only')
     }
@@ -162,9 +168,6 @@ function sinkProblem(
   if (!columns.some(({ name }) => name === changeColumn))
     return ['error', `Keep the column ${changeColumn}, or deleted rows would be written as empty ones`]
   const key = (sink?.options['key'] ?? []) as readonly string[]
-  const isOfEntities = sources.some(({ connector }) => connector.name === 'entities')
-  if (isOfEntities && columns.some(({ name, isKey }) => name === '_key' && isKey) && !key.includes('_key'))
-    return ['error', 'A deleted entity has only its _key, so its row could not be found. Use key: [_key].']
   const primary = columns.filter(({ isKey }) => isKey === true)
   const other = columns.find(
     ({ name, isKey, postgresType }) => key.includes(name) && isKey !== true && postgresType !== undefined,

@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs'
 import { defineApp, defineEntity } from 'troupe'
 import { connect } from 'troupe/client'
+import { validatePipeline } from 'troupe/pipelines'
 import { expect, test } from 'vitest'
 import { freePort } from '../../support/programs.ts'
 import { serveInProcess } from '../../support/serve.ts'
@@ -100,15 +101,16 @@ test('follows fields that change their type, and warns of a lost table', async (
   const local = project()
   const table = { path: 'w.duckdb', table: 't' }
   const set = (key: string, fields: object) => service.node.entity(note, key).ask('set', fields)
-  const sync = (read = {}, key = '_key') =>
-    local.run({
-      tasks: {
-        a: { read: { ...endpointOf(service), ...read } },
-        b: { inputs: ['a'], write: { ...table, mode: 'upsert', key: [key] } },
-      },
-    })
+  const pipelineOf = (read = {}, key = '_key') => ({
+    name: 'test',
+    tasks: {
+      a: { read: { ...endpointOf(service), ...read } },
+      b: { inputs: ['a'], write: { ...table, mode: 'upsert', key: [key] } },
+    },
+  })
+  const sync = (read = {}) => local.run(pipelineOf(read))
   await set('a', { age: 3, tags: [1] })
-  await expect(sync({}, 'age')).rejects.toThrow('key: [_key]')
+  expect(JSON.stringify((await validatePipeline(pipelineOf({}, 'age'))).issues)).toContain('key: [_key]')
   await sync()
   await set('a', { age: 'three' })
   await set('b', { tags: '12' })

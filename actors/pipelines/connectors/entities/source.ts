@@ -34,7 +34,7 @@ export async function readStates(
   // A state has dates of its own, so a string stays text even if it looks like a date.
   const textColumns = new Set([keyColumn, changeColumn, ...(typing.textColumns ?? [])])
   // A column that has had nested values stays JSON, in which the text "12" differs from the number.
-  const nested = new Set(typing.previous?.filter(({ type }) => type === 'JSON').map(({ name }) => name))
+  const nested = new Set(typing.previous?.filter((each) => each.type === 'JSON').map(({ name }) => name))
   const unseen = new Set(since === 'start' ? fields : [])
   const changes = client.stream('export', { type, since }, { signal: workspace.signal })
   for await (const change of changes as AsyncIterable<Change>) {

@@ -78,15 +78,12 @@ export async function writeTable(
       names.map((name) => `${target}.${identifier(name)} = staged.${identifier(name)}`).join(' AND ')
     const same = sameIn(key)
     const names = rows.columns.map(({ name }) => identifier(name))
-    if (parents !== undefined) {
-      const [isChild, isOlder] = [`${sameIn(parents.key)} AND ${scope}`, isStale(plan, 'delete', comparable)]
+    const isChild = parents === undefined ? 'false' : `${sameIn(parents.key)} AND ${scope}`
+    const isOlder = isStale(plan, 'delete', comparable)
+    const hasStaleParent = `EXISTS (SELECT 1 FROM ${target} WHERE ${isChild} AND ${isOlder})`
+    if (delivered !== undefined)
       await session.query(`DELETE ${target} FROM ${target} JOIN ${delivered} ON ${isChild}
         WHERE NOT ${isOlder} AND NOT EXISTS (SELECT 1 FROM ${staged} WHERE ${same})`)
-      const outdated = await session.query(
-        `DELETE ${identifier(database)}.staged FROM ${staged} JOIN ${target} ON ${isChild} WHERE ${isOlder}`,
-      )
-      reportStale(workspace, plan, outdated.affected)
-    }
     if (removed !== undefined)
       await session.query(
         `DELETE ${target} FROM ${target} JOIN ${removed} ON ${same} WHERE ${scope} AND NOT ${isStale(plan, 'delete', comparable)}`,
@@ -97,13 +94,16 @@ export async function writeTable(
     reportStale(
       workspace,
       plan,
-      Number(await session.value(`SELECT count(*) FROM ${target} JOIN ${staged} ON ${same} WHERE ${stale}`)),
+      Number(
+        await session.value(`SELECT count(*) FROM ${staged}
+        WHERE EXISTS (SELECT 1 FROM ${target} WHERE ${same} AND ${stale}) OR ${hasStaleParent}`),
+      ),
     )
     await session.query(
       `UPDATE ${target} JOIN ${staged} ON ${same} SET ${names.map((name) => `${target}.${name} = staged.${name}`).join(', ')} WHERE NOT ${stale}`,
     )
     await session.query(`INSERT INTO ${target} (${names.join(', ')}) SELECT ${names.join(', ')} FROM ${staged}
-      WHERE NOT EXISTS (SELECT 1 FROM ${target} WHERE ${same})`)
+      WHERE NOT EXISTS (SELECT 1 FROM ${target} WHERE ${same}) AND NOT ${hasStaleParent}`)
   }
   await session.query('COMMIT')
 }
