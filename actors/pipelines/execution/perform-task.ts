@@ -162,9 +162,9 @@ export async function checkRejected(
     (task.rejectedMax ?? (!isTolerated && (task.check?.onFailure ?? 'fail') === 'fail' ? 0 : Infinity))
   ) {
     const remedy =
-      task.write?.['entityKey'] !== undefined && task.write['idempotencyKey'] === undefined
-        ? 'The other rows were sent, and a new run would send them again. Set rejectedMax and use "pipeline rerun", and then load only the corrected rows.'
-        : 'Correct the data, or set rejectedMax on the task.'
+      task.write?.['entityKey'] === undefined || task.write['idempotencyKey'] !== undefined
+        ? 'Correct the data, or set rejectedMax on the task.'
+        : 'The other rows were sent, and a new run would send them again. Set rejectedMax and use "pipeline rerun", and then load only the corrected rows.'
     throw new Fault('rows-rejected', message, {
       hint: `See them with "pipeline rows --rejected". ${remedy}`,
     })
