@@ -37,6 +37,8 @@ const restoreGapMs = 2_000
 const copyingMs = 10_000
 const retryMs = 3_000
 const receivingMs = 500
+/** How many passes in a row may wait for files that are being saved, in order to read related changes together. */
+const groupingPasses = 3
 const lastPassMs = 2_000
 const settlingPasses = 20
 
@@ -89,6 +91,7 @@ export class FolderSync {
   #paused: { cause: string; changes: readonly PendingChange[] | undefined } | undefined
   #timer: { handle: NodeJS.Timeout; atMs: number } | undefined
   #hasFailed = false
+  #waitedPasses = 0
   #copying: { sinceMs: number; files: number; grewAtMs: number } | undefined
 
   constructor(
@@ -245,6 +248,12 @@ export class FolderSync {
       startedMs,
     )
     disk.verify()
+    // The new and the old name of a renamed file must be judged in one pass, although one of them rests first.
+    const mayBeRename = [...files.map(({ file }) => file), ...this.#changed].some(
+      (file) => file !== '.' && !synced.byFile.has(file),
+    )
+    if (savingMs !== undefined && mayBeRename && this.#waitedPasses++ < groupingPasses)
+      return this.#scanAgainIn(graphFolderQuietMsMin)
     let survey = new Survey(this.#parts, files, missing, false)
     const missingMs = choice === undefined ? this.#timeUntilDeleted([...survey.gone], mustScan) : 0
     const mass = findMassChange(this.#parts, survey, {
@@ -263,6 +272,7 @@ export class FolderSync {
       survey = new Survey(this.#parts, files, missing, true)
     this.#paused = undefined
     this.#copying = undefined
+    this.#waitedPasses = 0
 
     const gone = [...survey.gone]
     const reader = new FolderReader(this.#parts, survey)
