@@ -210,8 +210,12 @@ export class Gateway {
       }
       let copy = cacheKey === undefined ? undefined : ''
       let delivered = ''
+      const ended = this.#active.get(request.controller)
       const write = (text: string) => {
-        if (expanded && given['store'] !== false) delivered += text
+        if (expanded && given['store'] !== false) {
+          delivered += text
+          if (ended) this.responses.expectSave(text, key.tenant, ended)
+        }
         if (copy !== undefined) copy = copy.length > cachedResponseLengthMax ? undefined : copy + text
         return request.write?.(text, record)
       }

@@ -6,7 +6,7 @@ interface ToolCall {
   readonly outcome?: 'text' | 'json' | 'error' | 'denied'
   readonly wholeResult?: string
   readonly isDeclared?: boolean
-  readonly approval?: { id: string; isApproved?: boolean }
+  readonly approval?: { id: string; isApproved?: boolean; childCall?: { tool: string; arguments: string } }
 }
 interface Reply {
   readonly text: string
@@ -32,7 +32,7 @@ export interface Turn {
 
 type Outcome =
   | { state: 'input-available' }
-  | { state: 'approval-requested'; approval: { id: string } }
+  | { state: 'approval-requested'; approval: { id: string; descriptor?: unknown } }
   | { state: 'approval-responded'; approval: { id: string; approved: boolean } }
   | { state: 'output-denied'; approval: { id: string; approved: false } }
   | { state: 'output-available'; output: unknown }
@@ -67,7 +67,7 @@ export type Chunk =
       dynamic: boolean
       providerExecuted: true
     }
-  | { type: 'tool-approval-request'; toolCallId: string; approvalId: string }
+  | { type: 'tool-approval-request'; toolCallId: string; approvalId: string; approvalDescriptor?: unknown }
   | { type: 'tool-approval-response'; approvalId: string; approved: boolean }
   | { type: 'tool-output-denied'; toolCallId: string }
   | { type: 'tool-output-available'; toolCallId: string; output: unknown }
@@ -87,15 +87,18 @@ function valueOf(json: string): unknown {
 
 function outcomeOf(call: ToolCall, turn: Turn, isTyped: boolean): Outcome {
   const result = call.wholeResult ?? call.result
-  const { id, isApproved } = (isTyped ? call.approval : undefined) ?? {}
+  const { id, isApproved, childCall } = (isTyped ? call.approval : undefined) ?? {}
+  const described = childCall && {
+    descriptor: { toolName: childCall.tool, input: valueOf(childCall.arguments || '{}') },
+  }
   if (result === undefined && isOpen(turn)) {
     if (id === undefined) return { state: 'input-available' }
     return isApproved === undefined
-      ? { state: 'approval-requested', approval: { id } }
-      : { state: 'approval-responded', approval: { id, approved: isApproved } }
+      ? { state: 'approval-requested', approval: { id, ...described } }
+      : { state: 'approval-responded', approval: { id, ...described, approved: isApproved } }
   }
   const decided = id !== undefined && {
-    approval: { id, ...(isApproved !== undefined && { approved: isApproved }) },
+    approval: { id, ...described, ...(isApproved !== undefined && { approved: isApproved }) },
   }
   if (result === undefined)
     return { ...decided, state: 'output-error', errorText: 'Error: the turn was stopped.' }
@@ -136,8 +139,17 @@ function stepsOf(turn: Turn, isTyped: boolean) {
   }))
 }
 
-export function messagesOf(turn: Turn, isTyped: boolean): Message[] {
-  const { id, shortenedTurns } = turn
+/** The SDK's `error` does not survive a reload, so a finished answer also has its failure here. */
+function metadataOf({ shortenedTurns, fault }: Turn): object | undefined {
+  if (!shortenedTurns && !fault) return undefined
+  return {
+    ...(shortenedTurns && { shortenedTurns }),
+    ...(fault && { fault: { code: fault.code, message: fault.message } }),
+  }
+}
+
+export function messagesOf(turn: Turn, isTyped: boolean, isLast: boolean): Message[] {
+  const { id } = turn
   const files = (turn.files ?? []).map((filename, index): Part => ({
     type: 'file',
     filename,
@@ -147,20 +159,20 @@ export function messagesOf(turn: Turn, isTyped: boolean): Message[] {
   const question: Message = {
     id: turn.messageId ?? id,
     role: 'user',
-    parts: [...files, { type: 'text', text: turn.prompt }],
+    parts: isTyped && turn.prompt === '' ? files : [...files, { type: 'text', text: turn.prompt }],
   }
-  if (isOpen(turn)) return [question]
   const parts: Part[] = []
+  const metadata = metadataOf(turn)
+  const answer: Message = { id: `${id}/answer`, role: 'assistant', parts, ...(metadata && { metadata }) }
+  // The SDK appends a resumed answer to the chat, unless a message with its id already holds its place.
+  if (isOpen(turn)) return isLast ? [question] : [question, answer]
   for (const { text, reasoning, sources, calls } of stepsOf(turn, isTyped)) {
     if (isTyped) parts.push({ type: 'step-start' })
     if (reasoning) parts.push({ type: 'reasoning', id, text: reasoning, state: 'done' })
     if (text) parts.push({ type: 'text', text, state: 'done' })
     parts.push(...sources, ...calls)
   }
-  return [
-    question,
-    { id: `${id}/answer`, role: 'assistant', parts, ...(shortenedTurns && { metadata: { shortenedTurns } }) },
-  ]
+  return [question, answer]
 }
 
 /** All chunks that lead to the part's state. `providerExecuted` keeps the page from running the tool or resending. */
@@ -177,7 +189,12 @@ function* chunksOf(part: ToolPart): Generator<Chunk> {
   }
   if ('approval' in part) {
     const { approval } = part
-    yield { type: 'tool-approval-request', toolCallId, approvalId: approval.id }
+    yield {
+      type: 'tool-approval-request',
+      toolCallId,
+      approvalId: approval.id,
+      ...('descriptor' in approval && { approvalDescriptor: approval.descriptor }),
+    }
     if ('approved' in approval)
       yield { type: 'tool-approval-response', approvalId: approval.id, approved: approval.approved }
   }
@@ -240,8 +257,9 @@ export function encoder(id: string, isTyped: boolean): (turn: Turn) => Generator
     if (waitingFor !== cause) yield { type: 'message-metadata', messageMetadata: { waitingFor } }
     cause = waitingFor
     if (isOpen(turn)) return
-    const { fault, shortenedTurns } = turn
-    if (shortenedTurns) yield { type: 'message-metadata', messageMetadata: { shortenedTurns } }
+    const { fault } = turn
+    const messageMetadata = metadataOf(turn)
+    if (messageMetadata) yield { type: 'message-metadata', messageMetadata }
     if (fault === undefined) yield { type: 'finish', finishReason: turn.isTruncated ? 'length' : 'stop' }
     else
       yield fault.code === 'agent-cancelled'

@@ -60,9 +60,15 @@ async function uploadLarge(
   return Array.from(files, (file) => ({ ...file, url: uploaded.get(file.url ?? '') ?? file.url }))
 }
 
-function follow(agent: Conversation, id: string, isTyped: boolean): ReadableStream<Chunk> {
+/** Streams the answers of these turns, one after another. `onEnd` is not called if the reader cancels first. */
+function follow(
+  agent: Conversation,
+  ids: readonly string[],
+  isTyped: boolean,
+  onEnd?: () => void,
+): ReadableStream<Chunk> {
   const live = agent.watch()
-  const encode = encoder(id, isTyped)
+  const pending = ids.map((id) => ({ id, encode: encoder(id, isTyped) }))
   let unsubscribe: (() => void) | undefined
   const close = () => {
     unsubscribe?.()
@@ -70,14 +76,29 @@ function follow(agent: Conversation, id: string, isTyped: boolean): ReadableStre
   }
   return new ReadableStream({
     start(stream) {
-      stream.enqueue({ type: 'start', messageId: `${id}/answer` })
+      const startAnswer = () => {
+        if (pending[0]) stream.enqueue({ type: 'start', messageId: `${pending[0].id}/answer` })
+      }
+      startAnswer()
       unsubscribe = live.subscribe(({ status, value, error }) => {
-        const turn = value?.turns.find((one) => one.id === id)
-        for (const chunk of turn ? encode(turn) : []) stream.enqueue(chunk)
-        if (status === 'failed') stream.error(error)
-        else if (turn ? !isOpen(turn) : status === 'live') stream.close()
-        else return
+        if (status === 'failed') {
+          stream.error(error)
+          close()
+          return
+        }
+        while (pending[0]) {
+          const { id, encode } = pending[0]
+          const turn = value?.turns.find((one) => one.id === id)
+          // An error chunk ends the stream, so an earlier answer reports its failure only in its metadata.
+          for (const chunk of turn ? encode(turn) : [])
+            if (chunk.type !== 'error' || pending.length === 1) stream.enqueue(chunk)
+          if (turn ? isOpen(turn) : status !== 'live') return
+          pending.shift()
+          startAnswer()
+        }
+        stream.close()
         close()
+        onEnd?.()
       })
     },
     cancel: close,
@@ -94,8 +115,11 @@ export function chatTransport(
   { typedParts = false }: { typedParts?: boolean } = {},
 ): AgentChatTransport {
   const agent = entity as Conversation
-  /** A turn that `messages` left without its answer. It may end before the chat resumes. */
-  let unanswered: string | undefined
+  /** The turns whose whole answer the page may lack. They can end before the chat resumes. */
+  let unanswered = new Set<string>()
+  /** The page keeps a message that the agent has refused. Editing it must replace the next message that was accepted. */
+  const nextAccepted = new Map<string, string>()
+  const refused: string[] = []
   let sending: Promise<unknown> = Promise.resolve()
   const uploaded = new Map<string, string>()
   const turns = async () => {
@@ -115,8 +139,8 @@ export function chatTransport(
     resumeStreamIsReplay: true,
     async messages<M>() {
       const all = await turns()
-      unanswered = all.find(isOpen)?.id
-      return all.flatMap((turn) => messagesOf(turn, typedParts)) as M[]
+      unanswered = new Set(all.filter(isOpen).map(({ id }) => id))
+      return all.flatMap((turn) => messagesOf(turn, typedParts, turn === all.at(-1))) as M[]
     },
     async sendMessages({ trigger, messages, messageId, body }) {
       const last = messages.at(-1)
@@ -126,20 +150,30 @@ export function chatTransport(
         })
       const text = last.parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n')
       const files = last.parts.filter(({ type }) => type === 'file')
-      unanswered = undefined
+      unanswered.clear()
       // A replacement has its own id, so that a retried request does not replace the turn a second time.
       const isReplacement = trigger === 'regenerate-message' || messageId !== undefined
       const id = isReplacement ? newId() : last.id
-      const message = { id, text, ...(body && { body }), ...(isReplacement && { replaces: last.id }) }
+      const storedId = nextAccepted.get(last.id) ?? last.id
+      const message = { id, text, ...(body && { body }), ...(isReplacement && { replaces: storedId }) }
       sending = uploadLarge(agent, files, uploaded).then((sent) =>
         agent.ask('send', { ...message, files: sent }, { retry: true }),
       )
-      await sending
-      return follow(agent, id, typedParts)
+      try {
+        await sending
+      } catch (error) {
+        if (!isReplacement && Fault.is(error) && error.outcome !== 'unknown') refused.push(id)
+        throw error
+      }
+      for (const refusedId of refused.splice(0)) nextAccepted.set(refusedId, storedId)
+      unanswered.add(id)
+      return follow(agent, [id], typedParts, () => unanswered.delete(id))
     },
     async reconnectToStream() {
-      const id = (await turns()).find(isOpen)?.id ?? unanswered
-      return id === undefined ? null : follow(agent, id, typedParts)
+      const ids = (await turns())
+        .filter((turn) => isOpen(turn) || unanswered.has(turn.id))
+        .map(({ id }) => id)
+      return ids.length === 0 ? null : follow(agent, ids, typedParts)
     },
   }
 }

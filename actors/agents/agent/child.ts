@@ -3,12 +3,12 @@
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
 import { invalid } from './input.ts'
-import { runAgent } from './run-agent.ts'
+import { followTask } from './run-agent.ts'
 import { ToolOutput } from './tool-output.ts'
 import { approvalId } from './view.ts'
 import type { Ref } from 'troupe'
-import type { Entry, Pause, StoredTask } from './state.ts'
-import type { AgentProtocol, AgentSpec, Tool, ToolContext } from './types.ts'
+import type { Entry, Pause, StoredTask, Wait } from './state.ts'
+import type { AgentProtocol, AgentRun, AgentSpec, Tool, ToolContext } from './types.ts'
 
 type Host = ToolContext['self']
 type OpenChild = (self: Host, key: string) => Ref<AgentProtocol>
@@ -32,10 +32,16 @@ export function childOf(
 export const cancelled = (): Fault =>
   new Fault('agent-cancelled', 'The task was cancelled', { hint: 'Start it again with a new id.' })
 
+interface Parent extends Entry {
+  readonly spec: AgentSpec
+  readonly address: { agent: string; key: string }
+  readonly report: (wait: Wait) => Promise<void>
+}
+
 export async function runChild(
   child: Ref<AgentProtocol>,
   prompt: string,
-  { spec, task, run, address }: Entry & { spec: AgentSpec; address: { agent: string; key: string } },
+  { spec, task, run, address, report }: Parent,
   { signal }: ToolContext,
 ): Promise<Pause | { output: ToolOutput; costUsd: number }> {
   const retried = { retry: { signal } }
@@ -49,21 +55,28 @@ export async function runChild(
   // The parent runs again after such a pause only because it was sent `retry`.
   const before = await child.ask('status', childTask.id, retried)
   if (before?.waitingFor?.code === 'provider-account-refused') await child.ask('retry', undefined, retried)
+  let reported = run.waitingFor?.message
+  const reportWait = async ({ waitingFor: cause }: AgentRun) => {
+    if (cause?.message === reported) return
+    reported = cause?.message
+    await report({ ...(cause && { cause }), spentUsd: run.spentUsd })
+  }
   for (;;) {
     const {
       status,
       answer,
+      isTruncated,
       fault,
       spentUsd,
       waitingFor,
       approvals = [],
-    } = await runAgent(child, childTask, { signal })
+    } = await followTask(child, childTask, signal, reportWait)
     if (status !== 'paused' || waitingFor === undefined) {
       const output = fault
         ? ToolOutput.error(
             `the agent failed with ${fault.code}. Its earlier tool calls may have taken effect.`,
           )
-        : new ToolOutput(answer)
+        : new ToolOutput(isTruncated ? `(This answer was cut off at the output limit.)\n${answer}` : answer)
       return { output, costUsd: spentUsd }
     }
     const open = approvals.find(({ decision }) => !decision)

@@ -10,7 +10,7 @@ import type { ToolContext } from './types.ts'
 
 /** Characters of earlier turns that an agent sends to its model. */
 export const contextLengthDefault = 400_000
-/** Earlier turns that an agent sends to its model whole. */
+/** Earlier turns that an agent sends to its model whole, unless it sets `contextLengthMax`. */
 const contextTurnsMax = 60
 /** Characters of JSON in the turns that an agent sends to its model whole, with their files and whole results. */
 const contextStoredLengthMax = 2_400_000
@@ -43,8 +43,9 @@ export async function fitContext(
   lengthMax: number,
   context: ToolContext,
 ): Promise<Context> {
+  const turnsMax = spec.contextLengthMax === undefined ? contextTurnsMax : Infinity
   if (
-    earlier.length <= contextTurnsMax &&
+    earlier.length <= turnsMax &&
     lengthOf({ digest, earlier }) <= lengthMax &&
     sizeOf(earlier) <= contextStoredLengthMax
   )
@@ -58,7 +59,7 @@ export async function fitContext(
       (turn, index) =>
         (kept += turnLength(turn)) > lengthMax * shareOf(index) ||
         (stored += sizeOf([turn])) > contextStoredLengthMax / 2 ||
-        earlier.length - index > contextTurnsMax / 2,
+        earlier.length - index > turnsMax / 2,
     ) + 1
   const old = earlier.slice(0, cut)
   const messages = historyOf(earlier, cut)

@@ -50,12 +50,12 @@ interface AgentHandlers<C> {
   cancel(self: Self): void
 }
 
-export type Agent<C = unknown, N extends string = string> = Definition<
+export type Agent<C = unknown, N extends string = string, Fields = unknown> = Definition<
   [key: string],
   unknown,
   AgentHandlers<C>,
   unknown,
-  AgentSummary,
+  AgentSummary & Fields,
   N,
   AgentView<WatchedTurn>,
   { streamed: AgentText }
@@ -102,14 +102,24 @@ async function checkParent(self: AgentSelf, parent: NonNullable<StoredTask['pare
   if (run?.status !== 'running' && run?.status !== 'paused') throw cancelled()
 }
 
+/** A cancelled child returns no result that could carry its cost. */
+function chargeParent(self: AgentSelf, { parent }: StoredTask, costUsd: number): void {
+  const agent = parent && definedAgents.get(parent.agent)
+  if (parent === undefined || agent === undefined || costUsd === 0) return
+  const ref = self.entity(agent, parent.key) as unknown as Ref<{
+    charge(cost: { id: string; costUsd: number }): void
+  }>
+  ref.tell('charge', { id: parent.id, costUsd })
+}
+
 /**
  * Defines an entity type whose entities work on tasks and turns one at a time. Their nodes must run the gateway app.
  * @throws {Fault} `agent-invalid`
  */
-export function defineAgent<C = undefined, const N extends string = string, Body = unknown>(
+export function defineAgent<C = undefined, const N extends string = string, Body = unknown, Fields = unknown>(
   name: N,
-  spec: AgentSpec<C, Body>,
-): Agent<C, N> {
+  spec: AgentSpec<C, Body, Fields>,
+): Agent<C, N, Fields> {
   checkTexts({ instructions: spec.instructions })
   if (spec.recalls && spec.tools?.['recall'])
     throw invalid('two tools are named "recall"', 'Rename your tool.')
@@ -284,13 +294,17 @@ export function defineAgent<C = undefined, const N extends string = string, Body
         interrupt(self)
         const fault = cancelled().toJSON()
         // Last first, so that a crash in between cannot start a task that was queued.
-        for (const { task } of unfinished(self.state).toReversed())
+        for (const { task, run } of unfinished(self.state).toReversed()) {
           await self.persist('failed', { id: task.id, fault })
+          chargeParent(self, task, run.spentUsd)
+        }
       },
       async charge(self, { id, costUsd }: { id: string; costUsd: number }) {
-        const run = self.state.tasks.get(id)?.run
-        if (run?.status === 'failed' && costUsd > 0)
-          await self.persist('waited', { id, spentUsd: run.spentUsd + costUsd })
+        const entry = self.state.tasks.get(id)
+        if (entry?.run.status === 'failed' && costUsd > 0) {
+          await self.persist('waited', { id, spentUsd: entry.run.spentUsd + costUsd })
+          chargeParent(self, entry.task, costUsd)
+        }
       },
       resume(self) {
         if (current(self.state)) setResumeTimer(self)
@@ -321,6 +335,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
             id: next.task.id,
             fault: { code: fault.code, message: fault.message, hint: fault.hint },
           })
+          if (fault.code === 'agent-cancelled') chargeParent(self, next.task, next.run.spentUsd)
         }
         advance(self)
       },
@@ -328,7 +343,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
   })
   // The public protocol omits the internal messages.
   definedAgents.set(name, definition as unknown as Agent)
-  return definition as unknown as Agent<C, N>
+  return definition as unknown as Agent<C, N, Fields>
 }
 
 /**

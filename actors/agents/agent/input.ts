@@ -37,6 +37,14 @@ export function readMessage(
     const index = file?.url === '' ? unused.findIndex(({ filename }) => filename === file.filename) : -1
     return readFile(index < 0 ? file : unused.splice(index, 1)[0])
   })
+  const ambiguous = unused.find(({ filename }) =>
+    list.some((file: AgentFile) => file.url === '' && file.filename === filename),
+  )
+  if (ambiguous)
+    throw invalid(
+      `several files of the message are named "${ambiguous.filename}"`,
+      'Keep all of them, or attach the files that you want again.',
+    )
   if (filesLength(files) > agentFilesLengthMax)
     throw invalid(`a message's files can have ${(agentFilesLengthMax * 0.75) / 1_000} kB in total`)
   if (text.trim() === '' && files.length === 0) throw invalid('text must not be blank')
@@ -55,9 +63,12 @@ export async function readBody(
 ): Promise<unknown> {
   checkTexts({ 'the JSON of body': JSON.stringify(given) }, agentBodyLengthMax)
   const result = await schema['~standard'].validate(given)
-  if (result.issues)
-    throw invalid(`the body is invalid: ${result.issues.map(({ message }) => message).join('; ')}`)
-  return result.value
+  if (!result.issues) return result.value
+  const problems = result.issues.map(({ message, path = [] }) => {
+    const field = path.map((part) => String(typeof part === 'object' ? part.key : part)).join('.')
+    return field ? `${field}: ${message}` : message
+  })
+  throw invalid(`the body is invalid: ${problems.join('; ')}`)
 }
 
 export const bytesOf = (url: string): Buffer => Buffer.from(url.slice(url.indexOf(',') + 1), 'base64')

@@ -2,6 +2,7 @@
 import { bytesOf } from './input.ts'
 import { withoutNote } from './request.ts'
 import { turnsOf } from './state.ts'
+import { ToolOutput } from './tool-output.ts'
 import type { Ref } from 'troupe'
 import type { AgentState, Entry } from './state.ts'
 import type { AgentNote, Tool } from './types.ts'
@@ -15,8 +16,13 @@ export const recallTool: Tool = {
   description: 'Search earlier messages, attached text and notes that you can no longer see.',
   parameters: { type: 'object', properties: { words: { type: 'string' } }, required: ['words'] },
   isIdempotent: true,
-  run: ({ words }, { self, signal }) =>
-    (self.ref as unknown as Ref<{ recall(words: unknown): string[] }>).ask('recall', words, { signal }),
+  // The passages include the notes of staff and the raw errors of tools.
+  run: async ({ words }, { self, signal }) =>
+    ToolOutput.forStaff(
+      await (self.ref as unknown as Ref<{ recall(words: unknown): string[] }>).ask('recall', words, {
+        signal,
+      }),
+    ),
 }
 
 interface Recalling {

@@ -15,9 +15,19 @@ export async function runAgent<C>(
   task: AgentTask<C>,
   { signal }: { signal?: AbortSignal } = {},
 ): Promise<AgentRun> {
-  const ref = agent as unknown as Ref<AgentProtocol>
+  return followTask(agent as unknown as Ref<AgentProtocol>, task, signal)
+}
+
+/** Like `runAgent`, and passes each status of the running task to `onRunning`. */
+export async function followTask(
+  ref: Ref<AgentProtocol>,
+  task: AgentTask,
+  signal: AbortSignal | undefined,
+  onRunning?: (run: AgentRun) => Promise<void>,
+): Promise<AgentRun> {
   let run: AgentRun | undefined = await ref.ask('start', task, { retry: { signal } })
   for (let waitMs = pollMs; run?.status === 'running'; waitMs = Math.min(1_000, waitMs * 1.2)) {
+    await onRunning?.(run)
     await sleep(waitMs, undefined, { signal })
     run = await ref.ask('status', task.id, { retry: { signal } })
   }

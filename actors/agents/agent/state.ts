@@ -62,7 +62,10 @@ interface Opening {
 const titleLength = 100
 
 export function openingOf({ caller = '', prompt, files, body }: StoredTask): Opening {
-  const title = (prompt.trim() || (files?.[0]?.filename ?? '')).slice(0, titleLength).toWellFormed()
+  const title = (prompt.trim() || (files?.[0]?.filename ?? ''))
+    .slice(0, titleLength)
+    .replace(/\p{Surrogate}$/u, '')
+    .toWellFormed()
   return { owner: caller, title, body }
 }
 

@@ -23,6 +23,13 @@ export class ToolOutput {
     return new ToolOutput(`Error: ${problem}`, [], 'error')
   }
 
+  /** A result that customers do not see. */
+  static forStaff(result: unknown): ToolOutput {
+    const output = new ToolOutput(result)
+    Object.assign(output.details, { isPrivate: true })
+    return output
+  }
+
   constructor(
     result: unknown,
     files: readonly AgentFile[] = [],

@@ -94,9 +94,11 @@ export interface AgentMessageDetails {
   readonly outcome?: 'text' | 'json' | 'error' | 'denied'
   /** A tool's result, if the model got only its start. */
   readonly wholeResult?: string
+  /** Only the model and staff see the result. */
+  readonly isPrivate?: boolean
 }
 
-export interface AgentSpec<C = unknown, Body = unknown> extends Sampling {
+export interface AgentSpec<C = unknown, Body = unknown, Fields = unknown> extends Sampling {
   /** Validates a message's `body`. Without a schema, the body is ignored. */
   readonly body?: StandardSchemaV1<unknown, Body>
   /** Runs before each model call. `stepNumber` starts at 0 in each turn. A task from `start` has no body. */
@@ -117,7 +119,7 @@ export interface AgentSpec<C = unknown, Body = unknown> extends Sampling {
     readonly owner: string
     readonly title: string
     readonly body: Body | undefined
-  }): Record<string, string | number | boolean | null | readonly string[]>
+  }): Fields & Record<string, string | number | boolean | null | readonly string[]>
   /** Raise it when `index` computes other values for existing conversations. Default 1. */
   readonly indexVersion?: number
   /** A gateway alias. A task can override it. */
@@ -238,11 +240,16 @@ export interface AgentTurn extends Readonly<Pick<AgentRun, 'status' | 'spentUsd'
     readonly reasoning?: string
     readonly sources?: NonNullable<AgentMessageDetails['sources']>
     readonly calls: readonly (Omit<AgentApproval, 'id'> &
-      Pick<AgentMessageDetails, 'outcome' | 'wholeResult'> & {
+      Pick<AgentMessageDetails, 'outcome' | 'wholeResult' | 'isPrivate'> & {
         readonly result?: string
         /** The tool is in the agent's `tools`, and is not an MCP server's. */
         readonly isDeclared?: boolean
-        readonly approval?: { readonly id: string; readonly isApproved?: boolean }
+        readonly approval?: {
+          readonly id: string
+          readonly isApproved?: boolean
+          /** The call to decide on, if a child agent has made it. */
+          readonly childCall?: Pick<AgentApproval, 'tool' | 'arguments'>
+        }
       })[]
   }[]
   /** The text of the model call in progress, or of one that was stopped. */

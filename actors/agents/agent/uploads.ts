@@ -10,6 +10,8 @@ import type { AgentFile, AgentFilePart, ToolContext } from './types.ts'
 const agentUploadLengthMax = 14_000_000
 /** Parts of files that one conversation stores. */
 const agentUploadPartsMax = 250
+/** Each read of the history loads a whole batch of records, so reading parts singly would load them many times. */
+const partsPerRead = 20
 
 const uploadIdOf = (url: string): string | undefined => /^data:[^;,]*;upload,(.*)/s.exec(url)?.[1]
 const tooLarge = () =>
@@ -55,9 +57,10 @@ export async function readUpload(self: Uploaded, id: string): Promise<string> {
   const parts: string[] = []
   let before: string | undefined
   do {
-    const { events, next } = await self.history({ events: ['attached'], limit: 1, before })
-    const part = events[0]?.payload as AgentFilePart | undefined
-    if (part?.id === id) {
+    const { events, next } = await self.history({ events: ['attached'], limit: partsPerRead, before })
+    for (const { payload } of events) {
+      const part = payload as AgentFilePart
+      if (part.id !== id) continue
       parts.unshift(part.base64)
       if (part.offset === 0) return parts.join('')
     }

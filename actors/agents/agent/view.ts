@@ -47,6 +47,9 @@ export function repliesOf(
         ...(approval && {
           approval: {
             id: approval.id,
+            ...((approval.tool !== call.name || approval.arguments !== call.arguments) && {
+              childCall: { tool: approval.tool, arguments: approval.arguments },
+            }),
             ...(approval.decision && { isApproved: approval.decision.isApproved }),
           },
         }),
@@ -110,11 +113,20 @@ const masked = ({ code }: FaultRecord, message: string): FaultRecord => ({ code,
 /** The failures that a customer can avoid with another message. */
 const publicCauses: Record<string, string> = {
   'model-spend-exceeded': 'The message or its answer is too long',
+  'agent-refused': 'The model refused to answer',
   'model-request-rejected': 'The model did not accept the message',
 }
 
 function pick<T extends object, K extends keyof T>(value: T, keys: readonly K[]): Pick<T, K> {
   return Object.fromEntries(keys.filter((key) => key in value).map((key) => [key, value[key]])) as Pick<T, K>
+}
+
+type Call = AgentTurn['replies'][number]['calls'][number]
+
+function publicResultOf(call: Call): Pick<Call, 'result' | 'wholeResult'> {
+  if (call.outcome === 'error' || call.outcome === 'denied')
+    return { result: 'Error: the call has no result.' }
+  return call.isPrivate ? { result: 'null' } : pick(call, ['result', 'wholeResult'])
 }
 
 /** Lists what a customer may see, so that a new field is private until it is added here. */
@@ -133,9 +145,7 @@ export function forCustomer(view: AgentView): AgentView<WatchedTurn> {
         costUsd: null,
         calls: Array.from(reply.calls, (call) => ({
           ...pick(call, ['tool', 'arguments', 'outcome', 'isDeclared', 'approval']),
-          ...(call.outcome === 'error' || call.outcome === 'denied'
-            ? { result: 'Error: the call has no result.' }
-            : pick(call, ['result', 'wholeResult'])),
+          ...publicResultOf(call),
         })),
       })),
       ...(files && { files }),

@@ -76,14 +76,27 @@ export function request(body: RequestBody): Json {
   }
 }
 
+/** A response can have several messages, such as a comment and then the answer. A chat reply has only one text. */
+const messageSeparator = '\n\n'
+
+const partsOf = ({ type, content }: ResponseItem) =>
+  type === 'message' && Array.isArray(content) ? content : []
+
 function choiceOf({ output, incomplete_details: cut }: StreamEvent): {
   message: ChatMessage
   finish_reason: string
 } {
   const items = output as ResponseItem[]
-  const parts = items.flatMap(({ type, content }) =>
-    type === 'message' && Array.isArray(content) ? content : [],
+  const parts = items.flatMap(partsOf)
+  const texts = items.map((item) =>
+    partsOf(item)
+      .map(({ text }) => text ?? '')
+      .join(''),
   )
+  const annotations = parts
+    .flatMap((part) => (part as { annotations?: Json[] }).annotations ?? [])
+    .filter(({ type }) => type === 'url_citation')
+    .map(({ type, ...url_citation }) => ({ type, url_citation }))
   const calls = items
     .filter(({ type }) => type === 'function_call')
     .map(({ call_id: id = '', name = '', arguments: json = '' }): ToolCall => ({
@@ -93,7 +106,8 @@ function choiceOf({ output, incomplete_details: cut }: StreamEvent): {
     }))
   const message: ChatMessage = {
     role: 'assistant',
-    content: parts.map(({ text }) => text ?? '').join(''),
+    content: texts.filter(Boolean).join(messageSeparator),
+    ...(annotations.length > 0 && { annotations }),
     refusal: parts.find(({ refusal }) => refusal)?.refusal ?? null,
     ...(calls.length > 0 && { tool_calls: calls }),
     // Requests to other providers leave out blocks with this prefix.
@@ -110,10 +124,21 @@ export function response(body: unknown, tokens: Tokens): Json {
 }
 
 export function stream(): StreamEncoder {
+  /** By field of the chat delta, what comes before its next text. A field without text so far has no entry. */
+  const separators = new Map<string, string>()
+  const chunksOf = (field: 'content' | 'reasoning', text: string) => {
+    if (text === '') return []
+    const delta = { [field]: (separators.get(field) ?? '') + text }
+    separators.set(field, '')
+    return [{ choices: [{ delta }] }]
+  }
   return {
     event({ type, delta, response: whole }) {
-      if (type === 'response.output_text.delta')
-        return [{ choices: [{ delta: { content: delta as string } }] }]
+      if (type === 'response.output_item.added' || type === 'response.reasoning_summary_part.added')
+        for (const field of separators.keys()) separators.set(field, messageSeparator)
+      if (type === 'response.output_text.delta') return chunksOf('content', delta as string)
+      if (type === 'response.reasoning_summary_text.delta' || type === 'response.reasoning_text.delta')
+        return chunksOf('reasoning', delta as string)
       if (!whole || (type !== 'response.completed' && type !== 'response.incomplete')) return []
       const { message, finish_reason } = choiceOf(whole)
       const tool_calls = Array.from(message.tool_calls ?? [], (call, index) => ({ ...call, index }))

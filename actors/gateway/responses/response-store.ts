@@ -1,6 +1,6 @@
 // Keeps the conversations of the Responses API in the cluster, so that any node and any provider can continue them.
 import { hash } from 'node:crypto'
-import { Fault, formatLevels } from 'troupe'
+import { Fault, formatLevels, withTimeout } from 'troupe'
 import { invalidRequest } from '../protocol/errors.ts'
 import { originField, ownItemId } from '../protocol/foreign-history.ts'
 import { parseJson } from '../protocol/json.ts'
@@ -25,6 +25,8 @@ const anyTenant = ':any'
 const providerObjectsMax = 10_000
 /** For the marks of objects that a provider can keep until they are deleted. */
 const centuryMs = 36_500 * 86_400_000
+/** Longer than a stopped answer waits for its usage. */
+const saveWaitMs = 10_000
 const lookupsAtOnce = 64
 /** The kinds of items that every provider can be given, or can do without. */
 const portableItems: ReadonlySet<unknown> = new Set(['message', 'function_call', 'reasoning'])
@@ -69,6 +71,8 @@ export class ResponseStore {
   readonly #ttlMs: number
   /** How long a provider is taken to keep a response. */
   readonly #markTtlMs: number
+  /** By tenant and id, the items that this node has streamed and not yet stored. */
+  readonly #unsaved = new Map<string, Promise<void>>()
 
   constructor(
     node: Pick<Node, 'entity' | 'formatLevel'>,
@@ -104,6 +108,9 @@ export class ResponseStore {
     }
     const resolve = async (item: ResponseItem): Promise<ResponseItem> => {
       if (!isReference(item)) return item
+      const saved = this.#unsaved.get(`${tenant} ${String(item.id)}`)
+      // After the timeout, the item is treated like any other that is not stored.
+      if (saved) await Promise.allSettled([withTimeout(saveWaitMs, () => saved)])
       const key = ownItemId.exec(String(item.id))?.[1]
       if (key) {
         const own = await find(`resp_${key}`, item.id)
@@ -122,6 +129,19 @@ export class ResponseStore {
       input.push(...(await Promise.all(unresolved.splice(0, lookupsAtOnce).map(resolve))))
     if (earlier) return { body: { ...rest, input }, inherited: earlier.length, previousId: id as string }
     return { body: outputs.size > 0 ? { ...body, input } : body, inherited: 0 }
+  }
+
+  /**
+   * A client can stop a stream and send its next request before the gateway has noticed the stop. References to the
+   * items in these frames therefore wait for `saved`.
+   */
+  expectSave(frames: string, tenant: string, saved: Promise<void>): void {
+    const keys = Array.from(frames.matchAll(/"id": ?"([^"]+)"/g), ([, id]) => `${tenant} ${id}`)
+    if (keys.length === 0) return
+    for (const key of keys) this.#unsaved.set(key, saved)
+    void saved.finally(() => {
+      for (const key of keys) this.#unsaved.delete(key)
+    })
   }
 
   /** `origin` names the target that keeps the response. It is empty for an unfinished response, which none keeps. */

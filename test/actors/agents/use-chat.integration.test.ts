@@ -35,9 +35,16 @@ const shaped = defineAgent('shaped', {
   index: ({ body }) => ({ project: body.project }),
 })
 const small = defineAgent('small', { ...base, contextLengthMax: 2_000, memoryMax: 1, recalls: true })
+const roomy = defineAgent('roomy', { ...base, contextLengthMax: 100_000 })
+// The limit covers the highest cost of one model call, and nothing more.
+const frugal = defineAgent('frugal', {
+  ...base,
+  spendUsdMax: 0.0205,
+  tools: { clerk: agentTool(clerk, 'Pays.') },
+})
 
 beforeAll(async () => {
-  app = await startChatApp([clerk, plain, shaped, small], (request, response) => {
+  app = await startChatApp([clerk, plain, shaped, small, roomy, frugal], (request, response) => {
     seen.push(request)
     return script(request, response)
   })
@@ -205,7 +212,7 @@ test("shapes a call from the validated body, and lists only a customer's own dat
   script = callOnce('pay')
   const { chat, client } = await app.open('shaped', 'list', 'bob')
   await chat.sendMessage({ text: 'Plan' }, { body: { project: 7 } })
-  expect(chat.error.message).toContain('the body is invalid')
+  expect(chat.error.message).toContain('the body is invalid: project: ')
   await chat.regenerate({ body: { project: 'roof' } })
   expect(seen[0]).toMatchObject({
     model: 'large',
@@ -242,8 +249,10 @@ test("gives a child its parent's approvals, caller, costs and Stop", async () =>
   expect((await parent.ask('view')).turns[0].spentUsd).toBeCloseTo(0.0002, 9)
   const stopped = chat.sendMessage({ text: 'Again' })
   await approvalIn(chat)
+  expect(chat.lastMessage.parts[1].approval.descriptor).toEqual({ toolName: 'pay', input: {} })
   await transport.stop()
   await stopped
+  await eventually(async () => expect((await parent.ask('view')).turns[1].spentUsd).toBeCloseTo(0.0001, 9))
   await eventually(async () =>
     expect((await app.node.query(clerk, { where: { status: 'failed' } })).rows).toHaveLength(1),
   )
@@ -262,6 +271,7 @@ test('reports shortened turns, and recalls them and old notes', async () => {
   script = callOnce('recall', { words: 'code key' })
   await chat.sendMessage({ text: 'Which?' })
   expect(lastRequest()).toMatch(/(?=.*4711).*blue/)
+  expect(chat.lastMessage.parts[1]).toMatchObject({ toolName: 'recall', output: null })
 })
 
 test('without an index of its own, an agent hides costs and errors from a customer', async () => {
@@ -275,4 +285,101 @@ test('without an index of its own, an agent hides costs and errors from a custom
   for (const { rows } of [await client.query('plain', query), watch.state.value])
     expect(JSON.stringify(rows[0].fields)).not.toMatch(/org-private|spentUsd/)
   await expect(client.query('plain', { sum: 'spentUsd' })).rejects.toThrow('only staff')
+})
+
+const textsOf = ({ messages }) => messages.map(({ parts }) => parts.map(({ text }) => text ?? '').join(''))
+
+test('resumes queued turns in their places, and keeps a failure through a reload', async () => {
+  const gate = Promise.withResolvers()
+  script = async ({ messages }, response) => {
+    await gate.promise
+    const { content } = messages.at(-1)
+    return streamDeltas(
+      response,
+      [{ content: content.toUpperCase() }],
+      content === 'b' ? 'content_filter' : 'stop',
+    )
+  }
+  for (const id of ['a', 'b', 'c']) await app.node.entity(plain, 'queue').ask('send', { id, text: id })
+  const { chat } = await app.open('plain', 'queue')
+  gate.resolve()
+  await chat.resumeStream()
+  expect(textsOf(chat)).toEqual(['a', 'A', 'b', 'B', 'c', 'C'])
+  expect(chat.messages[3].metadata.fault).toEqual({
+    code: 'agent-refused',
+    message: 'The model refused to answer',
+  })
+  expect(comparable((await app.open('plain', 'queue')).chat)).toEqual(comparable(chat))
+})
+
+test('resumes an answer that ended while the page was not reading', async () => {
+  script = callOnce('pay')
+  const { chat } = await app.open('plain', 'away')
+  const agent = app.node.entity(plain, 'away')
+  void chat.sendMessage({ text: 'Pay' })
+  const id = await approvalIn(chat)
+  await chat.stop()
+  await agent.ask('decide', { id, isApproved: true })
+  await eventually(async () => expect((await agent.ask('view')).turns[0].status).toBe('completed'))
+  await chat.resumeStream()
+  expect(textsOf(chat)).toEqual(['Pay', 'Receipt 1'])
+})
+
+test('removes the later turns when a refused message is edited', async () => {
+  script = () => 'Fine'
+  const { chat } = await app.open('plain', 'refused')
+  for (const text of ['One', ' ', 'Three']) await chat.sendMessage({ text })
+  await chat.sendMessage({ text: 'Two', messageId: chat.messages[2].id })
+  await chat.regenerate()
+  expect(textsOf((await app.open('plain', 'refused')).chat)).toEqual(['One', 'Fine', 'Two', 'Fine'])
+})
+
+test('refuses an edit that keeps only some files of the same name', async () => {
+  script = () => 'Fine'
+  const first = await app.open('plain', 'names')
+  await first.chat.sendMessage({ files: [fileOf('image/png', 'A'), fileOf('image/png', 'B')] })
+  const { chat } = await app.open('plain', 'names')
+  const [{ id, parts }] = chat.messages
+  expect(parts).toHaveLength(2)
+  await chat.sendMessage({ files: [parts[1]], messageId: id })
+  expect(chat.error.message).toContain('several files')
+})
+
+test('cuts a title between characters', async () => {
+  script = () => 'Fine'
+  const { chat, client } = await app.open('shaped', 'title', 'eve')
+  await chat.sendMessage({ text: `a${'🙂'.repeat(60)}` })
+  expect((await client.query('shaped', { timeoutMs: 60_000 })).rows[0].fields.title).toBe(
+    `a${'🙂'.repeat(49)}`,
+  )
+})
+
+test('keeps every turn that fits a declared context', async () => {
+  script = () => 'Fine'
+  const { chat } = await app.open('roomy', 'a')
+  for (let turn = 0; turn < 62; turn++) await chat.sendMessage({ text: 'More' })
+  expect(seen.at(-1).messages).toHaveLength(124)
+})
+
+test("limits a child to its parent's remaining budget", async () => {
+  script = delegate
+  await (await app.open('frugal', 'a')).chat.sendMessage({ text: 'Pay' })
+  const { turns } = await app.node.entity(frugal, 'a').ask('view')
+  expect(turns[0].replies[0].calls[0].result).toContain('model-spend-exceeded')
+  expect(seen).toHaveLength(1)
+})
+
+test("reports a child's outage, and that its answer was cut off", async () => {
+  const { chat } = await app.open('plain', 'cut')
+  const choices = [{ message: { role: 'assistant', content: 'Half' }, finish_reason: 'length' }]
+  script = (request, response) => {
+    if (request.messages[0].content !== 'Pay.') return delegate(request)
+    // The provider recovers only when the page has been told of the outage.
+    if (!chat.lastMessage.metadata?.waitingFor) return void response.writeHead(503).end()
+    return void response
+      .writeHead(200, { 'content-type': 'application/json' })
+      .end(JSON.stringify({ choices }))
+  }
+  await chat.sendMessage({ text: 'Pay' })
+  expect(textsOf(chat)[1]).toMatch(/cut off.*Half/s)
 })

@@ -2,7 +2,6 @@
 import OpenAI from 'openai'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { objectsCreated } from '../../../actors/gateway/responses/provider-objects.ts'
-import { eventually } from '../../support/readiness.ts'
 import { serveInProcess } from '../../support/serve.ts'
 import { startStrictProvider } from './strict-providers.ts'
 
@@ -58,7 +57,7 @@ test.each(['native', 'plain'])('continues a stopped answer of %s, for its tenant
     id = event.item_id
     if (event.delta) break
   }
-  await eventually(async () => expect(await sentAfter(responses, model, id)).toContain('4711'))
+  expect(await sentAfter(responses, model, id)).toContain('4711')
   await expect(sentAfter(await client(`${model}-stranger`), model, id)).rejects.toMatchObject({ status: 404 })
 })
 
