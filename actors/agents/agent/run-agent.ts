@@ -15,7 +15,7 @@ export async function runAgent<C>(
   task: AgentTask<C>,
   { signal }: { signal?: AbortSignal } = {},
 ): Promise<AgentRun> {
-  return followTask(agent as unknown as Ref<AgentProtocol>, task, signal)
+  return followTask(agent, task, signal)
 }
 
 /** Like `runAgent`, and passes each status of the running task to `onRunning`. */
