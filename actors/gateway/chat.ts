@@ -5,7 +5,7 @@ import { internalKey } from './keys/key-store.ts'
 import { ChatCollector, normalizeChat } from './protocol/chat-collector.ts'
 import { badResponse } from './protocol/errors.ts'
 import { parseResponse } from './protocol/events.ts'
-import { reasoningOf, sourcesOf } from './protocol/reply-extras.ts'
+import { imagesOf, reasoningOf, sourcesOf } from './protocol/reply-extras.ts'
 import { newId } from './system-sources.ts'
 import type { Self } from 'troupe'
 import type { Gateway } from './gateway.ts'
@@ -24,6 +24,8 @@ export interface ChatResult extends RequestRecord {
   readonly reasoning?: string
   /** @internal The pages that a streamed reply cites. */
   readonly sources?: readonly ChatSource[]
+  /** The data URLs of generated images, if there are any. */
+  readonly images?: readonly string[]
 }
 
 export interface ChatOptions {
@@ -54,6 +56,7 @@ export async function complete(
   signal?.addEventListener('abort', cancel)
   const collector = new ChatCollector()
   let reasoning = ''
+  const images: string[] = []
   const sources: ChatSource[] = []
   const collect = (frames: string) => {
     for (const [, json = ''] of frames.matchAll(/(?:^|\n)data: ?(\{[^\n]*)/g)) {
@@ -64,6 +67,7 @@ export async function complete(
       const thought = reasoningOf({ ...delta, thinking_blocks: null })
       reasoning += thought
       sources.push(...sourcesOf(delta))
+      images.push(...imagesOf(delta))
       if (thought) onReasoning?.(thought)
       if (delta.content) onText?.(delta.content)
     }
@@ -97,6 +101,7 @@ export async function complete(
         finishReason: collector.finishReason,
         reasoning,
         sources,
+        ...(images.length > 0 && { images }),
       }
     }
     const response: unknown = JSON.parse(text)

@@ -12,6 +12,7 @@ interface Reply {
   readonly text: string
   readonly reasoning?: string | undefined
   readonly sources?: readonly { url: string; title?: string }[]
+  readonly images?: readonly string[]
   readonly calls: readonly ToolCall[]
 }
 export interface Turn {
@@ -42,23 +43,26 @@ type ToolPart = ({ type: 'dynamic-tool'; toolName: string } | { type: `tool-${st
   input: unknown
 } & Outcome
 type Source = { type: 'source-url'; sourceId: string; url: string; title?: string }
+type GeneratedFile = { type: 'file'; filename?: never; mediaType: string; url: string }
 type Part =
   | { type: 'step-start' }
   | { type: 'text'; text: string; state?: 'done' }
   | { type: 'reasoning'; id: string; text: string; state: 'done' }
   | { type: 'file'; filename: string; mediaType: string; url: string }
+  | GeneratedFile
   | Source
   | ToolPart
 type Message<P = Part> = { id: string; role: 'user' | 'assistant'; parts: P[] }
 /** Fits a page's `UIMessage` type whichever tools that declares. */
-export type UntypedMessage = Message<Exclude<Part, { type: `tool-${string}` }>>
+export type UntypedMessage = Message<Exclude<Part, GeneratedFile | { type: `tool-${string}` }>>
 export type Chunk =
   | { type: 'start'; messageId: string }
   | { type: 'start-step' | 'finish-step' | 'reset-step' }
-  | { type: 'finish'; finishReason?: 'stop' | 'length' }
+  | { type: 'finish'; finishReason?: 'stop' | 'length' | 'content-filter' | 'tool-calls' }
   | { type: 'text-start' | 'text-end' | 'reasoning-start' | 'reasoning-end'; id: string }
   | { type: 'text-delta' | 'reasoning-delta'; id: string; delta: string }
   | Source
+  | GeneratedFile
   | {
       type: 'tool-input-available'
       toolCallId: string
@@ -120,13 +124,18 @@ function stepsOf(turn: Turn, isTyped: boolean) {
   const replies = [...turn.replies]
   if (turn.draft || turn.draftReasoning)
     replies.push({ text: turn.draft, reasoning: turn.draftReasoning, calls: [] })
-  return replies.map(({ text, reasoning = '', sources = [], calls }, step) => ({
+  return replies.map(({ text, reasoning = '', sources = [], images = [], calls }, step) => ({
     text,
     reasoning,
     sources: Array.from(sources, (source, index): Source => ({
       type: 'source-url',
       sourceId: `${turn.id}/${step}/${index}`,
       ...source,
+    })),
+    files: (isTyped ? images : []).map((url): GeneratedFile => ({
+      type: 'file',
+      mediaType: url.slice('data:'.length, url.indexOf(';')),
+      url,
     })),
     calls: Array.from(calls, (call, index): ToolPart => ({
       ...(isTyped && call.isDeclared
@@ -166,11 +175,11 @@ export function messagesOf(turn: Turn, isTyped: boolean, isLast: boolean): Messa
   const answer: Message = { id: `${id}/answer`, role: 'assistant', parts, ...(metadata && { metadata }) }
   // The SDK appends a resumed answer to the chat, unless a message with its id already holds its place.
   if (isOpen(turn)) return isLast ? [question] : [question, answer]
-  for (const { text, reasoning, sources, calls } of stepsOf(turn, isTyped)) {
+  for (const { text, reasoning, sources, files: generated, calls } of stepsOf(turn, isTyped)) {
     if (isTyped) parts.push({ type: 'step-start' })
     if (reasoning) parts.push({ type: 'reasoning', id, text: reasoning, state: 'done' })
     if (text) parts.push({ type: 'text', text, state: 'done' })
-    parts.push(...sources, ...calls)
+    parts.push(...sources, ...generated, ...calls)
   }
   return [question, answer]
 }
@@ -243,6 +252,7 @@ export function encoder(id: string, isTyped: boolean): (turn: Turn) => Generator
         if (shown === undefined) yield { type: 'start-step' }
         yield* textChunks(id, shown ?? noTexts, step, isClosing)
         yield* step.sources
+        yield* step.files
         shown = isClosing ? undefined : step
         if (isClosing) openStep++
       }
@@ -261,6 +271,8 @@ export function encoder(id: string, isTyped: boolean): (turn: Turn) => Generator
     const messageMetadata = metadataOf(turn)
     if (messageMetadata) yield { type: 'message-metadata', messageMetadata }
     if (fault === undefined) yield { type: 'finish', finishReason: turn.isTruncated ? 'length' : 'stop' }
+    else if (isTyped && fault.code === 'agent-refused')
+      yield { type: 'finish', finishReason: 'content-filter' }
     else
       yield fault.code === 'agent-cancelled'
         ? { type: 'finish' }

@@ -5,9 +5,20 @@ import type { Chunk, Turn, UntypedMessage } from './chat-parts.ts'
 import type { Live } from './live.ts'
 
 type View = { turns: readonly Turn[] }
+type Approval = { id: string; approved?: boolean | undefined; reason?: string | undefined }
+
+/** An answer that the page is reading. */
+interface Answer {
+  readonly id: string
+  readonly encode: ReturnType<typeof encoder>
+}
 
 interface Conversation {
-  ask(name: 'send' | 'attach' | 'cancel', payload: object, options: { retry: true }): Promise<unknown>
+  ask(
+    name: 'send' | 'attach' | 'cancel' | 'decide',
+    payload: object,
+    options: { retry: true },
+  ): Promise<unknown>
   watch(): Live<View>
 }
 
@@ -25,7 +36,13 @@ export interface AgentChatTransport {
     messages: readonly {
       id: string
       role: string
-      parts: readonly { type: string; text?: string; url?: string }[]
+      parts: readonly {
+        type: string
+        text?: string
+        url?: string
+        state?: string | undefined
+        approval?: Approval | undefined
+      }[]
     }[]
   }): Promise<ReadableStream<Chunk>>
   reconnectToStream(): Promise<ReadableStream<Chunk> | null>
@@ -60,15 +77,17 @@ async function uploadLarge(
   return Array.from(files, (file) => ({ ...file, url: uploaded.get(file.url ?? '') ?? file.url }))
 }
 
-/** Streams the answers of these turns, one after another. `onEnd` is not called if the reader cancels first. */
+/**
+ * Streams answers, one after another. `onEnd` is not called if the reader cancels first.
+ * With `onApproval`, the stream ends at a request for approval, because the SDK sends no response while it reads.
+ */
 function follow(
   agent: Conversation,
-  ids: readonly string[],
-  isTyped: boolean,
+  pending: Answer[],
+  onApproval: ((answer: Answer) => void) | undefined,
   onEnd?: () => void,
 ): ReadableStream<Chunk> {
   const live = agent.watch()
-  const pending = ids.map((id) => ({ id, encode: encoder(id, isTyped) }))
   let unsubscribe: (() => void) | undefined
   const close = () => {
     unsubscribe?.()
@@ -92,6 +111,12 @@ function follow(
           // An error chunk ends the stream, so an earlier answer reports its failure only in its metadata.
           for (const chunk of turn ? encode(turn) : [])
             if (chunk.type !== 'error' || pending.length === 1) stream.enqueue(chunk)
+          if (onApproval && turn?.waitingFor?.code === 'approval-required') {
+            onApproval(pending[0])
+            stream.enqueue({ type: 'finish', finishReason: 'tool-calls' })
+            stream.close()
+            return close()
+          }
           if (turn ? isOpen(turn) : status !== 'live') return
           pending.shift()
           startAnswer()
@@ -108,11 +133,11 @@ function follow(
 /**
  * A transport for `useChat` of AI SDK 7. The caller needs `send`, `cancel` and `watch` on the agent's entity.
  * With `typedParts`, the agent's own tools arrive as `tool-NAME` parts, results are values instead of JSON text, and calls
- * have the SDK's approval states.
+ * have the SDK's approval states. With `approves` too, the user answers approvals with `addToolApprovalResponse`, and needs `decide`.
  */
 export function chatTransport(
   entity: { watch(): unknown },
-  { typedParts = false }: { typedParts?: boolean } = {},
+  { approves = false, typedParts = approves }: { typedParts?: boolean; approves?: boolean } = {},
 ): AgentChatTransport {
   const agent = entity as Conversation
   /** The turns whose whole answer the page may lack. They can end before the chat resumes. */
@@ -122,6 +147,9 @@ export function chatTransport(
   const refused: string[] = []
   let sending: Promise<unknown> = Promise.resolve()
   const uploaded = new Map<string, string>()
+  let awaitingApproval: Answer | undefined
+  const onApproval = approves ? (answer: Answer) => void (awaitingApproval = answer) : undefined
+  const answerOf = (id: string): Answer => ({ id, encode: encoder(id, typedParts) })
   const turns = async () => {
     const live = agent.watch()
     try {
@@ -144,9 +172,19 @@ export function chatTransport(
     },
     async sendMessages({ trigger, messages, messageId, body }) {
       const last = messages.at(-1)
+      const { approval } = last?.parts.findLast(({ state }) => state === 'approval-responded') ?? {}
+      const answer = awaitingApproval
+      if (approval && answer) {
+        await agent.ask(
+          'decide',
+          { id: approval.id, isApproved: approval.approved, reason: approval.reason },
+          { retry: true },
+        )
+        return follow(agent, [answer], onApproval, () => unanswered.delete(answer.id))
+      }
       if (last?.role !== 'user')
         throw new Fault('agent-invalid', 'Cannot use the agent: it takes only messages of the user', {
-          hint: 'Tools run on the server, and are approved with "decide".',
+          hint: 'Tools run on the server, and are approved with "decide" or the option approves.',
         })
       const text = last.parts.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n')
       const files = last.parts.filter(({ type }) => type === 'file')
@@ -167,13 +205,13 @@ export function chatTransport(
       }
       for (const refusedId of refused.splice(0)) nextAccepted.set(refusedId, storedId)
       unanswered.add(id)
-      return follow(agent, [id], typedParts, () => unanswered.delete(id))
+      return follow(agent, [answerOf(id)], onApproval, () => unanswered.delete(id))
     },
     async reconnectToStream() {
       const ids = (await turns())
         .filter((turn) => isOpen(turn) || unanswered.has(turn.id))
         .map(({ id }) => id)
-      return ids.length === 0 ? null : follow(agent, ids, typedParts)
+      return ids.length === 0 ? null : follow(agent, ids.map(answerOf), onApproval)
     },
   }
 }

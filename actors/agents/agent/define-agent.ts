@@ -99,7 +99,8 @@ function setResumeTimer(self: Pick<Self, 'after'>): void {
 async function checkParent(self: AgentSelf, parent: NonNullable<StoredTask['parent']>, signal: AbortSignal) {
   const agent = definedAgents.get(parent.agent)
   const run = agent && (await self.entity(agent, parent.key).ask('status', parent.id, { retry: { signal } }))
-  if (run?.status !== 'running' && run?.status !== 'paused') throw cancelled()
+  const hasEnded = run?.status !== 'running' && run?.status !== 'paused'
+  if (parent.mayOutlast ? run?.fault?.code === 'agent-cancelled' : hasEnded) throw cancelled()
 }
 
 /** A cancelled child returns no result that could carry its cost. */

@@ -29,7 +29,13 @@ export interface StoredTask extends AgentTask {
   /** The tool calls of the turns that this turn has replaced. */
   readonly abandonedCalls?: Digest['calls']
   /** The task that runs this task as a tool. */
-  readonly parent?: { agent: string; key: string; id: string; caller: string | undefined }
+  readonly parent?: {
+    agent: string
+    key: string
+    id: string
+    caller: string | undefined
+    mayOutlast?: boolean
+  }
 }
 
 export interface Entry {

@@ -11,6 +11,7 @@ import { ToolOutput } from './tool-output.ts'
 import { unknownEffect } from './toolbox.ts'
 import { withUploads } from './uploads.ts'
 import { approvalId, approvalsOf } from './view.ts'
+import { callingTask } from './run-agent.ts'
 import type { ChatMessage, ChatResult, ToolCall } from 'troupe/gateway'
 import type { Validator } from './json-schema.ts'
 import type { RequestInput } from './request.ts'
@@ -19,6 +20,9 @@ import type { ToolContext } from './types.ts'
 
 /** The longest pause between an agent's attempts during an outage, unless the provider asks for more. */
 const outagePauseMsMax = 15_000
+
+/** Characters in the data URLs of the images that a model generates in one reply. */
+const generatedLengthMax = 1_000_000
 
 /** Text that arrives within this time shares one journal record. */
 const textBatchMs = 50
@@ -74,12 +78,18 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
         ? ToolOutput.error(`a person chose not to repeat this interrupted call. ${unknownEffect}`)
         : new ToolOutput(denial, [], 'denied'),
     )
-  const output = await toolbox.call(call, context, {
-    isApproved: decision !== undefined,
-    hasBegun: run.hasBegun === true,
-    onBug: (error) => input.logBug(tool, error),
-    begin: () => input.report({ hasBegun: true, spentUsd: run.spentUsd }),
-  })
+  const parent =
+    context.self.node.formatLevel < formatLevels.agentChildren
+      ? undefined
+      : { ...input.address, id: task.id, caller: task.caller, mayOutlast: true }
+  const output = await callingTask.run(parent, () =>
+    toolbox.call(call, context, {
+      isApproved: decision !== undefined,
+      hasBegun: run.hasBegun === true,
+      onBug: (error) => input.logBug(tool, error),
+      begin: () => input.report({ hasBegun: true, spentUsd: run.spentUsd }),
+    }),
+  )
   if (typeof output === 'object') {
     if (child === undefined || output.details.outcome === 'error') return resultOf(output)
     requireFormatLevel(context.self.node, formatLevels.agentChildren, 'run an agent as a tool')
@@ -135,14 +145,23 @@ async function callModel(input: StepInput, context: ToolContext): Promise<Step> 
         ...(task.isTurn && { onText, onReasoning }),
       })
       const { digest } = fitted
-      const { reasoning, sources = [] } = result
+      const { reasoning, sources = [], images = [] } = result
+      const isTooLarge = images.join('').length > generatedLengthMax
       const details = {
         ...(spec.showsReasoning && reasoning && { reasoning }),
         ...(sources.length > 0 && { sources }),
+        ...(images.length > 0 && !isTooLarge && { images }),
         ...(settings?.activeTools && { activeTools: [...settings.activeTools] }),
       }
       return {
         ...(await stepOf(result, validator)),
+        ...(isTooLarge && {
+          fault: {
+            code: 'agent-result-invalid',
+            message: `The images of the answer exceed ${generatedLengthMax} characters`,
+            hint: 'Ask for fewer or smaller images.',
+          },
+        }),
         ...(Object.keys(details).length > 0 && { details }),
         ...(digest && digest !== input.digest && { digest }),
       }

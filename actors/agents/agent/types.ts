@@ -89,6 +89,8 @@ export interface AgentStepSettings {
 export interface AgentMessageDetails {
   readonly reasoning?: string
   readonly sources?: readonly { readonly url: string; readonly title?: string }[]
+  /** The data URLs of the images that the model has generated. */
+  readonly images?: readonly string[]
   readonly activeTools?: readonly string[]
   /** Whether a tool returned text or another value, failed, or was denied. */
   readonly outcome?: 'text' | 'json' | 'error' | 'denied'
@@ -239,6 +241,7 @@ export interface AgentTurn extends Readonly<Pick<AgentRun, 'status' | 'spentUsd'
     readonly costUsd: number | null
     readonly reasoning?: string
     readonly sources?: NonNullable<AgentMessageDetails['sources']>
+    readonly images?: readonly string[]
     readonly calls: readonly (Omit<AgentApproval, 'id'> &
       Pick<AgentMessageDetails, 'outcome' | 'wholeResult' | 'isPrivate'> & {
         readonly result?: string

@@ -56,11 +56,12 @@ export function repliesOf(
         ...(approval?.decision && { decision: { ...approval.decision } }),
       }
     })
-    const { reasoning, sources } = details?.[index] ?? {}
+    const { reasoning, sources, images } = details?.[index] ?? {}
     replies.push({
       text: textOf(message),
       ...(spec?.showsReasoning && reasoning && { reasoning }),
       ...(sources && { sources }),
+      ...(images && { images }),
       calls,
       costUsd: costsUsd?.[replies.length] ?? null,
     })
@@ -141,7 +142,7 @@ export function forCustomer(view: AgentView): AgentView<WatchedTurn> {
       isTruncated,
       ...pick(turn, ['messageId', 'fileTypes', 'shortenedTurns', 'draftReasoning']),
       replies: Array.from(replies, (reply) => ({
-        ...pick(reply, ['text', 'reasoning', 'sources']),
+        ...pick(reply, ['text', 'reasoning', 'sources', 'images']),
         costUsd: null,
         calls: Array.from(reply.calls, (call) => ({
           ...pick(call, ['tool', 'arguments', 'outcome', 'isDeclared', 'approval']),

@@ -1,4 +1,4 @@
-// Reads the reasoning and the citations of a chat reply, in the dialects of the providers.
+// Reads the reasoning, the citations and the images of a chat reply, in the dialects of the providers.
 export interface ChatSource {
   readonly url: string
   readonly title?: string
@@ -8,6 +8,7 @@ interface Extras {
   readonly reasoning?: unknown
   readonly reasoning_content?: unknown
   readonly thinking_blocks?: readonly { thinking?: string }[] | null
+  readonly images?: readonly { image_url?: { url?: unknown } }[] | null
   readonly annotations?: readonly { url_citation?: ChatSource }[] | null
 }
 
@@ -22,4 +23,11 @@ export function sourcesOf(message: object): ChatSource[] {
   return ((message as Extras).annotations ?? []).flatMap(({ url_citation: cited }) =>
     cited ? [{ url: cited.url, ...(cited.title && { title: cited.title }) }] : [],
   )
+}
+
+/** The data URLs of generated images, as OpenRouter and LiteLLM send them. */
+export function imagesOf(message: object): string[] {
+  return ((message as Extras).images ?? [])
+    .map(({ image_url: image }) => String(image?.url))
+    .filter((url) => /^data:image\/\w+;base64,/.test(url))
 }

@@ -15,7 +15,7 @@ export async function startChatApp(agents, script) {
   const provider = cleanup.use(await startScriptedProvider(script))
   const rule = {
     role: 'user',
-    messages: ['send', 'attach', 'cancel', 'history'],
+    messages: ['send', 'attach', 'cancel', 'history', 'decide'],
     watch: true,
     query: ({ caller }) => ({ owner: caller.id }),
   }
@@ -37,9 +37,9 @@ export async function startChatApp(agents, script) {
   const service = cleanup.use(
     await startService({ apps: [app], config: { gateway }, data: folder.path, threads: 0, log: false, http }),
   )
-  async function open(type, key, user = 'ada') {
+  async function open(type, key, user = 'ada', options = {}) {
     const client = cleanup.adopt(connect(service.url, { token: user }), (one) => one.close())
-    const transport = chatTransport(client.entity(type, key), { typedParts: true })
+    const transport = chatTransport(client.entity(type, key), { typedParts: true, ...options })
     return { client, transport, chat: new Chat({ transport, messages: await transport.messages() }) }
   }
   return { node: service.node, providerUrl: provider.url, open, close: () => cleanup.disposeAsync() }

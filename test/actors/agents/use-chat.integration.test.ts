@@ -3,8 +3,8 @@ import { createOpenAI } from '@ai-sdk/openai'
 import { Chat } from '@ai-sdk/react'
 import { convertToModelMessages, stepCountIs, streamText, toUIMessageStream, tool } from 'ai'
 import fc from 'fast-check'
-import { agentTool, defineAgent } from 'troupe/agents'
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { agentTool, defineAgent, runAgent } from 'troupe/agents'
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { eventually } from '../../support/readiness.ts'
 import { startChatApp, streamDeltas } from './chat-app.ts'
@@ -42,12 +42,29 @@ const frugal = defineAgent('frugal', {
   spendUsdMax: 0.0205,
   tools: { clerk: agentTool(clerk, 'Pays.') },
 })
+const teller = defineAgent('teller', {
+  ...base,
+  instructions: 'Pay.',
+  tools: { pay: { ...pay, needsApproval: false } },
+})
+const manual = defineAgent('manual', {
+  ...base,
+  tools: {
+    clerk: {
+      description: 'Pays.',
+      run: (_, { self }) => runAgent(self.entity(teller, 'one'), { id: '1', prompt: 'Go' }),
+    },
+  },
+})
 
 beforeAll(async () => {
-  app = await startChatApp([clerk, plain, shaped, small, roomy, frugal], (request, response) => {
-    seen.push(request)
-    return script(request, response)
-  })
+  app = await startChatApp(
+    [clerk, plain, shaped, small, roomy, frugal, teller, manual],
+    (request, response) => {
+      seen.push(request)
+      return script(request, response)
+    },
+  )
 })
 beforeEach(() => {
   seen = []
@@ -382,4 +399,50 @@ test("reports a child's outage, and that its answer was cut off", async () => {
   }
   await chat.sendMessage({ text: 'Pay' })
   expect(textsOf(chat)[1]).toMatch(/cut off.*Half/s)
+})
+
+test.for([true, false])('a user answers an approval with %s, after a reload', async (approved) => {
+  script = callOnce('pay')
+  const open = async () => (await app.open('plain', `own ${approved}`, 'ada', { approves: true })).chat
+  await (await open()).sendMessage({ text: 'Pay' })
+  const chat = await open()
+  await chat.resumeStream()
+  await chat.addToolApprovalResponse({ id: await approvalIn(chat), approved })
+  await chat.sendMessage()
+  expect([chat.error, paid]).toEqual([undefined, approved ? ['ada'] : []])
+  expect(comparable(chat).map(({ parts }) => parts)).toEqual(
+    comparable(await open()).map(({ parts }) => parts),
+  )
+})
+
+test('Stop reaches an agent that a tool has started with runAgent', async () => {
+  const { chat, transport } = await app.open('manual', 'a')
+  script = async (request) => {
+    if (request.messages[0].content === 'Pay.') await transport.stop()
+    return delegate(request)
+  }
+  await chat.sendMessage({ text: 'Pay' })
+  await eventually(async () =>
+    expect((await app.node.entity(teller, 'one').ask('status', '1')).fault?.code).toBe('agent-cancelled'),
+  )
+  expect(paid).toEqual([])
+})
+
+test('passes on a generated image, also after a reload', async () => {
+  const { url } = fileOf('image/png', 'pixels')
+  script = (_, response) =>
+    streamDeltas(response, [{ content: 'Here' }, { images: [{ type: 'image_url', image_url: { url } }] }])
+  const { chat } = await app.open('plain', 'image')
+  await chat.sendMessage({ text: 'Draw' })
+  expect(chat.lastMessage.parts.at(-1)).toEqual({ type: 'file', mediaType: 'image/png', url })
+  expect(comparable((await app.open('plain', 'image')).chat)).toEqual(comparable(chat))
+})
+
+test("logs the line of a tool's bug", async () => {
+  script = callOnce('look', { index: results.length })
+  using emit = vi.spyOn(app.node.runtime.host.events, 'emit')
+  await (await app.open('plain', 'bug')).chat.sendMessage({ text: 'Look' })
+  expect(emit.mock.calls.map((call) => call[2]?.message).join()).toMatch(
+    /"look" threw.*use-chat\.integration\.test\.ts\S*:\d+/s,
+  )
 })
