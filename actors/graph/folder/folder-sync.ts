@@ -89,6 +89,8 @@ export class FolderSync {
   /** By signature: large files, and those of a pass that did not commit, so that they are hashed once. */
   readonly #measured = new Map<string, Attachment>()
   #paused: { cause: string; changes: readonly PendingChange[] | undefined } | undefined
+  /** When a pause for a choice began, and the files that may have come from a backup. */
+  #suspected: { readonly sinceMs: number; readonly files: Set<string> } | undefined
   #timer: { handle: NodeJS.Timeout; atMs: number } | undefined
   #hasFailed = false
   #waitedPasses = 0
@@ -270,7 +272,10 @@ export class FolderSync {
       return this.#scanAgainIn(savingMs)
     if (mass?.mayBeBackup === true && choice !== 'accept')
       survey = new Survey(this.#parts, files, missing, true)
-    this.#paused = undefined
+    for (const found of files)
+      if (this.#suspected?.files.has(found.file) === false && found.info.mtimeMs >= this.#suspected.sinceMs)
+        survey.editedSince.add(found)
+    this.#paused = this.#suspected = undefined
     this.#copying = undefined
     this.#waitedPasses = 0
 
@@ -420,6 +425,9 @@ export class FolderSync {
         `The linked folder ${this.#parts.disk.root} is paused: ${reason}. See "graph folder status".`,
       )
     this.#paused = { cause: reason, changes }
+    if (changes !== undefined)
+      this.#suspected ??= { sinceMs: Date.now(), files: new Set(changes.map(({ file }) => file)) }
+    for (const { file, change } of changes ?? []) if (change !== 'edit') this.#suspected?.files.add(file)
     this.#changed.add('.')
     return undefined
   }

@@ -234,7 +234,11 @@ export class FolderReader {
     setField(edited, modifiedField, found.info.mtime.getTime())
     if (previous === undefined) return this.#add(transaction, read, edited)
     // Nothing shows which version the file of a restored folder was edited from.
-    if (this.#survey.isRestored && !keepsAllLines(previous.source, source))
+    if (
+      this.#survey.isRestored &&
+      !this.#survey.editedSince.has(found) &&
+      !keepsAllLines(previous.source, source)
+    )
       return create(transaction, edited, conflictName(idOf(file), found.hash), randomId())
     const document =
       previous.file === file

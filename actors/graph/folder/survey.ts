@@ -49,6 +49,8 @@ export class Survey {
   readonly touched: Set<FoundFile> = new Set()
   /** The files that were written again with the same content. */
   readonly rewritten: Set<FoundFile> = new Set()
+  /** The files that were still in step when the folder paused, so that their changes are no part of a backup. */
+  readonly editedSince: Set<FoundFile> = new Set()
   /** The record that a file continues, which has another path after a move. */
   readonly previous: Map<FoundFile, SyncedFile> = new Map()
   /** The files of a restored folder that are older versions. */
@@ -119,7 +121,13 @@ export class Survey {
     const isRenamed =
       successor === undefined ||
       (originOf(successor) !== old.origin && posix.extname(file) === posix.extname(old.file))
-    return isRenamed ? old : undefined
+    // `sed -i'old_*'` keeps the extension, but the text goes on under the old name.
+    const isBackup =
+      successor !== undefined &&
+      posix.basename(file) !== posix.basename(old.file) &&
+      file.endsWith(posix.basename(old.file)) &&
+      this.#resembles({ file: old.file, size: successor.size }, old)
+    return isRenamed && !isBackup ? old : undefined
   }
 
   #earlier({ file, hash }: FoundFile): FileVersion | undefined {
@@ -216,7 +224,7 @@ export class Survey {
     })
   }
 
-  #resembles(found: FoundFile, old: SyncedFile): boolean {
+  #resembles(found: Pick<FoundFile, 'file' | 'size'>, old: SyncedFile): boolean {
     if (found.size > graphTextLengthMax || this.#taken.has(old)) return false
     return similarity(this.#formerWords(old), this.#words(found)) >= relatedSimilarity
   }
@@ -225,7 +233,7 @@ export class Survey {
     return wordsOf(baseOf(record, this.#parts.graph.index.documents).content ?? '')
   }
 
-  #words({ file, size }: FoundFile): Set<string> {
+  #words({ file, size }: Pick<FoundFile, 'file' | 'size'>): Set<string> {
     try {
       return wordsOf(size > graphTextLengthMax ? '' : readFileSync(join(this.#parts.disk.root, file), 'utf8'))
     } catch {

@@ -175,3 +175,27 @@ test('ignored paths are neither read, written nor deleted', async () => {
   await third.folder.sync()
   expect([third.graph.get('Private/known').text, read(root, 'Private/new.md')]).toEqual(['edited', 'new'])
 })
+
+test('an edit during a pause stays in its file when the graph is kept', async () => {
+  const { a, left, right, converge } = await linkedPair({ 'a.md': 'a\n', 'b.md': 'b\n', 'c.md': 'c\n' })
+  const backup = folderWith()
+  fs.cpSync(left, backup, { recursive: true })
+  for (const file of ['a.md', 'b.md']) write(right, file, `work on ${file}\n`)
+  const expected = await converge()
+  fs.cpSync(backup, left, { recursive: true })
+  expect((await a.folder.sync()).pending).toHaveLength(2)
+  write(left, 'c.md', 'rewritten\n')
+  // The file system's clock may be a few milliseconds behind.
+  fs.utimesSync(join(left, 'c.md'), new Date(), new Date(Date.now() + 1))
+  await a.folder.sync('restore')
+  expect(await converge()).toEqual({ ...expected, 'c.md': 'rewritten\n' })
+})
+
+test("another device's edit does not follow a backup copy with a prefix", async () => {
+  const text = 'teh first line of this long note\n\nand then its second part follows here\n'
+  const { left, right, converge } = await linkedPair({ 'a.md': text })
+  move(left, 'a.md', 'old_a.md')
+  write(left, 'a.md', text.replace('teh', 'the'))
+  write(right, 'a.md', `${text}more\n`)
+  expect(await converge()).toEqual({ 'a.md': `${text.replace('teh', 'the')}more\n`, 'old_a.md': text })
+})
