@@ -168,3 +168,14 @@ test('reads the DuckDB types that Parquet lacks, and names a file that it cannot
     code: 'connector-failed',
   })
 })
+
+test.for([
+  [5, true],
+  [true, 1],
+  ['2025-01-01T10:00:00', '2025-01-01T10:00:00+02:00'],
+])('a DuckDB column with %j refuses %j', async ([first, second]) => {
+  const local = project()
+  const write = (value) => local.write({ path: 'w.duckdb', table: 't', mode: 'append' }, [{ value }])
+  await write(first)
+  await expect(write(second)).rejects.toMatchObject({ code: 'value-invalid' })
+})

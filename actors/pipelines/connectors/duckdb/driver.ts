@@ -1,6 +1,7 @@
 // Reads and writes the tables of a DuckDB file.
 import {
   familyOf,
+  instantType,
   isInteger,
   nameList,
   quoteName,
@@ -143,11 +144,16 @@ async function createColumns(
     const misfitIn = (from: string, own: string, other: string): Promise<string | null> =>
       workspace.value(`SELECT ${name}::VARCHAR FROM ${from}
         WHERE TRY_CAST(TRY_CAST(${name} AS ${other}) AS ${own}) IS DISTINCT FROM ${name} LIMIT 1`)
-    const misfit = await misfitIn(scan(rows), column.type, type)
+    // These casts can be undone, but would store true as 1, or an instant as a local time.
+    const changesMeaning =
+      column.type !== 'VARCHAR' && [type, column.type].some((one) => one === 'BOOLEAN' || one === instantType)
+    const misfit = await (changesMeaning
+      ? workspace.value(`SELECT any_value(${name})::VARCHAR FROM ${scan(rows)}`)
+      : misfitIn(scan(rows), column.type, type))
     if (misfit === null) continue
     // A snapshot replaces every stored value, so the column can follow its source to another kind of type.
     const isSnapshot = clears && origin !== undefined && Object.keys(scope).length === 0
-    if (isSnapshot && familyOf(type) !== familyOf(column.type)) {
+    if (isSnapshot && (changesMeaning || familyOf(type) !== familyOf(column.type))) {
       await workspace.query(
         `ALTER TABLE ${target} ALTER ${name} TYPE ${column.type} USING TRY_CAST(${name} AS ${column.type})`,
       )
@@ -156,6 +162,7 @@ async function createColumns(
     const isExact = isInteger(column.type) || column.type.startsWith('DECIMAL')
     const wider = isExact ? `DECIMAL(38,${Math.max(scaleOf(type), scaleOf(column.type))})` : column.type
     if (
+      changesMeaning ||
       familyOf(type) !== familyOf(column.type) ||
       ((await misfitIn(target, type, wider)) ?? (await misfitIn(scan(rows), column.type, wider))) !== null
     )
