@@ -11,7 +11,7 @@ const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   exports: Record<string, { types?: string; 'module-sync'?: { require: string } }>
 }
 
-await build(config as BuildOptions)
+const { output } = await build(config as BuildOptions)
 packSwc(root)
 
 const requireEntry = `// The entry for require(). A loader such as tsx would compile index.js to CommonJS, which makes a second copy of Troupe
@@ -19,8 +19,13 @@ const requireEntry = `// The entry for require(). A loader such as tsx would com
 if (module.constructor._extensions?.['.mjs'] === undefined) module.exports = require('./index.js')
 else module._compile("export * from './index.js'", __filename + '.mjs', 'module')
 `
-for (const { 'module-sync': entry } of Object.values(exports))
-  if (entry !== undefined) writeFileSync(join(root, entry.require), requireEntry)
+for (const { 'module-sync': entry } of Object.values(exports)) {
+  if (entry === undefined) continue
+  const chunk = output.find(({ fileName }) => `./dist/${fileName}` === entry.require.replace(/cjs$/, 'js'))
+  if (chunk?.type !== 'chunk') throw new Error(`${entry.require} has no module`)
+  const names = `// Node.js reads these names for import(require.resolve(…)).\n0 && (module.exports = { ${chunk.exports.join(', ')} })\n`
+  writeFileSync(join(root, entry.require), requireEntry + names)
+}
 
 const reached = new Set(Object.values(exports).flatMap(({ types }) => (types ? [join(root, types)] : [])))
 for (const file of reached) {

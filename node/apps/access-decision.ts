@@ -76,11 +76,11 @@ function allowingRules(
   const rule = candidates[0]
   // Each rule opens events of its own.
   if (rule === undefined || (found.length > 0 && operation !== 'events')) return found
-  const next = (isAllowed: boolean): Rule[] | Promise<Rule[]> =>
+  const continueWith = (isAllowed: boolean): Rule[] | Promise<Rule[]> =>
     allowingRules(node, attempt, candidates.slice(1), isAllowed ? [...found, rule] : found)
   const answer =
     rule.allows === undefined || asks(node, rule, { caller, operation, message: message?.name }, path)
-  return typeof answer === 'boolean' ? next(answer) : answer.then(next)
+  return typeof answer === 'boolean' ? continueWith(answer) : answer.then(continueWith)
 }
 
 /** Runs the app's part of a decision as one operation, so that a rule that throws or denies everybody is noticed. */

@@ -82,9 +82,9 @@ function outdatedField(
   events: readonly JournalEvent[],
 ): string | undefined {
   const upgraded = (state: unknown): Record<string, unknown> =>
-    Object(entity.definition.spec.upgrade?.(copyData(state), version))
+    fieldsIn(entity.definition.spec.upgrade?.(copyData(state), version))
   const afterEvents = (state: unknown): Record<string, unknown> =>
-    Object(events.reduce((next, event) => appliedTo(next, entity, 0, copyData(event)), copyData(state)))
+    fieldsIn(events.reduce((next, event) => appliedTo(next, entity, 0, copyData(event)), copyData(state)))
   if (!isRecord(data)) return undefined
   try {
     // A field that reads the clock differs between the first and the last of these too.
@@ -102,4 +102,8 @@ function outdatedField(
     // The event functions need the new shape.
     return undefined
   }
+}
+
+function fieldsIn(state: unknown): Record<string, unknown> {
+  return isRecord(state) ? state : {}
 }

@@ -83,7 +83,8 @@ test.skipIf(!hasChromium || postgresBin() === undefined)('the tutorial works as 
     }
     if (lines[0]?.startsWith('npx troupe dev')) {
       const log = join(project, 'dev.log')
-      const logged = (text: string) => expect.poll(() => readFileSync(log, 'utf8')).toContain(text)
+      const logged = async (text: string) =>
+        await expect.poll(() => readFileSync(log, 'utf8')).toContain(text)
       // Without npx in between, the signal below reaches Troupe as Ctrl+C would.
       shell.stdin.write(`${lines[0].replace('npx ', 'node_modules/.bin/')} > dev.log 2>&1 & dev=$!\n`)
       await logged('Listening on')

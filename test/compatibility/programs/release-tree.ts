@@ -64,6 +64,11 @@ export class ReleaseTree implements Disposable {
     for (const path of ['dist', 'package.json'])
       fs.cpSync(join(root, path), this.at(path), { recursive: true })
     this.#replaceImplementation((path) => this.at(`dist/${path.replace(/\.ts$/, '.js')}`))
+    // A release's test support imports this module, which is not in the package.
+    this.#write(
+      'node/inspector/web-build.ts',
+      `export * from ${JSON.stringify(join(root, 'node/inspector/web-build.ts'))}`,
+    )
   }
 
   /** Uses today's source, because the harness modules are not in the package. */
