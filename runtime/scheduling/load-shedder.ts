@@ -66,7 +66,7 @@ export class LoadShedder {
     const turns = this.#thread.turnsToGive(taken, nowMs)
     if (turns === 0) return
     const favoured = ofLightCallers(waitingForThread(cell)).slice(0, turns)
-    scheduler.moveToFront(new Set(favoured.map(({ envelope }) => envelope.to as Cell)))
+    scheduler.moveToFront(new Set(favoured.map((ask) => ask.envelope.to as Cell)))
   }
 }
 

@@ -29,7 +29,7 @@ async function buyAndMakeMistake(page: Page, file: string, printed: (text: strin
   await page.reload()
   await pageShows(page, '9 (live)')
   await page.getByText('Buy').click()
-  await printed('paused')
+  await printed('is stuck')
   writeFileSync(file, source)
   await pageShows(page, '8 (live)')
 }
