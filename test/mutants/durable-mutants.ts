@@ -7,7 +7,7 @@ const tests = {
   damage: ['test/node/journal/log/log-damage.test.ts'],
   crash: ['test/node/journal/log/crash-states.integration.test.ts'],
   compaction: ['test/node/journal/log/compaction.test.ts'],
-  contract: ['test/node/journal/disk-journal.test.ts'],
+  contract: ['test/node/journal/disk-journal.integration.test.ts'],
   memory: ['test/node/journal/memory-journal.test.ts'],
   journal: ['test/node/journal/journal-damage.test.ts'],
   disk: ['test/node/journal/journal-failure.test.ts'],

@@ -3,7 +3,7 @@ import { BaseSequencer } from 'vitest/node'
 import type { TestSpecification } from 'vitest/node'
 
 /** Without earlier timings, Vitest would start files by size, and these take long for their size. */
-const slow = /(scenarios|docs|browser|moves|simulation)\.integration\.test\.ts$/
+const slow = /(failures|scenarios|docs|browser|moves|simulation)\.integration\.test\.ts$/
 
 export class SlowFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
