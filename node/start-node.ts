@@ -1,7 +1,7 @@
 // Starts a production node: validates options and opens the journal, definitions, threads and cluster.
-import { join } from 'node:path'
 import { outsideOfActors } from '../runtime/context.ts'
 import { Fault } from '../runtime/fault.ts'
+import { journalOfData } from './backup/data-journal.ts'
 import { Node } from './node.ts'
 import { chosenCompatibility } from './platform/compatibility-option.ts'
 import { requireNodeJs } from './platform/require-node.ts'
@@ -82,7 +82,7 @@ async function openJournal(
   node: { readonly name: string; readonly clock: Clock },
 ): Promise<Partial<NodeContracts>> {
   if (cluster === undefined || !(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) {
-    const folder = journal ?? (data === undefined ? undefined : join(data, 'journal'))
+    const folder = journal ?? (data === undefined ? undefined : journalOfData(data))
     return folder === undefined
       ? {}
       : await systemJournal(folder, { ...node, compatibility, isAlone: cluster === undefined })

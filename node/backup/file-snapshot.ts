@@ -90,6 +90,10 @@ export class LocalSnapshot implements FileSnapshot {
   /** Moves a journal's snapshot to a later length of its active segment, whose records may refer to new files. */
   async advance(path: string, bytes: number): Promise<void> {
     this.#files.set(path, { ...this.#files.get(path), path, bytes })
+    // On a full disk, a failed rotation leaves the next segment without its header. That file is no part of the log.
+    for (const file of this.files)
+      if (file.path.startsWith('log/') && file.path > path && file.bytes < segmentHeaderBytes)
+        this.#files.delete(file.path)
     for (const other of await listFiles(this.#folder, 'journal'))
       if (appFile.test(other) && !this.#files.has(other)) await this.add(other)
   }

@@ -50,7 +50,7 @@ export async function verifyBackup(backup: string, contents?: Contents): Promise
  */
 export async function restoreNode(options: RestoreOptions, contents?: Contents): Promise<BackupSummary> {
   const { backup, wholeCluster = false, signal } = options
-  const manifest = contents ?? (await readManifest(backup))
+  const manifest: Contents = contents ?? (await readManifest(backup))
   const available = filesOfNode(manifest, options.node).filter(
     (file) => wholeCluster || !isClusterState(file),
   )
@@ -75,24 +75,28 @@ export async function restoreNode(options: RestoreOptions, contents?: Contents):
   if (options.identityKey !== undefined) await restoreIdentityKey(manifest, options.identityKey)
   if (wholeCluster && options.cluster !== undefined)
     await writeDurably(join(options.cluster, restoredMarkerName), [])
-  await writeContinuation(manifest, options)
+  const journal = independentJournal(manifest, options)
+  if (journal !== undefined) await writePendingErasures(manifest, journal)
   // Headers go last, so that a node refuses the folders of an interrupted restore.
   copies.sort((a, b) => Number(isHeader(a.file)) - Number(isHeader(b.file)))
   for (const { file, target } of copies) await writeDurably(target, chunksOf(backup, file), signal)
+  // Only complete data gets the token, or else an interrupted restore could become the backup's writer.
+  if (journal !== undefined && manifest.token !== undefined)
+    await new BackupLink(journal).savePosition({ tokens: [manifest.token], isRestored: true })
   return summarize({ ...manifest, files: copies.map(({ file }) => file) })
 }
 
-/**
- * Notes which backup the data continues, and the erasures whose hooks must still run. A node that rejoins its cluster
- * needs neither, because the cluster has both.
- */
-async function writeContinuation(
-  { at, files, token, erased = [] }: Contents,
+/** Undefined for a node that rejoins its cluster, which has the backup's token and has completed the erasures. */
+function independentJournal(
+  { files }: Contents,
   { journal, wholeCluster }: RestoreOptions,
-): Promise<void> {
+): string | undefined {
   const rejoins = wholeCluster !== true && files.some(({ kind }) => kind === 'cluster')
-  if (journal === undefined || rejoins) return
-  if (token !== undefined) await new BackupLink(journal).savePosition({ tokens: [token], isRestored: true })
+  return rejoins ? undefined : journal
+}
+
+/** Notes the erasures whose hooks must still run. */
+async function writePendingErasures({ at, erased = [] }: Contents, journal: string): Promise<void> {
   if (erased.length === 0) return
   await writeDurably(join(journal, pendingErasuresName), [
     Buffer.from(JSON.stringify({ format: 1, at, erased })),

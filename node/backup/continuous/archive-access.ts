@@ -14,6 +14,12 @@ export interface AccessOptions {
   readonly previousPassphrase?: string | undefined
 }
 
+interface OpenOptions {
+  readonly mayCreate?: boolean
+  /** Also creates a backup in an empty location that had one. */
+  readonly mayRecreate?: boolean
+}
+
 export class ArchiveAccess {
   readonly #options: AccessOptions
   readonly #opening = new Mutex()
@@ -36,10 +42,10 @@ export class ArchiveAccess {
     return archive
   }
 
-  /** @throws {Fault} `backup-damaged` `backup-newer` `passphrase-wrong` */
-  open({ mayCreate = false }: { readonly mayCreate?: boolean } = {}): Promise<Archive> {
+  /** @throws {Fault} `backup-damaged` `backup-newer` `passphrase-wrong` `backup-failed` */
+  open({ mayCreate = false, mayRecreate = false }: OpenOptions = {}): Promise<Archive> {
     return this.#opening.run(async () => {
-      const { store, passphrase } = this.#options
+      const { store, passphrase, link, location } = this.#options
       const header = await readHeader(store)
       // A location that becomes empty while the service runs is more likely unmounted than new.
       if (
@@ -47,8 +53,14 @@ export class ArchiveAccess {
         mayCreate &&
         this.#archive === undefined &&
         (await store.list('cuts/')).size === 0
-      )
+      ) {
+        if (!mayRecreate && (await link.hasUsed(location.to)))
+          throw backupFailed(
+            `${store.location} is empty, but this data was backed up there`,
+            'Check that the volume is mounted. To begin a new backup there, run "service take-backup".',
+          )
         return await this.#publish(await ArchiveKeys.create(passphrase), undefined)
+      }
       try {
         return await this.#use(await this.#keysOf(header))
       } catch (error) {

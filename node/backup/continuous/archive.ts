@@ -153,6 +153,21 @@ export class Archive {
     })
   }
 
+  /**
+   * A copy of a backup that was being written can have an old head. One cut beyond the head may never have been
+   * committed, but a cut that follows that one proves that it was.
+   * @throws {Fault} `backup-damaged`
+   */
+  async requireCurrent(head: Head): Promise<void> {
+    const newest = (await this.cutNumbers()).at(-1) ?? 0
+    if (newest <= head.atMs) return
+    const committed = (await this.findCut(newest))?.previousMs ?? 0
+    // A running writer may have moved the head since it was read.
+    if (committed <= (await this.latest()).atMs) return
+    const time = new Date(timeOfCut(head, head.atMs)).toISOString()
+    throw backupDamaged(this.store.location, `latest is older than the cuts, and reaches only --at ${time}`)
+  }
+
   /** Erasures are numbered from 1, so that a missing one shows. Each is stored before the head counts it. */
   async erasureCount({ erasures }: Head): Promise<number> {
     let count = erasures

@@ -31,6 +31,10 @@ export interface BackupLocation {
   readonly header?: string | undefined
 }
 
+function absoluteLocation(to: string): string {
+  return to.includes('://') ? to : resolve(to)
+}
+
 export class BackupLink {
   readonly folder: string
 
@@ -69,11 +73,17 @@ export class BackupLink {
     return stored?.folder === (await this.#folderId()) ? stored : undefined
   }
 
+  /** Whether this folder has opened a backup at that location before. */
+  async hasUsed(to: string): Promise<boolean> {
+    const stored = await this.location()
+    return stored?.header !== undefined && stored.to === absoluteLocation(to)
+  }
+
   async saveLocation(given: BackupLocation): Promise<void> {
-    const to = given.to.includes('://') ? given.to : resolve(given.to)
+    const to = absoluteLocation(given.to)
     const passphraseFile = resolve(given.passphraseFile)
     const stored = await this.location()
-    const header = given.header ?? stored?.header
+    const header = given.header ?? (stored?.to === to ? stored.header : undefined)
     if (stored?.to === to && stored.passphraseFile === passphraseFile && stored.header === header) return
     replaceFile(
       this.locationFile,

@@ -41,6 +41,7 @@ export async function download(
 ): Promise<Download> {
   const head = await archive.latest()
   const cut = await archive.cutAt(head, atMs)
+  if (cut.atMs === head.atMs && atMs > timeOfCut(head, head.atMs)) await archive.requireCurrent(head)
   const erased = keepsErased === true ? [] : await archive.erasedSince(cut)
   await using cleanup = new AsyncDisposableStack()
   const folder = cleanup.use(await mkdtempDisposable(join(tmpdir(), 'troupe-restore-'))).path

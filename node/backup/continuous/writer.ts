@@ -73,7 +73,7 @@ export class Writer {
   /** Becomes the writer on an operator's word. @returns the previous holder */
   takeOver(): Promise<Holder | undefined> {
     return this.#mutex.run(async () => {
-      const archive = await this.#deps.access.open({ mayCreate: true })
+      const archive = await this.#deps.access.open({ mayCreate: true, mayRecreate: true })
       const stored = await this.#readHead(archive)
       await this.#begin(archive, stored)
       return stored.head.holder
@@ -126,7 +126,11 @@ export class Writer {
   /** Ends the lease, so that a restored service need not wait. */
   release(): Promise<void> {
     return this.#mutex.run(async () => {
-      if (this.#state.phase === 'writing') await this.#write({ ...this.#state.head, leaseMs: 0 })
+      if (this.#state.phase === 'writing') {
+        await this.#write({ ...this.#state.head, leaseMs: 0 })
+        // A short run ends before its first check, and nothing can be restored without the header.
+        await this.#deps.access.repairHeader()
+      }
       this.#state = { phase: 'released' }
     })
   }

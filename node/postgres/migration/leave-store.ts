@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { clusterCompatibility } from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { appendTo } from '../../../runtime/durable/stream-writes.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { unfinishedJournalName } from '../../backup/data-journal.ts'
 import { requireEmpty, writeDurably } from '../../backup/durable-copy.ts'
 import { settleAll } from '../../backup/write-backup.ts'
 import { openNodeJournal } from '../../journal/system-journal.ts'
@@ -52,7 +53,7 @@ export async function migrateFromStore(options: LeaveOptions): Promise<Migration
     )
   }
   const renewals = await checkStopped(database, 'migrate')
-  const unfinished = join(folder, 'journal.unfinished')
+  const unfinished = join(folder, unfinishedJournalName)
   cleanup.defer(() => rm(unfinished, { recursive: true, force: true }))
   const facts = await readFacts(database)
   const { journal } = await openNodeJournal(unfinished, {

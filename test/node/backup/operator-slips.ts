@@ -101,6 +101,7 @@ export async function playSlips(site: Site, seed: number, rounds: number) {
       const restored = await site.restoredNotes(at).catch((error) => error.message)
       if (typeof restored !== 'string') expect(restored).toEqual(notes)
       else {
+        // With a cut lost, its time can become ambiguous after a clock was set back. The next line requires that damage.
         expect(restored).toMatch(/is missing|was altered|a clock was set back/)
         expect(writer.problems(), restored).toEqual(['damaged'])
       }

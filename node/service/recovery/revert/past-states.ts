@@ -43,6 +43,7 @@ export class PastStates implements AsyncDisposable {
   readonly #live: RecordClient
   readonly #cleanup = new AsyncDisposableStack()
   #cut: Promise<OpenCut | undefined> | undefined
+  #isBeforeBackup = false
 
   /** @param types the entity types, or the entities, that may be read */
   constructor(recovery: Recovery, types: readonly string[], moment: Moment) {
@@ -53,8 +54,20 @@ export class PastStates implements AsyncDisposable {
     this.#live = new RecordClient(recovery.node, new ChangeMonitor(recovery.node))
   }
 
+  /** Known once `history` has looked in the backup. */
+  get isBeforeBackup(): boolean {
+    return this.#isBeforeBackup
+  }
+
   async lastSeq(path: string): Promise<number> {
     return (await this.#live.read({ path, from: 'last' })).lastSeq
+  }
+
+  /** Whether the records after `seq` that the journal still has show a transaction. */
+  async hasTransactionAfter(path: string, seq: number): Promise<boolean> {
+    if ((await this.lastSeq(path)) === seq) return false
+    const { records = [] } = (await this.#fromJournal(path, {})) ?? {}
+    return traceOf(this.codec, records).parts.some((part) => part.seq > seq && part.outcome !== 'unchanged')
   }
 
   async current(actor: StoredActor): Promise<unknown> {
@@ -131,6 +144,7 @@ export class PastStates implements AsyncDisposable {
     const head = await archive.latest()
     const cuts = await archive.cutNumbers(head)
     const previous = lastCutUpTo(head, cuts, atMs)
+    this.#isBeforeBackup = previous === undefined
     if (previous === undefined) return undefined
     const previousMs = timeOfCut(head, previous)
     const cutMs = cuts

@@ -33,6 +33,8 @@ export class Reversion {
   readonly changes: Map<string, Change> = new Map()
   readonly failures: Map<string, Fault> = new Map()
   readonly #deps: ReversionDeps
+  /** Each entity's last record when the planning began. */
+  readonly #knownSeqs = new Map<string, number>()
 
   constructor(deps: ReversionDeps) {
     this.#deps = deps
@@ -41,7 +43,7 @@ export class Reversion {
   /** Changes nothing. `unexamined` counts the entities whose later records are gone, and so may hide crossings. */
   async plan(paths: readonly string[]): Promise<{ crossings: Crossing[]; unexamined: number }> {
     const { states, signal } = this.#deps
-    const knownSeqs = new Map<string, number>()
+    const knownSeqs = this.#knownSeqs
     await this.#forEach(paths, signal, async (path) => void knownSeqs.set(path, await states.lastSeq(path)))
     const selected = new Map<string, TracedEntity>()
     const shortened = new Set<string>()
@@ -68,15 +70,42 @@ export class Reversion {
   /** It cannot be cancelled once it has begun, because stopping half way would split transactions. */
   async apply(): Promise<void> {
     const { host } = this.#deps.node.runtime
+    if (this.changes.size === 0) return
+    await this.#requireNoTransactions('nothing was changed')
     this.#deps.signal.throwIfAborted()
+    const overwritten = new Set<string>()
     await this.#forEach([...this.changes.keys()], undefined, async (path) => {
       const request = this.changes.get(path)?.request
-      await retryOn(
+      const seq = await retryOn(
         host.clock,
         () => lookupRef(host, path).ask(revertName, request, { timeoutMs: askTimeoutMs }),
         {},
       )
+      if (seq !== (this.#knownSeqs.get(path) ?? 0) + 1) overwritten.add(path)
     })
+    if (overwritten.size > 0)
+      await this.#requireNoTransactions('the states are written, but it may be undone on one side only')
+  }
+
+  /** The states are written one by one, so a transaction that runs meanwhile could stay in only some of its entities. */
+  async #requireNoTransactions(consequence: string): Promise<void> {
+    if (this.#knownSeqs.size === 1) return
+    const busy: string[] = []
+    const known = [...this.#knownSeqs].filter(([path]) => !this.failures.has(path))
+    while (known.length > 0 && busy.length === 0)
+      await Promise.all(
+        known.splice(0, entitiesAtOnce).map(async ([path, seq]) => {
+          if (await this.#deps.states.hasTransactionAfter(path, seq)) busy.push(path)
+        }),
+      )
+    if (busy.length === 0) return
+    throw new Fault(
+      'journal-conflict',
+      `Cannot revert while a transaction changes "${busy[0]}": ${consequence}`,
+      {
+        hint: 'Pause the input, and repeat the command with the same exact time.',
+      },
+    )
   }
 
   /** Two selected entities may know of each other only through a decider that is not selected. It is only read. */
@@ -107,6 +136,8 @@ export class Reversion {
     const { states } = this.#deps
     const history = await states.history(path)
     if (history !== undefined) return history
+    if (states.isBeforeBackup)
+      throw stateUnknown(path, "that state is no longer kept, and the time is before the backup's oldest cut")
     const nearest = await states.nearestTime(path)
     const offer = nearest === undefined ? '' : `; the backup has that of ${nearest}`
     throw stateUnknown(path, `that state is no longer kept${offer}`)
