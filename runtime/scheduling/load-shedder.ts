@@ -6,7 +6,7 @@
 // kept short at the expense of its heaviest callers, until nothing has had to be refused for a while.
 //
 // Until then, and behind a batch with long timeouts, other callers would miss their deadlines. So they may go first.
-import { onceName } from '../durable/system-messages.ts'
+import { onceName, reliableName, reminderName } from '../durable/system-messages.ts'
 import { lockName } from '../durable/transaction/protocol.ts'
 import { Fault } from '../fault.ts'
 import { unwrapped } from '../messaging/call-message.ts'
@@ -34,7 +34,8 @@ interface Waiting {
   readonly sinceMs: number
   readonly dueMs: number
   readonly kind: string
-  /** Undefined if it is never refused, and null if an actor or a workflow has sent it. */
+  readonly isLock: boolean
+  /** Undefined if it is never refused, and null if a workflow has sent it, or an actor on nobody's behalf. */
   readonly caller: string | null | undefined
 }
 
@@ -72,19 +73,24 @@ export class LoadShedder {
 
 /**
  * Lets the asks of light callers pass those that can wait longer, once they would otherwise expire. They pass only other
- * callers' unanswered asks, because nobody can know that such an ask has arrived.
+ * callers' unanswered asks and stored work, because nobody can know that those have arrived.
  */
 function overtakeInMailbox({ mailbox }: Cell, backlog: Backlog, turns: number, nowMs: number): void {
   if (turns === 0) return
-  const all = mailbox.peek(mailbox.count).map(describe)
+  const all = mailbox
+    .peek(mailbox.count)
+    .filter(({ name }) => name !== reliableName && name !== reminderName)
+    .map(describe)
   const barrier = all.findIndex(
-    ({ envelope, caller }) => envelope.origin?.isAsk !== true || typeof caller !== 'string',
+    ({ envelope, caller }) =>
+      envelope.origin?.isAsk !== true || envelope.from !== undefined || typeof caller !== 'string',
   )
   const asks = barrier < 0 ? all : all.slice(0, barrier)
   const firstDueMs = asks[0]?.dueMs ?? 0
   const light = ofLightCallers(asks).slice(0, turns)
   const expiring = backlog.expiring(asks, nowMs)
-  if (!light.some((ask) => ask.dueMs < firstDueMs && expiring.has(ask))) return
+  // Transactions have no order, and need time after they have got their lock.
+  if (!light.some((ask) => ask.isLock || (ask.dueMs < firstDueMs && expiring.has(ask)))) return
   const favoured = new Set(light.map(({ envelope }) => envelope))
   for (const envelope of mailbox.extract(mailbox.count, (one) => favoured.has(one)).toReversed())
     mailbox.unshift(envelope)
@@ -153,10 +159,13 @@ class Backlog {
         return []
       })
     }
-    if (nowMs >= this.#overloadedUntilMs && select(({ dueMs }, inMs) => nowMs + inMs > dueMs).length === 0)
-      return []
+    const late = select(({ dueMs }, inMs) => nowMs + inMs > dueMs)
+    if (nowMs >= this.#overloadedUntilMs && late.length === 0) return []
     this.#refused = this.#refused.filter(({ atMs }) => nowMs - atMs < overloadLastsMs)
-    const heavy = heavyCallers([...queue, ...this.#refused])
+    // A burst that fits its timeouts is not to blame for another caller's short ones.
+    const heavy = heavyCallers([...queue, ...this.#refused]).intersection(
+      new Set([...late, ...this.#refused].map(({ caller }) => caller)),
+    )
     const excess = select(({ caller, sinceMs, dueMs }, inMs) => {
       if (!heavy.has(caller)) return nowMs + inMs > dueMs
       const timeoutMs = dueMs - sinceMs
@@ -213,10 +222,11 @@ function describe(envelope: Envelope): Waiting {
   const { name } = call.name === onceName ? (Object(call.payload) as Partial<Message>) : call
   const lock = name === lockName ? (Object(call.payload) as Partial<LockRequest>) : undefined
   const isOfApp = lock !== undefined || (typeof name === 'string' && !name.startsWith('$'))
-  const isOfStoredWork = envelope.from !== undefined || lock?.once?.isLasting === true
-  const caller = isOfStoredWork ? null : ((lock ?? call).metadata?.['caller'] ?? '')
+  const once = call.name === onceName ? (Object(call.payload) as LockRequest['once']) : lock?.once
+  const user = (lock ?? call).metadata?.['caller'] ?? (envelope.from === undefined ? '' : null)
+  const caller = once?.isLasting === true ? null : user
   const kind = `${(envelope.to as Partial<Cell>).definition?.name} ${isOfApp ? name : ''}`
-  return { envelope, sinceMs, dueMs, kind, caller: isOfApp ? caller : undefined }
+  return { envelope, sinceMs, dueMs, kind, isLock: lock !== undefined, caller: isOfApp ? caller : undefined }
 }
 
 function refuse(excess: readonly Envelope[], overloaded: string): void {
@@ -225,7 +235,7 @@ function refuse(excess: readonly Envelope[], overloaded: string): void {
     for (const envelope of cell.mailbox.extract(cell.mailbox.count, (one) => refused.has(one))) {
       const fault = new Fault(
         'mailbox-full',
-        `Cannot ask "${cell.path}": ${overloaded} is overloaded, so the request was refused and had no effect`,
+        `Cannot ask "${cell.path}": ${overloaded} is overloaded, so it has not handled this message`,
         {
           hint: 'Retry later, or pass retry: true. If it lasts, shorten the handlers or spread the work over more entities.',
           details: { isOverload: true, retryAfterMs: retryAfterMs + cell.host.random.integer(retryAfterMs) },

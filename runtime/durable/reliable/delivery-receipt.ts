@@ -1,7 +1,7 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
 import { failureKind, handlerFault, isBug } from '../failure-kind.ts'
 import { stuckFaultOf } from './stuck-work.ts'
-import type { Fault } from '../../fault.ts'
+import { Fault } from '../../fault.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
 import type { FailureKind } from '../failure-kind.ts'
 import type { Cell } from '../../cell.ts'
@@ -150,7 +150,11 @@ export class DeliveryReceipt implements Origin, Receipt {
     const { definition } = this.#cell
     if (!definition.keepsState || definition.isAtomic || !definition.understands(this.#mark.name))
       return false
-    return directive === 'resume' && !this.#mark.isRecorded && this.#kindOf(error, directive) === 'bug'
+    return (
+      directive === 'resume' &&
+      !this.#mark.isRecorded &&
+      (this.#kindOf(error, directive) === 'bug' || isOverload(error))
+    )
   }
 
   #isFinalFailure(error: unknown, directive: Directive): boolean {
@@ -166,7 +170,9 @@ export class DeliveryReceipt implements Origin, Receipt {
     const fault = handlerFault(error, this.#mark.name, path)
     if (fault.code.startsWith('journal-')) return { type: 'retried' }
     if (kind === 'outage')
-      return this.#mark.retriesOutages ? { type: 'retried', outage: fault } : { type: 'refused' }
+      return this.#mark.retriesOutages || isOverload(fault)
+        ? { type: 'retried', outage: fault }
+        : { type: 'refused' }
     const { isLastTry } = this
     // An entity has undone the attempt, so it need not limit them.
     const isStuck = definition.spec.triesMax === undefined && (isLastTry || definition.isAtomic)
@@ -194,4 +200,9 @@ export class DeliveryReceipt implements Origin, Receipt {
     const [oldest] = this.#tries.keys()
     if (this.#tries.size > deliveriesTriedMax && oldest !== undefined) this.#tries.delete(oldest)
   }
+}
+
+/** Shedding a handler's ask must not end the stored work that the handler was doing. */
+function isOverload(error: unknown): boolean {
+  return Fault.is(error) && error.details?.['isOverload'] === true
 }

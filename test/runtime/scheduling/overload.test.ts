@@ -1,6 +1,6 @@
 // Open-loop load in simulated time, on handlers and transactions that take 50 ms.
 import { expect, test, vi } from 'vitest'
-import { defineEntity, startNode } from 'troupe'
+import { defineActor, defineEntity, Fault, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { faultHeaders, statusOf } from '../../../node/http/fault-status.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
@@ -17,6 +17,7 @@ async function open() {
         handled.push(id)
         return ++state.count
       },
+      via: (self, [key, id]) => self.entity(account, key).ask('work', id),
       read: ({ state }) => state.count,
       send: (self, id) => self.entity(account, 'hot0').tell('work', id, { reliable: true }),
     },
@@ -24,6 +25,7 @@ async function open() {
   const ref = (key): any => node.entity(account, key)
   const requests = {
     ask: (key, id, options) => ref(key).ask('work', id, options),
+    'ask through another entity': (key, id, options) => ref(`front${id}`).ask('via', [key, id], options),
     'transaction that locks it first': (key, id, options) =>
       node.transact([ref(key), ref(`z${id}`)], (hot: any) => hot.ask('work', id), options),
     'transaction that locks it last': (key, id, options) =>
@@ -39,7 +41,12 @@ async function open() {
   return { node, ref, send, results, handled, [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() }
 }
 
-const kinds = ['ask', 'transaction that locks it first', 'transaction that locks it last']
+const kinds = [
+  'ask',
+  'ask through another entity',
+  'transaction that locks it first',
+  'transaction that locks it last',
+]
 
 test.for(kinds.flatMap((kind) => [1, 3].map((entities) => ({ kind, entities }))))(
   '$kind, at three times the capacity of $entities entities',
@@ -135,4 +142,50 @@ test('a quiet user does not wait for all the entities of a noisy one in the same
     ),
   )
   expect(order.indexOf('quiet')).toBeLessThan(100)
+})
+
+test("one user's short timeouts do not get another's burst refused", async () => {
+  await using bank = await open()
+  for (let tick = 0; tick < 60; tick++) {
+    if (tick === 40) for (let index = 0; index < 60; index++) bank.send('ask', 'hot0', 'normal')
+    bank.send('ask', 'hot0', 'impatient', { timeoutMs: 200 })
+    await bank.node.advance(25)
+  }
+  await bank.node.advance(5_000)
+  expect(bank.results.filter(({ caller, fault }) => caller === 'normal' && !fault)).toHaveLength(60)
+})
+
+test("a quiet user's transaction passes a batch and a reliable message", async () => {
+  await using bank = await open()
+  for (let index = 0; index < 300; index++) bank.send('ask', 'hot0', 'batch', { timeoutMs: 60_000 })
+  await bank.ref('sender').ask('send', -1)
+  await bank.node.advance(100)
+  bank.send('transaction that locks it last', 'hot0', 'quiet')
+  await bank.node.advance(16_000)
+  expect(bank.results.filter(({ fault }) => !fault)).toHaveLength(301)
+})
+
+test("a plain actor's reliable message outlasts the refusal of its handler's ask", async () => {
+  await using node = await startTestNode()
+  let refusals = 1
+  const receiver = defineActor('receiver', {
+    durable: 'state',
+    state: () => ({ count: 0 }),
+    on: {
+      count: ({ state }) => state.count,
+      async add(self) {
+        self.state.count++
+        if (refusals-- > 0)
+          throw new Fault('mailbox-full', 'Overloaded', { hint: '', details: { isOverload: true } })
+        await self.save()
+      },
+    },
+  })
+  const sender = defineEntity('sender', {
+    state: () => ({}),
+    on: { send: (self) => self.entity(receiver, 'a').tell('add', undefined, { reliable: true }) },
+  })
+  await node.entity(sender, 'a').ask('send')
+  await node.advance(30_000)
+  expect([refusals, await node.entity(receiver, 'a').ask('count')]).toEqual([-1, 1])
 })
