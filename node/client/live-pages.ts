@@ -83,11 +83,26 @@ export class LivePages<Row extends { readonly key: string }> {
     return page
   }
 
+  get #isBounded(): boolean {
+    return this.#pages[0]?.until !== undefined
+  }
+
+  #restart(): void {
+    for (const { live } of this.#pages.splice(0, Infinity, this.#open(undefined, undefined))) live.close()
+    this.#set(noPages)
+  }
+
   #changed(page: OpenPage<Row>, { status, value, error }: LiveState<Page<Row>>): void {
     const index = this.#pages.indexOf(page)
     if (index < 0) return
-    // The caller has changed, and the previous user's rows must not stay visible.
-    if (status === 'loading' && error === undefined) this.#set(noPages)
+    // The caller has changed, and the previous user's rows must not stay visible. Nor do that user's page bounds fit.
+    if (status === 'loading' && error === undefined) {
+      if (this.#isBounded) return this.#restart()
+      this.#set(noPages)
+    }
+    // A release or a user's preference has changed the list's order, and with it the meaning of the cursors.
+    if (error?.code === 'query-invalid' && this.#isBounded && this.state.value !== undefined)
+      return this.#restart()
     const next = value?.next ?? undefined
     if (next !== undefined && next !== page.until) {
       const hasShownMore = page.until !== undefined || page.wasWhole
@@ -122,6 +137,7 @@ export class LivePages<Row extends { readonly key: string }> {
     const rows = new Map(states.flatMap(({ value }) => value?.rows ?? []).map((row) => [row.key, row]))
     const lacksRows = this.state.value?.some(({ key }) => !rows.has(key)) === true
     if (states.length > 1 && lacksRows && !isConfirmed) this.#confirming = this.#confirm()
+    else if (lacksRows && rows.size === 0 && this.#isBounded) this.#restart()
     else
       this.#set({
         ...noPages,

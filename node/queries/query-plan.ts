@@ -77,6 +77,8 @@ export function planQuery(type: string, query: Query, scope: unknown = {}): Quer
   const { where = {}, orderBy = null, after = null, until = null, keys, groupBy, sum } = query
   for (const name of ['orderBy', 'groupBy', 'sum'] as const)
     if (typeof (query[name] ?? '') !== 'string') throw queryInvalid(`${name} must name one field`)
+  if ((query.offset ?? 0) !== 0 && (after ?? until ?? null) !== null)
+    throw queryInvalid('offset cannot be combined with after or until, because each page would skip rows')
   if (groupBy !== undefined && (orderBy ?? after ?? until ?? query.offset ?? query.descending) !== undefined)
     throw queryInvalid('groups are ordered by their size, and have no pages')
   const order = { orderBy, descending: flagOf('descending', query.descending) }

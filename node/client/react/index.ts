@@ -180,6 +180,8 @@ function useSource<State extends LiveState<unknown>, S extends Source<State>>(
     return () => {
       unsubscribe()
       live.close()
+      // A hidden Activity keeps its state, and another user may have logged in when it is shown again.
+      setLast(undefined)
     }
   }, [open])
   const state = last?.open === open ? last.state : empty

@@ -114,3 +114,27 @@ test('live pages never lose or repeat a row while others are inserted, moved and
   }
   expect(shown).toBe(12)
 })
+
+test('live pages start again for another user, and in another order', async () => {
+  await using service = await serve(
+    async (page, { query, get, caller }) =>
+      query(note, {
+        where: { members: { contains: caller.id } },
+        orderBy: 'rank',
+        descending: (await get(note, 'reversed')) !== undefined,
+        limit: 2,
+        ...page,
+      }),
+    z.object({ after: z.string().optional(), until: z.string().optional() }),
+  )
+  for (let rank = 0; rank < 10; rank++)
+    await service.set(String(rank), { rank, members: [rank < 5 ? 'ada' : 'bob'] })
+  const client = service.client('ada')
+  using pages = client.watchPages((page) => client.watchRead('notes', page))
+  const shown = () => pages.state.value?.map(({ key }) => key).join()
+  await expect.poll(shown).toBe('0,1')
+  await client.setToken('bob')
+  await expect.poll(shown).toBe('5,6')
+  await service.set('reversed', { rank: 0 })
+  await expect.poll(shown).toBe('9,8')
+})
