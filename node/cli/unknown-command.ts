@@ -9,6 +9,8 @@ const projectFile = 'troupe.yaml'
 /** @param known the first words of all commands */
 export function noteOtherCommands(word: string, known: readonly string[], config: string | undefined): void {
   if (known.includes(word)) return
+  if (word === 'revert')
+    return void process.stderr.write('"revert" needs a running service; name it with --url or --data.\n')
   if (skipsProjectFile(config))
     process.stderr.write(`The commands of this project's apps need "--config ${projectFile}".\n`)
   const skipped = [...skippedFamilies]

@@ -176,7 +176,7 @@ export class Archive {
   }
 
   /** The paths that were erased since a cut began, newest first. */
-  async erasedSince({ erasures }: Cut): Promise<string[]> {
+  async erasedSince({ erasures }: Pick<Cut, 'erasures'>): Promise<string[]> {
     const erased: string[] = []
     for (let number = await this.erasureCount(await this.latest()); number > erasures; number--)
       erased.push(String(await this.get(`erasures/${number}`)))

@@ -26,6 +26,12 @@ export interface WriterDeps {
   readonly keepMs?: number
 }
 
+export interface Takeover {
+  readonly previousWriter: string | null
+  /** The paths that another writer has erased since this data was copied. */
+  readonly missedErasures: readonly string[]
+}
+
 interface StoredHead {
   readonly head: Head
   readonly version: string | undefined
@@ -70,13 +76,20 @@ export class Writer {
     return this.#mutex.run(async () => this.#write(await this.#confirm()))
   }
 
-  /** Becomes the writer on an operator's word. @returns the previous holder */
-  takeOver(): Promise<Holder | undefined> {
+  /** Becomes the writer on an operator's word. */
+  takeOver(): Promise<Takeover> {
     return this.#mutex.run(async () => {
       const archive = await this.#deps.access.open({ mayCreate: true, mayRecreate: true })
       const stored = await this.#readHead(archive)
+      const tokens = await this.#deps.lineage.tokens()
+      // A token begins with the number of its cut. If that cut has expired, any erasure may be later.
+      const cut = await archive.findCut(Math.max(0, ...tokens.map((token) => Number.parseInt(token) || 0)))
       await this.#begin(archive, stored)
-      return stored.head.holder
+      const isOlderCopy = tokens.length > 0 && !tokens.includes(tokenOf(stored.head))
+      return {
+        previousWriter: stored.head.holder?.name ?? null,
+        missedErasures: isOlderCopy ? await archive.erasedSince(cut ?? { erasures: 0 }) : [],
+      }
     })
   }
 

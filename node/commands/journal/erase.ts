@@ -138,8 +138,20 @@ async function eraseInPlace({ actor, status }: EraseInput, context: MainContext)
   if (ended.length === 0) throw nothingStored(actor)
   await killAll(context, actor, ended)
   const ids = ended.map(([id]) => id)
-  await node.queries.erase(ids)
-  await journal.purge?.(ids)
+  try {
+    await node.queries.erase(ids)
+    await journal.purge?.(ids)
+  } catch (cause) {
+    if (Fault.is(cause) && cause.code === 'erase-incomplete') throw cause
+    throw new Fault(
+      'erase-incomplete',
+      `Cannot finish erasing "${actor}": its state is gone, but files and backups may still hold its records`,
+      {
+        hint: `Repeat the command after fixing the cause${Fault.is(cause) ? `, ${cause.code}` : ''}.`,
+        cause,
+      },
+    )
+  }
   return { erasedOn: [journal.isShared === true ? 'PostgreSQL' : node.name], pending: [], absent: [] }
 }
 

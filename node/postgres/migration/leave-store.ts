@@ -60,7 +60,8 @@ export async function migrateFromStore(options: LeaveOptions): Promise<Migration
     name,
     clock: new SystemClock(),
     isAlone: true,
-    compatibility: clusterCompatibility(facts),
+    // A store on which no node has started has no format level yet.
+    compatibility: clusterCompatibility(facts, facts.lastMember === 0 ? 'current' : undefined),
   })
   await using copying = new AsyncDisposableStack()
   copying.defer(() => journal.close())

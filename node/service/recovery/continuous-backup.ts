@@ -16,6 +16,7 @@ import { Writer } from '../../backup/continuous/writer.ts'
 import { loadSigner } from '../../platform/s3-client.ts'
 import { BackupCoordinator } from './backup-coordinator.ts'
 import { BackupHealth } from './backup-health.ts'
+import type { Takeover } from '../../backup/continuous/writer.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { Archive } from '../../backup/continuous/archive.ts'
 import type { ControlRequest } from '../../cluster/recovery/control-protocol.ts'
@@ -104,9 +105,9 @@ export class ContinuousBackup {
     peers.provide('backup-erasure', (path: string) => this.#coordinator.recordErasure(path))
     peers.provide('backup-status', () => this.status)
     peers.provide('backup-take', async () => {
-      const previous = await writer.takeOver()
+      const takeover = await writer.takeOver()
       await this.cut()
-      return previous?.name
+      return takeover
     })
   }
 
@@ -169,8 +170,8 @@ export class ContinuousBackup {
     return this.#observe('check', () => this.#coordinator.check())
   }
 
-  /** Makes this service the writer, and takes a cut. @returns the previous writer */
-  takeOver(): Promise<string | undefined> {
+  /** Makes this service the writer, and takes a cut. */
+  takeOver(): Promise<Takeover> {
     return this.#onCoordinator('backup-take')
   }
 

@@ -13,10 +13,21 @@ export const takeBackup: AppCommand = defineCommand({
   risk: 'high',
   async run(_, { app }) {
     const { backup } = app.state as Recovery
-    if (backup !== undefined) return { previousWriter: (await backup.takeOver()) ?? null }
-    throw new Fault('argument-invalid', 'Cannot take over a backup: this service has none', {
-      hint: 'Start it with --backup.',
-    })
+    if (backup === undefined)
+      throw new Fault('argument-invalid', 'Cannot take over a backup: this service has none', {
+        hint: 'Start it with --backup.',
+      })
+    const { previousWriter, missedErasures } = await backup.takeOver()
+    if (missedErasures.length === 0) return { previousWriter }
+    // An actor may have been used again in this data, so only the operator can decide to erase it.
+    throw new Fault(
+      'erase-incomplete',
+      `This service now writes the backup, but its data is older than the erasure of ${missedErasures.join(', ')}`,
+      {
+        hint: 'Run "erase" for each of these paths again.',
+        details: { paths: missedErasures },
+      },
+    )
   },
   render: ({ previousWriter }) =>
     `This service now writes the backup${previousWriter === null ? '' : `, after ${previousWriter}`}.`,

@@ -8,10 +8,10 @@ import type { ClusterFacts } from './cluster-facts.ts'
 const key = 'troupe.compatibility'
 
 /** Without the setting, a cluster that has never been finalized can still have nodes of 0.2.0, and behaves like them. */
-export function clusterCompatibility(facts: ClusterFacts): Compatibility {
+export function clusterCompatibility(facts: ClusterFacts, fallback?: Compatibility): Compatibility {
   const stored = facts.setting(key)
   if (isCompatibility(stored)) return stored
-  return facts.formatLevel < formatLevels.finalizeCommand ? '0.2' : 'current'
+  return fallback ?? (facts.formatLevel < formatLevels.finalizeCommand ? '0.2' : 'current')
 }
 
 export function setCompatibility(value: Compatibility): SetSetting {

@@ -169,3 +169,16 @@ test('names the node that a cut is waiting for', async () => {
   await waiting
   expect(health.status.problems).toEqual([])
 })
+
+test('a takeover by an older copy names the erasures that it lacks', async () => {
+  const site = openSite()
+  const original = await site.serve()
+  await original.save('secret')
+  const data = site.copy(original.data)
+  await original.call('erase', { actor: 'account/ada' })
+  await original.stop()
+  const copy = await site.serve(data)
+  await expect(copy.call('service take-backup')).rejects.toThrow('older than the erasure of account/ada')
+  await copy.call('erase', { actor: 'account/ada' })
+  expect((await site.restoredNotes()).ada).not.toBe('secret')
+})
