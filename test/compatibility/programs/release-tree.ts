@@ -73,6 +73,8 @@ export class ReleaseTree implements Disposable {
 
   /** Uses today's source, because the harness modules are not in the package. */
   useSource(): void {
+    // A few tests start a program on the build.
+    fs.symlinkSync(join(root, 'dist'), this.at('dist'))
     this.#replaceImplementation((path) => join(root, path))
     for (const path of harnessModules)
       this.#write(path, `export * from ${JSON.stringify(join(root, movedModules[path] ?? path))}`)
