@@ -6,6 +6,7 @@ import { defineActor, defineEntity, startNode } from '../../index.ts'
 import { median } from '../quantile.ts'
 import { storedWork } from './stored-work.ts'
 import { releases } from './releases.ts'
+import { copyData } from '../../runtime/durable/state/copy-data.ts'
 import type { Definition, Ref } from '../../index.ts'
 import type { Workloads } from '../standalone.ts'
 
@@ -78,6 +79,19 @@ export const workloads: Workloads = {
       for (const { peer, rates } of peers)
         report({ peer, metric: `writes, ${kilobytes} kB`, value: median(rates), unit: '/s', runs })
     }
+  },
+  /** The copy by which an entity owns its state. Compare it with the CPU per write of the suite `counter`. */
+  async ownership(report) {
+    const state = {
+      items: Array.from({ length: 25 }, (_, id) => ({ id, name: `item ${id}`, isDone: false })),
+    }
+    const copies = 20_000
+    const timesUs = Array.from({ length: runs }, () => {
+      const startMs = performance.now()
+      for (let copy = 0; copy < copies; copy++) copyData(state)
+      return (1_000 * (performance.now() - startMs)) / copies
+    })
+    report({ peer: 'entity', metric: 'copy of 1 kB', value: median(timesUs), unit: 'µs', runs })
   },
   async keys(report) {
     for (const [peer, definition] of Object.entries(definitions(0))) {

@@ -49,6 +49,7 @@ export async function retryOn<T>(
         throw new Fault('service-unavailable', error.message, {
           hint: error.hint,
           cause: error,
+          ...(isOverload === true && { details: { isOverload } }),
           outcome: 'unknown',
         })
     }

@@ -86,11 +86,11 @@ function overtakeInMailbox({ mailbox }: Cell, backlog: Backlog, turns: number, n
       envelope.origin?.isAsk !== true || envelope.from !== undefined || typeof caller !== 'string',
   )
   const asks = barrier < 0 ? all : all.slice(0, barrier)
-  const firstDueMs = asks[0]?.dueMs ?? 0
+  const firstTimeoutMs = asks[0] === undefined ? 0 : timeoutOf(asks[0])
   const light = ofLightCallers(asks).slice(0, turns)
   const expiring = backlog.expiring(asks, nowMs)
   // Transactions have no order, and need time after they have got their lock.
-  if (!light.some((ask) => ask.isLock || (ask.dueMs < firstDueMs && expiring.has(ask)))) return
+  if (!light.some((ask) => ask.isLock || (timeoutOf(ask) < firstTimeoutMs && expiring.has(ask)))) return
   const favoured = new Set(light.map(({ envelope }) => envelope))
   for (const envelope of mailbox.extract(mailbox.count, (one) => favoured.has(one)).toReversed())
     mailbox.unshift(envelope)
@@ -167,8 +167,10 @@ class Backlog {
       new Set([...late, ...this.#refused].map(({ caller }) => caller)),
     )
     const excess = select(({ caller, sinceMs, dueMs }, inMs) => {
-      if (!heavy.has(caller)) return nowMs + inMs > dueMs
       const timeoutMs = dueMs - sinceMs
+      // A light caller first gets its chance to go ahead.
+      if (!heavy.has(caller))
+        return nowMs + inMs > dueMs && (caller === null || nowMs - sinceMs > timeoutMs / 2)
       const allowedMs = Math.max(2 * runningMs, (1 - lateShare) * timeoutMs, timeoutMs - headroomMsMost)
       return inMs > allowedMs || nowMs + inMs + runningMs > dueMs
     })
@@ -207,6 +209,11 @@ function waitingForThread({ host }: Cell): Waiting[] {
     .filter(({ isBusy }) => !isBusy)
     .flatMap(waitingIn)
     .toSorted((a, b) => a.sinceMs - b.sinceMs)
+}
+
+/** To a tenth of a second, because equal timeouts differ slightly after crossing a thread. */
+function timeoutOf({ sinceMs, dueMs }: Waiting): number {
+  return Math.round((dueMs - sinceMs) / 100) * 100
 }
 
 function waitingIn({ mailbox }: Cell): Waiting[] {

@@ -189,3 +189,14 @@ test("a plain actor's reliable message outlasts the refusal of its handler's ask
   await node.advance(30_000)
   expect([refusals, await node.entity(receiver, 'a').ask('count')]).toEqual([-1, 1])
 })
+
+test('a noisy user with a longer timeout does not lock out a quiet one', async () => {
+  await using bank = await open()
+  for (let tick = 0; tick < 500; tick++) {
+    for (let index = 0; index < 3; index++) bank.send('ask', 'hot0', 'noisy', { timeoutMs: 10_000 })
+    if (tick % 20 === 0) bank.send('ask', 'hot0', 'quiet')
+    await bank.node.advance(50)
+  }
+  await bank.node.advance(10_000)
+  expect(bank.results.filter(({ caller, fault }) => caller === 'quiet' && !fault)).toHaveLength(25)
+})
