@@ -10,10 +10,12 @@ import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { failureOf, workloadOvertimeMs } from '../../testing/app/app-test.ts'
 import { fetchOver, readRequest, writeResponse } from '../../testing/app/http-messages.ts'
 import { unexpected } from '../../testing/app/node-work.ts'
+import { ServiceTable } from '../../testing/app/service-table.ts'
 import { TestUsers } from '../../testing/app/test-users.ts'
 import { siblingModuleUrl } from '../members/program-args.ts'
 import { onlySimulated, remoteNode } from './remote-node.ts'
 import { callListener, TestSockets } from './test-sockets.ts'
+import type { Respond } from '../../testing/app/service-table.ts'
 import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Node } from '../../../node/node.ts'
@@ -22,8 +24,6 @@ import type { NodeWork, Problem } from '../../testing/app/node-work.ts'
 
 const restTimeoutMs = 180_000
 const pollMs = 500
-
-type Respond = (request: Request) => Response | Promise<Response>
 
 export interface RealRun {
   readonly nodes: readonly string[]
@@ -40,7 +40,7 @@ export class RealAppTest implements Disposable {
   readonly config: Record<string, unknown>
   readonly #test: AppTest
   readonly #sockets: TestSockets
-  readonly #services = new Map<string, Respond>()
+  readonly #services = new ServiceTable((problem) => void this.#problems.add(problem))
   readonly #problems = new Set<string>()
   readonly #users = new TestUsers(() => ({
     ...systemPlatform,
@@ -128,7 +128,7 @@ export class RealAppTest implements Disposable {
             'service(fn)',
             'Let the app call it over HTTP, and use service(origin, respond).',
           )
-        this.#services.set(new URL(origin).origin, respond)
+        this.#services.set(origin, respond)
         return undefined as never
       },
       random: seededRandom(seed).fork('workload'),
@@ -159,7 +159,7 @@ export class RealAppTest implements Disposable {
 
   async #respond(incoming: IncomingMessage): Promise<Response> {
     const { origin, href } = new URL(incoming.url ?? '')
-    const respond = this.#services.get(origin)
+    const respond = this.#services.find(origin)
     if (respond !== undefined) return await respond(await readRequest(href, incoming))
     this.#problems.add(`the app called ${origin}: answer it with service() in setup`)
     return new Response(null, { status: 502 })

@@ -3,6 +3,7 @@ import { QueueRates } from './queue-rates.ts'
 import { AcknowledgedWrites } from './acknowledged-writes.ts'
 import { failureOf, identityStub, workloadOvertimeMs } from '../../testing/app/app-test.ts'
 import { problemsOf, unexpected, watchTransactions } from '../../testing/app/node-work.ts'
+import { anyVersionNode } from './any-version-node.ts'
 import { BadReleases } from './bad-release.ts'
 import { checkKeys, checkQueries, checkWatches } from './data-checks.ts'
 import { watchQueues, settleRuns } from './run-checks.ts'
@@ -48,7 +49,7 @@ export class AppStory<A extends App, S> implements Story {
 
   substitutes(arena: Arena): Substitutes {
     this.#arena = arena
-    this.#surroundings = surroundingsOf(arena)
+    this.#surroundings = surroundingsOf(arena, this.#options.allowStuck)
     if (arena.plan.mishaps.some(({ kind }) => kind === 'bad-release')) this.#releases = new BadReleases(arena)
     return this.#surroundings.substitutes
   }
@@ -97,7 +98,8 @@ export class AppStory<A extends App, S> implements Story {
       ...(await checkWatches(arena, users)),
     ])
     note(arena, 'the check begins')
-    const { node } = arena.cluster.node('a')
+    const member = arena.cluster.node('a')
+    const node = this.#options.newer === undefined ? member.node : anyVersionNode(member.node)
     if (
       !(await this.#attempt('check', checkTimeoutMs, () =>
         this.#options.check?.({ ...this.#simulation, node }),

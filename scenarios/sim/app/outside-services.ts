@@ -1,6 +1,7 @@
 // Stands between a simulated app and the test's functions for its outside services.
 import { outOfContext } from '../../../runtime/context.ts'
 import { callingClock, describeCaller } from '../substitutes/calling-code.ts'
+import { connectionFailure, ServiceTable } from '../../testing/app/service-table.ts'
 import { processClock } from '../../testing/process-context.ts'
 import { brief, note } from './timeline.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
@@ -11,15 +12,10 @@ const delayMsMax = { usual: 100, slow: 4_000 }
 /** A skip waits for a service's timers up to this long, such as the delay before a webhook. */
 const awaitedDelayMs = 60_000
 
-/** What `fetch` rejects with. */
-export function connectionFailure(code: 'ECONNREFUSED' | 'ECONNRESET'): TypeError {
-  return new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) })
-}
-
 export class OutsideServices {
   readonly #arena: Arena
   readonly #random: Random
-  readonly #origins = new Map<string, (request: Request) => Promise<Response>>()
+  readonly #services: ServiceTable
   /** The clock of the services' code, which records their timers in `#timers`. */
   readonly #clock: Clock
   readonly #timers = new Set<Alarm>()
@@ -28,6 +24,7 @@ export class OutsideServices {
 
   constructor(arena: Arena) {
     this.#arena = arena
+    this.#services = new ServiceTable((problem) => arena.flaw(problem))
     this.#random = arena.random.fork('services')
     const { clock } = arena.cluster
     this.#clock = {
@@ -51,7 +48,7 @@ export class OutsideServices {
   }
 
   serve(origin: string, respond: (request: Request) => Response | Promise<Response>): void {
-    this.#origins.set(new URL(origin).origin, this.wrap(respond))
+    this.#services.set(origin, respond)
   }
 
   wrap<P extends unknown[], R>(run: (...args: P) => R): (...args: P) => Promise<Awaited<R>> {
@@ -84,15 +81,15 @@ export class OutsideServices {
     return new Promise((resolve, reject) => {
       const request = new Request(input, init)
       const { signal, url } = request
-      const call = this.#origins.get(new URL(url).origin)
-      if (call === undefined) {
+      const respond = this.#services.find(url)
+      if (respond === undefined) {
         this.#arena.flaw(`the app fetched ${url}, which is not repeatable: answer it with service() in setup`)
         throw new TypeError('fetch failed')
       }
       signal.throwIfAborted()
       // An aborted request still arrives.
       signal.addEventListener('abort', () => reject(signal.reason as Error))
-      call(request).then(resolve, reject)
+      this.wrap(respond)(request).then(resolve, reject)
     })
   }
 

@@ -40,7 +40,7 @@ export class ScriptedTest implements Disposable {
       ref: (path) => refAt(cluster.node('stage').node.runtime.host, path),
       flaw,
     }
-    this.#surroundings = surroundingsOf(this.#arena)
+    this.#surroundings = surroundingsOf(this.#arena, options.allowStuck)
     this.#uninstall = installDeterminismGuard(flaw, this.#surroundings.substitutes)
   }
 

@@ -139,17 +139,24 @@ function checkRepeats(one: Outcome, other: Outcome): void {
   throw new Error(
     [
       `seed ${one.plan.seed} is not repeatable: two runs of it differ`,
-      ...(at < 0 ? [] : [first[at], second[at]]),
+      ...(at < 0 ? [] : [`first run:  ${first[at]}`, `second run: ${second[at] ?? 'has ended'}`]),
       ...[...one.flaws, ...other.flaws].slice(0, 2),
+      `histories: ${saveTimeline(one.plan, first)} and ${saveTimeline(one.plan, second)}`,
       'Look for a variable that outlives a run, or an import() or other real work. Create the state of a test in setup.',
     ].join('\n  '),
   )
 }
 
+/** Returns the path of a new temporary file. */
+function saveTimeline({ seed }: Plan, timeline: readonly string[]): string {
+  const file = join(mkdtempSync(join(tmpdir(), 'troupe-sim-')), `seed-${seed}.txt`)
+  writeFileSync(file, `${timeline.join('\n')}\n`)
+  return file
+}
+
 function report(drawn: Plan, least: Outcome, isCutShort: boolean): string {
   const timeline = timelineOf(least)
-  const file = join(mkdtempSync(join(tmpdir(), 'troupe-sim-')), `seed-${drawn.seed}.txt`)
-  writeFileSync(file, `${timeline.join('\n')}\n`)
+  const file = saveTimeline(drawn, timeline)
   const failed = new FailedSeed(
     { drawn, least, isCutShort, call: (options) => `add ${options} to the options` },
     {},

@@ -122,9 +122,9 @@ export class SimulatedSocket extends EventEmitter {
     const request = requestText(this.operations.get(id)?.frame)
     this.operations.delete(id)
     const isIdlePoll =
-      request?.endsWith("ended('poll')") === true && /^{ status: '(running|queued)/.test(outcome)
+      request?.endsWith("ended('poll')") === true && /^{ status: '(running|queued|paused)/.test(outcome)
     if (request !== undefined && !isIdlePoll)
-      note(this.#arena, `${this.user ?? 'anonymous'}: ${request} → ${outcome}`)
+      note(this.#arena, `${this.user ?? 'anonymous'}: ${request} → ${outcome === '' ? 'done' : outcome}`)
   }
 
   #toServer(event: string, data?: Buffer): void {

@@ -15,11 +15,15 @@ export interface Surroundings<A extends App> {
   readonly skipper: TimeSkipper
 }
 
-export function surroundingsOf<A extends App>(arena: Arena): Surroundings<A> {
+export function surroundingsOf<A extends App>(
+  arena: Arena,
+  allowStuck: readonly string[] = [],
+): Surroundings<A> {
   const services = new OutsideServices(arena)
   const users = new SimulatedUsers(arena)
   const routes = new SimulatedRoutes(arena, (token) => users.logins.authenticate(token))
   const skipper = new TimeSkipper(arena, {
+    allowStuck,
     outsideWork() {
       if (services.isBusy) return 'an outside service'
       if (routes.pending > 0) return 'an HTTP request'

@@ -3,9 +3,9 @@
 // Before each jump the cluster is healthy and all work has ended, so that a jump never makes anything time out. The
 // monotonic clock stays, and with it heartbeats and volatile timers. To the nodes a jump looks like a suspended machine:
 // they renew their leases, and then find timers due.
-import { workOf } from '../../testing/app/node-work.ts'
+import { stuckWorkOf, unexpected, workOf } from '../../testing/app/node-work.ts'
 import { isConverged } from '../health.ts'
-import { isStuckForGood } from './bad-release.ts'
+import { isFromBadRelease, isStuckForGood } from './bad-release.ts'
 import { note } from './timeline.ts'
 import type { WakeTime } from '../../../runtime/contracts/journal.ts'
 import type { Durable } from '../../../runtime/durable/durable.ts'
@@ -14,6 +14,8 @@ import type { Arena } from '../workloads/story.ts'
 /** Separate due times that one `skip` of a simulation passes. */
 export const skipJumpsMax = 2_000
 const restTimeoutMs = 180_000
+/** Stuck work gets this long to succeed in a retry, since its cause may have been an outage of a service. */
+const stuckTimeoutMs = 90_000
 const pollMs = 50
 /** Waiting this long costs less than a jump. */
 const shortWaitMs = 500
@@ -23,6 +25,8 @@ const troubledJumps = 12
 const faultSpreadMs = 100
 
 export interface SkipperDeps {
+  /** The entity types and paths whose stuck work a jump may leave behind. */
+  readonly allowStuck: readonly string[]
   /** Something outside the cluster that is under way, such as a request. */
   outsideWork(): string | undefined
   jumped(): void
@@ -65,7 +69,7 @@ export class TimeSkipper {
   async #run(): Promise<void> {
     try {
       for (;;) {
-        const next = await this.rest()
+        const next = await this.#restWithoutStuckWork()
         const nowMs = this.#arena.cluster.clock.wall()
         const ended = [...this.#skips].filter(({ untilMs }) => untilMs <= nowMs)
         for (const skip of ended) if (this.#skips.delete(skip)) skip.resolve()
@@ -100,6 +104,26 @@ export class TimeSkipper {
       wasQuiet = busy === undefined
       if (!wasQuiet && waitedMs > restTimeoutMs + arena.plan.troubleMs)
         throw new Error(`Cannot move on in time: still waiting for ${busy} after ${restTimeoutMs / 1_000} s`)
+    }
+  }
+
+  /** A jump past stuck work would hide every bug that depends on the date, because the next retry would succeed. */
+  async #restWithoutStuckWork(): Promise<WakeTime | undefined> {
+    const arena = this.#arena
+    const { cluster } = arena
+    let stuckSinceMs: number | undefined
+    for (;;) {
+      const next = await this.rest()
+      const problems = cluster.running
+        .flatMap(({ node }) => stuckWorkOf(node))
+        .filter(({ text }) => !isFromBadRelease({ message: text }))
+      const [stuck] = unexpected(problems, this.#deps.allowStuck)
+      if (stuck === undefined) return next
+      if (stuckSinceMs === undefined) note(arena, `the skip waits, because ${stuck}`)
+      stuckSinceMs ??= cluster.clock.now()
+      if (cluster.clock.now() - stuckSinceMs > stuckTimeoutMs)
+        throw new Error(`Cannot skip past stuck work that is not listed in allowStuck: ${stuck}`)
+      await arena.sleep(1_000)
     }
   }
 

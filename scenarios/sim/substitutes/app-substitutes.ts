@@ -51,8 +51,10 @@ export class AppSubstitutes implements Substitutes {
     const advice = adviceForReplayedCode(name, frames)
     if (advice !== undefined) return { kind: 'refuse', advice }
     if (/^node:https?\./.test(name)) return { kind: 'allow' }
+    // A data URL needs no network. OpenAI's SDK fetches one before its first upload.
+    if (name === 'fetch' && String(args[0]).startsWith('data:')) return { kind: 'allow' }
     const library = /.*node_modules[/\\]([^/\\]+)/.exec(caller)?.[1]
-    const isOutput = args[0] === 1 || args[0] === 2
+    const isOutput = args[0] === 1 || args[0] === 2 || library !== undefined
     const run =
       this.#table[name] ??
       (isOutput ? outputSubstitutes[name] : undefined) ??
@@ -88,7 +90,10 @@ function adviceForReplayedCode(name: string, frames: readonly string[]): string 
   return `The body of a workflow is replayed: use ${call}${forLibrary}.`
 }
 
-/** Loggers such as pino write to the descriptors of standard output and standard error. */
+/** Saved before the guard replaces it. */
+const { writeSync } = process.getBuiltinModule('node:fs')
+
+/** Loggers such as pino write to standard output, standard error, or a file that they opened before the simulation. */
 const outputSubstitutes: SubstituteTable = {
   'node:fs.writeSync': writeOutput,
   'node:fs.write': withCallback(writeOutput),
@@ -96,7 +101,8 @@ const outputSubstitutes: SubstituteTable = {
   'node:fs.fsync': withCallback(() => undefined),
 }
 
-function writeOutput(descriptor: number, data: string | Uint8Array): number {
+function writeOutput(descriptor: number, data: string | Uint8Array, ...rest: unknown[]): number {
+  if (descriptor > 2) return Reflect.apply(writeSync, undefined, [descriptor, data, ...rest]) as number
   process[descriptor === 1 ? 'stdout' : 'stderr'].write(data)
   return Buffer.byteLength(data)
 }

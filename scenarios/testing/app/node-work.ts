@@ -43,12 +43,17 @@ export async function workOf(
   return { next }
 }
 
-/** Stuck work, which includes the runs that a bug has paused, and entities that cannot be indexed. */
-export async function problemsOf(node: Node): Promise<Problem[]> {
-  const stuck = Array.from(node.entityManager.stuck.entries(), ([subject, { kind, name, fault }]) => ({
+/** Includes the runs that a bug has paused. */
+export function stuckWorkOf(node: Node): Problem[] {
+  return Array.from(node.entityManager.stuck.entries(), ([subject, { kind, name, fault }]) => ({
     subject,
     text: `${subject} ${kind === 'run' ? 'is paused' : `has the stuck ${kind} "${name}"`}: ${fault.message}${fault.line === undefined ? '' : ` (${fault.line})`}`,
   }))
+}
+
+/** Stuck work, and entities that cannot be indexed. */
+export async function problemsOf(node: Node): Promise<Problem[]> {
+  const stuck = stuckWorkOf(node)
   const unindexed = (await node.queries.backlogs())
     .filter(({ failed = 0, isUnusable }) => failed > 0 || isUnusable === true)
     .map(({ type, problem }) => ({ subject: type, text: `an entity of ${type} is not indexed: ${problem}` }))

@@ -1,0 +1,48 @@
+// The mock HTTP services of an app's test, by origin.
+
+export type Respond = (request: Request) => Response | Promise<Response>
+
+/** What `fetch` rejects with. */
+export function connectionFailure(code: 'ECONNREFUSED' | 'ECONNRESET'): TypeError {
+  return new TypeError('fetch failed', { cause: Object.assign(new Error(code), { code }) })
+}
+
+export class ServiceTable {
+  readonly #services = new Map<string, { readonly href: string; readonly respond: Respond }>()
+  readonly #report: (problem: string) => void
+
+  /** @param report fails the test. Throwing is not enough, because the app may catch the error. */
+  constructor(report: (problem: string) => void) {
+    this.#report = report
+  }
+
+  set(url: string, respond: Respond): void {
+    const { origin, href } = new URL(url)
+    const earlier = this.#services.get(origin)?.href ?? href
+    if (earlier !== href && href !== `${origin}/`)
+      throw new TypeError(
+        `Cannot add the service ${href}: ${earlier} already answers every path of that origin. Use one function, which reads request.url.`,
+      )
+    this.#services.set(origin, { href, respond: (request) => this.#call(respond, request) })
+  }
+
+  find(url: string): Respond | undefined {
+    return this.#services.get(new URL(url).origin)?.respond
+  }
+
+  async #call(respond: Respond, request: Request): Promise<Response> {
+    const subject = `the service for ${request.method} ${request.url}`
+    const response = await Promise.try(respond, request).catch((error: unknown) => {
+      if (isFailedAssertion(error)) this.#report(`${subject} failed an assertion: ${error.message}`)
+      throw error
+    })
+    if (typeof response?.status !== 'number') this.#report(`${subject} did not return a Response`)
+    else if (response.type !== 'error') return response
+    throw connectionFailure('ECONNRESET')
+  }
+}
+
+/** `node:assert`, Chai and Vitest use the name, and Jest the property. A mock may throw other errors on purpose. */
+function isFailedAssertion(error: unknown): error is Error {
+  return error instanceof Error && (error.name === 'AssertionError' || 'matcherResult' in error)
+}

@@ -1,0 +1,91 @@
+// Failures that a skip or the app's error handling must not hide, and ordinary code that must not fail a seed.
+import { once } from 'node:events'
+import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pino, destination } from 'pino'
+import { expect, test } from 'vitest'
+import { defineApp, defineEntity } from 'troupe'
+import { simulateApp } from 'troupe/testing'
+
+const dayMs = 86_400_000
+const origin = 'http://127.0.0.1:47551'
+const calm = { seeds: 1, only: [], troubleMs: 1, workload() {} }
+
+/** Runs `renew` from a durable timer on 2 January, during a skip to March. */
+function simulateRenewal(renew, setup = (_) => {}) {
+  const plan = defineEntity('plan', {
+    state: () => ({}),
+    on: { open: (self) => void self.after(dayMs, 'renew', undefined, { durable: true }), renew },
+  })
+  return simulateApp(defineApp({ name: 'plans', entities: [plan] }), {
+    ...calm,
+    async setup(simulation) {
+      setup(simulation)
+      await simulation.node.entity(plan, 'ada').ask('open')
+    },
+    workload: ({ skip }) => skip(60 * dayMs),
+  })
+}
+
+test('a skip fails on a timer that is stuck only until a later date', async () => {
+  await expect(
+    simulateRenewal(() => {
+      if (new Date().getUTCMonth() === 0) throw new Error('no previous month')
+    }),
+  ).rejects.toThrow(/Cannot skip past stuck work.*plan\/ada.*no previous month/)
+})
+
+test('a skip waits for the retry of a timer that fails briefly', async () => {
+  const days = new Set()
+  await simulateRenewal(() => {
+    if (Date.now() < Date.parse('2026-01-02T00:00:05Z')) throw new Error('unavailable')
+    days.add(new Date().toISOString().slice(0, 10))
+  })
+  expect([...days]).toEqual(['2026-01-02'])
+})
+
+test('mistakes that a service finds or makes fail the seed, although the app catches them', async () => {
+  const outcomes = new Set()
+  const paths = {
+    '/strict': () => expect('eur').toBe('usd'),
+    '/plain': () => ({}),
+    '/down': () => Response.error(),
+  }
+  const report = await simulateRenewal(
+    async () => {
+      const calls = Object.keys(paths).map((path) => fetch(origin + path))
+      for (const { status } of await Promise.allSettled(calls)) outcomes.add(status)
+    },
+    ({ service }) => {
+      service(origin, ({ url }) => paths[new URL(url).pathname]())
+      expect(() => service(`${origin}/v2`, () => new Response())).toThrow('already answers every path')
+    },
+  ).catch(String)
+  expect(report).toContain('/strict failed an assertion')
+  expect(report).toContain('/plain did not return a Response')
+  expect([...outcomes]).toEqual(['rejected'])
+})
+
+test('a handler may fetch a data URL and log to an open file', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-log-'))
+  const file = join(folder.path, 'app.log')
+  const stream = destination(file)
+  const log = pino(stream)
+  await simulateRenewal(async () => log.info(await (await fetch('data:,renewed')).text()))
+  stream.end()
+  await once(stream, 'close')
+  expect(readFileSync(file, 'utf8')).toContain('"msg":"renewed"')
+})
+
+test('a check may use the definitions of either version', async () => {
+  const versions = [1, 2].map(() => defineEntity('plan', { state: () => ({}), on: { price: () => 9 } }))
+  const [app, newer] = versions.map((plan) => defineApp({ name: 'plans', entities: [plan] }))
+  await simulateApp(app, {
+    ...calm,
+    newer,
+    async check({ node }) {
+      for (const plan of versions) expect(await node.entity(plan, 'ada').ask('price')).toBe(9)
+    },
+  })
+})
