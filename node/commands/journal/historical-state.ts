@@ -3,7 +3,7 @@ import { decodeKey } from '../../../runtime/entity-key.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { escapeText } from '../../../runtime/escape.ts'
 import { rebuildState } from '../../../runtime/durable/state/replay.ts'
-import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
+import { stateRecords } from './state-records.ts'
 import { recordUnknown } from './show.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { StoredActor } from '../../../runtime/durable/state/replay.ts'
@@ -44,7 +44,7 @@ export async function stateAtRecord(
 ): Promise<unknown> {
   const { state } = await rebuildState(actor, journalAdmin.codec, async (_from, take) => {
     let [hasStart, seq] = [false, 0]
-    for await (const record of recordsOf(journalAdmin.journal, actor.id, 1)) {
+    for await (const record of stateRecords(journalAdmin, actor.id)) {
       if (record.seq > at) break
       hasStart ||= record.seq === 1 || record.kind !== 'commit'
       seq = record.seq

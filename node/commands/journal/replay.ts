@@ -1,5 +1,5 @@
 // replay: streams an actor's events with the state after each.
-import { recordsOf } from '../../../runtime/durable/state/records-of.ts'
+import { stateRecords } from './state-records.ts'
 import { appliedTo, commitOf, Replay } from '../../../runtime/durable/state/replay.ts'
 import { escapeText } from '../../../runtime/escape.ts'
 import { journalAccess } from './journal-access.ts'
@@ -64,7 +64,7 @@ export async function* replaySteps(
   const of = replayTarget(local, actor, name, attempt)
   const past = new Replay(of, 'start')
   let last = 0
-  for await (const record of recordsOf(journalAdmin.journal, actor, 1)) {
+  for await (const record of stateRecords(journalAdmin, actor)) {
     if (signal.aborted) return
     if (record.seq > to) break
     const { seq, kind, atMs } = record

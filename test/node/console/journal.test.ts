@@ -288,3 +288,16 @@ test('a command group has help and requires a subcommand', async () => {
     fault: { hint: expect.stringContaining('Did you mean "journal show"?') },
   })
 })
+
+test('does not show the initial state for the record with which a copy begins', async () => {
+  await using harness = await openLedger()
+  await write(harness.node, 'bank/copy', [
+    { of: { kind: 'end', atMs: 5 } },
+    { state: { version: 1, data: { owner: 'copy', balance: 130 } }, of: { kind: 'whole', atMs: 5 } },
+  ])
+  expect(await harness.fail('state bank/copy --at 1 --definition purse')).toMatchObject({
+    fault: { code: 'record-unknown' },
+  })
+  const replayed = await harness.run('replay bank/copy --definition purse')
+  expect(replayed.match(/balance: \d+/g)).toEqual(['balance: 130'])
+})
