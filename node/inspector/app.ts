@@ -17,8 +17,10 @@ import { Timeline } from './timeline.ts'
 import { webRoutes } from './web-routes.ts'
 import { entityTypes } from '../commands/workflows/run-filter.ts'
 import { busiest } from './app-health.ts'
+import { pathsOf } from './logs/log-store.ts'
 import { ClusterLog } from './logs/cluster-log.ts'
 import { entityDetails, listEntities, payloadSchema } from './entities.ts'
+import type { LogEntry } from './logs/log-store.ts'
 import type { LogView } from './logs/cluster-log.ts'
 import type { AppHealth } from './app-health.ts'
 import type { App } from '../apps/app.ts'
@@ -175,18 +177,17 @@ const commands = [
     },
     async run(filter, { app, caller }: Context): Promise<LogView> {
       const { entries, groups, incomplete } = await app.state.log.read(filter)
-      // A policy that hides an actor's state also hides its entries, which can quote that state.
+      // A policy that hides an actor's state also hides the entries about it, which can quote that state.
       const hidden = new Set<string>()
-      for (const path of new Set(
-        [...entries, ...groups.flatMap(({ last }) => last ?? [])].map((entry) => entry.path),
-      ))
+      for (const path of new Set([...entries, ...groups.flatMap(({ last }) => last ?? [])].flatMap(pathsOf)))
         await app
           .authorize(caller, { action: 'state', role: 'view', resource: path, input: { actor: path } })
           .catch(() => hidden.add(path))
+      const isHidden = (entry: LogEntry): boolean => pathsOf(entry).some((path) => hidden.has(path))
       return {
-        entries: entries.filter(({ path }) => !hidden.has(path)),
+        entries: entries.filter((entry) => !isHidden(entry)),
         groups: Array.from(groups, (group) =>
-          group.last !== null && hidden.has(group.last.path) ? { ...group, last: null } : group,
+          group.last !== null && isHidden(group.last) ? { ...group, last: null } : group,
         ),
         incomplete,
       }

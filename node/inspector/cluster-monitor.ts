@@ -104,7 +104,10 @@ async function councilOf(node: Node): Promise<ClusterView['council']> {
   return { leader, voters, term, view, hasLease: mayAct, recovering: homeless + unsettled }
 }
 
-function lostNodes({ cluster }: Node, members: readonly NodeReport[]): ClusterView['lost'] {
+export function lostNodes(
+  { cluster }: Node,
+  members: readonly Pick<NodeReport, 'name'>[],
+): ClusterView['lost'] {
   const latest = new Map(cluster?.facts.ended().map((ended) => [ended.name, ended]))
   for (const { name } of members) latest.delete(name)
   return [...latest.values()]

@@ -109,7 +109,7 @@ function addTo(sums: Map<string, LatencyHistogram>, definition: string, histogra
   sums.set(definition, addHistogram(sums.get(definition) ?? emptyHistogram(), histogram))
 }
 
-function summaryOf(histogram: LatencyHistogram, coveredMs: number): LatencySummary {
+export function summaryOf(histogram: LatencyHistogram, coveredMs: number): LatencySummary {
   const { count, failed } = histogram
   const quantile = (share: number): number | null => latencyQuantile(histogram, share) ?? null
   return {

@@ -3,13 +3,15 @@ import { nodeLatencies } from '../commands/api/latencies.ts'
 import { queryNodes } from '../commands/api/node-query.ts'
 import { builtInDefinitions } from './built-in-definitions.ts'
 import { shared } from './feed.ts'
-import { LatencyHistory } from './latency-history.ts'
+import { LatencyHistory, summaryOf } from './latency-history.ts'
 import { addHistogram, emptyHistogram } from '../../runtime/diagnostics/handler-latency.ts'
 import { RecentFailures } from './app-health.ts'
 import type { NodeLatencies, OperationStatistics } from '../commands/api/statistics.ts'
 import type { Node } from '../node.ts'
-import type { LatencyRange } from './latency-history.ts'
+import type { LatencyRange, LatencySummary } from './latency-history.ts'
 import type { Marker, Timeline } from './timeline.ts'
+
+const slowestListed = 20
 
 export interface LatencyQuery {
   readonly range: number
@@ -25,7 +27,14 @@ export interface FailureRow {
   readonly count: number
 }
 
+export interface OperationRow extends Omit<LatencySummary, 'rate'> {
+  /** Such as `wallet add`. */
+  readonly operation: string
+}
+
 export interface LatencyView extends LatencyRange {
+  /** Since the nodes started, by their 95th percentile. */
+  readonly slowest: readonly OperationRow[]
   /** Since the nodes started, most frequent first. */
   readonly failures: readonly FailureRow[]
   readonly markers: readonly Marker[]
@@ -70,14 +79,14 @@ export class LatencyMonitor {
       range,
       definition === undefined ? isListed : (name) => name === definition,
     )
+    const operations = this.#operations.filter((row) =>
+      definition === undefined ? isListed(row.subject) : [row.subject, rowName(row)].includes(definition),
+    )
     return {
       points,
       definitions: definitions.filter((row) => isListed(row.definition)),
-      failures: failureRows(
-        this.#operations.filter(({ subject }) =>
-          definition === undefined ? isListed(subject) : subject === definition,
-        ),
-      ),
+      failures: failureRows(operations),
+      slowest: slowestRows(operations),
       markers: this.#timeline.markers(points[0]?.atMs ?? Infinity),
       incomplete: this.#incomplete,
       isEnabled: this.#node.runtime.host.latencies !== undefined,
@@ -106,17 +115,28 @@ export class LatencyMonitor {
 /** A node of version 0.2.0 has only its handlers' times. */
 function bySubject(reading: NodeLatencies): NodeLatencies {
   if (reading.operations === undefined) return reading
-  const definitions = Array.from(
-    // Steps and waits take far longer than messages, so each has a row of its own.
-    Map.groupBy(reading.operations, ({ subject, name }) =>
-      /^\((step|wait)/.test(name) ? `${subject} ${name}` : subject,
-    ),
-    ([definition, rows]) => ({
-      ...rows.reduce((sum, { latency }) => addHistogram(sum, latency), emptyHistogram()),
-      definition,
-    }),
-  )
+  const definitions = Array.from(Map.groupBy(reading.operations, rowName), ([definition, rows]) => ({
+    ...rows.reduce((sum, { latency }) => addHistogram(sum, latency), emptyHistogram()),
+    definition,
+  }))
   return { ...reading, definitions }
+}
+
+/** Steps and waits take far longer than messages, so each has a row of its own. */
+function rowName({ subject, name }: OperationStatistics): string {
+  return /^\((step|wait)/.test(name) ? `${subject} ${name}` : subject
+}
+
+function slowestRows(operations: readonly OperationStatistics[]): OperationRow[] {
+  const byName = Map.groupBy(operations, ({ subject, name }) => `${subject} ${name}`)
+  return Array.from(byName, ([operation, rows]) => {
+    const total = rows.reduce((sum, { latency }) => addHistogram(sum, latency), emptyHistogram())
+    const { count, failed, p50Ms, p95Ms, p99Ms } = summaryOf(total, 0)
+    return { operation, count, failed, p50Ms, p95Ms, p99Ms }
+  })
+    .filter(({ count }) => count > 0)
+    .toSorted((a, b) => (b.p95Ms ?? 0) - (a.p95Ms ?? 0))
+    .slice(0, slowestListed)
 }
 
 function failureRows(operations: readonly OperationStatistics[]): FailureRow[] {

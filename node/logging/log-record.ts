@@ -1,5 +1,6 @@
 // Turns a runtime's events into log records.
 import { Fault } from '../../runtime/fault.ts'
+import { shortStack } from '../../runtime/diagnostics/stack-head.ts'
 import { plain } from '../plain.ts'
 import { contextErrand, contextMessage } from '../../runtime/context.ts'
 import type { EventKind, LifecycleEvent } from '../../runtime/diagnostics/event-log.ts'
@@ -105,11 +106,19 @@ function textOf(value: unknown): string {
   return text.slice(0, logTextMax).toWellFormed()
 }
 
+/** Finds the error in details such as `{ error }`, without running getters. */
+function errorField(details: unknown): Error | undefined {
+  return ['error', 'err', 'cause']
+    .map((name): unknown => Object.getOwnPropertyDescriptor(details ?? {}, name)?.value)
+    .find((field) => field instanceof Error)
+}
+
 function stackOf(value: unknown): string | undefined {
   try {
+    const error = value instanceof Error ? value : errorField(value)
     // A fault's own stack shows only where Troupe has wrapped the error.
-    const thrown = Fault.is(value) && value.cause instanceof Error ? value.cause : value
-    return thrown instanceof Error ? textOf(thrown.stack) : undefined
+    const thrown = Fault.is(error) && error.cause instanceof Error ? error.cause : error
+    return typeof thrown?.stack === 'string' ? textOf(shortStack(thrown.stack, logTextMax)) : undefined
   } catch {
     // Actors can throw proxies and objects whose getters throw.
     return undefined

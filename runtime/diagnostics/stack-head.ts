@@ -29,10 +29,18 @@ export function lineInStack(stack: string): string | undefined {
   return file === undefined ? undefined : `${file}:${line}`
 }
 
+/** A stack begins with the error's message. A long message is cut first, so that the top frames remain. */
+export function shortStack(stack: string, length: number): string {
+  if (stack.length <= length) return stack
+  const frames = stack.indexOf('\n    at ')
+  const text = frames > length / 2 ? `${stack.slice(0, length / 2)}…${stack.slice(frames)}` : stack
+  return text.slice(0, length).toWellFormed()
+}
+
 function stackOf(error: Error): string {
   try {
     const { stack } = error
-    return typeof stack === 'string' ? stack.slice(0, 20_000) : ''
+    return typeof stack === 'string' ? shortStack(stack, 20_000) : ''
   } catch {
     return ''
   }

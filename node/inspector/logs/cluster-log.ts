@@ -6,7 +6,8 @@ import { readFileSync } from 'node:fs'
 import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { packageVersion } from '../../version.ts'
-import { listedEntries, LogStore } from './log-store.ts'
+import { lostNodes } from '../cluster-monitor.ts'
+import { groupKey, listedEntries, LogStore } from './log-store.ts'
 import type { AppContext } from '../../apps/app-context.ts'
 import type { LogRecord } from '../../logging/log-record.ts'
 import type { ErrorGroup, LogErasure, LogFilter, LogPage, SavedLog } from './log-store.ts'
@@ -16,7 +17,7 @@ const catchUpEveryMs = 60_000
 const answerMs = 2_000
 
 export interface LogView extends LogPage {
-  /** Nodes that did not respond, or do not run the inspector. */
+  /** Nodes that are lost, did not respond, or do not run the inspector. */
   readonly incomplete: readonly string[]
 }
 
@@ -60,7 +61,7 @@ export class ClusterLog {
     const pages = [this.#store.read(filter), ...answers]
     const byLine = Map.groupBy(
       pages.flatMap(({ groups }) => groups),
-      ({ line }) => line,
+      groupKey,
     )
     return {
       entries: pages
@@ -70,7 +71,7 @@ export class ClusterLog {
       groups: Array.from(byLine.values(), (same) => same.reduce(merged)).toSorted(
         (a, b) => b.lastMs - a.lastMs,
       ),
-      incomplete,
+      incomplete: [...new Set([...incomplete, ...this.#lostNodes()])],
     }
   }
 
@@ -89,6 +90,12 @@ export class ClusterLog {
   }
 
   readonly #add = (record: LogRecord): void => this.#store.add(record, () => this.#releaseOf(record))
+
+  #lostNodes(): string[] {
+    const { node, peers } = this.#app
+    const members = [node.name, ...peers.names].map((name) => ({ name }))
+    return lostNodes(node, members).map(({ name }) => name)
+  }
 
   #releaseOf({ path }: LogRecord): string {
     const { definitions, runtime, name } = this.#app.node

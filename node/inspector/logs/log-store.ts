@@ -1,5 +1,6 @@
 // A node's recent log entries, and its errors grouped by the line that threw, within a fixed size.
-import { lineInStack } from '../../../runtime/diagnostics/stack-head.ts'
+import { pathToFileURL } from 'node:url'
+import { lineInStack, shortStack } from '../../../runtime/diagnostics/stack-head.ts'
 import { logLevels } from '../../logging/log-record.ts'
 import type { LogRecord } from '../../logging/log-record.ts'
 
@@ -13,6 +14,7 @@ export const keptLogMsMax = 604_800_000
 export const logErasuresMax = 1_000
 export const listedEntries = 200
 const keptTextLength = 2_000
+const workingDirectory = pathToFileURL('./').pathname
 
 export interface LogEntry extends LogRecord {
   /** Where the error was thrown, such as `model.ts:41`. */
@@ -21,6 +23,8 @@ export interface LogEntry extends LogRecord {
 
 export interface ErrorGroup {
   readonly line: string
+  /** The file's folder below the working directory, such as `cart/`. It tells files of the same name apart. */
+  readonly folder?: string
   readonly count: number
   readonly firstMs: number
   readonly firstRelease: string
@@ -74,7 +78,7 @@ export class LogStore {
 
   constructor(saved?: SavedLog) {
     for (const entry of saved?.entries ?? []) this.#keep(entry)
-    for (const group of saved?.groups ?? []) this.#groups.set(group.line, group)
+    for (const group of saved?.groups ?? []) this.#groups.set(groupKey(group), group)
     this.erasures = [...(saved?.erasures ?? [])]
   }
 
@@ -84,16 +88,28 @@ export class LogStore {
     this.revision++
     const { line, time } = entry
     if (line === undefined) return
-    const { count = 0, firstMs = time, firstRelease = release() } = this.#groups.get(line) ?? {}
-    this.#groups.delete(line)
-    this.#groups.set(line, { line, count: count + 1, firstMs, firstRelease, lastMs: time, last: entry })
-    const [oldest = line] = this.#groups.keys()
+    const folder = folderOf(entry)
+    const key = groupKey({ folder, line })
+    const { count = 0, firstMs = time, firstRelease = release() } = this.#groups.get(key) ?? {}
+    this.#groups.delete(key)
+    this.#groups.set(key, {
+      line,
+      folder,
+      count: count + 1,
+      firstMs,
+      firstRelease,
+      lastMs: time,
+      last: entry,
+    })
+    const [oldest = key] = this.#groups.keys()
     if (this.#groups.size > errorGroupsMax) this.#groups.delete(oldest)
   }
 
   read(filter: LogFilter): LogPage {
     const entries = this.#entries().filter((entry) => matches(entry, filter))
-    const lines = new Set(entries.map(({ line }) => line))
+    const lines = new Set(
+      entries.map((entry) => groupKey({ folder: folderOf(entry), line: entry.line ?? '' })),
+    )
     const isFiltered = [filter.path, filter.caller, filter.trace, filter.search, filter.line].some(Boolean)
     return {
       entries: entries
@@ -101,7 +117,8 @@ export class LogStore {
         .toSorted((a, b) => b.time - a.time)
         .slice(0, listedEntries),
       groups: [...this.#groups.values()].filter(
-        ({ line, last }) => !isFiltered || lines.has(line) || (last !== null && matches(last, filter)),
+        (group) =>
+          !isFiltered || lines.has(groupKey(group)) || (group.last !== null && matches(group.last, filter)),
       ),
     }
   }
@@ -133,7 +150,7 @@ export class LogStore {
     const oldestMs = nowMs - keptLogMsMax
     const kept = this.erasures.length + this.#groups.size
     this.erasures = this.erasures.filter(({ atMs }) => atMs >= oldestMs)
-    for (const { line, lastMs } of this.#groups.values()) if (lastMs < oldestMs) this.#groups.delete(line)
+    for (const [key, { lastMs }] of this.#groups) if (lastMs < oldestMs) this.#groups.delete(key)
     if (this.#remove(({ time }) => time < oldestMs) || this.erasures.length + this.#groups.size < kept)
       this.revision++
   }
@@ -175,11 +192,28 @@ export class LogStore {
       }
     for (const group of this.#groups.values()) {
       if (group.last === null || !isRemoved(group.last)) continue
-      this.#groups.set(group.line, { ...group, last: null })
+      this.#groups.set(groupKey(group), { ...group, last: null })
       hasRemoved = true
     }
     return hasRemoved
   }
+}
+
+export function groupKey({ folder = '', line }: Pick<ErrorGroup, 'folder' | 'line'>): string {
+  return folder + line
+}
+
+/** The actor that has logged the entry, and those that its message quotes, as a run does with an entity's error. */
+export function pathsOf({ path, message }: LogEntry): string[] {
+  return [path, ...(message.match(/(?<=")[^\s"/]+\/[^\s"]+(?=")/g) ?? [])]
+}
+
+/** The folder is relative, so that a group continues when a release is installed in another directory. */
+function folderOf({ stack = '', line }: LogEntry): string {
+  if (line === undefined) return ''
+  const frame = stack.split('\n').find((one) => lineInStack(one) === line) ?? ''
+  const start = frame.indexOf(workingDirectory)
+  return start === -1 ? '' : frame.slice(start + workingDirectory.length, frame.lastIndexOf('/') + 1)
 }
 
 function drop(level: Level, entry: LogEntry): void {
@@ -200,7 +234,7 @@ function entryOf(record: LogRecord): LogEntry {
     ...record,
     message: cut(record.message),
     details: detailsText.length > keptTextLength ? cut(detailsText) : details,
-    stack: stack === undefined ? undefined : cut(stack),
+    stack: stack === undefined ? undefined : shortStack(stack, keptTextLength),
     line: record.level === 'error' && !isRepeat && stack !== undefined ? lineInStack(stack) : undefined,
   }
 }

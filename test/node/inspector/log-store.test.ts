@@ -1,3 +1,4 @@
+import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
 import {
   errorGroupsMax,
@@ -5,7 +6,9 @@ import {
   keptLogMsMax,
   logErasuresMax,
   LogStore,
+  pathsOf,
 } from '../../../node/inspector/logs/log-store.ts'
+import { defineActor, startNode } from '../../../index.ts'
 import { LoadMeter } from '../../../runtime/diagnostics/load-meter.ts'
 
 const record = {
@@ -62,4 +65,32 @@ test('erasing the name of a type by mistake removes nothing', () => {
   const store = new LogStore()
   store.add({ ...record, message: 'Cannot index "cart"' }, release)
   expect(store.erase({ path: 'cart', isSubtree: false, atMs: 2 })).toBe(false)
+})
+
+test('keeps files of the same name in separate groups, also after a restart', () => {
+  const store = new LogStore()
+  for (const path of ['cart', 'stock', 'stock'])
+    store.add(
+      { ...record, path, stack: `Error\n    at add (${pathToFileURL(path).href}/index.ts:2:1)` },
+      release,
+    )
+  const { groups } = new LogStore(store.toJSON()).read({ path: 'stock' })
+  expect(groups).toMatchObject([{ folder: 'stock/', line: 'index.ts:2', count: 2 }])
+})
+
+test('keeps the line of a caught error with a long message', async () => {
+  const store = new LogStore()
+  await using node = await startNode({ log: { sink: (entry) => store.add(entry, release) } })
+  const error = new Error('x'.repeat(30_000))
+  const mailer = defineActor('mailer', { on: { send: (self) => self.log.error('Not sent', { error }) } })
+  await (await node.spawn(mailer, 'mailer')).ask('send')
+  const here = expect.stringContaining('log-store.test.ts')
+  expect(store.read({}).groups).toMatchObject([{ line: here, last: { stack: here } }])
+})
+
+test('an entry concerns the actors that its message quotes', () => {
+  expect(pathsOf({ ...record, message: 'Cannot handle "pay" in "wallet/bob"' })).toEqual([
+    'cart/ada',
+    'wallet/bob',
+  ])
 })

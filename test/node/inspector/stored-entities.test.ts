@@ -27,6 +27,8 @@ test.each([0, 1])(
     await expect
       .poll(async () => (await first.call('inspector health')).failing, { timeout: 20_000 })
       .toEqual([{ operation: 'wallet convert', share: 1 }])
+    const { slowest }: any = await first.call('inspector latency', { definition: 'wallet' })
+    expect(slowest).toContainEqual(expect.objectContaining({ operation: 'wallet add', count: keys.length }))
     await first.stop()
 
     await using second = await serveInProcess({ apps, data, threads })

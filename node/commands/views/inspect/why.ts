@@ -25,7 +25,14 @@ function whyText(data: Why, style: Style): string {
         ['status', statusText(data, style)],
         ['node', style.safe(data.node ?? '', 120)],
         ['thread', data.thread === undefined ? '' : String(data.thread)],
-        ['last fault', fault === null ? 'none' : faultLines(fault, style)],
+        [
+          'last fault',
+          fault === null
+            ? data.status === 'passivated'
+              ? 'none in memory; earlier ones are in the logs'
+              : 'none'
+            : faultLines(fault, style),
+        ],
         ['supervision', care === null ? '' : supervisionText(care, style)],
       ],
       style,

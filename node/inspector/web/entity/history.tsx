@@ -16,7 +16,7 @@ import {
 } from '../index.ts'
 import { shorten } from '../data/format.ts'
 import { useThrottled } from '../data/throttle.ts'
-import { stateChanges } from './state-changes.ts'
+import { isTruncated, stateChanges } from './state-changes.ts'
 import { CallerLink } from './caller-link.tsx'
 import type { ReactNode } from 'react'
 import type { JournalActor } from '../../../commands/journal/ls.ts'
@@ -56,7 +56,7 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
     <>
       {firstSeq > 1 && (
         <Notice>
-          Earlier records are no longer kept. An entity without events keeps only its latest changes; declare
+          Earlier records are no longer kept. An entity without events may keep only its last change; declare
           events to keep its whole history.
         </Notice>
       )}
@@ -134,6 +134,9 @@ function Difference({ before, state }: { before: ReplayStep | undefined; state: 
       ))}
       {changes.length > changesShown && (
         <span className="muted">and {changes.length - changesShown} more</span>
+      )}
+      {[before.state, state].some(isTruncated) && (
+        <div className="muted">The state is too large to compare in full.</div>
       )}
     </>
   )

@@ -11,11 +11,13 @@ import {
   Table,
   useCommand,
 } from '../index.ts'
+import { shorten } from '../data/format.ts'
 import { CallerLink } from './caller-link.tsx'
 import type { ReactNode } from 'react'
 import type { LogView } from '../../logs/cluster-log.ts'
 import type { LogEntry } from '../../logs/log-store.ts'
 
+const summaryLength = 300
 const tones = { debug: 'neutral', info: 'info', warn: 'warn', error: 'bad' } as const
 
 export function LogsOf({ path }: { path: string }): ReactNode {
@@ -60,8 +62,9 @@ export function EntryText({
   return (
     <details>
       <summary>
-        {message} {line && <code>{line}</code>}
+        {shorten(message, summaryLength)} {line && <code>{line}</code>}
       </summary>
+      {message.length > summaryLength && <p>{message}</p>}
       {trace && (
         <Link page="logs" params={{ trace }}>
           Trace {trace}

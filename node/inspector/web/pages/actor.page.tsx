@@ -61,6 +61,10 @@ export default function Actor(): ReactNode {
           <Link page="journal" params={{ actor }}>
             journal
           </Link>
+          . An entity that has never stored anything has only its{' '}
+          <Link page="logs" params={{ path: actor }}>
+            log entries
+          </Link>
           .
         </Notice>
       )}

@@ -106,6 +106,21 @@ export default function Latency(): ReactNode {
                 columns={columnsOf({ range, internals })}
               />
             </Card>
+            <Card title="Slowest operations since the nodes started" flush>
+              <Table
+                label="Slowest operations"
+                rows={view.slowest}
+                rowKey={({ operation }) => operation}
+                empty="No operation was timed"
+                columns={[
+                  { title: 'Operation', cell: ({ operation }) => operation },
+                  { title: 'p50', cell: ({ p50Ms }) => formatDuration(p50Ms ?? 0), numeric: true },
+                  { title: 'p95', cell: ({ p95Ms }) => formatDuration(p95Ms ?? 0), numeric: true },
+                  { title: 'p99', cell: ({ p99Ms }) => formatDuration(p99Ms ?? 0), numeric: true },
+                  { title: 'Count', cell: ({ count }) => formatNumber(count), numeric: true },
+                ]}
+              />
+            </Card>
             <Card title="Failures since the nodes started" flush>
               <Table
                 label="Failures by operation"

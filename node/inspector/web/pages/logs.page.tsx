@@ -64,13 +64,14 @@ export default function Logs(): ReactNode {
               <Table
                 label="Errors by line"
                 rows={groups}
-                rowKey={({ line }) => line}
+                rowKey={({ folder = '', line }) => folder + line}
                 empty="No code has thrown"
                 columns={[
                   {
                     title: 'Line',
-                    cell: ({ line }) => (
+                    cell: ({ folder, line }) => (
                       <Link page="logs" params={{ line }}>
+                        {folder}
                         {line}
                       </Link>
                     ),
@@ -81,7 +82,7 @@ export default function Logs(): ReactNode {
                       last ? <EntryText entry={{ ...last, line: undefined }} /> : 'erased or hidden',
                   },
                   {
-                    title: 'Count',
+                    title: 'Total count',
                     numeric: true,
                     cell: ({ count }) => formatNumber(count),
                     sortBy: ({ count }) => -count,

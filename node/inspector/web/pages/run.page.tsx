@@ -57,7 +57,8 @@ function Details({ path, run }: { path: string; run: RunDetails }): ReactNode {
     <>
       {fault && (
         <Notice tone={run.status === 'cancelled' ? 'neutral' : 'bad'}>
-          {fault.message} {fault.hint}
+          <div>{fault.message}</div>
+          <div>{fault.hint}</div>
           {Array.isArray(stack) && <pre>{stack.join('\n')}</pre>}
         </Notice>
       )}
