@@ -1,5 +1,5 @@
 // Delivers envelopes to local mailboxes or to dead letters.
-import { stepName } from '../durable/transaction/protocol.ts'
+import { lockName, stepName } from '../durable/transaction/protocol.ts'
 import { detached, blocked, closed, ended, paused, traced, working, enlisted } from '../cell-flags.ts'
 import { Envelope } from './envelope.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
@@ -90,7 +90,11 @@ function isOpen(cell: Cell, envelope: Envelope): boolean {
     return false
   }
   if ((cell.flags & traced) !== 0) cell.host.traces.sent(cell, envelope)
-  if (envelope.name === stepName && cell.participant?.intercept(envelope) === true) return false
+  if (
+    (envelope.name === stepName || envelope.name === lockName) &&
+    cell.participant?.intercept(envelope) === true
+  )
+    return false
   if (isAwaitedControl(cell, envelope)) return true
   if ((cell.flags & (closed | ended)) === 0) {
     if ((cell.flags & paused) !== 0) cell.host.quiescence?.arrived(cell, envelope)

@@ -7,10 +7,11 @@
 //
 // Until then, and behind a batch with long timeouts, other callers would miss their deadlines. So they may go first.
 import { onceName, reliableName, reminderName } from '../durable/system-messages.ts'
-import { lockName } from '../durable/transaction/protocol.ts'
+import { lockName, stepName } from '../durable/transaction/protocol.ts'
 import { Fault } from '../fault.ts'
 import { unwrapped } from '../messaging/call-message.ts'
 import { drop } from '../messaging/router.ts'
+import { reservationOf } from '../durable/transaction/reservation.ts'
 import type { Cell } from '../cell.ts'
 import type { LockRequest } from '../durable/transaction/protocol.ts'
 import type { CallMessage, Message } from '../messaging/call-message.ts'
@@ -54,6 +55,8 @@ export class LoadShedder {
     const nowMs = scheduler.recordMs
     if (nowMs - sinceMs < reviewMs) return
     const taken = describe(envelope)
+    // A reserved entity only sets such a request aside, which says nothing about its pace.
+    if (taken.isLock && reservationOf(cell) !== undefined) return
     if (!mailbox.isEmpty) {
       const backlog = this.#mailboxes.get(cell) ?? new Backlog()
       this.#mailboxes.set(cell, backlog)
@@ -79,7 +82,7 @@ function overtakeInMailbox({ mailbox }: Cell, backlog: Backlog, turns: number, n
   if (turns === 0) return
   const all = mailbox
     .peek(mailbox.count)
-    .filter(({ name }) => name !== reliableName && name !== reminderName)
+    .filter(({ name }) => name !== reliableName && name !== reminderName && name !== stepName)
     .map(describe)
   const barrier = all.findIndex(
     ({ envelope, caller }) =>

@@ -236,7 +236,8 @@ export class Coordinator {
   /** @returns what to throw */
   async #abort(error: unknown): Promise<unknown> {
     const [decider, ...others] = this.#refs
-    const isOutage = Fault.is(error) && mayRetry(error)
+    // An entity drops a request for its lock as unwanted if that has expired in its mailbox.
+    const isOutage = Fault.is(error) && (mayRetry(error) || error.code === 'message-unwanted')
     for (const ref of others) if (this.#requested.has(ref)) this.#tell(ref, { type: 'abort' })
     // A workflow acts on a refusal for good, so an attempt that a lost node has left behind must not succeed later.
     if (this.#request.once?.isLasting === true && this.#isOver && Fault.is(error) && !isOutage)

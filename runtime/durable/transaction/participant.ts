@@ -1,10 +1,10 @@
 // An entity's part in transactions: it grants locks, answers for ended ones, and completes those that it has decided.
-import { blocked, enlisted } from '../../cell-flags.ts'
+import { blocked, closed, enlisted, paused } from '../../cell-flags.ts'
 import { outOfContext } from '../../context.ts'
 import { Fault } from '../../fault.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { Lock } from './lock.ts'
-import { decidedTimer, lockedName, preparedTimer, transactionAborted } from './protocol.ts'
+import { decidedTimer, lockedName, lockName, preparedTimer, transactionAborted } from './protocol.ts'
 import { askStep } from './send-step.ts'
 import { reservationOf } from './reservation.ts'
 import type { Cell } from '../../cell.ts'
@@ -54,10 +54,27 @@ export class Participant implements TransactionParticipant, LockOwner {
 
   intercept(envelope: Envelope): boolean {
     const { cell, lock, prepared } = this
+    if (envelope.name === lockName) return this.#takeBackTurn(envelope)
     if (lock === undefined && (prepared !== undefined || (cell.flags & blocked) !== 0)) return false
     cell.accepted++
     cell.handled++
     this.receive(envelope)
+    return true
+  }
+
+  /** The holder of the reservation has had its turn, and does not queue a second time. */
+  #takeBackTurn(envelope: Envelope): boolean {
+    const { cell } = this
+    const reservation = reservationOf(cell)
+    if (
+      reservation === undefined ||
+      (cell.flags & (closed | paused)) !== 0 ||
+      reservation.id !== (envelope.payload as LockRequest | undefined)?.id
+    )
+      return false
+    cell.accepted++
+    cell.mailbox.unshift(envelope)
+    cell.wake()
     return true
   }
 

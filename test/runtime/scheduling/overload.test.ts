@@ -200,3 +200,15 @@ test('a noisy user with a longer timeout does not lock out a quiet one', async (
   await bank.node.advance(10_000)
   expect(bank.results.filter(({ caller, fault }) => caller === 'quiet' && !fault)).toHaveLength(25)
 })
+
+test('transactions pass a batch although each has to wait for a second entity', async () => {
+  await using bank = await open()
+  for (let index = 0; index < 300; index++) bank.send('ask', 'hot0', 'batch', { timeoutMs: 60_000 })
+  for (let id = 300; id < 308; id++) {
+    for (let count = 0; count < 20; count++) bank.ref(`z${id}`).tell('work', -1)
+    bank.send('transaction that locks it first', 'hot0', 'quiet')
+    await bank.node.advance(1_500)
+  }
+  await bank.node.advance(10_000)
+  expect(bank.results.filter(({ fault }) => !fault)).toHaveLength(308)
+})
