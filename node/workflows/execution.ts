@@ -170,6 +170,16 @@ export class Execution {
     if (this.requests.size >= workflowStepsMax) throw workflowFull('steps')
     const prefix =
       step.anyOf === undefined ? `${step.kind}:${step.name}` : `any:${JSON.stringify(step.anyOf)}`
+    // Earlier releases refused a negative delay. A run that has caught that fault must meet it again.
+    if (
+      (step.options.timeoutMs ?? 0) < 0 &&
+      this.#history.countsByEntity !== true &&
+      !this.#isAtEnd &&
+      !this.#history.steps.has(`${prefix}:${(this.#occurrences.get(prefix) ?? 0) + 1}`)
+    )
+      throw workflowInvalid(
+        `the time of "${step.name}" is ${step.options.timeoutMs}, not 0 to ${durableDelayMsMax} ms`,
+      )
     const request = { ...step, key: this.#nextKey(prefix) }
     const resolvers = Promise.withResolvers<unknown>()
     this.requests.set(request.key, request)
@@ -205,15 +215,21 @@ export class Execution {
     return hex.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5')
   }
 
-  /** A run takes the new path unless its history already goes past this point without the patch. */
-  #patched(name: string): boolean {
-    checkWorkflowName('the name of a patch', name)
-    const { patches, finished, steps, abort } = this.#history
-    const isAtEnd = (): boolean =>
+  /** Whether the function has made all the calls that its history has. */
+  get #isAtEnd(): boolean {
+    const { finished, steps, abort } = this.#history
+    return (
       abort === undefined &&
       this.delivered >= finished.length &&
       steps.keys().every((key) => this.requests.has(key))
-    const isPatched = this.patches.get(name) ?? (patches?.has(name) === true || isAtEnd())
+    )
+  }
+
+  /** A run takes the new path unless its history already goes past this point without the patch. */
+  #patched(name: string): boolean {
+    checkWorkflowName('the name of a patch', name)
+    const { patches } = this.#history
+    const isPatched = this.patches.get(name) ?? (patches?.has(name) === true || this.#isAtEnd)
     this.patches.set(name, isPatched)
     return isPatched
   }

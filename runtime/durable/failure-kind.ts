@@ -49,6 +49,9 @@ const bugCodes: ReadonlySet<string> = new Set([
   'window-invalid',
 ])
 
+const commonCodes =
+  /^(key|name|transaction|query|entity|metadata|window|timer)-invalid$|^(message|event)-unknown$|^(query|payload)-too-large$|^upgrade-failed$/
+
 /** @param directive what the actor's supervision does with this error */
 export function failureKind(error: unknown, directive: Directive): FailureKind {
   const code = Fault.is(error) ? error.code : ''
@@ -62,10 +65,10 @@ export function reportsBug(fault: Fault): boolean {
   return fault.code === 'handler-failed' ? fault.details?.['isBug'] === true : hasBugCode(fault)
 }
 
-/** An app may well refuse a name or a key with the same code as Troupe does, whose messages all begin alike. */
-function hasBugCode({ code, message, details }: Fault): boolean {
+/** An app may well refuse a name or a transaction with the same code as Troupe does. Troupe's faults begin alike, and have a hint. */
+function hasBugCode({ code, message, hint, details }: Fault): boolean {
   if (code === 'key-reused') return details?.['isBug'] === true
-  return bugCodes.has(code) && (!/^(key|name)-invalid$/.test(code) || message.startsWith('Cannot '))
+  return bugCodes.has(code) && (!commonCodes.test(code) || (message.startsWith('Cannot ') && hint !== ''))
 }
 
 /** What a handler's caller gets for a thrown value. For a bug, its details have `isBug` and the `line`. */

@@ -188,7 +188,13 @@ export class DeliveryReceipt implements Origin, Receipt {
     // A behaviour that lacks a message of its definition declines it on purpose.
     const isDeclined =
       directive === 'resume' && definition.understands(name) && behaviour.find(name) === undefined
-    return isDeclined ? 'refusal' : failureKind(error, directive)
+    // `triesMax` counts an actor's own failures, and not those of another actor that it has asked.
+    const isPassedOn =
+      directive === 'resume' &&
+      definition.spec.triesMax !== undefined &&
+      Fault.is(error) &&
+      error.code === 'handler-failed'
+    return isDeclined || isPassedOn ? 'refusal' : failureKind(error, directive)
   }
 
   #countTry(stuck: StuckFault | undefined): void {

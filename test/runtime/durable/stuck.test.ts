@@ -205,3 +205,17 @@ test('retransmissions do not pile up in the mailbox of a busy receiver', async (
   await t.call('resume', { actor: 'list/bob' })
   expect(await t.ask('bob', 'items')).toEqual(['first', 'ada', 'cy', 'di'])
 })
+
+test.for(['transaction-invalid', 'message-unknown', 'query-invalid'])(
+  "an app's own %s is a refusal",
+  async (code) => {
+    await using node = await startTestNode()
+    const desk = defineEntity('desk', {
+      state: () => ({}),
+      on: { take: () => Promise.reject(new Fault(code, 'Cannot take this')) },
+    })
+    const job = defineWorkflow('job', (flow) => flow.ask(desk, 'a', 'take').catch(() => 'caught'))
+    await node.entity(job, 'one').ask('start')
+    expect(await node.workflowResult(node.entity(job, 'one'))).toBe('caught')
+  },
+)
