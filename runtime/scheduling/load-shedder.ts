@@ -2,7 +2,7 @@
 //
 // A plain queue would serve each ask just before it expires, so that most of the work is wasted. A long queue alone is no
 // reason to refuse, though, because a burst may well be served in time. A queue counts as overloaded only once an ask has
-// spent most of its timeout there, and the measured pace shows that others will miss theirs. From then on the queue is
+// spent most of its timeout there, and the measured pace shows that new ones will miss theirs. From then on the queue is
 // kept short at the expense of its heaviest callers, until nothing has had to be refused for a while.
 //
 // Until then, and behind a batch with long timeouts, other callers would miss their deadlines. So they may go first.
@@ -163,7 +163,7 @@ class Backlog {
       })
     }
     const late = select(({ dueMs }, inMs) => nowMs + inMs > dueMs)
-    if (nowMs >= this.#overloadedUntilMs && late.length === 0) return []
+    if (nowMs >= this.#overloadedUntilMs && !isStillGrowing(queue, late, nowMs)) return []
     this.#refused = this.#refused.filter(({ atMs }) => nowMs - atMs < overloadLastsMs)
     // A burst that fits its timeouts is not to blame for another caller's short ones.
     const heavy = heavyCallers([...queue, ...this.#refused]).intersection(
@@ -181,6 +181,14 @@ class Backlog {
     for (const { caller } of excess) this.#refused.push({ caller, atMs: nowMs })
     return excess.map(({ envelope }) => envelope)
   }
+}
+
+/** A burst that has ended is left alone, because its remaining asks may be quicker than its first. */
+function isStillGrowing(queue: readonly Waiting[], late: readonly Waiting[], nowMs: number): boolean {
+  const heavy = heavyCallers(queue)
+  return late.some(
+    (ask) => (ask.caller === null || heavy.has(ask.caller)) && nowMs - ask.sinceMs < timeoutOf(ask) / 2,
+  )
 }
 
 /** The mean without the longest, which may have been a pause of the thread or a failover. */

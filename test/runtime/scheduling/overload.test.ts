@@ -5,6 +5,9 @@ import { startTestNode } from 'troupe/testing'
 import { faultHeaders, statusOf } from '../../../node/http/fault-status.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 
+/** The id of a request that takes no time. */
+const quick = -2
+
 async function open() {
   const node = await startTestNode()
   const { clock } = node.runtime.host
@@ -13,7 +16,7 @@ async function open() {
     state: () => ({ count: 0 }),
     on: {
       async work({ state }, id: number) {
-        await pause(clock, 50)
+        await pause(clock, id === quick ? 0 : 50)
         handled.push(id)
         return ++state.count
       },
@@ -211,4 +214,13 @@ test('transactions pass a batch although each has to wait for a second entity', 
   }
   await bank.node.advance(10_000)
   expect(bank.results.filter(({ fault }) => !fault)).toHaveLength(308)
+})
+
+test('a burst whose first asks are slow succeeds', async () => {
+  await using bank = await open()
+  const all = Promise.all(
+    Array.from({ length: 200 }, (_, id) => bank.ref('hot0').ask('work', id < 90 ? id : quick)),
+  )
+  await bank.node.advance(5_000)
+  expect((await all).at(-1)).toBe(200)
 })
