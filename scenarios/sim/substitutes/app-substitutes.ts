@@ -4,7 +4,8 @@ import { contextOwner, trackTurns } from '../../../runtime/context.ts'
 import { callingClock } from './calling-code.ts'
 import { patchFetchDispatcher, patchHttpAgents } from './outgoing-http.ts'
 import { digest, randomSubstitutes, withCallback } from './randomness.ts'
-import { dateSubstitutes, patchUnguardedTimers, timerSubstitutes } from './time.ts'
+import { dateSubstitutes, patchDateFormats, patchUnguardedTimers, timerSubstitutes } from './time.ts'
+import { fetchThrough } from './fetch-client.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { GuardedCall, Ruling, Substitutes, SubstituteTable } from '../determinism-guard.ts'
@@ -30,13 +31,15 @@ export class AppSubstitutes implements Substitutes {
       ...dateSubstitutes(this.#clock),
       ...timerSubstitutes(this.#clock),
       'crypto.subtle.digest': digest,
-      fetch: send,
+      fetch: async (input: string | URL | Request, init?: RequestInit) =>
+        await fetchThrough((request, signal) => send(request, { signal }), new Request(input, init)),
     }
   }
 
   install(undo: DisposableStack): void {
     trackTurns()
     patchUnguardedTimers(undo)
+    patchDateFormats(undo)
     patchHttpAgents(undo, this.#fetch, this.#clock)
     patchFetchDispatcher(undo, this.#fetch)
   }

@@ -180,3 +180,25 @@ export function patchUnguardedTimers(undo: DisposableStack): void {
     undo.defer(replaceMember(holder, 'setImmediate', immediate))
   }
 }
+
+/** Without a date, `Intl.DateTimeFormat` reads the real clock in native code. */
+export function patchDateFormats(undo: DisposableStack): void {
+  const { prototype } = Intl.DateTimeFormat
+  const original = Object.getOwnPropertyDescriptors(prototype)
+  const dateOr = (date: unknown): unknown => (date === undefined && isPatched ? callingClock()?.wall() : date)
+  Object.defineProperty(prototype, 'format', {
+    configurable: true,
+    get(this: Intl.DateTimeFormat) {
+      const format = original.format.get?.call(this) as Callable
+      return (date: unknown) => format(dateOr(date))
+    },
+  })
+  undo.defer(() => void Object.defineProperty(prototype, 'format', original.format))
+  undo.defer(
+    replaceMember(prototype, 'formatToParts', function (this: Intl.DateTimeFormat, date: unknown) {
+      return (original.formatToParts.value as Callable).call(this, dateOr(date))
+    }),
+  )
+  // Libraries compare a date's constructor with the global one, which is patched.
+  undo.defer(replaceMember(Date.prototype, 'constructor', Date))
+}

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { pino, destination } from 'pino'
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity } from 'troupe'
@@ -88,4 +89,26 @@ test('a check may use the definitions of either version', async () => {
       for (const plan of versions) expect(await node.entity(plan, 'ada').ask('price')).toBe(9)
     },
   })
+})
+
+test('Intl reads the virtual date, and fetch follows a redirect to a compressed body', async () => {
+  let seen
+  await simulateRenewal(
+    async () => {
+      const response = await fetch(`${origin}/old`, { method: 'POST', body: 'tea' })
+      seen = [
+        response.url,
+        await response.text(),
+        new Intl.DateTimeFormat('sv', { timeZone: 'UTC' }).format(),
+        new Date().constructor === Date,
+      ]
+    },
+    ({ service }) =>
+      service(origin, async (request) =>
+        request.url.endsWith('/old')
+          ? Response.redirect(`${origin}/new`, 307)
+          : new Response(gzipSync(await request.text()), { headers: { 'content-encoding': 'gzip' } }),
+      ),
+  )
+  expect(seen).toEqual([`${origin}/new`, 'tea', '2026-01-02', true])
 })

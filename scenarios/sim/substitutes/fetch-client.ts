@@ -1,0 +1,42 @@
+// What `fetch` does around each exchange with a service: it follows redirects, and decodes the body.
+import { brotliDecompressSync, unzipSync } from 'node:zlib'
+
+const redirectsMost = 20
+const redirects = new Set([301, 302, 303, 307, 308])
+const decoders = new Map<string | null, (bytes: ArrayBuffer) => Uint8Array<ArrayBuffer>>([
+  ['gzip', unzipSync],
+  ['deflate', unzipSync],
+  ['br', brotliDecompressSync],
+])
+
+export async function fetchThrough(
+  exchange: (request: Request, signal: AbortSignal) => Promise<Response>,
+  request: Request,
+): Promise<Response> {
+  for (let count = 0; count <= redirectsMost; count++) {
+    let response = await exchange(request.clone(), request.signal)
+    const location = response.headers.get('location')
+    if (!redirects.has(response.status) || location === null || request.redirect === 'manual') {
+      const decode = decoders.get(response.headers.get('content-encoding'))
+      if (decode !== undefined && response.body !== null)
+        response = new Response(decode(await response.arrayBuffer()), response)
+      return Object.defineProperties(response, {
+        url: { value: request.url, configurable: true },
+        redirected: { value: count > 0, configurable: true },
+      })
+    }
+    if (request.redirect === 'error') break
+    request = await redirected(request, response.status, new URL(location, request.url))
+  }
+  throw new TypeError('fetch failed', { cause: new Error('unexpected redirect') })
+}
+
+async function redirected(request: Request, status: number, url: URL): Promise<Request> {
+  const { method, signal } = request
+  const headers = new Headers(request.headers)
+  if (url.origin !== new URL(request.url).origin)
+    for (const name of ['authorization', 'cookie']) headers.delete(name)
+  if (status === 303 ? method !== 'HEAD' : status < 303 && method === 'POST')
+    return new Request(url, { headers, signal })
+  return new Request(url, { method, headers, signal, body: request.body && (await request.arrayBuffer()) })
+}
