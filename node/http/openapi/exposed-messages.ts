@@ -113,7 +113,11 @@ function hoist(schema: object, name: string, schemas: Record<string, object>): o
     (part === undefined ? name : `${name}_${part}`).replaceAll(/[^\w.-]/g, '_')
   const { $defs = {}, ...root } = JSON.parse(json, (key, value: unknown) =>
     key === '$ref' && typeof value === 'string'
-      ? value.replace(/^#(?:\/\$defs\/([^/]+))?/, (_, part?: string) => `#/components/schemas/${keyOf(part)}`)
+      ? value.replace(
+          /^#(?:\/\$defs\/([^/]+))?/,
+          (_, part?: string) =>
+            `#/components/schemas/${keyOf(part?.replaceAll('~1', '/').replaceAll('~0', '~'))}`,
+        )
       : value,
   ) as { $defs?: Record<string, object> }
   for (const [part, definition] of Object.entries($defs)) schemas[keyOf(part)] = definition

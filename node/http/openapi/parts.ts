@@ -56,7 +56,8 @@ export function convertSchema(schema: StandardSchemaV1 | undefined, side: 'input
   const standard: Partial<StandardJSONSchemaV1.Props> | undefined = schema?.['~standard']
   try {
     const { $schema: _dialect, ...converted } =
-      standard?.jsonSchema?.[side]({ target: 'draft-2020-12' }) ?? {}
+      standard?.jsonSchema?.[side]({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } }) ??
+      {}
     return converted
   } catch {
     return {}

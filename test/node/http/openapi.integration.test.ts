@@ -1,5 +1,7 @@
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import { afterAll, expect, test } from 'vitest'
+import { z } from 'zod'
+import { defineApp, defineEntity } from 'troupe'
 import { serveInProcess } from '../../support/serve.ts'
 import { app } from './shop-api-app.ts'
 
@@ -39,4 +41,28 @@ test('the routes apply idempotency keys and access rules', async () => {
     (await ask('cart/add', { key: 'once', payload: { article: 'tea' } }, { [name]: 'k' })).json()
   expect([await add(), await add()]).toMatchObject([{ reply: 1 }, { reply: 1 }])
   expect((await ask('cart/hidden', { key: 'a' }, { authorization: '' })).status).toBe(401)
+})
+
+test('describes a payload that has a date, and a part whose ID has a slash', async () => {
+  const place = z.object({ city: z.string() }).meta({ id: 'geo/Place' })
+  const trip = defineEntity('trip', {
+    state: () => ({}),
+    accepts: { plan: z.object({ at: z.coerce.date(), place }) },
+    on: { plan: () => true },
+  })
+  const trips = defineApp({
+    name: 'trips',
+    entities: [trip],
+    access: { trip: { role: 'user', messages: ['plan'] } },
+  })
+  const other = await serveInProcess({ apps: [trips] })
+  const { paths, components }: any = await other
+    .fetch('/api/v1/openapi.json?builtIn=false')
+    .then((response) => response.json())
+    .finally(() => other.stop())
+  const { schema } = paths['/api/v1/actors/ask/trip/plan'].post.requestBody.content['application/json']
+  const validate = new Ajv2020({ strict: false }).compile({ ...schema, components })
+  expect(
+    ['Oslo', 1].map((city) => validate({ key: 'a', payload: { at: '2026-01-01', place: { city } } })),
+  ).toEqual([true, false])
 })
