@@ -1,4 +1,5 @@
 // Generates small modules that give an importer the names that Node.js would not find in the imported module.
+import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ImportedNames } from './analyze.ts'
@@ -29,6 +30,26 @@ export function propertyAdapter(
     ),
     `export default ${unwrapsDefault ? 'whole?.__esModule && "default" in whole ? whole.default : whole' : 'whole'}`,
   ])
+}
+
+/** Exports every key of a JSON file, for an importer whose code does not show which keys it reads. */
+export function wholeJsonAdapter(url: string, names?: ImportedNames): string {
+  const members = [...(names?.members ?? []), ...jsonKeys(url)]
+  return propertyAdapter(
+    { url, isJson: true },
+    { required: [], doubtful: [], unwrapsDefault: false, ...names, members },
+    false,
+  )
+}
+
+function jsonKeys(url: string): string[] {
+  try {
+    const value = JSON.parse(new TextDecoder().decode(readFileSync(new URL(url)))) as object
+    return Object.keys(value).filter((key) => key.isWellFormed())
+  } catch {
+    // Node.js reports the mistake when it loads the file.
+    return []
+  }
 }
 
 /** Adds the given types to a module's exports, as undefined. */

@@ -1,6 +1,6 @@
 // Reads what a module imports and exports, once its types are gone, and removes the imports of types.
 import { library } from './libraries.ts'
-import type { Identifier, ImportDeclaration, Literal, Node, Pattern, Program } from 'acorn'
+import type { AnyNode, Identifier, ImportDeclaration, Literal, Node, Pattern, Program } from 'acorn'
 
 /** Marks a specifier from which nothing is used. The resolver decides whether that module runs. */
 export const unusedPrefix = 'troupe-unused:'
@@ -13,12 +13,16 @@ export interface ImportedNames {
   readonly doubtful: string[]
   /** Read from `import * as`. */
   readonly members: string[]
+  /** Whether there is an `import * as`, through which any name may be read. */
+  hasNamespace?: boolean
   /** Whether the module reads `.default` of its default import, as code written for Node.js does. */
   unwrapsDefault: boolean
 }
 
 export interface Analysis {
   readonly code: string
+  /** The code without its class fields that have no initializer. Present only if it has such fields. */
+  readonly codeWithoutBareFields?: string
   readonly hasModuleSyntax: boolean
   readonly imports: readonly (readonly [specifier: string, names: ImportedNames])[]
   readonly exports: readonly string[]
@@ -35,6 +39,8 @@ interface Uses {
   readonly exported: Set<string>
   readonly declared: Set<string>
   readonly members: Map<string, Set<string>>
+  /** Public class fields without an initializer. */
+  readonly bareFields: Node[]
 }
 
 /** The returned code has the same lines and the same text for every function. Undefined if it is not JavaScript. */
@@ -55,12 +61,9 @@ export function analyze(code: string): Analysis | undefined {
   }
   const exports: string[] = []
   const stars: string[] = []
-  let edited = code
-  // Going backwards keeps the positions of the remaining statements valid.
-  for (const node of program.body.toReversed()) {
+  for (const node of program.body) {
     if (node.type === 'ImportDeclaration') {
       recordImport(node, uses, namesFrom(node.source))
-      edited = withoutUnusedNames(edited, node, uses)
     } else if (node.type === 'ExportAllDeclaration') {
       if (node.exported) exports.push(nameOf(node.exported))
       else stars.push(nameOf(node.source))
@@ -74,8 +77,16 @@ export function analyze(code: string): Analysis | undefined {
       else if (declaration) exports.push(declaration.id.name)
     }
   }
+  // Going backwards keeps the positions of the remaining statements valid.
+  const withoutUnusedImports = (text: string): string =>
+    program.body
+      .filter((node) => node.type === 'ImportDeclaration')
+      .reduceRight((edited, node) => withoutUnusedNames(edited, node, uses), text)
   return {
-    code: edited,
+    code: withoutUnusedImports(code),
+    ...(uses.bareFields.length > 0 && {
+      codeWithoutBareFields: withoutUnusedImports(uses.bareFields.reduce(withoutField, code)),
+    }),
     hasModuleSyntax: program.body.some(({ type }) => /^(Import|Export)/.test(type)),
     imports: [...imports],
     exports,
@@ -84,6 +95,11 @@ export function analyze(code: string): Analysis | undefined {
       (name) => uses.read.has(name) && !uses.declared.has(name) && !uses.tested.has(name),
     ),
   }
+}
+
+/** Keeps all positions. The semicolon stops the previous field's initializer from continuing into the next member. */
+function withoutField(code: string, { start, end }: Node): string {
+  return `${code.slice(0, start)};${code.slice(start + 1, end).replaceAll(/./g, ' ')}${code.slice(end)}`
 }
 
 function parse(code: string): Program | undefined {
@@ -102,6 +118,14 @@ function usesIn(program: Program): Uses {
     exported: new Set(),
     declared: new Set(),
     members: new Map(),
+    bareFields: [],
+  }
+  const addMember = (object: AnyNode, key: AnyNode, isComputed: boolean): void => {
+    if (
+      object.type === 'Identifier' &&
+      (key.type === 'Literal' || (key.type === 'Identifier' && !isComputed))
+    )
+      uses.members.set(object.name, (uses.members.get(object.name) ?? new Set()).add(nameOf(key)))
   }
   library('acorn-walk').simple(program, {
     Identifier: ({ name }) => uses.read.add(name),
@@ -118,8 +142,15 @@ function usesIn(program: Program): Uses {
       if (operator === 'typeof' && argument.type === 'Identifier') uses.tested.add(argument.name)
     },
     MemberExpression({ object, property, computed }) {
-      if (object.type === 'Identifier' && property.type === 'Identifier' && !computed)
-        uses.members.set(object.name, (uses.members.get(object.name) ?? new Set()).add(property.name))
+      addMember(object, property, computed)
+    },
+    VariableDeclarator({ id, init }) {
+      if (!init || id.type !== 'ObjectPattern') return
+      for (const one of id.properties) if (one.type === 'Property') addMember(init, one.key, one.computed)
+    },
+    PropertyDefinition(field) {
+      if (!field.value && !field.computed && field.key.type !== 'PrivateIdentifier')
+        uses.bareFields.push(field)
     },
   })
   return uses
@@ -143,8 +174,10 @@ function recordImport({ specifiers }: ImportDeclaration, uses: Uses, names: Impo
   for (const specifier of specifiers) {
     const local = specifier.local.name
     const members = uses.members.get(local) ?? new Set()
-    if (specifier.type === 'ImportNamespaceSpecifier') names.members.push(...members)
-    else if (isUsed(local, uses)) {
+    if (specifier.type === 'ImportNamespaceSpecifier') {
+      names.members.push(...members)
+      names.hasNamespace = true
+    } else if (isUsed(local, uses)) {
       const name = specifier.type === 'ImportSpecifier' ? nameOf(specifier.imported) : 'default'
       names[uses.read.has(local) && !uses.tested.has(local) ? 'required' : 'doubtful'].push(name)
       if (name === 'default' && members.has('default')) names.unwrapsDefault = true

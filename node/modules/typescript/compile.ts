@@ -32,7 +32,7 @@ export function compile(file: string, source: string): CompiledModule | undefine
     const analysis = stripped(file, source) ?? transformed(file, source)
     if (analysis === undefined) return undefined
     const types = Array.from(source.matchAll(typeExport), ([, name = '']) => name)
-    if (/\bexport\s+default\s+interface\s/.test(source)) types.push('default')
+    if (/\bexport\s+default\s+interface\s/.test(source) || exportsTypeAsDefault(source)) types.push('default')
     result = { ...analysis, digest, types }
     writeCache(file, result)
   }
@@ -50,9 +50,17 @@ export function warmUpCompiler(): void {
 }
 
 function stripped(file: string, source: string): Analysis | undefined {
-  const code = file.endsWith('x') ? undefined : stripTypes(source)
+  const code = file.endsWith('x') || exportsTypeAsDefault(source) ? undefined : stripTypes(source)
   const analysis = code === undefined ? undefined : analyze(code)
   return file.endsWith('.cts') && analysis?.hasModuleSyntax === true ? undefined : analysis
+}
+
+/** Stripping keeps `export default Name` even if `Name` is only a type, and the statement then throws. */
+function exportsTypeAsDefault(source: string): boolean {
+  const [, name] = /^export default (\w+);?$/m.exec(source) ?? []
+  if (name === undefined || name in globalThis || !new RegExp(`\\b(interface|type) ${name}\\b`).test(source))
+    return false
+  return stripTypes(source)?.match(new RegExp(`\\b${name}\\b`, 'g'))?.length === 1
 }
 
 function transformed(file: string, source: string): (Analysis & { settings: string }) | undefined {

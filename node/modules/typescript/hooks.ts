@@ -5,13 +5,13 @@
 import { readFileSync } from 'node:fs'
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
-import { commonJsImport, emptyModule, propertyAdapter, typeAdapter } from './adapters.ts'
+import { commonJsImport, emptyModule, propertyAdapter, typeAdapter, wholeJsonAdapter } from './adapters.ts'
 import { unusedPrefix } from './analyze.ts'
 import { compile } from './compile.ts'
 import { belongsToOtherLoader, isRequire } from './other-loaders.ts'
-import { expectsCompiler } from './project.ts'
+import { definesClassFields, expectsCompiler, projectOf } from './project.ts'
 import { isRelative, resolveLikeTypeScript } from './resolve.ts'
-import type { LoadHookSync, ResolveFnOutput, ResolveHookSync } from 'node:module'
+import type { LoadFnOutput, LoadHookSync, ResolveFnOutput, ResolveHookSync } from 'node:module'
 import type { ImportedNames } from './analyze.ts'
 import type { NodeResolve } from './resolve.ts'
 
@@ -27,7 +27,8 @@ export function needsCompiling(url: string): boolean {
 }
 
 export const loadTypeScript: LoadHookSync = (url, context, nextLoad) => {
-  if (!needsCompiling(url) || belongsToOtherLoader(context)) return nextLoad(url, context)
+  if (belongsToOtherLoader(context)) return nextLoad(url, context)
+  if (!needsCompiling(url)) return withFullRequire(nextLoad(url, context), context)
   const isDeclaredCommonJs = context.format?.startsWith('commonjs') === true
   const isRequired = isRequire(context)
   const loaded = nextLoad(url, {
@@ -42,14 +43,32 @@ export const loadTypeScript: LoadHookSync = (url, context, nextLoad) => {
   importsOf.set(url, new Map(compiled.imports))
   const isTransformed = compiled.settings !== undefined
   if (isTransformed) enableSourceMaps(url)
+  // In JavaScript, `name!: string` sets the field to undefined, which erases what a base class has assigned.
+  const { codeWithoutBareFields, commonJsNames } = compiled
+  const dropsFields =
+    codeWithoutBareFields !== undefined &&
+    !isTransformed &&
+    expectsCompiler(file) &&
+    !definesClassFields(projectOf(file).options)
+  const code = dropsFields ? codeWithoutBareFields : compiled.code
   if (!compiled.hasModuleSyntax && (isDeclaredCommonJs || isRequired))
-    return isTransformed || isRequired ? { format: 'commonjs', source: compiled.code } : loaded
-  const { code, commonJsNames } = compiled
+    return isTransformed || isRequired || dropsFields ? { format: 'commonjs', source: code } : loaded
   // Imports are hoisted, so one at the end moves no line.
   return {
     format: 'module',
     source: commonJsNames.length === 0 ? code : `${code}\n${commonJsImport(url, commonJsNames)}`,
   }
+}
+
+/**
+ * Once a load hook exists, these versions of Node.js give an imported CommonJS module a reduced `require`, with which
+ * packages such as Express fail. Their format `commonjs-sync` selects the ordinary CommonJS loader.
+ */
+const hasReducedRequire = /^(24\.([789]|10)\.|24\.11\.0|25\.0\.)/.test(process.versions.node)
+
+function withFullRequire(loaded: LoadFnOutput, context: Parameters<LoadHookSync>[1]): LoadFnOutput {
+  const isAffected = hasReducedRequire && loaded.format === 'commonjs' && !isRequire(context)
+  return isAffected ? { ...loaded, format: 'commonjs-sync' } : loaded
 }
 
 export const resolveTypeScript: ResolveHookSync = (specifier, context, nextResolve) => {
@@ -68,6 +87,10 @@ export const resolveTypeScript: ResolveHookSync = (specifier, context, nextResol
     : resolveLikeTypeScript(specifier, parentURL, resolverFor(parentURL))
   const names = importsOf.get(parentURL)?.get(specifier)
   const isPlainImport = context.importAttributes.type === undefined
+  // A compiled module has no names for the target of an `import()`.
+  const readsAnyName = names === undefined ? importsOf.has(parentURL) : names.hasNamespace === true
+  if (resolved.format === 'json' && isPlainImport && readsAnyName)
+    return { url: wholeJsonAdapter(resolved.url, names), format: 'module' }
   const adapter = names && isPlainImport ? adapterFor(resolved, names, parentURL, resolverFor) : undefined
   if (adapter !== undefined) return { url: adapter, format: 'module' }
   return resolved.format === 'json' && isPlainImport

@@ -46,6 +46,11 @@ export function expectsCompiler(file: string): boolean {
   return options.module !== undefined && !isForNode
 }
 
+/** The value of `useDefineForClassFields`, whose default depends on the target. */
+export function definesClassFields(options: Project['options']): boolean {
+  return options.useDefineForClassFields ?? !/^es([356]|201\d|202[01])$/i.test(options.target ?? '')
+}
+
 /** Makes the next load read the settings again, because the user may correct them after a failure. */
 export function forgetProjects(): void {
   byFolder.clear()
@@ -78,8 +83,9 @@ function projectAt(configFile: string): Project {
 function readProject(path: string): Project {
   const { parseTsconfig, createFilesMatcher, createPathsMatcher } = library('get-tsconfig')
   noteConsulted(path)
+  const fileCache = new Map<string, string>()
   try {
-    const config = parseTsconfig(path)
+    const config = parseTsconfig(path, fileCache)
     const matchFile = createFilesMatcher({ path, config }, process.platform === 'linux')
     return {
       options: config.compilerOptions ?? {},
@@ -91,5 +97,11 @@ function readProject(path: string): Project {
     }
   } catch (error) {
     return { ...unconfigured, problem: `${path} cannot be read: ${describeThrown(error).message}` }
+  } finally {
+    // Only the keys of the library's cache tell which files it has read for `extends`.
+    for (const key of fileCache.keys()) {
+      const [, file] = /^readFileSync:(.+):utf8$/.exec(key) ?? []
+      if (file !== undefined && resolve(file) !== path) noteConsulted(resolve(file))
+    }
   }
 }

@@ -1,6 +1,7 @@
 // Compiles the TypeScript that Node.js cannot run, such as enums, decorators and JSX, with SWC.
 import { pathToFileURL } from 'node:url'
 import { library } from './libraries.ts'
+import { definesClassFields } from './project.ts'
 import type { Project } from './project.ts'
 
 /** The result has an inline source map. @throws {SyntaxError} whose stack names the file and the line */
@@ -38,7 +39,6 @@ function withImportedEnumValues(code: string): string {
 
 function optionsFor(file: string, { options, problem }: Project): object {
   const isLegacy = options.experimentalDecorators === true
-  const isOldTarget = /^es([356]|201\d|202[01])$/i.test(options.target ?? '')
   return {
     filename: file,
     sourceFileName: pathToFileURL(file).href,
@@ -57,7 +57,7 @@ function optionsFor(file: string, { options, problem }: Project): object {
         ...(isLegacy
           ? { legacyDecorator: true, decoratorMetadata: options.emitDecoratorMetadata === true }
           : { decoratorVersion: '2023-11' }),
-        useDefineForClassFields: options.useDefineForClassFields ?? !isOldTarget,
+        useDefineForClassFields: definesClassFields(options),
         verbatimModuleSyntax: options.verbatimModuleSyntax === true,
         react:
           options.jsx === 'react'

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
 import { startNode } from 'troupe'
+import { consultedFileListeners } from '../../../node/modules/typescript/consulted-files.ts'
 import { scratchProject } from '../../support/project.ts'
 import { habits } from './habits.ts'
 import type { ProjectFiles } from '../../support/project.ts'
@@ -107,4 +108,54 @@ test('compiles a file again when it or its settings change', () => {
   expect(valueIn(project.folder, hooks)).toEqual(['b'])
   project.write({ 'tsconfig.json': { compilerOptions: { useDefineForClassFields: false } } })
   expect(valueIn(project.folder, hooks)).toEqual([])
+})
+
+test.each([
+  ['commonjs', 'es2021', 'ada'],
+  ['commonjs', 'es2022', undefined],
+  ['module', 'es2021', undefined],
+])('a declared field in a %s package for %s has the value %s', async (type, target, name) => {
+  using project = projectWith({
+    'package.json': { type },
+    'tsconfig.json': { compilerOptions: { module: 'nodenext', target } },
+    'main.ts': `import { Ref } from 'troupe'
+      class Base { constructor(given: object) { Object.assign(this, given) } }
+      class User extends Base { #ref?: Ref; name!: string; age = this.#ref ?? 3 }
+      export const value = { ...new User({ name: 'ada' }) }`,
+  })
+  for (const user of await project.values()) expect(user).toEqual({ name, age: 3 })
+})
+
+test('finds the members of JSON and CommonJS namespaces that are not read with a dot', async () => {
+  using project = projectWith({
+    'a.json': { 'a-b': 1 },
+    'b.json': { b: 2 },
+    'c.cjs': 'Object.assign(exports, { c: 3, d: 4 })',
+    'main.ts': `import * as json from './a.json'
+      import * as library from './c.cjs'
+      const key = 'a-b', { c } = library
+      export const value = [json[key], (await import('./b.json')).b, c, library['d']]`,
+  })
+  for (const value of await project.values()) expect(value).toEqual([1, 2, 3, 4])
+})
+
+test('loads a module whose default export names an interface', async () => {
+  using project = projectWith({
+    'user.ts': 'interface User {}\nexport default User',
+    'main.ts': "export { default as User } from './user'\nexport const value = 7",
+  })
+  expect(await project.values()).toEqual([7, 7])
+})
+
+test('reports an extended tsconfig file, so that dev watches it', async () => {
+  using project = projectWith({
+    'tsconfig.json': { extends: './base.json' },
+    'base.json': {},
+    'main.ts': 'export enum value {}',
+  })
+  const consulted: string[] = []
+  const listener = (path: string) => void consulted.push(path)
+  consultedFileListeners.add(listener)
+  await project.values().finally(() => consultedFileListeners.delete(listener))
+  expect(consulted).toContain(join(project.folder, 'base.json'))
 })
