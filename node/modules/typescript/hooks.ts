@@ -9,7 +9,7 @@ import { commonJsImport, emptyModule, propertyAdapter, typeAdapter, wholeJsonAda
 import { unusedPrefix } from './analyze.ts'
 import { compile } from './compile.ts'
 import { belongsToOtherLoader, isRequire } from './other-loaders.ts'
-import { definesClassFields, expectsCompiler, projectOf } from './project.ts'
+import { definesClassFields, expectsCompiler, projectOf, warnOfUnknownFields } from './project.ts'
 import { isRelative, resolveLikeTypeScript } from './resolve.ts'
 import type { LoadFnOutput, LoadHookSync, ResolveFnOutput, ResolveHookSync } from 'node:module'
 import type { ImportedNames } from './analyze.ts'
@@ -45,6 +45,7 @@ export const loadTypeScript: LoadHookSync = (url, context, nextLoad) => {
   if (isTransformed) enableSourceMaps(url)
   // In JavaScript, `name!: string` sets the field to undefined, which erases what a base class has assigned.
   const { codeWithoutBareFields, commonJsNames } = compiled
+  if (codeWithoutBareFields !== undefined) warnOfUnknownFields(file, isTransformed)
   const dropsFields =
     codeWithoutBareFields !== undefined &&
     !isTransformed &&

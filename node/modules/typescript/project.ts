@@ -21,6 +21,7 @@ export interface Project {
 }
 
 const unconfigured: Project = { options: {}, references: [], includes: () => false, pathsOf: () => [] }
+const reportedProblems = new Set<string>()
 const byFolder = new Map<string, Project>()
 const byConfigFile = new Map<string, Project>()
 
@@ -49,6 +50,17 @@ export function expectsCompiler(file: string): boolean {
 /** The value of `useDefineForClassFields`, whose default depends on the target. */
 export function definesClassFields(options: Project['options']): boolean {
   return options.useDefineForClassFields ?? !/^es([356]|201\d|202[01])$/i.test(options.target ?? '')
+}
+
+/** Without its settings, a deployed class may behave differently than it did in development. Warns once per project. */
+export function warnOfUnknownFields(file: string, isTransformed: boolean): void {
+  if (!isTransformed && isInModulePackage(dirname(file))) return
+  const { problem } = projectOf(file)
+  if (problem === undefined || reportedProblems.has(problem)) return
+  reportedProblems.add(problem)
+  process.emitWarning(
+    `Class fields without an initializer, as in ${file}, are set to undefined, because ${problem}`,
+  )
 }
 
 /** Makes the next load read the settings again, because the user may correct them after a failure. */

@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, expect, test } from 'vitest'
@@ -158,4 +159,14 @@ test('reports an extended tsconfig file, so that dev watches it', async () => {
   consultedFileListeners.add(listener)
   await project.values().finally(() => consultedFileListeners.delete(listener))
   expect(consulted).toContain(join(project.folder, 'base.json'))
+})
+
+test('warns if class fields depend on settings that cannot be read', async () => {
+  using project = projectWith({
+    'package.json': {},
+    'tsconfig.json': { extends: './gone.json' },
+    'main.ts': 'class A { a?: 1 }\nexport const value = 7',
+  })
+  const [[warning]] = await Promise.all([once(process, 'warning'), project.values()])
+  expect(warning.message).toMatch(/main\.ts, are set to undefined.*gone\.json/)
 })
