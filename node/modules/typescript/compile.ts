@@ -57,7 +57,7 @@ function stripped(file: string, source: string): Analysis | undefined {
 
 /** Stripping keeps `export default Name` even if `Name` is only a type, and the statement then throws. */
 function exportsTypeAsDefault(source: string): boolean {
-  const [, name] = /^export default (\w+);?$/m.exec(source) ?? []
+  const [, name] = /\bexport default (\w+);?$/m.exec(source) ?? []
   if (name === undefined || name in globalThis || !new RegExp(`\\b(interface|type) ${name}\\b`).test(source))
     return false
   return stripTypes(source)?.match(new RegExp(`\\b${name}\\b`, 'g'))?.length === 1
