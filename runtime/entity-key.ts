@@ -1,4 +1,5 @@
 // Maps entity keys to path segments, one to one. A key that is a plain name is its own segment.
+import { fromBase64, toBase64, toHex } from './bytes/text-encodings.ts'
 import { escapeText } from './escape.ts'
 import { Fault } from './fault.ts'
 import { pathBytesMax } from './path.ts'
@@ -12,7 +13,6 @@ const readableLength = 256
 // Browsers run this module too, so it does not use Buffer.
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
-const base64url = { alphabet: 'base64url', omitPadding: true } as const
 
 /** The path of an entity. @throws {Fault} `name-invalid` */
 export function entityPath({ name }: { readonly name: string }, key: unknown): string {
@@ -28,7 +28,7 @@ export function decodeKey(segment: string): string | undefined {
   if (plainName.test(segment)) return segment
   try {
     const key = segment.startsWith(compactPrefix)
-      ? decoder.decode(Uint8Array.fromBase64(segment.slice(compactPrefix.length), base64url))
+      ? decoder.decode(fromBase64(segment.slice(compactPrefix.length), 'base64url'))
       : decodeURIComponent(segment)
     return encodeKey(key) === segment ? key : undefined
   } catch {
@@ -39,10 +39,10 @@ export function decodeKey(segment: string): string | undefined {
 function encodeKey(key: string): string {
   if (plainName.test(key)) return key
   const escaped = key.replaceAll(needsEscape, (character) =>
-    encoder.encode(character).toHex().toUpperCase().replaceAll(/../g, '%$&'),
+    toHex(encoder.encode(character)).toUpperCase().replaceAll(/../g, '%$&'),
   )
   if (escaped !== '' && escaped.length <= readableLength) return escaped
-  return compactPrefix + encoder.encode(key).toBase64(base64url)
+  return compactPrefix + toBase64(encoder.encode(key), 'base64url')
 }
 
 function invalidKey(definition: string, problem: string): Fault {

@@ -1,4 +1,5 @@
 // Computes the groups and sums of a query from the tallies of all nodes.
+import { toHex } from '../../runtime/bytes/text-encodings.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { queryInvalid, queryRowsMax } from './query-plan.ts'
 import { queryTalliesMax } from './query-sql.ts'
@@ -20,7 +21,7 @@ export function aggregate(
   limit: number | undefined,
 ): Pick<QueryResult, 'groups' | 'sum'> {
   if (groupBy === undefined) return sum === undefined ? {} : { sum: sumOf(sum, tallies) }
-  const byValue = [...Map.groupBy(tallies, ({ group = missingKey }) => group.toHex())].toSorted(([a], [b]) =>
+  const byValue = [...Map.groupBy(tallies, ({ group = missingKey }) => toHex(group))].toSorted(([a], [b]) =>
     a < b ? -1 : 1,
   )
   if (limit === undefined && byValue.length > queryRowsMax)

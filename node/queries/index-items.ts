@@ -1,4 +1,5 @@
 // The rows of `query_items`: the members of an entity's lists, its words, and the members again for each compound order.
+import { toBase64 } from '../../runtime/bytes/text-encodings.ts'
 import { digestOf } from '../../runtime/durable/keys/digest.ts'
 import { searchField } from '../../runtime/durable/state/index-fields.ts'
 import { itemKeys, sortKey } from './sort-key.ts'
@@ -41,7 +42,7 @@ export function itemsOf({ fields: places, orders }: TableLayout, fields: IndexFi
           ])
     }
   const text = String(fields?.[searchField] ?? '')
-  const described = members.map(([place, key]) => `${place} ${key.toBase64()}`).join()
+  const described = members.map(([place, key]) => `${place} ${toBase64(key)}`).join()
   return {
     digest: members.length + text.length === 0 ? null : digestOf(`${described}\n${text}`),
     list: () => [...members, ...wordsOf(text).map((word): Item => [wordsPlace, sortKey(word)])],

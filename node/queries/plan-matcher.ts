@@ -1,4 +1,5 @@
 // Decides in memory whether a row belongs to a query, for the live queries and cached results that a write may affect.
+import { toHex } from '../../runtime/bytes/text-encodings.ts'
 import { searchField } from '../../runtime/durable/state/index-fields.ts'
 import { isAggregate, isOnPage } from './query-plan.ts'
 import { itemKeys, missingKey, sortKey } from './sort-key.ts'
@@ -75,7 +76,7 @@ export class MatcherSet<Entry extends { readonly matcher: PlanMatcher }> {
 }
 
 function labelOf(field: string, key: Uint8Array): string {
-  return `${key.toHex()} ${field}`
+  return `${toHex(key)} ${field}`
 }
 
 function testOf({ field, operator, keys }: Condition): (row: MatchedRow) => boolean {
@@ -83,6 +84,6 @@ function testOf({ field, operator, keys }: Condition): (row: MatchedRow) => bool
   if (operator === 'contains') return ({ labels }) => labels.has(labelOf(field, key))
   if (operator !== 'in')
     return ({ fields }) => operator.includes('<=>'.charAt(Buffer.compare(sortKey(fields[field]), key) + 1))
-  const allowed = new Set(keys.map((one) => one.toHex()))
-  return ({ fields }) => allowed.has(sortKey(fields[field]).toHex())
+  const allowed = new Set(keys.map((one) => toHex(one)))
+  return ({ fields }) => allowed.has(toHex(sortKey(fields[field])))
 }

@@ -1,4 +1,5 @@
 // Validates a query and converts it to comparisons of sort keys.
+import { fromHex, toHex } from '../../runtime/bytes/text-encodings.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isComparable, keyAfterPrefix, orderedCharactersMax, sortKey } from './sort-key.ts'
@@ -167,7 +168,7 @@ export function cursorAfter(
   { sort, id }: Place,
   { orderBy, descending }: Pick<QueryPlan, 'orderBy' | 'descending'>,
 ): string {
-  return Buffer.from(JSON.stringify([orderBy, descending, sort.toHex(), id])).toString('base64url')
+  return Buffer.from(JSON.stringify([orderBy, descending, toHex(sort), id])).toString('base64url')
 }
 
 function parseCursor(cursor: string, order: Pick<QueryPlan, 'orderBy' | 'descending'>): Place {
@@ -181,7 +182,7 @@ function parseCursor(cursor: string, order: Pick<QueryPlan, 'orderBy' | 'descend
       typeof id === 'string' &&
       /^[!-~]+$/.test(id)
     )
-      return { sort: Uint8Array.fromHex(sort as string), id }
+      return { sort: fromHex(sort as string), id }
   } catch {
     // Reported below.
   }

@@ -2,6 +2,7 @@
 //
 // This is exact only where one node makes every write to the table, so a shared store has no cache. A query brings the
 // table up to date before it looks here, and each write removes the results that its row was or is a part of.
+import { toBase64, toHex } from '../../runtime/bytes/text-encodings.ts'
 import { MatchedRow, MatcherSet, PlanMatcher } from './plan-matcher.ts'
 import { hasWords, usedFields } from './query-plan.ts'
 import { itemKeys, sortKey } from './sort-key.ts'
@@ -128,7 +129,7 @@ export class ResultCache<Result extends Cached> {
 }
 
 function textOf(value: unknown): string {
-  return [sortKey(value), ...itemKeys(value)].map((key) => key.toHex()).join()
+  return [sortKey(value), ...itemKeys(value)].map((key) => toHex(key)).join()
 }
 
 function keyOf(
@@ -138,8 +139,8 @@ function keyOf(
   const compared = conditions.map(({ field, operator, keys }) => [
     field,
     operator,
-    keys.map((key) => key.toBase64()),
+    keys.map((key) => toBase64(key)),
   ])
-  const bounds = [after, until].map((place) => place && [place.id, place.sort.toBase64()])
+  const bounds = [after, until].map((place) => place && [place.id, toBase64(place.sort)])
   return JSON.stringify([compared, paths, orderBy, descending, limit, bounds, count, groupBy, sum, shards])
 }

@@ -1,4 +1,5 @@
 // Encodes index values as bytes whose order is the values' order, so that SQLite and PostgreSQL compare them alike.
+import { fromHex } from '../../runtime/bytes/text-encodings.ts'
 
 /** Characters of an indexed string that take part in ordering, ranges and prefixes. Equality uses all. */
 export const orderedCharactersMax = 256
@@ -45,7 +46,7 @@ function bigintKey(value: bigint): Uint8Array {
   const digits = BigInt.asUintN(length * 8, value)
     .toString(16)
     .padStart(length * 2, '0')
-  return Uint8Array.of(tags.bigint, value < 0n ? 128 - length : 128 + length, ...Uint8Array.fromHex(digits))
+  return Uint8Array.of(tags.bigint, value < 0n ? 128 - length : 128 + length, ...fromHex(digits))
 }
 
 /** The type of a key's value, if it is a comparable one. */

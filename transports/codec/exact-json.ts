@@ -1,4 +1,5 @@
 // Lossless, human-readable JSON encoding of payloads, including types that JSON lacks. It also runs in browsers.
+import { fromBase64, toBase64 } from '../../runtime/bytes/text-encodings.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { setOwn } from '../../runtime/own-property.ts'
 import { isPath } from '../../runtime/path.ts'
@@ -109,7 +110,7 @@ function bytesToJson(value: ArrayBufferView | ArrayBuffer): unknown {
     ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
     : new Uint8Array(value)
   const kind = kindOf(value)
-  return kind === 'Uint8Array' ? { $bytes: bytes.toBase64() } : { $bytes: bytes.toBase64(), as: kind }
+  return kind === 'Uint8Array' ? { $bytes: toBase64(bytes) } : { $bytes: toBase64(bytes), as: kind }
 }
 
 function kindOf(value: ArrayBufferView | ArrayBuffer): BytesKind {
@@ -239,7 +240,7 @@ class ExactJsonDecoder {
     const [key, name] = more ?? ['as', 'Uint8Array']
     const kind = key === 'as' ? bytesKinds.find((known) => known === name) : undefined
     if (kind === undefined) return this.#refuse('bytes of no known kind')
-    return this.#view(kind, Uint8Array.fromBase64(content).buffer)
+    return this.#view(kind, fromBase64(content).buffer)
   }
 
   #view(kind: BytesKind, buffer: ArrayBuffer): unknown {
