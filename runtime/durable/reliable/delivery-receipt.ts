@@ -1,5 +1,5 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
-import { failureKind, handlerFault, isBug } from '../failure-kind.ts'
+import { failureKind, handlerFault, isBug, reportsBug } from '../failure-kind.ts'
 import { stuckFaultOf } from './stuck-work.ts'
 import { Fault } from '../../fault.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
@@ -39,7 +39,13 @@ export interface Mark {
 /** The failures of unfinished messages. They survive restarts, but not a passivation or a move. */
 export type Tries = Map<
   string,
-  { readonly count: number; readonly atMs: number; readonly stuck: StuckFault | undefined }
+  {
+    readonly count: number
+    readonly atMs: number
+    readonly stuck: StuckFault | undefined
+    /** The error was thrown on purpose, as for the outage of another service, so it may end without a fix. */
+    readonly mayPass: boolean
+  }
 >
 
 /** What becomes of a message whose handler has failed. */
@@ -177,7 +183,7 @@ export class DeliveryReceipt implements Origin, Receipt {
     // An entity has undone the attempt, so it need not limit them.
     const isStuck = definition.spec.triesMax === undefined && (isLastTry || definition.isAtomic)
     const stuck = isStuck ? stuckFaultOf(fault) : undefined
-    this.#countTry(stuck)
+    this.#countTry(stuck, !reportsBug(fault))
     if (stuck !== undefined) return { type: 'stuck', fault: stuck }
     return { type: isLastTry ? 'poisoned' : 'retried' }
   }
@@ -197,12 +203,12 @@ export class DeliveryReceipt implements Origin, Receipt {
     return isDeclined || isPassedOn ? 'refusal' : failureKind(error, directive)
   }
 
-  #countTry(stuck: StuckFault | undefined): void {
+  #countTry(stuck: StuckFault | undefined, mayPass = false): void {
     const { key } = this.#mark
     const count = (this.#tries.get(key)?.count ?? 0) + 1
     // Reinsert to refresh the LRU position.
     this.#tries.delete(key)
-    this.#tries.set(key, { count, atMs: this.#cell.host.clock.now(), stuck })
+    this.#tries.set(key, { count, atMs: this.#cell.host.clock.now(), stuck, mayPass })
     const [oldest] = this.#tries.keys()
     if (this.#tries.size > deliveriesTriedMax && oldest !== undefined) this.#tries.delete(oldest)
   }

@@ -11,6 +11,7 @@ import { DeliveryReceipt } from './delivery-receipt.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { outsideOfActors } from '../../context.ts'
 import { refAt } from '../../messaging/ref.ts'
+import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
 import type { Fault } from '../../fault.ts'
 import type { Postponed } from '../../messaging/envelope.ts'
@@ -88,13 +89,15 @@ export class Inbox implements ReliableInbox {
   }
 
   /**
-   * Each crash of an actor uses up its restart budget, so its stuck work is not run again by this activation.
+   * Each crash of an actor uses up its restart budget, so its stuck work is not run again by this activation, or only
+   * rarely if its error may pass.
    * @param periodMs allows one attempt in each period
    */
   withheldFor(key: string, periodMs = Infinity): StuckFault | undefined {
     const { definition, host } = this.#cell
     const tried = definition.isAtomic ? undefined : this.tries.get(key)
-    return tried !== undefined && host.clock.now() - tried.atMs < periodMs ? tried.stuck : undefined
+    const waitMs = tried?.mayPass === true ? Math.min(periodMs, stuckRetryMsBounds.max) : periodMs
+    return tried !== undefined && host.clock.now() - tried.atMs < waitMs ? tried.stuck : undefined
   }
 
   /** Records a mark for a non-durable actor. */

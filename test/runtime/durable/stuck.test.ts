@@ -219,3 +219,21 @@ test.for(['transaction-invalid', 'message-unknown', 'query-invalid'])(
     expect(await node.workflowResult(node.entity(job, 'one'))).toBe('caught')
   },
 )
+
+test("a root's timer continues by itself after another service's outage", async () => {
+  await using node = await startTestNode()
+  let [isDown, polls] = [true, 0]
+  const poller = defineActor('poller', {
+    durable: 'state',
+    state: () => ({}),
+    on: {
+      set: (self) => self.after(0, 'poll', undefined, { durable: true }),
+      poll: () => (isDown ? Promise.reject(new Error('503')) : polls++),
+    },
+  })
+  await (await node.spawn(poller, 'poller')).ask('set')
+  await node.advance(minute)
+  isDown = false
+  await node.advance(11 * minute)
+  expect(polls).toBe(1)
+})
