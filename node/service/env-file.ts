@@ -9,7 +9,12 @@ import type { Environment } from './settings.ts'
 /** The file's variables that the process does not have already. @throws {Fault} `config-unreadable` */
 export function variablesIn(file: string): Environment {
   try {
-    const all = parseEnv(decodeFile(readFileSync(file), file).replaceAll(/\r\n?/g, '\n'))
+    const text = decodeFile(readFileSync(file), file).replaceAll(/\r\n?/g, '\n')
+    // Node.js ends a value at its second quotation mark, and ignores the rest of the line.
+    const [, cut] = /^(?:export )?(\w+)=(["'])(?:(?!\2).)*\2[ \t]*[^\s#]/m.exec(text) ?? []
+    if (cut !== undefined)
+      throw new Error(`the value of ${cut} contains its own quotation mark; enclose it in the other kind`)
+    const all = parseEnv(text)
     return Object.fromEntries(Object.entries(all).filter(([name]) => process.env[name] === undefined))
   } catch (error) {
     throw new Fault('config-unreadable', `Cannot read "${file}": ${describeThrown(error).message}`, {

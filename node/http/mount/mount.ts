@@ -45,7 +45,8 @@ export function mount(context: HttpContext, server: Server, options: MountOption
   return {
     readerFor: (given) =>
       pageReader(context, async () => {
-        const headers = Symbol.iterator in given ? Object.fromEntries(given) : given
+        const entries = Symbol.iterator in given ? [...given] : Object.entries(given)
+        const headers = Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), value]))
         const request = { headers, socket: {} }
         // A link from another site opens the host's page as its user, so `isForeign` does not apply.
         mountedRequests.set(request, {

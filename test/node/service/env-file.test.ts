@@ -1,0 +1,15 @@
+// A value in a `.env` file is read whole, or refused.
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { variablesIn } from '../../../node/service/env-file.ts'
+
+test('JSON needs the other kind of quotation marks', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-env-'))
+  const file = join(folder.path, '.env')
+  writeFileSync(file, `RATES='{"a":1}' # a comment\r\nSHOP="tea"\r\n`)
+  expect(variablesIn(file)).toEqual({ RATES: '{"a":1}', SHOP: 'tea' })
+  writeFileSync(file, 'RATES="{"a":1}"')
+  expect(() => variablesIn(file)).toThrow('the value of RATES contains')
+})
