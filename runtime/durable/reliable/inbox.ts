@@ -292,7 +292,7 @@ class ReliableMark implements Mark {
     this.#cell.self?.log.warn(`A reliable message is retried: ${outage.message}`)
     // Later messages then report no gap, which would make the sender repeat this one without a delay.
     const { tries } = this.#inbox
-    if (!tries.has(this.key)) tries.set(this.key, { count: 0, atMs: 0, stuck: undefined })
+    if (!tries.has(this.key)) tries.set(this.key, { count: 0, atMs: 0, stuck: undefined, mayPass: false })
   }
 
   stuck(fault: StuckFault): void {

@@ -185,7 +185,6 @@ export function patchUnguardedTimers(undo: DisposableStack): void {
 export function patchDateFormats(undo: DisposableStack): void {
   const { prototype } = Intl.DateTimeFormat
   const original = Object.getOwnPropertyDescriptors(prototype)
-  const dateOr = (date: unknown): unknown => (date === undefined && isPatched ? callingClock()?.wall() : date)
   Object.defineProperty(prototype, 'format', {
     configurable: true,
     get(this: Intl.DateTimeFormat) {
@@ -201,4 +200,8 @@ export function patchDateFormats(undo: DisposableStack): void {
   )
   // Libraries compare a date's constructor with the global one, which is patched.
   undo.defer(replaceMember(Date.prototype, 'constructor', Date))
+}
+
+function dateOr(date: unknown): unknown {
+  return date === undefined && isPatched ? callingClock()?.wall() : date
 }
