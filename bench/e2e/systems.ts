@@ -77,7 +77,6 @@ export const systems: Readonly<Record<string, Start>> = {
 export const layers: Readonly<Record<string, Start>> = {
   'without-access': (servers) => startTroupe(servers, { use: 'admin' }),
   'without-service': (servers) => startBehindSocket(servers, 'bare-node', { WITHOUT: 'service' }),
-  'without-disk': (servers) => startBehindSocket(servers, 'bare-node', { WITHOUT: 'disk' }),
   'without-storage': (servers) => startBehindSocket(servers, 'bare-node', { WITHOUT: 'storage' }),
 }
 

@@ -7,7 +7,7 @@ import { account, volatileAccount } from './bare-accounts.ts'
 const { WITHOUT, PORT } = process.env
 const node = await startNode({
   threads: 1,
-  journal: WITHOUT === 'service' ? 'journal' : 'memory',
+  journal: 'journal',
   load: [join(import.meta.dirname, 'bare-accounts.ts')],
 })
 
