@@ -184,7 +184,10 @@ export interface Host {
   readonly keyBase: number
   readonly timers: TimerQueue
   readonly scheduler: Scheduler<Cell>
-  readonly shedder: { taken(cell: Cell, envelope: Envelope): void }
+  readonly shedder: {
+    taken(cell: Cell, envelope: Envelope): void
+    readonly steps: { turnFor(cell: Cell, envelope: Envelope, step: HandlerStep): Promise<void> | undefined }
+  }
   readonly registry: Registry<Cell>
   readonly deadLetters: DeadLetters
   readonly events: EventLog
@@ -503,4 +506,12 @@ export class Cell implements Runnable, Addressable {
     this.signals.push(signal)
     this.wake()
   }
+}
+
+/** A transaction's request to run a handler of an entity that it has locked. */
+export interface HandlerStep {
+  readonly name: string
+  /** Null for a workflow's transaction. */
+  readonly caller: string | null
+  readonly lockedMs: number
 }

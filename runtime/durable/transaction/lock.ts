@@ -69,6 +69,7 @@ export class Lock {
   readonly #origin: Origin | undefined
   readonly #released = Promise.withResolvers<() => 'taken'>()
   readonly #nextCheck = new Deadline(() => this.#check())
+  readonly #lockedMs: number
   readonly #expiresMs: number
   #key: Receipt | undefined = undefined
   #phase: Phase
@@ -83,7 +84,8 @@ export class Lock {
     this.#origin = origin
     if (origin === undefined) this.#phase = 'prepared'
     else this.#phase = request.once === undefined ? 'granted' : 'checking-key'
-    this.#expiresMs = owner.cell.host.clock.now() + transactionMsMax + checkMs
+    this.#lockedMs = owner.cell.host.clock.now()
+    this.#expiresMs = this.#lockedMs + transactionMsMax + checkMs
   }
 
   get description(): string {
@@ -108,6 +110,8 @@ export class Lock {
     if (step.type === 'reserve') return this.#reserve()
     // The sender may be on this stack.
     await Promise.resolve()
+    const turn = step.type === 'ask' ? this.#turnFor(step.name, envelope as Envelope) : undefined
+    if (turn !== undefined) await turn
     if (this.#isOver) throw this.#givenUp()
     let reply: unknown
     try {
@@ -133,6 +137,13 @@ export class Lock {
   /** Whether the lock cannot take a step, because it has not been granted or is ending. */
   get #isOver(): boolean {
     return !nextPhases[this.#phase].includes('undoing') || this.#cell.extras.durable !== this.#durable
+  }
+
+  #turnFor(name: string, envelope: Envelope): Promise<void> | undefined {
+    const { once, metadata } = this.request
+    const caller = once?.isLasting === true ? null : (metadata?.['caller'] ?? '')
+    const step = { name, caller, lockedMs: this.#lockedMs }
+    return this.#cell.host.shedder.steps.turnFor(this.#cell, envelope, step)
   }
 
   #enter(phase: Phase): void {

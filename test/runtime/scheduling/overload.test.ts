@@ -1,4 +1,7 @@
 // Open-loop load in simulated time, on handlers and transactions that take 50 ms.
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { defineActor, defineEntity, Fault, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
@@ -128,7 +131,8 @@ test('an ask never passes a tell', async () => {
 
 test('a quiet user does not wait for all the entities of a noisy one in the same thread', async () => {
   // A test node would shuffle the turns.
-  await using node = await startNode({ journal: 'memory', threads: 0 })
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-overload-'))
+  await using node = await startNode({ journal: folder.path, threads: 0 })
   const { clock } = node.runtime.host
   const [startMs, order] = [clock.now(), [] as string[]]
   // Each handler blocks the thread for 10 ms.
