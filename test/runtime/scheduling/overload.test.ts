@@ -1,11 +1,12 @@
 // Open-loop load in simulated time, on handlers and transactions that take 50 ms.
-import { mkdtempDisposableSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
-import { defineActor, defineEntity, Fault, startNode } from 'troupe'
+import { defineActor, defineEntity, Fault } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 import { faultHeaders, statusOf } from '../../../node/http/fault-status.ts'
+import { MemoryJournal } from '../../../node/journal/memory-journal.ts'
+import { Node } from '../../../node/node.ts'
+import { SystemClock } from '../../../node/platform/system/system-clock.ts'
+import { SystemRandom } from '../../../node/platform/system/system-random.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 
 /** The id of a request that takes no time. */
@@ -45,6 +46,11 @@ async function open() {
     requests[kind](key, id, { metadata: { caller }, ...options }).then(() => note(), note)
   }
   return { node, ref, send, results, handled, [Symbol.asyncDispose]: () => node[Symbol.asyncDispose]() }
+}
+
+function realTimeNode() {
+  const clock = new SystemClock()
+  return new Node({}, { clock, random: new SystemRandom(), journal: new MemoryJournal(clock) })
 }
 
 const kinds = [
@@ -131,8 +137,7 @@ test('an ask never passes a tell', async () => {
 
 test('a quiet user does not wait for all the entities of a noisy one in the same thread', async () => {
   // A test node would shuffle the turns.
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-overload-'))
-  await using node = await startNode({ journal: folder.path, threads: 0 })
+  await using node = realTimeNode()
   const { clock } = node.runtime.host
   const [startMs, order] = [clock.now(), [] as string[]]
   // Each handler blocks the thread for 10 ms.
@@ -227,4 +232,49 @@ test('a burst whose first asks are slow succeeds', async () => {
   )
   await bank.node.advance(5_000)
   expect((await all).at(-1)).toBe(200)
+})
+
+test('when transactions overload a thread, a quiet user goes first, and refused ones change nothing', async () => {
+  await using node = realTimeNode()
+  const { clock } = node.runtime.host
+  const startMs = clock.now()
+  let handled = 0
+  // Each handler blocks the thread for 100 ms.
+  using _ = vi.spyOn(clock, 'now').mockImplementation(() => startMs + 100 * handled)
+  const item = defineEntity('item', {
+    state: () => ({ count: 0 }),
+    on: {
+      work({ state }) {
+        handled++
+        state.count++
+      },
+      read: ({ state }) => state.count,
+    },
+  })
+  const sent: Promise<string>[] = []
+  /** All get their locks before any asks, as when their coordinator is in another thread. */
+  function sendWave(callers: string[]) {
+    const allLocked = Promise.withResolvers<void>()
+    let locked = 0
+    async function body(entity) {
+      if (++locked === callers.length) allLocked.resolve()
+      await allLocked.promise
+      await entity.ask('work')
+      return 'done'
+    }
+    for (const caller of callers) {
+      const result = node.transact([node.entity(item, `k${sent.length}`)], body, { metadata: { caller } })
+      sent.push(result.catch((fault) => (fault.details?.isOverload ? 'refused' : 'expired')))
+    }
+  }
+
+  sendWave([...Array(60).fill('noisy'), 'quiet'])
+  await sent[60]
+  expect(handled).toBeLessThan(20)
+  await sent[25]
+  sendWave(Array(80).fill('noisy'))
+  const results = await Promise.all(sent)
+  expect([results[60], results.at(-1)]).toEqual(['done', 'refused'])
+  const counts = await Promise.all(results.map((_result, id) => node.entity(item, `k${id}`).ask('read')))
+  expect(counts).toEqual(results.map((result) => Number(result === 'done')))
 })
