@@ -39,6 +39,8 @@ export interface NodeOptions {
    * `TROUPE_COMPATIBILITY`, or else the stored value, which starts as `0.2` for data of 0.2.0 and as `current` otherwise.
    */
   readonly compatibility?: Compatibility
+  /** How long the replaced states of entities without events are kept, for `revert` and their history. Default: not kept. */
+  readonly historyKeepMs?: number
   /** Time every handler for `admin.latencies()`, at two clock reads per message. Default false; true in a service. */
   readonly latencies?: boolean
   /**

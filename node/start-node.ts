@@ -16,6 +16,9 @@ import type { Clock } from '../runtime/contracts/clock.ts'
 import type { NodeContracts, NodeOptions } from './node-options.ts'
 import type { Threads } from '../runtime/contracts/threads.ts'
 
+/** The longest time for which past states are kept. */
+export const historyKeepMsMax = 315_360_000_000
+
 /**
  * Starts a node.
  * @throws {Fault} `option-unknown` `name-invalid`
@@ -54,6 +57,11 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
   const stopMonitoring = monitorMainHeap(monitor, node.runtime.host)
   node.entityManager.register.onActivation = outsideOfActors(() => monitor.expectGrowth())
   monitor.onFull = (isFull) => node.entityManager.setMemoryFull(isFull, name)
+  if (options.historyKeepMs !== undefined)
+    journal.journal?.keepPastStates?.({
+      keepMs: options.historyKeepMs,
+      covers: (id) => hasPastStates(node, id),
+    })
   try {
     for (const file of options.load ?? []) await node.definitions.load(file)
     await node.apps.prepare()
@@ -74,6 +82,13 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
     throw fault
   }
   return node
+}
+
+/** Internal entities hold secrets and accounting, whose old values nobody may revert to. */
+function hasPastStates(node: Node, id: string): boolean {
+  if (node.cluster?.isEntity(id) === false) return false
+  const { definition } = node.entityManager.register.find(id) ?? {}
+  return definition?.keepsState === true && definition.spec.internal !== true
 }
 
 /** An untrusted node of a PostgreSQL cluster uses the store's journal: a second one would give actors two histories. */
@@ -139,6 +154,7 @@ const optionNames: readonly string[] = [
   'log',
   'strict',
   'compatibility',
+  'historyKeepMs',
   'latencies',
   'threads',
   'threadStallMs',
@@ -156,6 +172,11 @@ function checkOptions(options: NodeOptions): void {
       throw new Fault('argument-invalid', `Cannot start a node: "${key}" is not a string`, {
         hint: 'Give the path of a folder.',
       })
+  const { historyKeepMs: ms } = options
+  if (ms !== undefined && !(Number.isFinite(ms) && ms > 0 && ms <= historyKeepMsMax))
+    throw new Fault('argument-invalid', `Cannot keep past states for ${ms} ms`, {
+      hint: `Set historyKeepMs to a number from 1 to ${historyKeepMsMax}, or leave it out.`,
+    })
   for (const key of Object.keys(options)) {
     if (optionNames.includes(key)) continue
     throw new Fault('option-unknown', `Cannot start a node: there is no option "${key}"`, {

@@ -9,6 +9,8 @@ import { closed, fenced, describeRecord, tooLarge } from './append-faults.ts'
 import { tailBytesMax } from './tail.ts'
 import { WriteHealth } from './write-health.ts'
 import { repairLog } from './maintenance/log-repair.ts'
+import { PastStateExpiry } from './maintenance/past-state-expiry.ts'
+import { replacesState } from './past-state-policy.ts'
 import type { Impairment } from './write-health.ts'
 import type {
   Append,
@@ -19,6 +21,7 @@ import type {
   JournalDamage,
   JournalHead,
   JournalRecord,
+  PastStatePolicy,
   WakeTime,
 } from '../../runtime/contracts/journal.ts'
 import type { Checkpointer } from './index/checkpointer.ts'
@@ -83,6 +86,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
   /** The last positions that were appended: of all records, and of each type given to `endOf`. */
   #lastPosition = 0
   readonly #lastOfType = new Map<string, number>()
+  #pastStates: PastStateExpiry | undefined = undefined
   #nextPurge: Promise<void> | undefined = undefined
   #closing: Promise<void> | undefined = undefined
   readonly scrubbing: Scrubbing = {
@@ -164,6 +168,18 @@ export class DiskJournal implements Journal, JournalMaintenance {
       this.#log.enqueueCallback(() => done(problem))
       return
     }
+    const keepsEarlier = this.#pastStates !== undefined && replacesState(append, this.#pastStates.policy)
+    this.#write(owner, keepsEarlier ? { ...append, keepFrom: undefined } : append, done, written)
+  }
+
+  keepPastStates(policy: PastStatePolicy): void {
+    const append = (record: Append, done: Done): void =>
+      this.#write(this.#owners.getOrCreate(record.id), record, done)
+    this.#pastStates?.close()
+    this.#pastStates = new PastStateExpiry({ ...this.#deps, tip: this.#tip, append }, policy)
+  }
+
+  #write(owner: Owner, append: Append, done: Done, written?: () => void): void {
     const record = this.#tail.take(append)
     this.#owners.markDirty(owner, record)
     owner.send(record)
@@ -254,6 +270,8 @@ export class DiskJournal implements Journal, JournalMaintenance {
 
   async compact(options: MaintenanceOptions): Promise<CompactReport> {
     this.#checkOpen('compact the journal')
+    // An erasure should not wait for this.
+    if (options.erases !== true) await this.#pastStates?.sweep()
     const report = await this.#compactions.compact(options)
     if (this.scrubbing.damaged().length === 0) return report
     const { repaired } = await this.scrubbing.repair()
@@ -294,6 +312,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
   }
 
   async #end(): Promise<void> {
+    this.#pastStates?.close()
     this.#compactions.close()
     try {
       await this.#log.close()

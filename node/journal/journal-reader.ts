@@ -6,6 +6,7 @@ import { isIndexDamage } from './recovery.ts'
 import { damaged } from './damage-tracker.ts'
 import { journalHead } from './index/head.ts'
 import { compareWakeTimes, recordsAtOnceMax } from '../../runtime/contracts/journal.ts'
+import { isPlaceholder } from './log/stored-record.ts'
 import type {
   FeedOptions,
   FeedPage,
@@ -85,7 +86,7 @@ export class JournalReader {
     if (most === 0) return { records: [], next: Math.max(1, from) }
     if (tags !== undefined) return this.#tagged(Math.max(1, from), tags, most)
     const { records, next } = await this.#deps.log.read(Math.max(1, from), most)
-    return { records: records.map(copyRecord), next }
+    return { records: records.filter((record) => !isPlaceholder(record)).map(copyRecord), next }
   }
 
   async head(id: string): Promise<JournalHead | undefined> {

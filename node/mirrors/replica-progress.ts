@@ -310,7 +310,10 @@ export class ReplicaProgress {
 
   /** Resets the replica. If early records were compacted locally, it starts from a snapshot. */
   async #resetReplica(head: JournalHead): Promise<void> {
-    const from = head.firstSeq <= 1 ? head.firstSeq : Math.max(head.firstSeq, head.snapshotSeq)
+    const hasEarlier = head.firstSeq > 1 && head.firstSeq < head.snapshotSeq
+    const [oldest] = hasEarlier ? await this.#deps.journal.read(this.id, head.firstSeq, 1) : []
+    // Past states that are kept begin with a whole record, and are copied too.
+    const from = hasEarlier && oldest?.kind !== 'whole' ? head.snapshotSeq : head.firstSeq
     const records = await this.#deps.journal.read(this.id, from, copyPageRecordsMax)
     if (this.#isOver) return
     const isBase = ({ kind }: JournalRecord): boolean => head.firstSeq <= 1 || kind !== 'commit'

@@ -146,7 +146,6 @@ function followRevocations(cluster: Cluster, credentials: NodeCredentials): void
 function attachJournal(cluster: Cluster, journal: PostgresJournal): void {
   journal.scope = {
     member: () => cluster.member,
-    isEntity: (id) => cluster.isEntity(id),
     // The database knows only a shard's position within its group. Waking an entity of another node does nothing.
     shards: () =>
       cluster.facts

@@ -14,9 +14,6 @@ export const storeLeaseMsMax = 60_000
 /** How long a stopping node keeps retrying statements. */
 export const storeStopMsMax = 10_000
 
-/** The longest time for which PostgreSQL keeps past states. */
-export const historyKeepMsMax = 315_360_000_000
-
 export interface StoreOptions extends Pick<
   ClusterOptions,
   'listen' | 'announce' | 'tunnels' | 'labels' | 'mesh' | 'packetFilter'
@@ -25,8 +22,6 @@ export interface StoreOptions extends Pick<
   readonly url: string
   /** The same on all nodes. Default: `TROUPE_CLUSTER_SECRET`, or the file that `TROUPE_CLUSTER_SECRET_FILE` names. */
   readonly secret?: string | undefined
-  /** How long the replaced states of entities without events are kept, for `revert` and their history. Default: not kept. */
-  readonly historyKeepMs?: number | undefined
 }
 
 export interface StoreAddress {
@@ -70,14 +65,6 @@ export async function readClusterSecret(
   const secret = text.trim()
   if (secret.length >= clusterSecretLengthMin) return secret
   throw invalidSecret(secret === '' ? 'is not set' : `has fewer than ${clusterSecretLengthMin} characters`)
-}
-
-/** @throws {Fault} `store-invalid` */
-export function checkHistoryKeep({ historyKeepMs: ms }: StoreOptions): void {
-  if (ms === undefined || (Number.isFinite(ms) && ms > 0 && ms <= historyKeepMsMax)) return
-  throw new Fault('store-invalid', `Cannot keep past states for ${ms} ms`, {
-    hint: `Set historyKeepMs to a number from 1 to ${historyKeepMsMax}, or leave it out.`,
-  })
 }
 
 /** For an option of the embedded mode. */

@@ -5,13 +5,7 @@ import { PostgresIndexDatabase } from './index-database.ts'
 import { PostgresJournal } from './journal/postgres-journal.ts'
 import { checkClock, openDatabase } from './schema.ts'
 import { openStoreCluster } from './store-cluster.ts'
-import {
-  checkHistoryKeep,
-  conflictsWithStore,
-  parseStoreUrl,
-  readClusterSecret,
-  storeStopMsMax,
-} from './store-options.ts'
+import { conflictsWithStore, parseStoreUrl, readClusterSecret, storeStopMsMax } from './store-options.ts'
 import type { ClusterNodeDeps } from '../cluster/cluster-system.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { NodeContracts, NodeOptions } from '../node-options.ts'
@@ -34,10 +28,9 @@ export async function openStore(store: string | StoreOptions, nodeOptions: NodeO
     if (nodeOptions[key] !== undefined) throw conflictsWithStore(`the option "${key}"`)
   const options: StoreOptions = typeof store === 'string' ? { url: store } : { ...store }
   const { connectionString } = parseStoreUrl(options.url)
-  checkHistoryKeep(options)
   const secret = await readClusterSecret(options.secret)
   const database = await openDatabase(connectionString)
-  const journal = new PostgresJournal(database, options.historyKeepMs)
+  const journal = new PostgresJournal(database)
   const onStopping = (): void => void setTimeout(() => (database.isRetrying = false), storeStopMsMax).unref()
   try {
     await checkClock(database)

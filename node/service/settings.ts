@@ -61,7 +61,7 @@ export const settingTable = {
     param.text('postgres:// URL for the journal and coordination; needs TROUPE_CLUSTER_SECRET'),
   ),
   historyKeep: param.option(
-    param.duration('with --store, how long the past states of entities without events are kept', {
+    param.duration('how long the past states of entities without events are kept', {
       min: 60_000,
       max: 3_650 * 86_400_000,
     }),
@@ -159,6 +159,7 @@ export function serviceOptionsOf(
       requestsPerSecondMax,
     },
     ...(settings.logLevel !== undefined && { log: { level: settings.logLevel } }),
+    ...(settings.historyKeep !== undefined && { historyKeepMs: settings.historyKeep }),
     ...(settings.compatibility !== undefined && { compatibility: settings.compatibility }),
     ...(nodeName !== undefined && { name: nodeName }),
     ...(settings.journal !== undefined && { journal: settings.journal }),

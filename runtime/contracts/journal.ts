@@ -93,6 +93,13 @@ export function compareWakeTimes(a: WakeTime, b: WakeTime): number {
   return a.wakeMs - b.wakeMs || Number(a.id > b.id) - Number(a.id < b.id)
 }
 
+/** Delays the deletion that the new state of an entity without events asks for. */
+export interface PastStatePolicy {
+  /** How long a state is kept after it has been replaced. */
+  readonly keepMs: number
+  covers(id: string): boolean
+}
+
 export interface Journal {
   /**
    * Claims an actor's records and reads the newest snapshot or `whole` record, then the later commits in order.
@@ -140,6 +147,9 @@ export interface Journal {
    * @throws {Fault} `erase-incomplete` a damaged file could not be rewritten · `journal-closed` `disk-failed`
    */
   purge?(ids: readonly string[]): Promise<void>
+
+  /** Applies to later appends. Omitted by a journal that cannot keep replaced states. */
+  keepPastStates?(policy: PastStatePolicy): void
 
   /** Releases a claim; its epoch can no longer append. */
   release(id: string, epoch: number): void

@@ -89,6 +89,7 @@ function serveArguments(data: string, families: readonly Family[]): string[] {
     `--data=${data}`,
     '--http=127.0.0.1:0',
     '--threads=1',
+    '--history-keep=1h',
     `--app=${join(import.meta.dirname, 'app.ts')}`,
     ...families.map(({ name }) => `--app=${name}`),
     ...families.flatMap(({ name, config }) =>

@@ -24,7 +24,7 @@ secret:
   clusterSecret: ''
   adminToken: ''
 
-# How long PostgreSQL keeps the past states of entities, for `revert` and their history. For example 7d.
+# How long the past states of entities are kept, for `revert` and their history. For example 7d.
 historyKeep: ''
 
 # Runs one node with its journal on a volume, without PostgreSQL. Set `replicas` to 1. The Secret then needs only

@@ -97,7 +97,9 @@ function setPages(head: Head, starts: readonly number[]): void {
 }
 
 function dropsWholes(old: Head, { floor, previousSeq }: Head): boolean {
-  return old.wholes > 0 && old.oldestWhole < Math.max(floor, previousSeq)
+  // Only snapshots are dropped above the floor. An entity that keeps its past states has many wholes there.
+  const hasSnapshots = old.snapshotKind === 'snapshot' || old.previousKind === 'snapshot'
+  return old.wholes > 0 && old.oldestWhole < Math.max(floor, hasSnapshots ? previousSeq : 0)
 }
 
 type WholeName = readonly [seq: number, kind: WholeKind]

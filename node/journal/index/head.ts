@@ -1,5 +1,6 @@
 // The head: the index's summary of one actor's records. A "whole" is a sequenced record that holds the full state.
 import { writeChecksum, checksumBytes, verifyChecksum } from './checksum.ts'
+import { isPlaceholder } from '../log/stored-record.ts'
 import type { JournalHead, RecordKind } from '../../../runtime/contracts/journal.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
 import type { WholeKind } from './keys.ts'
@@ -145,7 +146,9 @@ export function advance(head: Head, record: StoredRecord): number {
   const isJump = kind === 'end' && record.isCopy === true
   const missing = isJump ? 0 : Math.max(0, seq - head.seq - (kind === 'snapshot' ? 0 : 1))
   if (head.position === 0) head.firstSeq = seq
-  head.position = record.position
+  // A record after a damaged part of the log shows that the actor has lost nothing there. A mere bound does not.
+  if (head.position === 0 || record.keepFrom === undefined || !isPlaceholder(record))
+    head.position = record.position
   head.epoch = Math.max(head.epoch, record.epoch)
   head.atMs = record.atMs
   if (kind === 'commit' && missing > 0) [head.brokenSeq, head.brokenPosition] = [seq, record.position]

@@ -136,6 +136,12 @@ export class RecordIndex {
     }
   }
 
+  /** The first whole or snapshot from a number on. */
+  async nextWhole(id: string, fromSeq: number): Promise<JournalRecord | undefined> {
+    const [key] = await this.#keys({ ...wholeRange(id), gte: wholeKey(id, fromSeq, 'whole'), limit: 1 })
+    return key && records(id, await this.#table.get(key))[0]
+  }
+
   /** Positions of records with a tag, from one on, rising. */
   async tagged(tag: string, from: number, countMax: number): Promise<readonly number[]> {
     const keys = await this.#keys({ gte: tagKey(tag, from), lte: tagKey(tag, seqMax), limit: countMax })

@@ -1,6 +1,7 @@
 // Rewrites damaged segments with the index's copy of their records.
 import { isSuperseded } from '../index/head.ts'
 import { isIndexDamage } from '../recovery.ts'
+import { placeholder } from '../log/stored-record.ts'
 import type { JournalRecord } from '../../../runtime/contracts/journal.ts'
 import type { DamageTracker } from '../damage-tracker.ts'
 import type { Head } from '../index/head.ts'
@@ -50,10 +51,9 @@ async function indexedRecords(
   isMissing: (position: number) => boolean,
 ): Promise<StoredRecord[] | undefined> {
   const found = new Map<number, JournalRecord>()
-  // A dropped record may still carry the wake time or the retention bound. An obsolete snapshot takes its place.
-  const filler = { id, seq: 1, kind: 'snapshot', epoch: head.epoch, atMs: head.atMs, tags: [] } as const
+  // A dropped record may still carry the wake time or the retention bound.
   for (const position of [head.position, head.keepPosition, head.wakePosition].filter(isMissing))
-    found.set(position, { ...filler, position, body: new Uint8Array(0) })
+    found.set(position, { ...placeholder(id, head), position })
   const numbers = new Set<number>()
   let hasSnapshot = head.snapshotSeq === 0
   const take = (record: JournalRecord): void => {

@@ -3,7 +3,7 @@ import { recordsAtOnceMax } from '../../../runtime/contracts/journal.ts'
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
 import { FeedTip } from './feed-tip.ts'
 import { limitOf } from './journal-backend.ts'
-import { replacesState } from './past-state-policy.ts'
+import { replacesState } from '../../journal/past-state-policy.ts'
 import { SqlJournalBackend } from './sql-journal-backend.ts'
 import { StoreJournal } from './store-journal.ts'
 import { claimRejected } from './writer.ts'
@@ -13,6 +13,7 @@ import type {
   FeedPage,
   Journal,
   JournalHead,
+  PastStatePolicy,
   WakeTime,
 } from '../../../runtime/contracts/journal.ts'
 import type { Fault } from '../../../runtime/fault.ts'
@@ -24,7 +25,6 @@ export interface JournalScope {
   /** 0 while it is not a member. */
   member(): number
   shards(): readonly number[]
-  isEntity?(id: string): boolean
 }
 
 export class PostgresJournal extends StoreJournal implements Journal {
@@ -33,24 +33,26 @@ export class PostgresJournal extends StoreJournal implements Journal {
   readonly #database: Database
   readonly #backend: SqlJournalBackend
   readonly #tip: FeedTip
-  readonly #historyKeepMs: number | undefined
+  #pastStates: PastStatePolicy | undefined = undefined
 
   /** Closing the journal closes the database. */
-  constructor(database: Database, historyKeepMs?: number) {
+  constructor(database: Database) {
     const backend = new SqlJournalBackend(database)
     const tip = new FeedTip(database)
     super(backend, (result) => tip.committed(result))
     this.#database = database
     this.#backend = backend
     this.#tip = tip
-    this.#historyKeepMs = historyKeepMs
+  }
+
+  keepPastStates(policy: PastStatePolicy): void {
+    this.#pastStates = policy
   }
 
   override append(append: Append, done: (fault: Fault | undefined) => void): void {
-    const earlierKeptMs = this.#historyKeepMs
-    if (earlierKeptMs === undefined || !replacesState(append, (id) => this.scope?.isEntity?.(id) === true))
-      return super.append(append, done)
-    const deferred: Append & BatchRecord = { ...append, keepFrom: undefined, earlierKeptMs }
+    const policy = this.#pastStates
+    if (policy === undefined || !replacesState(append, policy)) return super.append(append, done)
+    const deferred: Append & BatchRecord = { ...append, keepFrom: undefined, earlierKeptMs: policy.keepMs }
     super.append(deferred, done)
   }
 

@@ -67,6 +67,11 @@ test('keeps transactions whole between states from the backup and events from th
   await expectWholeTransfers(service)
 })
 
+test('keeps transactions whole with past states on disk, and no backup', async () => {
+  await using service = await serveInProcess({ apps: [app], historyKeepMs: 86_400_000 })
+  await expectWholeTransfers(service)
+})
+
 test('completes a transaction that a cut has caught between its commits', async () => {
   const site = openSite()
   const service = await site.serve()
@@ -123,9 +128,8 @@ test.skipIf(postgresBin() === undefined)('PostgreSQL keeps past states for the d
   const store = {
     url: postgres.url,
     secret: 'a cluster secret that is only for this test',
-    historyKeepMs: 86_400_000,
   }
-  await using service = await serveInProcess({ apps: [app], store })
+  await using service = await serveInProcess({ apps: [app], store, historyKeepMs: 86_400_000 })
   await expectWholeTransfers(service)
   const database = await openDatabase(postgres.url)
   onTestFinished(() => database.close())

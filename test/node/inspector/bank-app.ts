@@ -13,6 +13,11 @@ export const wallet = defineEntity('wallet', {
   },
 })
 
+export const loyalty = defineEntity('loyalty', {
+  state: () => ({ points: 0 }),
+  on: { add: ({ state }, points: number) => (state.points += points) },
+})
+
 export const order = defineWorkflow('order', async (flow) => {
   await flow.transact(
     'pay',
@@ -25,4 +30,4 @@ export const order = defineWorkflow('order', async (flow) => {
   await flow.step('ship', () => Promise.reject(new Error('No carrier')), { retry: { attemptsMax: 1 } })
 })
 
-export const app = defineApp({ name: 'bank', entities: [wallet, order] })
+export const app = defineApp({ name: 'bank', entities: [wallet, loyalty, order] })

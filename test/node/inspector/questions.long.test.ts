@@ -11,7 +11,7 @@ test.skipIf(!hasChromium)(
   async () => {
     await using cluster = await serveProcesses({
       count: 3,
-      env: { TROUPE_LOG: 'info' },
+      env: { TROUPE_LOG: 'info', TROUPE_HISTORY_KEEP: '7d' },
       apps: [fileURLToPath(new URL('./bank-app.ts', import.meta.url))],
     })
     const { nodes } = cluster
@@ -20,6 +20,7 @@ test.skipIf(!hasChromium)(
     const ask = (path: string, message: string, payload?: unknown) =>
       first.call('ask', { actor: path, message, payload, timeout: 60_000 })
     for (const amount of [5, 7]) await ask(actor, 'add', { amount })
+    for (const points of [3, 4, 5]) await ask('loyalty/ada', 'add', points)
     await ask('order/1', 'start')
     await eventually(async () => (await first.call('inspector logs')).groups.length === 1)
     await Promise.all(nodes.map((node) => node.stop()))
@@ -43,6 +44,7 @@ test.skipIf(!hasChromium)(
     await look('run?path=order/1', /bank-app.ts:\d+$/)
     await look('query?type=wallet', actor)
     await look(`actor?path=${actor}&tab=history`, 'balance: 5 → 12')
+    await look('actor?path=loyalty/ada&tab=history', 'points: 3 → 7')
     await look(`actor?path=${actor}`, 'passivated')
     await ui.page.getByLabel('amount').fill('30')
     await ui.page.getByRole('button', { name: 'Send' }).click()

@@ -1,8 +1,8 @@
 {{/* Refuses settings with which the node would not start, or would split its data. */}}
 {{- define "troupe.checkStorage" -}}
 {{- if .Values.persistence.enabled }}
-  {{- if or (gt (int .Values.replicas) 1) .Values.healing.manageWorkload .Values.historyKeep .Values.secret.store }}
-    {{- fail "persistence runs one node without PostgreSQL: set replicas to 1, and unset healing.manageWorkload, historyKeep and secret.store" }}
+  {{- if or (gt (int .Values.replicas) 1) .Values.healing.manageWorkload .Values.secret.store }}
+    {{- fail "persistence runs one node without PostgreSQL: set replicas to 1, and unset healing.manageWorkload and secret.store" }}
   {{- end }}
 {{- else if .Values.backup.location }}
   {{- fail "backup.location needs persistence.enabled. With PostgreSQL, use the database's own archiving, and historyKeep" }}

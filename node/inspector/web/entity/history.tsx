@@ -56,8 +56,8 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
     <>
       {firstSeq > 1 && (
         <Notice>
-          Earlier records are no longer kept. An entity without events may keep only its last change; declare
-          events to keep its whole history.
+          Earlier records are no longer kept. An entity without events keeps only its last change, unless the
+          service runs with <code>--history-keep</code>.
         </Notice>
       )}
       <Field

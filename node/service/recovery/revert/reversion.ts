@@ -184,6 +184,6 @@ export class Reversion {
 
 function stateUnknown(path: string, reason: string): Fault {
   return new Fault('record-unknown', `Cannot revert "${path}": ${reason}`, {
-    hint: 'Without events, only the last state is stored. --backup or, on PostgreSQL, --history-keep keeps earlier ones, unless they are erased.',
+    hint: 'Without events, only the last state is stored. --history-keep or --backup keeps earlier ones, unless they are erased.',
   })
 }
