@@ -22,6 +22,10 @@ export interface Position {
   readonly tokens: readonly string[]
   /** Set by a restore, until the data has become the writer. */
   readonly isRestored?: boolean
+  /** In a cluster: identifies the folder in which this file was written. */
+  readonly folder?: string
+  /** In a cluster: the council's tokens at the first start of a copy of that folder. */
+  readonly copiedTokens?: readonly string[]
 }
 
 export interface BackupLocation {
@@ -116,8 +120,9 @@ export class BackupLink {
   }
 
   async #folderId(): Promise<string> {
-    const { ino, birthtimeMs } = await stat(this.folder)
-    return `${ino} ${birthtimeMs}`
+    const { ino, birthtimeMs, ctimeMs } = await stat(this.folder)
+    // Where the system has no time of creation, Node.js reports that of the last change.
+    return `${ino} ${birthtimeMs === ctimeMs ? 0 : birthtimeMs}`
   }
 
   async #read<T>(name: string): Promise<T | undefined> {

@@ -51,11 +51,20 @@ export class Lineage {
     // This process holds the folder's lock, so the previous one has ended.
     if (holder?.folder === own.folder && holder.boot === own.boot) return 0
     // A token that arrived through the running council comes from this very cluster, and not from a copy.
-    if (this.#cluster !== undefined)
-      return this.#shared().includes(token) && !this.#sharedAtStart.includes(token) ? 0 : leaseMs
-    if (holder?.folder === own.folder || (await this.#link.position()).isRestored === true) return leaseMs
-    // The folder was moved or copied. Its original may have been stopped only for the copying.
-    return idleLeaseMs
+    if (this.#shared().includes(token) && !this.#sharedAtStart.includes(token)) return 0
+    const { isRestored = false, copiedTokens = [] } = await this.#link.position()
+    // A moved folder cannot be told from a copy whose original is stopped, so the operator has to say which it is.
+    if (this.#cluster !== undefined) return copiedTokens.includes(token) ? undefined : leaseMs
+    return holder?.folder === own.folder || isRestored ? leaseMs : undefined
+  }
+
+  /** Call at the start. The last writer of a cluster may be any node, so each node notes whether its own folder is a copy. */
+  async noteFolder({ folder }: Holder): Promise<void> {
+    if (this.#cluster === undefined) return
+    const position = await this.#link.position()
+    if (position.folder === folder) return
+    const copiedTokens = position.folder === undefined ? [] : this.#sharedAtStart
+    await this.#link.savePosition({ ...position, tokens: position.tokens.slice(-2), folder, copiedTokens })
   }
 
   #shared(): string[] {

@@ -4,8 +4,9 @@
 // stores the token with its data first. So only data that has seen the last write knows the head's token, which rules out
 // an empty disk, an old copy and a replaced machine.
 //
-// A fresh restore or copy knows the token too. It waits until the holder's lease is over. If the original still runs, it
-// renews the lease with a new token meanwhile, and the copy is refused from then on.
+// A copy of the folder knows the token too, but is refused because it is another folder. A fresh restore or a snapshot of
+// the volume waits until the holder's lease is over. If the original still runs, it renews the lease with a new token
+// meanwhile, and the newcomer is refused from then on.
 import { randomBytes } from 'node:crypto'
 import { invariant } from '../../../runtime/invariant.ts'
 import { Mutex } from '../../../runtime/scheduling/mutex.ts'
@@ -232,7 +233,7 @@ export class Writer {
 function refusal(location: string, holder: string): Fault {
   return backupFailed(
     `this data does not continue ${location}, which ${holder} has written`,
-    'Give a copy its own --backup. On an empty or outdated disk, restore the backup. If this is the right data, stop the other service and run "service take-backup".',
+    'Give a copy its own --backup. On an empty or outdated disk, restore the backup. If this is the right data, as after moving its folder, stop any other service and run "service take-backup".',
   )
 }
 

@@ -72,13 +72,9 @@ export async function startBackup(
     previousPassphrase: previousPassphraseFile && (await readPassphrase(previousPassphraseFile)),
   })
   const holder = await link.newHolder(node.name)
-  const writer = new Writer({
-    access,
-    holder,
-    keepMs,
-    clock: app.clock,
-    lineage: new Lineage(link, node.cluster),
-  })
+  const lineage = new Lineage(link, node.cluster)
+  await lineage.noteFolder(holder)
+  const writer = new Writer({ access, holder, keepMs, clock: app.clock, lineage })
   const backup = new ContinuousBackup(node, app, { link, access, writer })
   node.apps.beforeErasure = (path) => backup.checkErasable(path)
   backup.start()

@@ -54,6 +54,7 @@ export async function playSlips(site: Site, seed: number, rounds: number) {
   const slips: Record<string, () => unknown> = {
     'restored copy': async () => intrude((await site.restore()).data, writer),
     'copied folder': () => intrude(site.copy(writer.data), writer),
+    'folder copied while stopped': () => whileDown(() => intrude(site.copy(writer.data))),
     'empty disk': () => eitherWay(undefined),
     'returning machine': () => eitherWay(pick(outdated)),
     async 'lost machine'() {

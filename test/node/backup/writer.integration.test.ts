@@ -2,6 +2,8 @@
 import { renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { BackupLink } from '../../../node/backup/continuous/backup-link.ts'
+import { Lineage } from '../../../node/backup/continuous/lineage.ts'
 import { BackupHealth } from '../../../node/service/recovery/backup-health.ts'
 import { linkToBackup } from '../../../node/service/recovery/recovery.ts'
 import { startMockS3 } from './mock-s3.ts'
@@ -30,17 +32,37 @@ test('a refused service serves and names the remedy, which replaces the writer',
   ])
 })
 
-test('a moved folder continues, unless its original starts again', async () => {
+test('a folder that was copied while its service was stopped continues only when the operator says so', async () => {
   const site = openSite()
   const original = await site.serve()
   await original.save('first')
   await original.stop()
-  const copy = await site.serve(site.copy(original.data))
-  await site.runFor(60_000, copy)
-  await (await site.serve(original.data)).stop()
   const moved = await site.serve(site.copy(original.data))
-  await site.runFor(130_000, copy, moved)
-  expect([copy.problems(), moved.problems()]).toEqual([['refused'], []])
+  await moved.note('ada', 'moved')
+  await site.runFor(130_000, moved)
+  expect(moved.problems()).toEqual(['refused'])
+  expect(await site.restoredNotes()).toMatchObject({ ada: 'first' })
+  await moved.call('service take-backup')
+  expect(await site.restoredNotes()).toMatchObject({ ada: 'moved' })
+})
+
+test('a copy of a stopped cluster is refused, whichever of its nodes wrote last', async () => {
+  const site = openSite()
+  const head = { atMs: 1, token: '1-a', leaseMs: 7, holder: { folder: 'of another node' } }
+  const cluster = { settings: { get: () => head.token }, councilClient: { council: { read() {} } } }
+  async function start(folder: string) {
+    const link = new BackupLink(folder)
+    const lineage = new Lineage(link, cluster as any)
+    const holder = { name: 'n1', run: crypto.randomUUID(), boot: 'any', folder }
+    await lineage.noteFolder(holder)
+    return await lineage.waitMs(undefined as any, head as any, holder)
+  }
+  const original = site.newPath()
+  expect(await start(original)).toBe(7)
+  const copy = site.copy(original)
+  expect([await start(copy), await start(copy), await start(original)]).toEqual([undefined, undefined, 7])
+  head.token = '1-after-a-takeover'
+  expect(await start(copy)).toBe(7)
 })
 
 test('only its own data continues a backup without tokens, as version 0.3.0 wrote it', async () => {
