@@ -23,7 +23,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Operate',
     'operations/',
-    'checklist service deployment backup inspector console logging monitoring overload entities workflows erasure security keys platforms',
+    'checklist service deployment backup revert inspector console logging monitoring overload entities workflows journal erasure security keys platforms',
   ],
   [
     'Operate a cluster',
@@ -33,7 +33,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Advanced actors',
     'actors/',
-    'actors handlers supervision durability reliable slow-work patterns projections threads migration sandbox',
+    'actors handlers supervision durability reliable slow-work patterns projections threads placement migration sandbox',
   ],
   ['Self-healing', 'apps/healing/', 'healing governance ledger'],
   ['Pipelines', 'apps/pipelines/', 'pipelines connectors entity-pipelines replicate pii'],
@@ -43,7 +43,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Reference',
     'reference/',
-    'api/README commands console configuration workflows faults limits guarantees healing benchmarks',
+    'api/README commands console configuration workflows rollouts metrics faults limits guarantees healing benchmarks',
   ],
   [
     'Internals',
