@@ -71,6 +71,8 @@ export class EntityIndex {
   #position = 0
   #savedPosition = 0
   #isListed = false
+  /** The last path that a rebuild has replayed; undefined if none is going on. */
+  #rebuiltTo: string | undefined = undefined
   #problemsLogged = 0
   /** No row of the table is dirty or has failed, which saves asking for them. Never set on a shared store. */
   #isClean = false
@@ -125,16 +127,9 @@ export class EntityIndex {
       if (!(await this.#markChanges(table, position)) || !(await this.#markStored(table))) return false
       if (isBackground) await this.#savePosition(table)
       if (this.#isClean) return true
+      if (!(await this.#rebuildSome(table, shards, position))) return false
       const dirty = await table.dirty(shards, position, replayedAtOnce)
-      const asOf = Math.max(position, this.#deps.durability.journal.tip)
-      // In a rebuild the rows are neighbours, so that one listing saves a lookup for each.
-      const listed =
-        dirty.length === replayedAtOnce
-          ? await this.#deps.durability.journal.heads(dirty[0]?.id, replayedAtOnce)
-          : []
-      const heads = new Map(listed.map((head) => [head.id, head]))
-      const rows = await Promise.all(dirty.map((row) => this.#replay(table, row, asOf, heads.get(row.id))))
-      await this.#put(table, rows.flat())
+      await this.#replayAll(table, dirty, position)
       if (dirty.length === replayedAtOnce) return false
       this.#isClean = !this.#deps.database.isShared && (await table.isClean())
       return true
@@ -262,12 +257,40 @@ export class EntityIndex {
     if (this.#isListed) return true
     const { listed } = await table.progress()
     if (listed === null) return (this.#isListed = true)
+    this.#rebuiltTo = ''
     const heads = await this.#deps.durability.journal.heads(listed, listedAtOnce)
     const own = heads.filter(({ id }) => id.startsWith(`${this.definition.name}/`))
     await table.mark(own.filter(({ id }) => this.#keyOf(id) !== undefined).map(({ id, seq }) => [id, seq, 1]))
     this.#isListed = own.length < listedAtOnce
     await table.saveListed(listed, this.#isListed ? null : (own.at(-1)?.id ?? null))
     return this.#isListed
+  }
+
+  /**
+   * Goes through a new table in path order, in which neighbours share their pages in the table and in the journal's index.
+   * @returns whether it has reached the last batch, which it leaves to the search for dirty rows
+   */
+  async #rebuildSome(table: IndexTable, shards: readonly number[], position: number): Promise<boolean> {
+    if (this.#rebuiltTo === undefined) return true
+    const dirty = await table.dirtyAfter(this.#rebuiltTo, shards, replayedAtOnce)
+    this.#rebuiltTo = dirty[replayedAtOnce - 1]?.id
+    if (this.#rebuiltTo === undefined) return true
+    await this.#replayAll(table, dirty, position, { areNeighbours: true })
+    return false
+  }
+
+  async #replayAll(
+    table: IndexTable,
+    dirty: readonly { id: string; wanted: number }[],
+    position: number,
+    { areNeighbours = false } = {},
+  ): Promise<void> {
+    const { journal } = this.#deps.durability
+    const asOf = Math.max(position, journal.tip)
+    const listed = areNeighbours ? await journal.heads(dirty[0]?.id, dirty.length) : []
+    const heads = new Map(listed.map((head) => [head.id, head]))
+    const rows = await Promise.all(dirty.map((row) => this.#replay(table, row, asOf, heads.get(row.id))))
+    await this.#put(table, rows.flat())
   }
 
   async #replay(

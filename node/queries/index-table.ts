@@ -362,6 +362,17 @@ export class IndexTable implements TableLayout {
     return this.#database.all(sql, [position])
   }
 
+  /** The next dirty rows in path order. It passes over all clean rows, so it suits a rebuild only. */
+  dirtyAfter(
+    id: string,
+    shards: readonly number[],
+    countMax: number,
+  ): Promise<{ id: string; wanted: number }[]> {
+    const ofShards = shards.length === shardCount ? '' : `and shard in (${shards.join() || -1})`
+    const sql = `select id, wanted from ${this.table} where id > $1 and dirty > 0 ${ofShards} order by id limit ${countMax}`
+    return this.#database.all(sql, [id])
+  }
+
   async backlog(shards: readonly number[], position: number): Promise<Lag> {
     const sql = `select count(*) as waiting, count(problem) as failed, min(problem) as problem, min(dirty) as least,
       count(case when seq = 0 and data is not null then 1 end) as seeded

@@ -1,0 +1,34 @@
+// A rebuild of several batches, beside writes on both sides of its position.
+import { mkdtempDisposableSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { defineEntity, startNode } from 'troupe'
+import { expect, test } from 'vitest'
+
+const meterOf = (factor: number) =>
+  defineEntity('meter', {
+    state: () => ({ value: 0 }),
+    index: ({ value }) => ({ shown: value * factor }),
+    indexVersion: factor,
+    on: { set: ({ state }, value: number) => (state.value = value) },
+  })
+
+test('every row ends as the new code computes it', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-rebuild-'))
+  const model = new Map<string, number>()
+  for (const [factor, step] of [
+    [1, 1],
+    [3, 7],
+  ] as const) {
+    await using node = await startNode({ journal: folder.path, log: false })
+    const meter = meterOf(factor)
+    const all = () => node.query(meter, { limit: 1_000, timeoutMs: 60_000 })
+    const work: Promise<unknown>[] = [all()]
+    for (let key = 0; key < 700; key += step) {
+      model.set(`k${key}`, key + factor)
+      work.push(node.entity(meter, `k${key}`).ask('set', key + factor))
+    }
+    await Promise.all(work)
+    expect(new Map((await all()).rows.map(({ key, fields }) => [key, fields.shown / factor]))).toEqual(model)
+  }
+})
