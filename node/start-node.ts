@@ -19,6 +19,8 @@ import type { Threads } from '../runtime/contracts/threads.ts'
 /** The longest time for which past states are kept. */
 export const historyKeepMsMax = 315_360_000_000
 
+type Upgrade = () => Promise<void>
+
 /**
  * Starts a node.
  * @throws {Fault} `option-unknown` `name-invalid`
@@ -45,7 +47,9 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
       ? undefined
       : await (await import('./postgres/store.ts')).openStore(options.store, options)
   const name = options.name ?? store?.defaultName ?? 'local'
-  const journal = store?.contracts ?? (await openJournal(options, { name, clock }))
+  let upgradeFolder: Upgrade | undefined
+  const deferUpgrade = (upgrade: Upgrade): void => void (upgradeFolder = upgrade)
+  const journal = store?.contracts ?? (await openJournal(options, { name, clock, deferUpgrade }))
   const onStopping = (): void => {
     stopMonitoring()
     journal.onStopping?.()
@@ -65,6 +69,8 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
   try {
     for (const file of options.load ?? []) await node.definitions.load(file)
     await node.apps.prepare()
+    // If the app does not load, the previous release of Troupe must still be able to run it.
+    await upgradeFolder?.()
     await node.openThreads()
     if (options.cluster !== undefined) {
       const { enterCluster } = await import('./enter-cluster.ts')
@@ -94,7 +100,7 @@ function hasPastStates(node: Node, id: string): boolean {
 /** An untrusted node of a PostgreSQL cluster uses the store's journal: a second one would give actors two histories. */
 async function openJournal(
   { journal, data, cluster, compatibility }: NodeOptions,
-  node: { readonly name: string; readonly clock: Clock },
+  node: { readonly name: string; readonly clock: Clock; readonly deferUpgrade: (upgrade: Upgrade) => void },
 ): Promise<Partial<NodeContracts>> {
   if (cluster === undefined || !(await (await import('./enter-cluster.ts')).hasJoinedStore(cluster))) {
     const folder = journal ?? (data === undefined ? undefined : journalOfData(data))
@@ -135,6 +141,7 @@ export async function systemJournal(
     readonly clock: Clock
     readonly isAlone: boolean
     readonly compatibility?: Compatibility | undefined
+    readonly deferUpgrade?: (upgrade: Upgrade) => void
     readonly progress?: (done: number, all: number) => void
   },
 ): Promise<Pick<NodeContracts, 'journal' | 'journalUpkeep' | 'journalCompatibility'>> {

@@ -37,14 +37,20 @@ export async function openNodeJournal(
     readonly isAlone: boolean
     /** Replaces the stored value. */
     readonly compatibility: Compatibility | undefined
+    /** Takes the step that keeps earlier releases out, and must run it before anything is written. By default it runs at once. */
+    readonly deferUpgrade?: ((upgrade: () => Promise<void>) => void) | undefined
   },
 ): Promise<{ readonly journal: DiskJournal; readonly compatibility: Compatibility }> {
   const disk = new SystemDurableDisk()
   const journal = await openSystemJournal(folder, node)
   try {
     const compatibility = node.compatibility ?? (await readCompatibility(disk, resolve(folder)))
-    if (node.isAlone)
-      await raiseFormat(disk, resolve(folder), { cluster: noCluster, node: node.name }, compatibility)
+    const upgrade = async (): Promise<void> => {
+      if (node.isAlone)
+        await raiseFormat(disk, resolve(folder), { cluster: noCluster, node: node.name }, compatibility)
+    }
+    if (node.deferUpgrade === undefined) await upgrade()
+    else node.deferUpgrade(upgrade)
     return { journal, compatibility }
   } catch (fault) {
     await journal.close()

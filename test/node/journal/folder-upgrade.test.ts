@@ -1,0 +1,20 @@
+// A lone node closes its folder to earlier releases only when it is about to write.
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { startNode } from 'troupe'
+import { expect, test } from 'vitest'
+
+test('an app that does not load leaves the folder to the previous release', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-upgrade-'))
+  const file = join(folder.path, 'identity.json')
+  const old = JSON.stringify({ format: 2, cluster: 'alone', node: 'local' })
+  writeFileSync(file, old)
+  const options = { journal: folder.path, log: false } as const
+  await expect(startNode({ ...options, apps: [join(folder.path, 'missing.ts')] })).rejects.toThrow(
+    'missing.ts',
+  )
+  expect(readFileSync(file, 'utf8')).toBe(old)
+  await (await startNode(options)).stop()
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({ format: 3 })
+})
