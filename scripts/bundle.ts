@@ -3,7 +3,7 @@ import { globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { build } from 'rolldown'
 import config from '../rolldown.config.ts'
-import { packSwc } from './pack-swc.ts'
+import { packCompiler } from './pack-compiler.ts'
 import type { BuildOptions } from 'rolldown'
 
 const root = join(import.meta.dirname, '..')
@@ -12,7 +12,6 @@ const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 }
 
 const { output } = await build(config as BuildOptions)
-packSwc(root)
 
 const requireEntry = `// The entry for require(). A loader such as tsx would compile index.js to CommonJS, which makes a second copy of Troupe
 // beside the one that import() loads. So under such a loader, Node.js is given an ES module directly.
@@ -36,3 +35,6 @@ for (const file of reached) {
 }
 for (const file of globSync('dist/**/*.d.ts', { cwd: root }))
   if (!reached.has(join(root, file))) rmSync(join(root, file))
+
+// This comes last, because the compiler has type declarations of its own.
+packCompiler(root)

@@ -9,8 +9,7 @@ import { suggestName } from '../../runtime/suggest-name.ts'
 import { describeThrown, installHint } from '../../runtime/thrown.ts'
 import { LoadableApp, appInvalid } from './loadable-app.ts'
 import { familyModule } from './families.ts'
-import { ownModule, registerModuleHooks } from './module-hooks.ts'
-import { forgetProjects } from './typescript/project.ts'
+import { importUserModule, ownModule } from './module-hooks.ts'
 
 export const definitionsMax = 10_000
 
@@ -192,15 +191,11 @@ export class Definitions {
 
   /** The ESM loader caches failed imports, so each retry uses a new query string. */
   async #import(file: string, url: string): Promise<Record<string, unknown>> {
-    registerModuleHooks()
     const tries = this.#failed.get(url) ?? 0
     try {
-      const exported = (await import(tries === 0 ? url : `${url}?try=${tries}`)) as Record<string, unknown>
-      // Node.js does not find all the exports of a module that was compiled to CommonJS.
-      return { ...(exported['module.exports'] as object | undefined), ...exported }
+      return await importUserModule(tries === 0 ? url : `${url}?try=${tries}`)
     } catch (error) {
       this.#failed.set(url, tries + 1)
-      forgetProjects()
       throw await loadFault(file, url, error)
     }
   }
@@ -256,6 +251,8 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
 }
 
 function importHint(message: string): string | undefined {
+  if (message.includes('depend on compiler settings'))
+    return 'Deploy tsconfig.json and the files that it extends, or copy their settings into it.'
   if (/export named|Named export/.test(message))
     return 'Check the name. If it is a type, use "import type" or "export type".'
   if (/^Cannot find package '(@\/|~)/.test(message))

@@ -1,8 +1,12 @@
 // Module hooks that resolve `troupe` to the running instance, wherever the importing file is, and load TypeScript.
 import module from 'node:module'
 import { familyModule } from './families.ts'
-import { loadTypeScript, needsCompiling, resolveTypeScript } from './typescript/hooks.ts'
+import { resetCompiler } from './typescript/compile.ts'
+import { loadTypeScript } from './typescript/load-hook.ts'
+import { compiledModules } from './typescript/module-kinds.ts'
 import { belongsToOtherLoader, isRequire } from './typescript/other-loaders.ts'
+import { resolveTypeScript } from './typescript/resolve-hook.ts'
+import { isTypeScript } from './typescript/source.ts'
 import type { ModuleHooks, ResolveHookSync } from 'node:module'
 
 // Sources and build have the same layout and differ only in the extension.
@@ -21,7 +25,8 @@ export function ownModule(specifier: string): string | undefined {
 }
 
 let isRegistered = false
-/** A load hook slows down every import of the process, so it is registered with the first file that needs it. */
+let importsInProgress = 0
+/** A load hook slows down every import of the process, so it is registered only while files need it. */
 let loadHook: ModuleHooks | undefined
 
 /**
@@ -39,6 +44,23 @@ export function registerModuleHooks(): void {
   }
 }
 
+/** Imports a user's module, and returns its exports whether it is an ES module or is compiled to CommonJS. */
+export async function importUserModule(url: string): Promise<Record<string, unknown>> {
+  registerModuleHooks()
+  importsInProgress++
+  try {
+    const exported = (await import(url)) as Record<string, unknown>
+    const whole = exported['module.exports'] as Record<string, unknown> | undefined
+    return whole?.['__esModule'] === true ? { ...whole } : { ...whole, ...exported }
+  } finally {
+    resetCompiler()
+    if (--importsInProgress === 0 && compiledModules.size === 0) {
+      loadHook?.deregister()
+      loadHook = undefined
+    }
+  }
+}
+
 const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
   const isDelegated = belongsToOtherLoader(context)
   const resolveOwn: typeof nextResolve = (one, itsContext) => {
@@ -50,7 +72,6 @@ const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
   const resolved = isDelegated
     ? resolveOwn(specifier, context)
     : resolveTypeScript(specifier, context, resolveOwn)
-  if (!isDelegated && needsCompiling(resolved.url))
-    loadHook ??= module.registerHooks({ load: loadTypeScript })
+  if (!isDelegated && isTypeScript(resolved.url)) loadHook ??= module.registerHooks({ load: loadTypeScript })
   return { ...resolved, shortCircuit: true }
 }

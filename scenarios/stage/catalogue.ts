@@ -6,7 +6,7 @@ import { suggestName } from '../../runtime/suggest-name.ts'
 import { pathToFileURL } from 'node:url'
 import { globSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { registerModuleHooks } from '../../node/modules/module-hooks.ts'
+import { importUserModule } from '../../node/modules/module-hooks.ts'
 import { Scenario } from './scenario.ts'
 import { App } from '../../node/apps/app.ts'
 import type { ScenarioSpec } from './scenario.ts'
@@ -92,9 +92,8 @@ function built(file: string, { pathname }: URL): string {
 }
 
 async function imported(name: string, url: URL): Promise<Record<string, unknown>> {
-  registerModuleHooks()
   try {
-    return (await import(url.href)) as Record<string, unknown>
+    return await importUserModule(url.href)
   } catch (error) {
     if (Fault.is(error)) throw error
     throw new Fault(

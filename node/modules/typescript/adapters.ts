@@ -37,7 +37,7 @@ export function wholeJsonAdapter(url: string, names?: ImportedNames): string {
   const members = [...(names?.members ?? []), ...jsonKeys(url)]
   return propertyAdapter(
     { url, isJson: true },
-    { required: [], doubtful: [], unwrapsDefault: false, ...names, members },
+    { required: [], doubtful: [], defaultMembers: [], ...names, members },
     false,
   )
 }
@@ -52,13 +52,20 @@ function jsonKeys(url: string): string[] {
   }
 }
 
-/** Adds the given types to a module's exports, as undefined. */
-export function typeAdapter(url: string, types: readonly string[], hasDefault: boolean): string {
-  return moduleUrl([
-    `export * from ${quote(url)}`,
-    ...(hasDefault && !types.includes('default') ? [`export { default } from ${quote(url)}`] : []),
-    `let absent; export { ${types.map((name) => `absent as ${name}`).join()} }`,
-  ])
+/**
+ * The source of an ES module that loads a file with `require`. Node.js would give CommonJS that comes from a load hook a
+ * reduced `require`, and `import` and `require` must share one instance of the file.
+ */
+export function commonJsWrapper(file: string, exports: readonly string[]): string {
+  const names = [...new Set(exports)].filter((name) => name !== 'default')
+  // One line, so that the breakpoints of the file itself do not match this module.
+  return [
+    `const whole = process.getBuiltinModule("module").createRequire(${quote(file)})(${quote(file)})`,
+    'export { whole as default, whole as "module.exports" }',
+    ...names.map(
+      (name, index) => `const v${index} = whole[${quote(name)}]; export { v${index} as ${quote(name)} }`,
+    ),
+  ].join(';')
 }
 
 /** An import statement that defines `require`, `__dirname` or `__filename` for the module at `url`. */

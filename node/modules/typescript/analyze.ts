@@ -1,6 +1,6 @@
-// Reads what a module imports and exports, once its types are gone, and removes the imports of types.
+// Reads what a module imports, once its types are gone, and removes the imports of types.
 import { library } from './libraries.ts'
-import type { AnyNode, Identifier, ImportDeclaration, Literal, Node, Pattern, Program } from 'acorn'
+import type { AnyNode, Identifier, ImportDeclaration, Literal, Node, Program } from 'acorn'
 
 /** Marks a specifier from which nothing is used. The resolver decides whether that module runs. */
 export const unusedPrefix = 'troupe-unused:'
@@ -15,24 +15,25 @@ export interface ImportedNames {
   readonly members: string[]
   /** Whether there is an `import * as`, through which any name may be read. */
   hasNamespace?: boolean
-  /** Whether the module reads `.default` of its default import, as code written for Node.js does. */
-  unwrapsDefault: boolean
+  /** Read from the default import. */
+  readonly defaultMembers: string[]
 }
 
 export interface Analysis {
   readonly code: string
-  /** The code without its class fields that have no initializer. Present only if it has such fields. */
+  /** The given code without its class fields that have no initializer. Present only if it has such fields. */
   readonly codeWithoutBareFields?: string
   readonly hasModuleSyntax: boolean
   readonly imports: readonly (readonly [specifier: string, names: ImportedNames])[]
-  readonly exports: readonly string[]
-  /** The specifiers of `export * from`. */
-  readonly stars: readonly string[]
+  /** Whether the meaning of a class field depends on `useDefineForClassFields`. */
+  readonly hasAmbiguousFields: boolean
+  /** Whether an import is exported again or shadowed, so that only the compiler can tell if it is used as a value. */
+  readonly hasAmbiguousImports: boolean
   /** The CommonJS variables, such as `__dirname`, that it uses without declaring or testing them. */
   readonly commonJsNames: readonly string[]
 }
 
-/** Identifiers by how they occur. Scopes are ignored, which at worst keeps an import that Node.js would keep too. */
+/** Identifiers by how they occur. Scopes are ignored. */
 interface Uses {
   readonly read: Set<string>
   readonly tested: Set<string>
@@ -41,6 +42,8 @@ interface Uses {
   readonly members: Map<string, Set<string>>
   /** Public class fields without an initializer. */
   readonly bareFields: Node[]
+  /** Whether a class with `extends` has public fields. */
+  hasDerivedFields: boolean
 }
 
 /** The returned code has the same lines and the same text for every function. Undefined if it is not JavaScript. */
@@ -54,46 +57,31 @@ export function analyze(code: string): Analysis | undefined {
       required: [],
       doubtful: [],
       members: [],
-      unwrapsDefault: false,
+      defaultMembers: [],
     }
     imports.set(nameOf(source), names)
     return names
   }
-  const exports: string[] = []
-  const stars: string[] = []
+  const declarations = program.body.filter((node) => node.type === 'ImportDeclaration')
+  for (const node of declarations) recordImport(node, uses, namesFrom(node.source))
+  const imported = declarations.flatMap(({ specifiers }) => specifiers.map(({ local }) => local.name))
+  let hasAmbiguousImports = imported.some((name) => uses.exported.has(name) || uses.declared.has(name))
   for (const node of program.body) {
-    if (node.type === 'ImportDeclaration') {
-      recordImport(node, uses, namesFrom(node.source))
-    } else if (node.type === 'ExportAllDeclaration') {
-      if (node.exported) exports.push(nameOf(node.exported))
-      else stars.push(nameOf(node.source))
-    } else if (node.type === 'ExportNamedDeclaration') {
-      exports.push(...node.specifiers.map(({ exported }) => nameOf(exported)))
-      if (node.source)
-        namesFrom(node.source).doubtful.push(...node.specifiers.map(({ local }) => nameOf(local)))
-      const { declaration } = node
-      if (declaration?.type === 'VariableDeclaration')
-        exports.push(...declaration.declarations.flatMap(({ id }) => boundNames(id)))
-      else if (declaration) exports.push(declaration.id.name)
-    }
+    if (node.type !== 'ExportNamedDeclaration' || !node.source) continue
+    namesFrom(node.source).doubtful.push(...node.specifiers.map(({ local }) => nameOf(local)))
+    hasAmbiguousImports = true
   }
-  // Going backwards keeps the positions of the remaining statements valid.
-  const withoutUnusedImports = (text: string): string =>
-    program.body
-      .filter((node) => node.type === 'ImportDeclaration')
-      .reduceRight((edited, node) => withoutUnusedNames(edited, node, uses), text)
+  const isFree = (name: string): boolean =>
+    uses.read.has(name) && !uses.tested.has(name) && !imported.includes(name) && !uses.declared.has(name)
   return {
-    code: withoutUnusedImports(code),
-    ...(uses.bareFields.length > 0 && {
-      codeWithoutBareFields: withoutUnusedImports(uses.bareFields.reduce(withoutField, code)),
-    }),
+    // Going backwards keeps the positions of the remaining statements valid.
+    code: declarations.reduceRight((edited, node) => withoutUnusedNames(edited, node, uses), code),
+    ...(uses.bareFields.length > 0 && { codeWithoutBareFields: uses.bareFields.reduce(withoutField, code) }),
     hasModuleSyntax: program.body.some(({ type }) => /^(Import|Export)/.test(type)),
     imports: [...imports],
-    exports,
-    stars,
-    commonJsNames: ['require', '__dirname', '__filename'].filter(
-      (name) => uses.read.has(name) && !uses.declared.has(name) && !uses.tested.has(name),
-    ),
+    hasAmbiguousFields: uses.bareFields.length > 0 || uses.hasDerivedFields,
+    hasAmbiguousImports,
+    commonJsNames: ['require', 'module', '__dirname', '__filename'].filter(isFree),
   }
 }
 
@@ -102,7 +90,8 @@ function withoutField(code: string, { start, end }: Node): string {
   return `${code.slice(0, start)};${code.slice(start + 1, end).replaceAll(/./g, ' ')}${code.slice(end)}`
 }
 
-function parse(code: string): Program | undefined {
+/** Undefined if the code is not a JavaScript module. */
+export function parse(code: string): Program | undefined {
   const acorn = library('acorn')
   try {
     return acorn.parse(code, { ecmaVersion: 'latest', sourceType: 'module' })
@@ -119,6 +108,7 @@ function usesIn(program: Program): Uses {
     declared: new Set(),
     members: new Map(),
     bareFields: [],
+    hasDerivedFields: false,
   }
   const addMember = (object: AnyNode, key: AnyNode, isComputed: boolean): void => {
     if (
@@ -132,8 +122,15 @@ function usesIn(program: Program): Uses {
     Pattern(node) {
       if (node.type === 'Identifier') uses.declared.add(node.name)
     },
-    ImportDeclaration({ specifiers }) {
-      for (const { local } of specifiers) uses.declared.add(local.name)
+    Class({ superClass, body }) {
+      if (
+        superClass &&
+        body.body.some((one) => one.type === 'PropertyDefinition' && one.key.type !== 'PrivateIdentifier')
+      )
+        uses.hasDerivedFields = true
+    },
+    ExportDefaultDeclaration({ declaration }) {
+      if (declaration.type === 'Identifier') uses.exported.add(declaration.name)
     },
     ExportNamedDeclaration({ source, specifiers }) {
       if (!source) for (const { local } of specifiers) uses.exported.add(nameOf(local))
@@ -156,15 +153,6 @@ function usesIn(program: Program): Uses {
   return uses
 }
 
-function boundNames(pattern: Pattern | null): string[] {
-  if (pattern === null || pattern.type === 'MemberExpression') return []
-  if (pattern.type === 'Identifier') return [pattern.name]
-  if (pattern.type === 'RestElement') return boundNames(pattern.argument)
-  if (pattern.type === 'AssignmentPattern') return boundNames(pattern.left)
-  if (pattern.type === 'ArrayPattern') return pattern.elements.flatMap(boundNames)
-  return pattern.properties.flatMap((one) => boundNames(one.type === 'Property' ? one.value : one))
-}
-
 /** Code that `eval` runs can use any import. */
 function isUsed(name: string, { read, exported }: Uses): boolean {
   return read.has(name) || exported.has(name) || read.has('eval')
@@ -180,7 +168,7 @@ function recordImport({ specifiers }: ImportDeclaration, uses: Uses, names: Impo
     } else if (isUsed(local, uses)) {
       const name = specifier.type === 'ImportSpecifier' ? nameOf(specifier.imported) : 'default'
       names[uses.read.has(local) && !uses.tested.has(local) ? 'required' : 'doubtful'].push(name)
-      if (name === 'default' && members.has('default')) names.unwrapsDefault = true
+      if (name === 'default') names.defaultMembers.push(...members)
     }
   }
 }

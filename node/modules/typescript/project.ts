@@ -7,6 +7,10 @@ import { library } from './libraries.ts'
 import type { TsConfigJson } from 'get-tsconfig'
 
 export interface Project {
+  /** Of tsconfig.json, if there is one. */
+  readonly path?: string
+  /** The folder to which `paths` are relative if there is no `baseUrl`. */
+  readonly pathsFolder?: string | undefined
   readonly options: TsConfigJson.CompilerOptions
   /**
    * Why tsconfig.json cannot be read. A deployment often lacks the file that it extends, so this is an error only for
@@ -22,6 +26,7 @@ export interface Project {
 
 const unconfigured: Project = { options: {}, references: [], includes: () => false, pathsOf: () => [] }
 const reportedProblems = new Set<string>()
+const packageTypes = new Map<string, 'module' | 'other'>()
 const byFolder = new Map<string, Project>()
 const byConfigFile = new Map<string, Project>()
 
@@ -32,12 +37,9 @@ export function projectOf(file: string): Project {
   return nearest.references.map(projectAt).find((project) => project.includes(file)) ?? nearest
 }
 
-/**
- * Whether the file is written for a compiler or bundler, and not for Node.js itself. The two differ in what an unused
- * import and the default import of a CommonJS module mean.
- */
+/** Whether the file is written for a compiler or bundler, and not for Node.js itself. */
 export function expectsCompiler(file: string): boolean {
-  if (isInModulePackage(dirname(file))) return false
+  if (packageTypeOf(file) === 'module') return false
   const { options } = projectOf(file)
   const isForNode = [
     options.allowImportingTsExtensions,
@@ -47,16 +49,28 @@ export function expectsCompiler(file: string): boolean {
   return options.module !== undefined && !isForNode
 }
 
+/** Whether tsc compiles the file to CommonJS. @throws {Error} if that depends on settings that cannot be read */
+export function emitsCommonJs(file: string): boolean {
+  if (/\.[cm]ts$/.test(file) || packageTypeOf(file) === 'module') return file.endsWith('.cts')
+  const { options, problem } = projectOf(file)
+  // A package that exports its sources leaves the format to the project that uses it.
+  if (problem !== undefined && !file.includes('node_modules'))
+    throw unknownSettings(file, 'imports and exports')
+  return expectsCompiler(file) && /^(commonjs|node)/i.test(options.module ?? '')
+}
+
+export function unknownSettings(file: string, syntax: string): Error {
+  return new Error(`The ${syntax} of ${file} depend on compiler settings, but ${projectOf(file).problem}`)
+}
+
 /** The value of `useDefineForClassFields`, whose default depends on the target. */
 export function definesClassFields(options: Project['options']): boolean {
   return options.useDefineForClassFields ?? !/^es([356]|201\d|202[01])$/i.test(options.target ?? '')
 }
 
 /** Without its settings, a deployed class may behave differently than it did in development. Warns once per project. */
-export function warnOfUnknownFields(file: string, isTransformed: boolean): void {
-  if (!isTransformed && isInModulePackage(dirname(file))) return
-  const { problem } = projectOf(file)
-  if (problem === undefined || reportedProblems.has(problem)) return
+export function warnOfUnknownFields(file: string, problem: string): void {
+  if (reportedProblems.has(problem)) return
   reportedProblems.add(problem)
   process.emitWarning(
     `Class fields without an initializer, as in ${file}, are set to undefined, because ${problem}`,
@@ -65,14 +79,31 @@ export function warnOfUnknownFields(file: string, isTransformed: boolean): void 
 
 /** Makes the next load read the settings again, because the user may correct them after a failure. */
 export function forgetProjects(): void {
+  packageTypes.clear()
   byFolder.clear()
   byConfigFile.clear()
 }
 
-function isInModulePackage(folder: string): boolean {
-  const manifest = join(folder, 'package.json')
-  if (existsSync(manifest)) return /"type"\s*:\s*"module"/.test(readFileSync(manifest, 'utf8'))
-  return dirname(folder) !== folder && isInModulePackage(dirname(folder))
+/** The `type` in the nearest package.json above a path. */
+export function packageTypeOf(path: string): 'module' | 'other' {
+  const folder = dirname(path)
+  let type = packageTypes.get(folder)
+  if (type === undefined) {
+    const manifest = join(folder, 'package.json')
+    if (existsSync(manifest))
+      type = /"type"\s*:\s*"module"/.test(readFileSync(manifest, 'utf8')) ? 'module' : 'other'
+    else type = folder === path ? 'other' : packageTypeOf(folder)
+    packageTypes.set(folder, type)
+  }
+  return type
+}
+
+/** TypeScript 6 changed these defaults, so they apply only if the project has an earlier version installed. */
+function earlierDefaults(folder: string): Project['options'] {
+  const manifest = join(folder, 'node_modules/typescript/package.json')
+  if (!existsSync(manifest)) return dirname(folder) === folder ? {} : earlierDefaults(dirname(folder))
+  const isEarlier = /"version"\s*:\s*"[1-5]\./.test(readFileSync(manifest, 'utf8'))
+  return isEarlier ? { target: 'es5', module: 'commonjs', strict: false, esModuleInterop: false } : {}
 }
 
 function nearestProject(folder: string): Project {
@@ -99,8 +130,13 @@ function readProject(path: string): Project {
   try {
     const config = parseTsconfig(path, fileCache)
     const matchFile = createFilesMatcher({ path, config }, process.platform === 'linux')
+    const options = { ...earlierDefaults(dirname(path)), ...config.compilerOptions }
+    // The library records under a symbol which of the extended files has set `paths`.
+    const [pathsKey] = Object.getOwnPropertySymbols(options)
     return {
-      options: config.compilerOptions ?? {},
+      path,
+      options,
+      pathsFolder: pathsKey === undefined ? dirname(path) : (Reflect.get(options, pathsKey) as string),
       references: (config.references ?? []).map((reference) =>
         resolve(dirname(path), reference.path, reference.path.endsWith('.json') ? '' : 'tsconfig.json'),
       ),
@@ -108,7 +144,7 @@ function readProject(path: string): Project {
       pathsOf: createPathsMatcher({ path, config }) ?? unconfigured.pathsOf,
     }
   } catch (error) {
-    return { ...unconfigured, problem: `${path} cannot be read: ${describeThrown(error).message}` }
+    return { ...unconfigured, path, problem: `${path} cannot be read: ${describeThrown(error).message}` }
   } finally {
     // Only the keys of the library's cache tell which files it has read for `extends`.
     for (const key of fileCache.keys()) {

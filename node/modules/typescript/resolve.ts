@@ -1,6 +1,7 @@
-// Resolves the specifiers that TypeScript accepts and Node.js does not. What Node.js resolves keeps its meaning.
+// Resolves the specifiers that TypeScript accepts and Node.js does not.
 import { statSync } from 'node:fs'
-import { join } from 'node:path'
+import { isBuiltin } from 'node:module'
+import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { noteConsulted } from './consulted-files.ts'
 import { projectOf } from './project.ts'
@@ -13,11 +14,26 @@ const extensions = ['.ts', '.tsx', '.js', '.jsx', '.mts', '.mjs', '.json']
 const notFound =
   /^(ERR_)?(MODULE_NOT_FOUND|UNSUPPORTED_DIR_IMPORT|INVALID_MODULE_SPECIFIER|PACKAGE_IMPORT_NOT_DEFINED|PACKAGE_PATH_NOT_EXPORTED)$/
 
-export function isRelative(specifier: string): boolean {
+function isRelative(specifier: string): boolean {
   return /^\.\.?(\/|$)/.test(specifier)
 }
 
-/** @throws the error of Node.js, if no file matches */
+/** The file that tsc takes for a path or an alias. It prefers `cart.ts` to `cart.js`, and an alias to a package. */
+export function findSource(specifier: string, importer: string): string | undefined {
+  if (isBuiltin(specifier) || /^troupe(\/|$)/.test(specifier)) return undefined
+  const isFolder = /(^|\/)\.\.?$/.test(specifier)
+  const paths = isRelative(specifier)
+    ? [join(dirname(importer), specifier, isFolder ? '/' : '')]
+    : projectOf(importer)
+        .pathsOf(specifier)
+        .filter((path) => !path.includes('node_modules'))
+  const found = paths.flatMap(candidatesFor).find(isFile)
+  // An alias may only supply the types of a package, and `baseUrl` may match a file such as redis.json by accident.
+  const isCode = found !== undefined && /(?<!\.d)\.[cm]?tsx?$/.test(found)
+  return isCode ? found : undefined
+}
+
+/** Tries the resolution of Node.js first. @throws the error of Node.js, if no file matches */
 export function resolveLikeTypeScript(
   specifier: string,
   parentUrl: string,
@@ -44,8 +60,8 @@ export function resolveLikeTypeScript(
 function candidatesFor(path: string): string[] {
   const source = path.replace(/\.([cm]?)jsx?$/, '.$1ts')
   return [
-    path,
     ...(source === path ? [] : [source, `${source}x`]),
+    path,
     ...extensions.map((extension) => path + extension),
     ...extensions.map((extension) => join(path, `index${extension}`)),
   ]

@@ -1,73 +1,160 @@
-// Compiles the TypeScript that Node.js cannot run, such as enums, decorators and JSX, with SWC.
+// Compiles a file with the TypeScript compiler, without checking types.
+//
+// The compiler reads no more than the output depends on. That is usually the file alone, with the modules whose names it
+// exports again. Decorator metadata and computed enums depend on types, so for those it reads the whole project, once.
+import { dirname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { fileStamp } from './cache.ts'
 import { library } from './libraries.ts'
-import { definesClassFields } from './project.ts'
+import { definesClassFields, emitsCommonJs, unknownSettings } from './project.ts'
+import { reexportedSpecifiers, syntaxNeedsOf } from './syntax-needs.ts'
+import type * as TypeScript from 'typescript-api'
 import type { Project } from './project.ts'
 
-/** The result has an inline source map. @throws {SyntaxError} whose stack names the file and the line */
-export function transform(file: string, source: string, project: Project): string {
-  const { transformSync } = library('@swc/wasm')
-  try {
-    return withImportedEnumValues(transformSync(source, optionsFor(file, project)).code)
-  } catch (thrown) {
-    // SWC throws a report with a message, the location and an excerpt.
-    const report = String(thrown)
-    const message = /^\s*[x×] (.*)/m.exec(report)?.[1] ?? report
-    const error = new SyntaxError(project.problem === undefined ? message : `${message}; ${project.problem}`)
-    error.stack = `${String(error)}\n    at ${pathToFileURL(file).href}:${/:(\d+):\d+\]/.exec(report)?.[1] ?? 1}`
-    throw error
-  }
+/** The stamps of the other files that the compiler has read, by path. */
+export type Inputs = Record<string, string>
+
+export interface Transformed {
+  /** Has an inline source map. */
+  readonly code: string
+  readonly isCommonJs: boolean
+  readonly inputs: Inputs
 }
 
-/**
- * SWC sees one file, so it does not know the value of an enum member that comes from an import. It gives the next member
- * `undefined`, and maps a string back to its name as if it were a number. This decides both at run time, on the same line.
- */
-function withImportedEnumValues(code: string): string {
-  let previous = '-1'
-  return code.replaceAll(
-    /^( +)([\w$]+)\[\2\[(".*?")\] = (.+)\] = \3;$/gm,
-    (line: string, ...[indent, name, key, given]: string[]) => {
-      const value = given === 'void 0' ? `${previous} + 1` : given
-      previous = `${name}[${key}]`
-      return Number.isFinite(Number(value))
-        ? line
-        : `${indent}if (typeof (${previous} = ${value}) !== "string") ${name}[${previous}] = ${key};`
-    },
+interface Compilation {
+  readonly program: TypeScript.Program
+  readonly inputs: Inputs
+}
+
+/** The settings that affect what the output does. The others concern checking, or where the output goes. */
+const relevantOption =
+  /^(strict.*|jsx.+|paths|baseUrl|rootDirs|customConditions|esModuleInterop|experimentalDecorators|emitDecoratorMetadata|verbatimModuleSyntax|isolatedModules)$/
+
+/** By their settings. A program takes much memory, and is needed only while an app loads. */
+const wholeProjects = new Map<string, Compilation>()
+
+export function releasePrograms(): void {
+  wholeProjects.clear()
+}
+
+/** @throws {SyntaxError} whose stack names the file and the line */
+export function transform(file: string, source: string, project: Project): Transformed {
+  const ts = library('typescript-api')
+  const parsed = ts.createSourceFile(file, source, ts.ScriptTarget.Latest, true)
+  const needs = syntaxNeedsOf(parsed)
+  if (project.problem !== undefined && (needs.hasDecorators || needs.hasAmbiguousFields))
+    throw unknownSettings(file, needs.hasDecorators ? 'decorators' : 'class fields')
+  const isCommonJs = emitsCommonJs(file) && !needs.needsEsModule
+  const options = optionsFor(project, isCommonJs)
+  const needsTypes =
+    needs.hasOuterConstants || (needs.hasDecorators && options.emitDecoratorMetadata === true)
+  const { program, inputs } = needsTypes
+    ? wholeProject(parsed, project, options)
+    : singleFile(parsed, options)
+  return { code: emit(program, file), isCommonJs, inputs }
+}
+
+function emit(program: TypeScript.Program, file: string): string {
+  const url = pathToFileURL(file).href
+  const parsed = program.getSourceFile(file)
+  const [mistake] = program.getSyntacticDiagnostics(parsed)
+  if (mistake !== undefined) {
+    const error = new SyntaxError(
+      library('typescript-api').flattenDiagnosticMessageText(mistake.messageText, ' '),
+    )
+    error.stack = `${String(error)}\n    at ${url}:${mistake.file.getLineAndCharacterOfPosition(mistake.start).line + 1}`
+    throw error
+  }
+  const output = { code: '', map: '{}' }
+  program.emit(parsed, (name, text) => void (output[name.endsWith('.map') ? 'map' : 'code'] = text))
+  const map = Buffer.from(JSON.stringify({ ...(JSON.parse(output.map) as object), sources: [url] }))
+  return output.code.replace(
+    /(sourceMappingURL=).*$/,
+    `$1data:application/json;base64,${map.toString('base64')}`,
   )
 }
 
-function optionsFor(file: string, { options, problem }: Project): object {
-  const isLegacy = options.experimentalDecorators === true
-  return {
-    filename: file,
-    sourceFileName: pathToFileURL(file).href,
-    sourceMaps: 'inline',
-    inlineSourcesContent: false,
-    swcrc: false,
-    isModule: 'unknown',
-    module: { type: file.endsWith('.cts') ? 'commonjs' : 'nodenext' },
-    jsc: {
-      target: 'esnext',
-      keepClassNames: true,
-      experimental: { keepImportAttributes: true },
-      // The two kinds of decorators get different arguments, so none is accepted if the settings are unknown.
-      parser: { syntax: 'typescript', tsx: file.endsWith('x'), decorators: problem === undefined },
-      transform: {
-        ...(isLegacy
-          ? { legacyDecorator: true, decoratorMetadata: options.emitDecoratorMetadata === true }
-          : { decoratorVersion: '2023-11' }),
-        useDefineForClassFields: definesClassFields(options),
-        verbatimModuleSyntax: options.verbatimModuleSyntax === true,
-        react:
-          options.jsx === 'react'
-            ? {
-                runtime: 'classic',
-                pragma: options.jsxFactory ?? 'React.createElement',
-                pragmaFrag: options.jsxFragmentFactory ?? 'React.Fragment',
-              }
-            : { runtime: 'automatic', importSource: options.jsxImportSource ?? 'react' },
-      },
-    },
+function singleFile(root: TypeScript.SourceFile, given: TypeScript.CompilerOptions): Compilation {
+  const ts = library('typescript-api')
+  const options = { ...given, noLib: true, isolatedModules: false }
+  const { host, inputs } = hostFor(root, options)
+  host.resolveModuleNameLiterals = (literals, path, _reference, _options, importer) => {
+    const needed = reexportedSpecifiers(importer, importer !== root)
+    return literals.map(({ text }) =>
+      needed.has(text) ? ts.resolveModuleName(text, path, options, host) : { resolvedModule: undefined },
+    )
   }
+  return { program: ts.createProgram([root.fileName], options, host), inputs }
+}
+
+function wholeProject(
+  root: TypeScript.SourceFile,
+  { path }: Project,
+  options: TypeScript.CompilerOptions,
+): Compilation {
+  const ts = library('typescript-api')
+  const key = JSON.stringify([path, options])
+  const known = wholeProjects.get(key)
+  const copy = known?.program.getSourceFile(root.fileName)
+  if (known && copy?.text === root.text && !known.program.isSourceFileFromExternalLibrary(copy)) return known
+  const { host, inputs } = hostFor(root, options)
+  inputs[resolve(root.fileName)] = fileStamp(root.fileName)
+  const included =
+    path === undefined
+      ? []
+      : ts.parseJsonSourceFileConfigFileContent(
+          ts.readJsonConfigFile(path, (name) => host.readFile(name)),
+          ts.sys,
+          dirname(path),
+        ).fileNames
+  const compilation = { program: ts.createProgram([root.fileName, ...included], options, host), inputs }
+  wholeProjects.set(key, compilation)
+  return compilation
+}
+
+/** The host records the files that it reads, and does not parse the root again. */
+function hostFor(
+  root: TypeScript.SourceFile,
+  options: TypeScript.CompilerOptions,
+): { host: TypeScript.CompilerHost; inputs: Inputs } {
+  const ts = library('typescript-api')
+  const inputs: Inputs = {}
+  const host = ts.createCompilerHost(options)
+  const parse = host.getSourceFile.bind(host)
+  host.jsDocParsingMode = ts.JSDocParsingMode.ParseForTypeInfo
+  host.readFile = (file) => {
+    inputs[resolve(file)] = fileStamp(file)
+    return ts.sys.readFile(file)
+  }
+  host.getSourceFile = (file, how) => {
+    if (resolve(file) !== resolve(root.fileName)) return parse(file, how)
+    return Object.assign(root, typeof how === 'object' && { impliedNodeFormat: how.impliedNodeFormat })
+  }
+  return { host, inputs }
+}
+
+function optionsFor(
+  { options, path, pathsFolder }: Project,
+  isCommonJs: boolean,
+): TypeScript.CompilerOptions {
+  // Unlike `commonjs`, the `node` formats keep `import()`.
+  const commonJs = /^node/i.test(options.module ?? '') ? 'nodenext' : 'commonjs'
+  const json = {
+    ...Object.fromEntries(Object.entries(options).filter(([name]) => relevantOption.test(name))),
+    module: isCommonJs ? commonJs : 'preserve',
+    // `esnext` would keep standard decorators, which Node.js cannot run.
+    target: 'es2024',
+    useDefineForClassFields: definesClassFields(options),
+    jsx: options.jsx === 'react' ? 'react' : 'react-jsx',
+    lib: ['esnext'],
+    types: [],
+    allowJs: true,
+    noCheck: true,
+    sourceMap: true,
+    newLine: 'lf',
+    // A file that is compiled alone reads an imported `const enum` at run time.
+    preserveConstEnums: true,
+  }
+  const converted = library('typescript-api').convertCompilerOptionsFromJson(json, dirname(path ?? '.'))
+  return { ...converted.options, pathsBasePath: pathsFolder, suppressOutputPathCheck: true }
 }

@@ -1,6 +1,6 @@
 // The test of an app, as its author writes it once for the simulator, the chaos harness and scenarios.
 import { App, defineApp } from '../../../node/apps/app.ts'
-import { registerModuleHooks } from '../../../node/modules/module-hooks.ts'
+import { importUserModule } from '../../../node/modules/module-hooks.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { mayRetry } from '../../../runtime/messaging/outage.ts'
 import type { TypedClient } from '../../../node/client/app-types.ts'
@@ -73,8 +73,7 @@ export const workloadOvertimeMs = 300_000
 
 /** Imports a module that exports an app and the options of `simulateApp`. @throws {Fault} `file-unloadable` */
 export async function loadAppTest(url: string): Promise<AppTest> {
-  registerModuleHooks()
-  const module: unknown = await import(url).catch((error: unknown) => {
+  const module: unknown = await importUserModule(url).catch((error: unknown) => {
     throw Fault.wrap(error, 'file-unloadable', `Cannot load ${url}`)
   })
   const values = [...new Set<unknown>(Object.values(module as object))]

@@ -14,6 +14,10 @@ export const habits: Record<string, ProjectFiles> = {
     'main.ts': "export { default as Shape, seven as value } from './a'",
     'a.ts': `export default interface Shape {}\n${seven}`,
   },
+  'a default import from a file that has only types': {
+    'main.ts': "import Shape from './a.ts'\nexport const value: Shape = 7",
+    'a.ts': 'export default interface Shape {}',
+  },
   'an index file': { 'main.ts': from('./lib'), 'lib/index.ts': seven },
   '.js for .ts': { 'main.ts': from('./a.js'), 'a.ts': seven },
   'a .js file beside its source': {

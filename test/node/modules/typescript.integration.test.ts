@@ -114,7 +114,7 @@ test('compiles a file again when it or its settings change', () => {
 test.each([
   ['commonjs', 'es2021', 'ada'],
   ['commonjs', 'es2022', undefined],
-  ['module', 'es2021', undefined],
+  ['module', 'es2021', 'ada'],
 ])('a declared field in a %s package for %s has the value %s', async (type, target, name) => {
   using project = projectWith({
     'package.json': { type },

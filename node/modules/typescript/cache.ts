@@ -1,0 +1,44 @@
+// Keeps the loader's results for other threads and later starts. They are stored in the compile cache of Node.js, which
+// is separate for each user and each version of Node.js.
+import { hash, randomUUID } from 'node:crypto'
+import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import module from 'node:module'
+import { join } from 'node:path'
+import { packageVersion } from '../../version.ts'
+
+export function digestOf(text: string): string {
+  return hash('sha256', text)
+}
+
+/** Changes when the file is written, created or deleted. */
+export function fileStamp(file: string): string {
+  const stats = statSync(file, { throwIfNoEntry: false })
+  return stats === undefined ? 'missing' : `${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`
+}
+
+export function readCache(key: string): unknown {
+  const entry = entryOf(key)
+  try {
+    return entry === undefined ? undefined : JSON.parse(readFileSync(entry, 'utf8'))
+  } catch {
+    return undefined
+  }
+}
+
+export function writeCache(key: string, value: unknown): void {
+  const entry = entryOf(key)
+  if (entry === undefined) return
+  const draft = `${entry}.${randomUUID()}`
+  try {
+    writeFileSync(draft, JSON.stringify(value), { mode: 0o600 })
+    renameSync(draft, entry)
+  } catch {
+    // Without the entry, the next start computes the value again.
+  }
+}
+
+function entryOf(key: string): string | undefined {
+  if (module.getCompileCacheDir() === undefined) module.enableCompileCache()
+  const folder = module.getCompileCacheDir()
+  return folder && join(folder, `troupe-${digestOf(`${packageVersion()} ${key}`)}.json`)
+}
