@@ -2,13 +2,14 @@
 import { Fault } from '../../runtime/fault.ts'
 import { loadedApps } from '../apps/app.ts'
 import { defineCliCommand } from '../apps/app-command.ts'
-import { option, repeated, text } from '../commands/parameters.ts'
+import { file, option, repeated, text } from '../commands/parameters.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
 import { checkRelease } from '../release/check-release.ts'
 import { findingLines } from '../release/findings.ts'
 import { openStores } from '../release/open-stores.ts'
 import { loadConfiguration } from '../service/configuration.ts'
 import { loadDefinitions } from '../service/doctor/startup-checks.ts'
+import { variablesIn } from '../service/env-file.ts'
 import { program } from '../service/program.ts'
 import { defaultDataFolder, settingTable } from '../service/settings.ts'
 import { withTargetOptions } from './target-options.ts'
@@ -37,14 +38,17 @@ export const check: CliCommand = defineCliCommand({
       ),
     ),
     config: program.parameters.config,
+    envFile: option(file('file of environment variables; those that are set already are kept')),
     app,
     load,
     data,
     store,
     passphraseFile,
   },
-  async run({ from, ...flags }, { env, signal, stderr }) {
-    const { settings } = await loadConfiguration(flags, env)
+  async run({ from, envFile, ...flags }, { env, signal, stderr }) {
+    const variables = envFile === undefined ? {} : variablesIn(envFile)
+    Object.assign(process.env, variables)
+    const { settings } = await loadConfiguration(flags, { ...variables, ...env })
     if (settings.app.length + settings.load.length === 0)
       throw new Fault('argument-missing', 'Cannot check a release: no app is given', {
         hint: 'Add --app FILE or --config FILE.',
@@ -81,6 +85,10 @@ export async function isAppCommand(given: SessionOptions): Promise<boolean> {
   const has = (pattern: RegExp): boolean => given.words.some((word) => pattern.test(word.text))
   const { input } = await withTargetOptions(given, undefined)
   if (input.url !== undefined) return true
+  // The app is evaluated only once, here, so it needs its variables already.
+  const words = given.words.flatMap((word) => word.text.split(/(?<=^--env-file)=/))
+  const envFile = words.find((_, index) => words[index - 1] === '--env-file')
+  if (envFile !== undefined) Object.assign(process.env, variablesIn(envFile))
   const { settings } = await loadConfiguration(
     { app: input.app, load: input.load, config: input.config },
     process.env,

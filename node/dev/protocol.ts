@@ -22,12 +22,14 @@ export interface Started {
   readonly hasFrontEnd: boolean
   /** Worker threads import the files on disk, so a version that has them cannot be started again after a change. */
   readonly hasThreads: boolean
+  /** Whether a debugger can attach, and so pause the process. */
+  readonly isInspected: boolean
 }
 
 /** One request is pending at a time. A `connection` comes with a socket and has no response. */
 export type Request =
   | { readonly type: 'load'; readonly session: DevSession }
-  | { readonly type: 'start' | 'stop' | 'connection' }
+  | { readonly type: 'start' | 'stop' | 'ping' | 'connection' }
 
 export type Report =
   | { readonly type: 'done'; readonly started?: Started | undefined }

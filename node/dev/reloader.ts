@@ -89,8 +89,10 @@ export class Reloader {
     this.#deps.port.hold()
     if (current === undefined) return undefined
     try {
-      await current.version.stop()
-      if (!current.started.hasThreads) return current.version
+      // A process at a breakpoint cannot stop by itself. The next version recovers its data as after a crash.
+      const isPaused = current.started.isInspected && !(await current.version.responds())
+      if (!isPaused) await current.version.stop()
+      if (!isPaused && !current.started.hasThreads) return current.version
       await current.version.kill()
     } catch (error) {
       await this.#discard(current.version, error)

@@ -1,4 +1,5 @@
 // The process of one version under `troupe dev`. It imports Troupe in advance, and the app when it is told to.
+import { existsSync } from 'node:fs'
 import { enableCompileCache, registerHooks } from 'node:module'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
@@ -9,6 +10,7 @@ import { familyModule } from '../modules/families.ts'
 import { registerModuleHooks } from '../modules/module-hooks.ts'
 import { warmUpCompiler } from '../modules/typescript/compile.ts'
 import { consultedFileListeners } from '../modules/typescript/consulted-files.ts'
+import { isProjectFile } from '../modules/typescript/source.ts'
 import { loadConfiguration } from '../service/configuration.ts'
 import { checkApps } from '../service/doctor/startup-checks.ts'
 import { devVariables } from '../service/env-file.ts'
@@ -47,6 +49,13 @@ function reportFile(url: unknown): void {
   report({ type: 'file', path, stamp: stampOf(path) })
 }
 
+/** Reports this package.json, or else the nearest one above it. */
+function reportManifest(url: URL): void {
+  const above = new URL('../package.json', url)
+  if (existsSync(url)) reportFile(url.href)
+  else if (above.href !== url.href) reportManifest(above)
+}
+
 /** Includes files that are imported later, and those that do not exist yet. */
 function reportImports(): void {
   consultedFileListeners.add((path) => reportFile(pathToFileURL(path).href))
@@ -55,6 +64,9 @@ function reportImports(): void {
       try {
         const resolved = nextResolve(specifier, context)
         reportFile(resolved.url)
+        // The package.json of a workspace decides which file its name refers to.
+        if (/^[\w@#][^:]*$/.test(specifier) && isProjectFile(resolved.url))
+          reportManifest(new URL('package.json', resolved.url))
         return resolved
       } catch (error) {
         reportFile((error as { url?: unknown }).url)
@@ -93,6 +105,7 @@ async function start(): Promise<Started> {
     apps: service.node.apps.specs.map(({ name }) => name),
     hasFrontEnd: service.node.apps.specs.some(({ web }) => web !== undefined),
     hasThreads: options.threads !== 0,
+    isInspected: process.features.inspector && process.getBuiltinModule('node:inspector').url() !== undefined,
   }
 }
 
@@ -124,6 +137,10 @@ async function stop(): Promise<undefined> {
 process.on('message', (request: Request, socket) => {
   if (request.type === 'connection') {
     if (socket !== undefined) running?.listener.server.emit('connection', socket as Socket)
+    return
+  }
+  if (request.type === 'ping') {
+    report({ type: 'done' })
     return
   }
   const result = request.type === 'load' ? load(request.session) : request.type === 'start' ? start() : stop()

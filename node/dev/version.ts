@@ -11,6 +11,8 @@ import type { DevSession, Report, Request, Started } from './protocol.ts'
 export const devStartMsMax = 60_000
 /** How long `troupe dev` waits for the previous version to stop before it kills it. */
 export const devStopMsMax = 15_000
+/** A process with an open inspector that does not respond for this long is taken to be at a breakpoint. */
+const pausedAfterMs = 2_000
 
 const entry = new URL(`./version-entry.${import.meta.url.endsWith('.ts') ? 'ts' : 'js'}`, import.meta.url)
 
@@ -50,6 +52,13 @@ export class Version {
   /** Releases the data folder. The process stays, and can start the same code again. */
   async stop(): Promise<void> {
     await this.#request({ type: 'stop' }, devStopMsMax)
+  }
+
+  async responds(): Promise<boolean> {
+    return await this.#request({ type: 'ping' }, pausedAfterMs).then(
+      () => true,
+      () => false,
+    )
   }
 
   accept(socket: Socket): void {

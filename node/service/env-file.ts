@@ -10,16 +10,30 @@ import type { Environment } from './settings.ts'
 export function variablesIn(file: string): Environment {
   try {
     const text = decodeFile(readFileSync(file), file).replaceAll(/\r\n?/g, '\n')
-    // Node.js ends a value at its second quotation mark, and ignores the rest of the line.
-    const [, cut] = /^(?:export )?(\w+)=(["'])(?:(?!\2).)*\2[ \t]*[^\s#]/m.exec(text) ?? []
-    if (cut !== undefined)
-      throw new Error(`the value of ${cut} contains its own quotation mark; enclose it in the other kind`)
+    checkSyntax(text)
     const all = parseEnv(text)
     return Object.fromEntries(Object.entries(all).filter(([name]) => process.env[name] === undefined))
   } catch (error) {
-    throw new Fault('config-unreadable', `Cannot read "${file}": ${describeThrown(error).message}`, {
-      hint: 'Pass a text file with NAME=VALUE lines.',
+    const message = Fault.is(error)
+      ? error.message
+      : `Cannot read "${file}": ${describeThrown(error).message}`
+    throw new Fault('config-unreadable', message, {
+      hint: 'Pass a UTF-8 file with NAME=VALUE lines.',
     })
+  }
+}
+
+/** Node.js skips the lines that it does not understand, and cuts a value at its second quotation mark. */
+function checkSyntax(text: string): void {
+  const entries = /^[ \t]*(?:(?:export +)?([\w.-]+)[ \t]*=[ \t]*((["'`])[^]*?\3)?)?(.*)/gm
+  for (const { 1: name, 2: quoted, 4: rest = '', index } of text.matchAll(entries)) {
+    if (/^\s*(#|$)/.test(rest)) continue
+    if (name === undefined)
+      throw new Error(`line ${text.slice(0, index).split('\n').length} is not NAME=VALUE`)
+    if (quoted === undefined ? /^["'`]/.test(rest) : quoted.includes('\n'))
+      throw new Error(`the value of ${name} has no closing quotation mark`)
+    if (quoted !== undefined)
+      throw new Error(`the value of ${name} contains its own quotation mark; enclose it in the other kind`)
   }
 }
 

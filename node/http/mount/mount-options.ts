@@ -25,17 +25,20 @@ interface LoginRequest {
 type MountUser =
   | {
       readonly id: string
-      readonly roles?: readonly string[] | undefined
+      readonly roles?: readonly string[] | null | undefined
       readonly attributes?: Readonly<Record<string, unknown>> | undefined
     }
+  | false
   | null
   | undefined
+
+type RequestHeaders = IncomingHttpHeaders | Iterable<[string, string]>
 
 /** With `typeof app` as `A`, reads have that app's types. */
 export interface Mount<A extends AppTypes = never> {
   /** Reads as the user of a request, to render a page on the server. Call it once for each request. */
   readerFor(
-    headers: IncomingHttpHeaders | Iterable<[string, string]>,
+    headers: RequestHeaders | Promise<RequestHeaders>,
   ): [A] extends [never] ? PageReader : TypedPageReader<A>
 }
 

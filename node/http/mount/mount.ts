@@ -43,8 +43,9 @@ export function mount(context: HttpContext, server: Server, options: MountOption
     upgrade: (request, connection, head) => listener.upgrade(adopt(request), connection, head),
   })
   return {
-    readerFor: (given) =>
+    readerFor: (pending) =>
       pageReader(context, async () => {
+        const given = await pending
         const entries = Symbol.iterator in given ? [...given] : Object.entries(given)
         const headers = Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), value]))
         const request = { headers, socket: {} }
@@ -89,8 +90,9 @@ async function identify(
     throw new Fault('request-failed', 'Cannot check the login', { hint: "Retry, or see the server's log." })
   })
   const user = await inTime(node.runtime.host.clock, authenticateMsMax, finding)
-  if (user === undefined || user === null) return anonymous
-  const { id, roles = [], attributes } = user
+  if (user === undefined || user === null || user === false) return anonymous
+  const { id, attributes } = user
+  const roles = user.roles ?? []
   if (typeof id !== 'string' || id === '' || !Array.isArray(roles))
     throw new TypeError(
       '"authenticate" must return nothing, or a user whose id is text and whose roles are a list',

@@ -26,10 +26,11 @@ export interface MessageDescriptions {
 
 export function describeMessages(node: Node): MessageDescriptions {
   const { paths, schemas }: MessageDescriptions = { paths: {}, schemas: {} }
+  const takenIds = new Set<string>()
   for (const exposed of exposedMessages(node)) {
     const { definition, message, handler, roles } = exposed
     const action = handler.isGenerator ? 'stream' : 'ask'
-    const operationId = `${action}_${definition.name}_${message}`
+    const operationId = distinctId(`${action}_${definition.name}_${message}`, takenIds)
     const payload = hoist(payloadSchema(exposed), `${operationId}_payload`, schemas)
     const body = {
       type: 'object',
@@ -61,6 +62,17 @@ export function describeMessages(node: Node): MessageDescriptions {
       }
   }
   return { paths, schemas }
+}
+
+/** Generators make one function name of `add-item`, `add_item` and `addItem`, so each later ID gets a number. */
+function distinctId(wanted: string, taken: Set<string>): string {
+  for (let count = 1; ; count++) {
+    const id = count === 1 ? wanted : `${wanted}_${count}`
+    const letters = id.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
+    if (taken.has(letters)) continue
+    taken.add(letters)
+    return id
+  }
 }
 
 function* exposedMessages({ definitions, entityManager, apps }: Node): Generator<ExposedMessage> {

@@ -89,6 +89,31 @@ test('dev stops in a command, a handler and a step, also after a change of .env 
   await expectStops('two')
 })
 
+test('dev reloads without a failure while it is paused at a breakpoint', async () => {
+  const port = await freePort()
+  const { project, run, go } = await start(['dev', '--inspect'], { NODE_OPTIONS: `--inspect-port=${port}` })
+  let errors = ''
+  run.child.stderr?.on('data', (chunk) => (errors += chunk))
+  const [target]: any = await (await fetch(`http://127.0.0.1:${port}/json`)).json()
+  await attach(target.webSocketDebuggerUrl, () => {
+    project.write({ '.env': 'WORD=two\nTROUPE_APP=./app.ts' })
+    return new Promise(() => {})
+  })
+  await expect(go()).rejects.toThrow('fetch failed')
+  await run.until(/Reloaded/)
+  expect(await go()).toEqual(['two', 'shell'])
+  expect(errors).not.toContain('did not stop')
+})
+
+test('check gives the variables of --env-file to the app', async () => {
+  using project = scratchProject({ 'app.ts': 'throw new Error(`saw ${process.env.WORD}`)', vars: 'WORD=one' })
+  const run = new ProgramRun(['check', '--app', './app.ts', '--env-file', 'vars'], {}, project.folder)
+  let errors = ''
+  run.child.stderr?.on('data', (chunk) => (errors += chunk))
+  await run.ended
+  expect(errors).toContain('saw one')
+})
+
 test('serve reads --env-file; a worker at a breakpoint has not stalled, and one in an endless loop has', async () => {
   const words = ['serve', '--env-file', '.env', '--threads', '1', '--thread-stall', '1s']
   const { go, run, address } = await start(words, {

@@ -66,3 +66,17 @@ test('describes a payload that has a date, and a part whose ID has a slash', asy
     ['Oslo', 1].map((city) => validate({ key: 'a', payload: { at: '2026-01-01', place: { city } } })),
   ).toEqual([true, false])
 })
+
+test('numbers the operations whose names a generator would merge', async () => {
+  const box = defineEntity('box', { state: () => ({}), on: { 'a-b': () => 1, a_b: () => 2 } })
+  const access = { box: { role: 'user', messages: ['a-b', 'a_b'] } } as const
+  const other = await serveInProcess({ apps: [defineApp({ name: 'boxes', entities: [box], access })] })
+  const { paths }: any = await other
+    .fetch('/api/v1/openapi.json?builtIn=false')
+    .then((response) => response.json())
+    .finally(() => other.stop())
+  expect(Object.values<any>(paths).map(({ post }) => post.operationId)).toEqual([
+    'ask_box_a-b',
+    'ask_box_a_b_2',
+  ])
+})

@@ -13,3 +13,14 @@ test('JSON needs the other kind of quotation marks', () => {
   writeFileSync(file, 'RATES="{"a":1}"')
   expect(() => variablesIn(file)).toThrow('the value of RATES contains')
 })
+
+test.each([
+  ['# keys\nKEY="one\ntwo"\n\nSHOP: tea', 'line 5 is not NAME=VALUE'],
+  ['SHOP="tea\nCITY="Oslo"', 'the value of SHOP has no closing'],
+  ['export SHOP = "tea', 'the value of SHOP has no closing'],
+  [' SHOP = "a\\"b"', 'the value of SHOP contains'],
+])('refuses %j', (text, message) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-env-'))
+  writeFileSync(join(folder.path, '.env'), text)
+  expect(() => variablesIn(join(folder.path, '.env'))).toThrow(message)
+})

@@ -52,6 +52,16 @@ test('reads through the view and the rules, also after a link from another site'
   await expect(mount.readerFor({}).view('wallet', 'ada')).rejects.toMatchObject({ code: 'auth-required' })
 })
 
+test('takes a promise of headers, null for no roles and false for a visitor', async () => {
+  const other = service.mount<typeof app>(createServer(), {
+    path: '/t',
+    authenticate: ({ cookies: { id } }) => id !== undefined && { id, roles: null },
+  })
+  const ada = other.readerFor(Promise.resolve({ Cookie: 'id=ada' }))
+  expect((await ada.view('wallet', 'ada')).value.text).toBe('ada sees 1')
+  await expect(other.readerFor({}).view('wallet', 'ada')).rejects.toMatchObject({ code: 'auth-required' })
+})
+
 test('hooks render an initial value only for its own entity or query, and its own login', async () => {
   const ada = mount.readerFor({ cookie: 'id=ada' })
   const [view, list] = [
