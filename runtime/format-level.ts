@@ -48,7 +48,7 @@ export const formatLevels = {
   agentArchivedTurns: 4,
   agentRepeatedApprovals: 4,
   agentReplacedTurns: 5,
-  agentStreamedReasoning: 5,
+  agentStreamedParts: 5,
   agentChildren: 5,
   agentUploads: 5,
 

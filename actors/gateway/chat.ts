@@ -5,11 +5,11 @@ import { internalKey } from './keys/key-store.ts'
 import { ChatCollector, normalizeChat } from './protocol/chat-collector.ts'
 import { badResponse } from './protocol/errors.ts'
 import { parseResponse } from './protocol/events.ts'
-import { imagesOf, reasoningOf, sourcesOf } from './protocol/reply-extras.ts'
+import { PartCollector } from './protocol/reply-parts.ts'
 import { newId } from './system-sources.ts'
 import type { Self } from 'troupe'
 import type { Gateway } from './gateway.ts'
-import type { ChatSource } from './protocol/reply-extras.ts'
+import type { PartChange, ReplyPart } from './protocol/reply-parts.ts'
 import type { ChatMessage, ChatRequest, ChatResponse, StreamEvent } from './protocol/types.ts'
 import type { RequestRecord } from './statistics.ts'
 
@@ -20,12 +20,8 @@ export const runningGateways: Map<string, Gateway> = new Map()
 export interface ChatResult extends RequestRecord {
   readonly message: ChatMessage
   readonly finishReason: string
-  /** @internal The readable reasoning of a streamed reply. */
-  readonly reasoning?: string
-  /** @internal The pages that a streamed reply cites. */
-  readonly sources?: readonly ChatSource[]
-  /** The data URLs of generated images, if there are any. */
-  readonly images?: readonly string[]
+  /** @internal The parts of a streamed reply, unless it is one text that is followed by the tool calls. */
+  readonly parts?: readonly ReplyPart[]
 }
 
 export interface ChatOptions {
@@ -41,34 +37,30 @@ export interface ChatOptions {
   readonly signal?: AbortSignal | undefined
   /** Streams the reply. Text accumulates while a returned promise is pending. */
   readonly onText?: ((text: string) => unknown) | undefined
-  /** @internal Streams the reasoning, if `onText` is set too. */
-  readonly onReasoning?: ((text: string) => unknown) | undefined
+  /** @internal Streams the parts, if `onText` is set too. The last changes may be only in the result. */
+  readonly onParts?: ((changes: readonly PartChange[]) => unknown) | undefined
+  /** @internal Whether the parts include the reasoning. */
+  readonly keepsReasoning?: boolean | undefined
 }
 
 export async function complete(
   gateway: Gateway,
   request: ChatRequest,
-  { signal, costUsdMax, skipsCache, onText, onReasoning, user, mode }: ChatOptions,
+  { signal, costUsdMax, skipsCache, onText, user, mode }: ChatOptions,
+  onDelta?: PartCollector['add'],
 ): Promise<ChatResult> {
   signal?.throwIfAborted()
   const controller = new AbortController()
   const cancel = () => controller.abort()
   signal?.addEventListener('abort', cancel)
   const collector = new ChatCollector()
-  let reasoning = ''
-  const images: string[] = []
-  const sources: ChatSource[] = []
   const collect = (frames: string) => {
     for (const [, json = ''] of frames.matchAll(/(?:^|\n)data: ?(\{[^\n]*)/g)) {
       const event = parseResponse(json) as StreamEvent
       normalizeChat(event)
       collector.add(event)
       const delta = event.choices?.[0]?.delta ?? {}
-      const thought = reasoningOf({ ...delta, thinking_blocks: null })
-      reasoning += thought
-      sources.push(...sourcesOf(delta))
-      images.push(...imagesOf(delta))
-      if (thought) onReasoning?.(thought)
+      onDelta?.(delta, collector.message)
       if (delta.content) onText?.(delta.content)
     }
   }
@@ -93,16 +85,7 @@ export async function complete(
     })
     if (onText) {
       collect(text)
-      // Thinking blocks are not increments, so they are read from the whole message.
-      reasoning ||= reasoningOf(collector.message)
-      return {
-        ...record,
-        message: collector.message,
-        finishReason: collector.finishReason,
-        reasoning,
-        sources,
-        ...(images.length > 0 && { images }),
-      }
+      return { ...record, message: collector.message, finishReason: collector.finishReason }
     }
     const response: unknown = JSON.parse(text)
     normalizeChat(response as StreamEvent)
@@ -122,6 +105,7 @@ interface Relayed {
   readonly id: string
   readonly request: ChatRequest
   readonly options: ChatOptions
+  readonly wantsParts?: boolean
 }
 
 function gatewayOf(self: Self): Gateway {
@@ -138,10 +122,11 @@ const costs = new Map<string, Promise<number>>()
 function relayCall(
   self: Self,
   { id, request, options }: Relayed,
-  listeners?: Pick<ChatOptions, 'onText' | 'onReasoning'>,
+  onText?: ChatOptions['onText'],
+  onDelta?: PartCollector['add'],
 ): Promise<ChatResult> {
   const gateway = gatewayOf(self)
-  const result = complete(gateway, request, { ...options, signal: self.signal, ...listeners })
+  const result = complete(gateway, request, { ...options, signal: self.signal, onText }, onDelta)
   const cost = result.then(
     ({ costUsd }) => costUsd,
     (error: unknown) => Number((error as Fault).details?.['costUsd'] ?? 0),
@@ -151,40 +136,50 @@ function relayCall(
   return result
 }
 
+/** Changes of parts are collected for this long, so a tool call that arrives at once is not streamed. */
+const partBatchMs = 50
+
 export const relay = defineActor('gateway-relay', {
   on: {
     chat: (self, call: Relayed): Promise<ChatResult> => relayCall(self, call),
     cost: async (_, id: string): Promise<number> => (await costs.get(id)) ?? 0,
-    /** Yields the reasoning and the text since the previous item, and then the result. */
-    async *stream(self, relayed: Relayed): AsyncGenerator<string | { thought: string } | ChatResult> {
+    /** Yields the changes of parts and the text since the previous item, and then the result. */
+    async *stream(self, relayed: Relayed): AsyncGenerator<string | PartChange[] | ChatResult> {
+      const { clock } = gatewayOf(self)
+      const collector = new PartCollector(relayed.options.keepsReasoning === true)
       let unsent = ''
-      let unsentThought = ''
       let arrival = Promise.withResolvers<void>()
+      let batch: ReturnType<typeof clock.after> | undefined
       const call = { isOver: false }
       const onText = (text: string) => {
         unsent += text
         arrival.resolve()
       }
-      const onReasoning = (text: string) => {
-        unsentThought += text
-        arrival.resolve()
+      const onDelta: PartCollector['add'] = (delta, message) => {
+        collector.add(delta, message)
+        if (collector.hasChanges) batch ??= clock.after(partBatchMs, () => arrival.resolve())
       }
-      const result = relayCall(self, relayed, { onText, onReasoning })
+      const result = relayCall(self, relayed, onText, relayed.wantsParts ? onDelta : undefined)
       void Promise.allSettled([result]).then(() => {
         call.isOver = true
+        batch?.cancel()
         return arrival.resolve()
       })
-      while (!call.isOver || unsent !== '') {
-        if (unsent === '' && unsentThought === '') await arrival.promise
+      const hasMore = () => !call.isOver || unsent !== ''
+      while (hasMore()) {
+        await arrival.promise
+        if (!hasMore()) break
         arrival = Promise.withResolvers()
-        const text = unsent
+        batch?.cancel()
+        batch = undefined
+        const [changes, text] = [collector.takeChanges(), unsent]
         unsent = ''
-        const thought = unsentThought
-        unsentThought = ''
-        if (thought !== '') yield { thought }
+        if (changes.length > 0) yield changes
         if (text !== '') yield text
       }
-      yield await result
+      const reply = await result
+      const parts = collector.finish(reply.message)
+      yield { ...reply, ...(parts && { parts }) }
     },
   },
   readOnly: ['chat', 'stream', 'cost'],
@@ -197,16 +192,17 @@ export const relay = defineActor('gateway-relay', {
 export async function chat(
   self: Pick<Self, 'lookup' | 'node'>,
   request: ChatRequest,
-  { signal, onText, onReasoning, onCancelled, ...options }: ChatOptions = {},
+  { signal, onText, onParts, onCancelled, ...options }: ChatOptions = {},
 ): Promise<ChatResult> {
   const ref = self.lookup(relay, `${relayPath}/${self.node.name}`)
   const limits = { timeoutMs: modelRequestMsMax, ...(signal && { signal }) }
   const id = newId()
   try {
     if (onText === undefined) return await ref.ask('chat', { id, request, options }, limits)
-    for await (const item of ref.stream('stream', { id, request, options }, { ...limits, window: 1 })) {
+    const relayed = { id, request, options, wantsParts: onParts !== undefined }
+    for await (const item of ref.stream('stream', relayed, { ...limits, window: 1 })) {
       if (typeof item === 'string') await onText(item)
-      else if ('thought' in item) await onReasoning?.(item.thought)
+      else if (Array.isArray(item)) await onParts?.(item)
       else return item
     }
     throw badResponse('the stream has no result')

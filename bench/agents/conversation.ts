@@ -1,4 +1,4 @@
-// Bytes stored and CPU per turn of one conversation, around turn 100 and turn 1,000. Turn 500 has an attachment.
+// Bytes stored and CPU per turn of one conversation, in windows from turn 100 to turn 1,000. Turn 500 has an attachment.
 // CPU includes the scripted provider.
 import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,7 +9,7 @@ import { defineAgent } from 'troupe/agents'
 import { startScriptedProvider } from 'troupe/gateway'
 import type { Report } from '../standalone.ts'
 
-/** Several compactions fall into a window of this many turns. */
+/** The context fills and is compacted every few hundred turns, so every window is reported. */
 const windowTurns = 150
 const attachment = { url: `data:text/plain;base64,${btoa('The parties agree. '.repeat(2_500))}` }
 
@@ -48,7 +48,7 @@ export async function conversation(report: Report): Promise<void> {
       }
     }
   }
-  for (const middle of [100, 1_000]) {
+  for (let middle = 100; middle <= 1_000; middle += windowTurns) {
     await talkUntil(middle - windowTurns / 2)
     const [bytes, cpu] = [bytesIn(folder.path), process.cpuUsage()]
     await talkUntil(middle + windowTurns / 2)

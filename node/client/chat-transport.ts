@@ -1,21 +1,25 @@
 // Connects the AI SDK's `useChat` to an agent. It derives each answer's stream from the watched view.
 import { Fault } from '../../runtime/fault.ts'
-import { encoder, isOpen, messagesOf } from './chat-parts.ts'
-import type { Chunk, Turn, UntypedMessage } from './chat-parts.ts'
+import { encoder } from './chat-chunks.ts'
+import { downloader, newId, uploadLarge } from './chat-files.ts'
+import { displayOf, isOpen, messagesOf } from './chat-parts.ts'
+import type { Chunk } from './chat-chunks.ts'
+import type { Turn, UntypedMessage } from './chat-parts.ts'
 import type { Live } from './live.ts'
 
-type View = { turns: readonly Turn[] }
+type View = { turns: readonly Turn[]; before?: string }
 type Approval = { id: string; approved?: boolean | undefined; reason?: string | undefined }
 
 /** An answer that the page is reading. */
 interface Answer {
   readonly id: string
-  readonly encode: ReturnType<typeof encoder>
+  /** Returns what a new state of the turn adds. The turn is missing if it was removed. */
+  readonly encode: (turn: Turn | undefined) => Promise<Iterable<Chunk>>
 }
 
 interface Conversation {
   ask(
-    name: 'send' | 'attach' | 'cancel' | 'decide',
+    name: 'send' | 'attach' | 'cancel' | 'decide' | 'history',
     payload: object,
     options: { retry: true },
   ): Promise<unknown>
@@ -29,6 +33,8 @@ export interface AgentChatTransport {
    * With `typedParts`, name the page's `UIMessage` type as `M`.
    */
   messages<M = UntypedMessage>(): Promise<M[]>
+  /** The messages before those that were loaded so far, or none at the start of the chat. Needs `history`. */
+  earlierMessages<M = UntypedMessage>(): Promise<M[]>
   sendMessages(options: {
     trigger: string
     messageId?: string | undefined
@@ -36,6 +42,7 @@ export interface AgentChatTransport {
     messages: readonly {
       id: string
       role: string
+      metadata?: unknown
       parts: readonly {
         type: string
         text?: string
@@ -50,33 +57,6 @@ export interface AgentChatTransport {
   stop(): Promise<void>
 }
 
-/** Characters of files that go inside a message. Larger images and PDFs are uploaded before it, in parts. */
-const inlineLength = 1_000_000
-const partLength = 800_000
-
-/** `randomUUID` is missing on a page that is served over plain HTTP. */
-const newId = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-')
-
-/** `uploaded` has the references of earlier uploads, so that a regenerated message does not store its files again. */
-async function uploadLarge(
-  agent: Conversation,
-  files: readonly { url?: string }[],
-  uploaded: Map<string, string>,
-): Promise<readonly object[]> {
-  if (files.reduce((sum, { url = '' }) => sum + url.length, 0) <= inlineLength) return files
-  for (const { url = '' } of files) {
-    const [head, type] = /^data:(image\/\w+|application\/pdf);base64,/.exec(url) ?? []
-    if (head === undefined || uploaded.has(url)) continue
-    const id = newId()
-    for (let start = head.length; start < url.length; start += partLength) {
-      const part = { id, offset: start - head.length, base64: url.slice(start, start + partLength) }
-      await agent.ask('attach', part, { retry: true })
-    }
-    uploaded.set(url, `data:${type};upload,${id}`)
-  }
-  return Array.from(files, (file) => ({ ...file, url: uploaded.get(file.url ?? '') ?? file.url }))
-}
-
 /**
  * Streams answers, one after another. `onEnd` is not called if the reader cancels first.
  * With `onApproval`, the stream ends at a request for approval, because the SDK sends no response while it reads.
@@ -89,7 +69,9 @@ function follow(
 ): ReadableStream<Chunk> {
   const live = agent.watch()
   let unsubscribe: (() => void) | undefined
+  const closed = new AbortController()
   const close = () => {
+    closed.abort()
     unsubscribe?.()
     live.close()
   }
@@ -98,18 +80,19 @@ function follow(
       const startAnswer = () => {
         if (pending[0]) stream.enqueue({ type: 'start', messageId: `${pending[0].id}/answer` })
       }
-      startAnswer()
-      unsubscribe = live.subscribe(({ status, value, error }) => {
-        if (status === 'failed') {
-          stream.error(error)
-          close()
-          return
-        }
+      const fail = (error: unknown) => {
+        stream.error(error)
+        close()
+      }
+      const show = async ({ status, value, error }: Live<View>['state']) => {
+        if (closed.signal.aborted) return
+        if (status === 'failed') return fail(error)
         while (pending[0]) {
           const { id, encode } = pending[0]
           const turn = value?.turns.find((one) => one.id === id)
+          if (turn === undefined && status !== 'live') return
           // An error chunk ends the stream, so an earlier answer reports its failure only in its metadata.
-          for (const chunk of turn ? encode(turn) : [])
+          for (const chunk of await encode(turn))
             if (chunk.type !== 'error' || pending.length === 1) stream.enqueue(chunk)
           if (onApproval && turn?.waitingFor?.code === 'approval-required') {
             onApproval(pending[0])
@@ -117,13 +100,19 @@ function follow(
             stream.close()
             return close()
           }
-          if (turn ? isOpen(turn) : status !== 'live') return
+          if (turn && isOpen(turn)) return
           pending.shift()
           startAnswer()
         }
         stream.close()
         close()
         onEnd?.()
+      }
+      startAnswer()
+      // A state can need a download, and the later states must wait for it.
+      let shown = Promise.resolve()
+      unsubscribe = live.subscribe((state) => {
+        shown = shown.then(() => show(state)).catch(fail)
       })
     },
     cancel: close,
@@ -133,7 +122,8 @@ function follow(
 /**
  * A transport for `useChat` of AI SDK 7. The caller needs `send`, `cancel` and `watch` on the agent's entity.
  * With `typedParts`, the agent's own tools arrive as `tool-NAME` parts, results are values instead of JSON text, and calls
- * have the SDK's approval states. With `approves` too, the user answers approvals with `addToolApprovalResponse`, and needs `decide`.
+ * have the SDK's approval states. Large results and generated files then need `history`.
+ * With `approves` too, the user answers approvals with `addToolApprovalResponse`, and needs `decide`.
  */
 export function chatTransport(
   entity: { watch(): unknown },
@@ -149,15 +139,49 @@ export function chatTransport(
   const uploaded = new Map<string, string>()
   let awaitingApproval: Answer | undefined
   const onApproval = approves ? (answer: Answer) => void (awaitingApproval = answer) : undefined
-  const answerOf = (id: string): Answer => ({ id, encode: encoder(id, typedParts) })
-  const turns = async () => {
+  /** The ids of the user's messages that this page has loaded or sent. */
+  const known = new Set<string>()
+  let replacements = 0
+  let earlierPosition: string | undefined
+  const download = typedParts ? downloader(agent) : (turn: Turn) => Promise.resolve(turn)
+  const answerOf = (id: string): Answer => {
+    const encode = encoder(id, typedParts)
+    const replacementsBefore = replacements
+    return {
+      id,
+      async encode(turn) {
+        if (turn) return encode(await download(turn))
+        const isOwnDoing = replacements > replacementsBefore
+        return isOwnDoing ? [] : [{ type: 'error', errorText: 'The message was removed in another tab' }]
+      },
+    }
+  }
+  const readView = async (): Promise<View> => {
     const live = agent.watch()
     try {
       const first = await live[Symbol.asyncIterator]().next()
-      return first.done ? [] : first.value.turns
+      return first.done ? { turns: [] } : first.value
     } finally {
       live.close()
     }
+  }
+  const load = async ({ turns, before }: View) => {
+    const messages = []
+    for (const turn of turns)
+      messages.push(...messagesOf(await download(turn), typedParts, turn === turns.at(-1)))
+    for (const turn of turns) known.add(turn.messageId ?? turn.id)
+    earlierPosition = before
+    return messages
+  }
+  /** A replacement removes all later turns, which must not include any that the user has not seen here. */
+  const checkReplaceable = async (messageId: string) => {
+    // The page has got its messages in another way, so it is unknown which of them it shows.
+    if (!known.has(messageId)) return
+    const ids = (await readView()).turns.map((turn) => turn.messageId ?? turn.id)
+    if (ids.slice(ids.indexOf(messageId) + 1).every((id) => known.has(id))) return
+    throw new Fault('agent-invalid', 'Cannot replace the message: another tab has sent later messages', {
+      hint: 'Reload the chat.',
+    })
   }
   return {
     async stop() {
@@ -166,9 +190,14 @@ export function chatTransport(
     },
     resumeStreamIsReplay: true,
     async messages<M>() {
-      const all = await turns()
-      unanswered = new Set(all.filter(isOpen).map(({ id }) => id))
-      return all.flatMap((turn) => messagesOf(turn, typedParts, turn === all.at(-1))) as M[]
+      const view = await readView()
+      unanswered = new Set(view.turns.filter(isOpen).map(({ id }) => id))
+      return (await load(view)) as M[]
+    },
+    async earlierMessages<M>() {
+      if (earlierPosition === undefined) return []
+      const page = await agent.ask('history', { before: earlierPosition }, { retry: true })
+      return (await load(page as View)) as M[]
     },
     async sendMessages({ trigger, messages, messageId, body }) {
       const last = messages.at(-1)
@@ -193,22 +222,37 @@ export function chatTransport(
       const isReplacement = trigger === 'regenerate-message' || messageId !== undefined
       const id = isReplacement ? newId() : last.id
       const storedId = nextAccepted.get(last.id) ?? last.id
-      const message = { id, text, ...(body && { body }), ...(isReplacement && { replaces: storedId }) }
-      sending = uploadLarge(agent, files, uploaded).then((sent) =>
-        agent.ask('send', { ...message, files: sent }, { retry: true }),
-      )
+      const display = typedParts && displayOf(last)
+      const message = {
+        id,
+        text,
+        ...(body && { body }),
+        ...(display && { display }),
+        ...(isReplacement && { replaces: storedId }),
+      }
+      const send = async () => {
+        const sent = await uploadLarge(agent, files, uploaded)
+        if (isReplacement) {
+          await checkReplaceable(storedId)
+          replacements++
+        }
+        await agent.ask('send', { ...message, files: sent }, { retry: true })
+      }
+      sending = send()
       try {
         await sending
       } catch (error) {
-        if (!isReplacement && Fault.is(error) && error.outcome !== 'unknown') refused.push(id)
+        if (!Fault.is(error) || error.outcome === 'unknown') known.add(storedId)
+        else if (!isReplacement) refused.push(id)
         throw error
       }
       for (const refusedId of refused.splice(0)) nextAccepted.set(refusedId, storedId)
+      known.add(storedId)
       unanswered.add(id)
       return follow(agent, [answerOf(id)], onApproval, () => unanswered.delete(id))
     },
     async reconnectToStream() {
-      const ids = (await turns())
+      const ids = (await readView()).turns
         .filter((turn) => isOpen(turn) || unanswered.has(turn.id))
         .map(({ id }) => id)
       return ids.length === 0 ? null : follow(agent, ids.map(answerOf), onApproval)

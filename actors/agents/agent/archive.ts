@@ -1,15 +1,17 @@
 // Moves old turns from an agent's state to its event history, so that a turn's cost does not grow, and reads them back.
 import { checkTexts } from './input.ts'
-import { fingerprint } from './state.ts'
-import { turnOf, viewOf } from './view.ts'
+import { fingerprint, oncePerTurn, turnsOf } from './state.ts'
+import { batchTurns, turnOf, viewOf } from './view.ts'
 import type { AgentState, Entry } from './state.ts'
 import type { AgentSpec, AgentView } from './types.ts'
 
 /** Recent turns that stay in an agent's view, unless they have over two million characters. */
 const viewTurnsMin = 50
-const batchTurns = 20
 
-export const sizeOf = (turns: readonly Entry[]): number => JSON.stringify(turns).length
+const turnSize = oncePerTurn((turn) => JSON.stringify(turn).length)
+
+export const sizeOf = (turns: readonly Entry[]): number =>
+  turns.reduce((sum, turn) => sum + turnSize(turn), 0)
 
 /** Only turns that the digest covers. */
 export function turnsToArchive({ digest, archive }: AgentState, turns: readonly Entry[]): Entry[] {
@@ -43,9 +45,15 @@ export async function pageOf(
   if (position === undefined) return viewOf(self.state, spec)
   checkTexts({ before: position })
   const [, count = 0, cursor] = /^(\d+):(.+)?$/.exec(position) ?? []
+  const archived = self.state.archive?.turns ?? 0
+  if (Number(count) > archived) {
+    const start = Math.max(archived, Number(count) - viewTurnsMin)
+    const entries = turnsOf(self.state).slice(start - archived, Number(count) - archived)
+    return { turns: entries.map((entry) => turnOf(entry, spec)), ...(start > 0 && { before: `${start}:` }) }
+  }
   let before = cursor
   // Turns may have been archived since the view that the position is from.
-  let left = before ? Number(count) : (self.state.archive?.turns ?? 0)
+  let left = before ? Number(count) : archived
   do {
     const { events, next } = await self.history({ events: ['archived'], limit: 1, before })
     const entries = (events[0]?.payload ?? []) as Entry[]
@@ -53,7 +61,7 @@ export async function pageOf(
     before = next ?? undefined
     if (left < Number(count))
       return {
-        turns: entries.map((entry) => turnOf(entry, spec)),
+        turns: entries.slice(0, Number(count) - left).map((entry) => turnOf(entry, spec)),
         ...(left > 0 && next && { before: `${left}:${next}` }),
       }
   } while (before !== undefined)

@@ -2,6 +2,7 @@
 import { sizeOf } from './archive.ts'
 import { checkTexts } from './input.ts'
 import { historyOf, withoutNote } from './request.ts'
+import { oncePerTurn } from './state.ts'
 import { filesLength } from './tool-output.ts'
 import { repliesOf } from './view.ts'
 import type { RequestInput } from './request.ts'
@@ -10,8 +11,6 @@ import type { ToolContext } from './types.ts'
 
 /** Characters of earlier turns that an agent sends to its model. */
 export const contextLengthDefault = 400_000
-/** Earlier turns that an agent sends to its model whole, unless it sets `contextLengthMax`. */
-const contextTurnsMax = 60
 /** Characters of JSON in the turns that an agent sends to its model whole, with their files and whole results. */
 const contextStoredLengthMax = 2_400_000
 /** The default room for a digest's summary, and for its calls. Every snapshot has the digest, so it stays small. */
@@ -20,13 +19,13 @@ const digestPartLength = 12_000
 export type Context = Pick<RequestInput, 'digest' | 'earlier'>
 
 /** An image or a PDF takes far fewer tokens than its encoding suggests. */
-function turnLength({ task, run }: Entry): number {
+const turnLength = oncePerTurn(({ task, run }) => {
   const files = [...(task.files ?? []), ...Object.values(run.files ?? {}).flat()]
   const texts = files.filter(({ url }) => url.startsWith('data:text/'))
   const textBytes = filesLength(texts) * 0.75
   const mediaLength = (filesLength(files) - filesLength(texts) + (task.uploadedLength ?? 0)) / 50
   return task.prompt.length + JSON.stringify(run.transcript).length + textBytes + mediaLength
-}
+})
 
 export const lengthOf = ({ digest, earlier }: Context): number =>
   earlier.reduce((sum, turn) => sum + turnLength(turn), digest ? JSON.stringify(digest).length : 0)
@@ -43,12 +42,7 @@ export async function fitContext(
   lengthMax: number,
   context: ToolContext,
 ): Promise<Context> {
-  const turnsMax = spec.contextLengthMax === undefined ? contextTurnsMax : Infinity
-  if (
-    earlier.length <= turnsMax &&
-    lengthOf({ digest, earlier }) <= lengthMax &&
-    sizeOf(earlier) <= contextStoredLengthMax
-  )
+  if (lengthOf({ digest, earlier }) <= lengthMax && sizeOf(earlier) <= contextStoredLengthMax)
     return { digest, earlier }
   let kept = 0
   let stored = 0
@@ -58,8 +52,7 @@ export async function fitContext(
     earlier.findLastIndex(
       (turn, index) =>
         (kept += turnLength(turn)) > lengthMax * shareOf(index) ||
-        (stored += sizeOf([turn])) > contextStoredLengthMax / 2 ||
-        earlier.length - index > turnsMax / 2,
+        (stored += sizeOf([turn])) > contextStoredLengthMax / 2,
     ) + 1
   const old = earlier.slice(0, cut)
   const messages = historyOf(earlier, cut)
@@ -101,7 +94,8 @@ export async function fitContext(
 
 /** The results of a failed turn are left out, because a provider may have refused them. */
 export function callsOf({ task, run }: Entry): Digest['calls'] {
-  const own = repliesOf(task.id, run)
+  // The details have the results that `toModelOutput` hides from the model.
+  const own = repliesOf(task.id, { ...run, details: {} })
     .flatMap(({ calls }) => calls)
     .map(({ tool, arguments: json, result, decision }) => {
       const shown = run.status === 'failed' && result?.startsWith('Error:') === false ? 'it ran' : result

@@ -3,13 +3,22 @@ import { inspect } from 'node:util'
 import { Fault, defineActor, formatLevels, requireFormatLevel } from 'troupe'
 import { knownPrompt, pageOf, sizeOf, turnsToArchive } from './archive.ts'
 import { cancelled, childOf } from './child.ts'
-import { checkTexts, invalid, readBody, readDecision, readMessage, readReplaces } from './input.ts'
+import {
+  checkTexts,
+  invalid,
+  readBody,
+  readDecision,
+  readDisplay,
+  readMessage,
+  readReplaces,
+} from './input.ts'
 import { recall, recallTool } from './recall.ts'
 import { replacementOf, turnsFrom } from './replace.ts'
 import { agentEvents, agentTasksMax, fingerprint, isUnfinished, pendingCall, turnsOf } from './state.ts'
 import { performStep } from './step.ts'
 import { Toolbox } from './toolbox.ts'
-import { readPart, readUpload, uploadedLength } from './uploads.ts'
+import { UploadCache } from './upload-cache.ts'
+import { readOutput, readPart, readUpload, storeAttachments, uploadedLength } from './uploads.ts'
 import { forCustomer, listingOf, summaryOf, viewOf } from './view.ts'
 import type { Definition, Ref, Self, TaskDone, TaskFailed } from 'troupe'
 import type { ChildTool } from './child.ts'
@@ -43,7 +52,7 @@ interface AgentHandlers<C> {
   attach(self: Self, part: AgentFilePart): void
   status(self: Self, id: string): AgentRun | undefined
   view(self: Self, page?: Page): AgentView
-  history(self: Self, page?: Page): AgentView<WatchedTurn>
+  history(self: Self, page?: Page & { file?: string }): AgentView<WatchedTurn>
   decide(self: Self, decision: AgentDecision): void
   retry(self: Self): void
   remember(self: Self, note: AgentNote): void
@@ -69,7 +78,7 @@ interface AgentSelf extends Pick<
   'ref' | 'lookup' | 'entity' | 'node' | 'path' | 'task' | 'after' | 'log'
 > {
   readonly state: AgentState & { key: string }
-  readonly resources: { toolbox: Toolbox; running: { step: string } }
+  readonly resources: { toolbox: Toolbox; uploads: UploadCache; running: { step: string } }
 }
 
 const unfinished = ({ tasks }: AgentState) => [...tasks.values()].filter(isUnfinished)
@@ -137,7 +146,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
 
   function advance(self: AgentSelf): void {
     const next = current(self.state)
-    const { running, toolbox } = self.resources
+    const { running, toolbox, uploads } = self.resources
     if (next === undefined || next.step === running.step) return
     running.step = next.step
     const { digest, archive } = self.state
@@ -147,6 +156,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
       ...structuredClone(next),
       spec,
       toolbox,
+      uploads,
       address: { agent: name, key: self.state.key },
       logBug: (tool: string, error: unknown) =>
         self.log.error(`The tool "${tool}" threw ${error instanceof Error ? error.stack : inspect(error)}`),
@@ -186,6 +196,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
     events: agentEvents(spec.memoryMax ?? 20),
     resources: {
       toolbox: (self: Pick<Self, 'node'>) => new Toolbox({ ...spec, tools }, self.node),
+      uploads: () => new UploadCache(),
       running: () => ({ step: '' }),
     },
     view: (state, { roles }) =>
@@ -233,17 +244,26 @@ export function defineAgent<C = undefined, const N extends string = string, Body
             )
           const caller = callerOf(self)
           const context = spec.context?.({ key: self.state.key, caller })
-          const task = admit(self, {
+          const admitted = admit(self, {
             id,
             prompt,
             context,
             caller,
             ...(files.length > 0 && { files, uploadedLength: uploadedLength(self.state, files) }),
+            ...(message.display !== undefined && { display: readDisplay(message) }),
             ...(spec.body && { body: await readBody(spec.body, message.body ?? replaced[0]?.task.body) }),
             ...(replaces !== undefined && replacementOf(replaces, replaced)),
             isTurn: true,
             atMs: self.now(),
           })
+          const stored =
+            files.length > 0 && self.node.formatLevel >= formatLevels.agentUploads
+              ? await storeAttachments(id, files, async (part) => self.persist('attached', part))
+              : undefined
+          const task = {
+            ...admitted,
+            ...(stored && { files: stored, uploadedLength: uploadedLength(self.state, stored) }),
+          }
           const ids = replaced.map((turn) => turn.task.id)
           const [active] = unfinished(self.state)
           if (active && ids.includes(active.task.id)) interrupt(self)
@@ -261,7 +281,10 @@ export function defineAgent<C = undefined, const N extends string = string, Body
       summary: (self) => summaryOf(self.state),
       status: (self, id: string) => runOf(self.state, id),
       view: (self, page?: Page) => pageOf(self, spec, page?.before),
-      history: async (self, page?: Page) => forCustomer(await pageOf(self, spec, page?.before)),
+      async history(self, page?: Page & { file?: string }) {
+        if (page?.file !== undefined) return { turns: [], base64: await readOutput(self, page.file) }
+        return forCustomer(await pageOf(self, spec, page?.before))
+      },
       async decide(self, given: AgentDecision) {
         const { id, isApproved, reason } = readDecision(given)
         const entry = self.state.tasks.get(id.slice(0, id.lastIndexOf('/')))
@@ -316,7 +339,8 @@ export function defineAgent<C = undefined, const N extends string = string, Body
         if (next?.step !== step) return
         const { id } = next.task
         if ('spentUsd' in progress) await self.persist('waited', { id, ...progress })
-        else if ('reasoning' in progress) await self.persist('reasoned', { id, ...progress })
+        else if ('changes' in progress) await self.persist('drafted', { id, ...progress })
+        else if ('file' in progress) await self.persist('attached', progress.file)
         else await self.persist('streamed', { id, reply: next.run.steps, ...progress })
       },
       async stepDone(self, { value, context }: TaskDone<Step | Pause, string>) {

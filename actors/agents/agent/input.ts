@@ -8,7 +8,7 @@ import type { AgentDecision, AgentFile, AgentMessage, AgentSpec } from './types.
 const agentPromptLengthMax = 200_000
 /** Characters in the id of a message to an agent, or the reason of a decision. */
 const agentLabelLengthMax = 1_000
-/** Characters of JSON in the body of a message to an agent. */
+/** Characters of JSON in the body of a message to an agent, and in its metadata and data parts. */
 const agentBodyLengthMax = 20_000
 
 export function invalid(problem: string, hint = 'See docs/apps/agents/agents.md.'): Fault {
@@ -55,6 +55,26 @@ export function readReplaces(given: unknown): string | undefined {
   const { replaces } = Object(given) as AgentMessage
   if (replaces !== undefined) checkTexts({ replaces }, agentLabelLengthMax)
   return replaces
+}
+
+const mismatch = () => invalid("display.parts must list the message's text, files and data parts")
+
+/** The parts must cover the text and the files, so that a page shows staff everything that the model has read. */
+export function readDisplay({ display, text, files = [] }: AgentMessage): AgentMessage['display'] {
+  const json = JSON.stringify(display)
+  checkTexts({ 'the JSON of the metadata and data parts': json }, agentBodyLengthMax)
+  const { metadata, parts } = Object(JSON.parse(json)) as NonNullable<AgentMessage['display']>
+  if (!Array.isArray(parts)) throw mismatch()
+  let [end, fileCount] = [-1, 0]
+  for (const part of parts as unknown[]) {
+    const { type, length } = Object(part) as { type: unknown; length: number }
+    if (type === 'file') fileCount++
+    else if (type === 'text' && Number.isInteger(length) && length >= 0 && (end < 0 || text[end] === '\n'))
+      end += 1 + length
+    else if (typeof type !== 'string' || !type.startsWith('data-')) throw mismatch()
+  }
+  if (Math.max(end, 0) !== text.length || fileCount !== files.length) throw mismatch()
+  return { parts, ...(metadata !== undefined && { metadata }) }
 }
 
 export async function readBody(

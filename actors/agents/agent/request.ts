@@ -1,5 +1,6 @@
 // Writes the model request for a task's next step.
 import { bytesOf } from './input.ts'
+import { oncePerTurn } from './state.ts'
 import { unknownEffect } from './toolbox.ts'
 import { approvalId } from './view.ts'
 import type { ChatMessage, ChatPart, ChatRequest, ToolCall } from 'troupe/gateway'
@@ -33,6 +34,8 @@ export const withoutNote = (result: string): string => (result.startsWith(denial
 
 const leftOut = '(Left out, because the request that held it was refused.)'
 
+const acceptedMessagesOf = oncePerTurn((turn) => messagesOf(turn, false).map(sendable))
+
 /**
  * The messages of finished turns. The input that a refused request added since the model's last reply is replaced,
  * because it would make every later request fail as well.
@@ -44,7 +47,7 @@ export function historyOf(turns: readonly Entry[], count: number = turns.length)
     const { fault, steps } = turn.run
     isRefused ||=
       fault?.code === 'model-request-rejected' || (fault?.code === 'model-spend-exceeded' && steps === 0)
-    messages.push(messagesOf(turn, isRefused))
+    messages.push(isRefused ? messagesOf(turn, true).map(sendable) : acceptedMessagesOf(turn))
     if (steps > 0) isRefused = false
   }
   return messages.toReversed().slice(0, count).flat()
@@ -158,7 +161,7 @@ export async function requestOf(
         content: task.preamble ? `${task.preamble}\n\n${instructions}` : instructions,
       },
       ...(digest ? digestMessages(digest) : []),
-      ...historyOf(earlier).map(sendable),
+      ...historyOf(earlier),
       ...abandonedMessages(task),
       { role: 'user', content },
       ...withFiles(run.transcript, run.files).map(sendable),
@@ -168,6 +171,8 @@ export async function requestOf(
     const value = task[option] ?? spec[option]
     if (value !== undefined) request[field] = value
   }
+  if (spec.showsReasoning && (request['reasoning_effort'] ?? 'none') !== 'none')
+    request['reasoning_summary'] = 'auto'
   // Local servers constrain the output to a schema or to tool calls, but not to both.
   if (task.schema)
     return {

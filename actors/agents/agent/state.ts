@@ -1,11 +1,12 @@
 // An agent's durable state and the events that change it.
 import { hash } from 'node:crypto'
 import type { FaultRecord } from 'troupe'
-import type { ChatMessage, ToolCall } from 'troupe/gateway'
+import type { ChatMessage, ReplyPart, ToolCall } from 'troupe/gateway'
 import type {
   AgentApproval,
   AgentFile,
   AgentFilePart,
+  AgentMessage,
   AgentMessageDetails,
   AgentNote,
   AgentRun,
@@ -25,6 +26,7 @@ export interface StoredTask extends AgentTask {
   /** Characters of base64 in the uploads that `files` refer to. */
   readonly uploadedLength?: number
   readonly body?: unknown
+  readonly display?: AgentMessage['display']
   readonly messageId?: string
   /** The tool calls of the turns that this turn has replaced. */
   readonly abandonedCalls?: Digest['calls']
@@ -101,6 +103,8 @@ export interface Step {
   readonly isTruncated?: boolean
   readonly details?: AgentMessageDetails
   readonly files?: readonly AgentFile[]
+  /** For each of the message's tool calls, the `input` of its details. */
+  readonly inputs?: readonly (string | null)[]
   /** Stored only with a reply, so that one oversized message does not shrink the context for good. */
   readonly digest?: Digest
   /** Results of the message's tool calls, if they must not run. */
@@ -122,9 +126,29 @@ export interface Wait {
   readonly spentUsd: number
 }
 
+/** A changed part's `text` follows the first `offset` characters of its earlier text. */
+export interface DraftChanges {
+  readonly changes: readonly { index: number; offset: number; part: ReplyPart }[]
+  /** Discards the draft of a model call that a crash has interrupted. */
+  readonly isRestart?: boolean
+}
+
 type Decision = NonNullable<AgentApproval['decision']>
 
 export const isUnfinished = ({ run }: Entry): boolean => run.status === 'running' || run.status === 'paused'
+
+/** Caches a function of a turn's messages, which do not change once the turn has finished. */
+export function oncePerTurn<T>(compute: (turn: Entry) => T): (turn: Entry) => T {
+  const values = new WeakMap<Entry, T>()
+  return (turn) => {
+    let value = values.get(turn)
+    if (value === undefined) {
+      value = compute(turn)
+      if (!isUnfinished(turn)) values.set(turn, value)
+    }
+    return value
+  }
+}
 
 /** An event of one task. Each one ends the wait that came before it. */
 function ofTask<P>(apply: (entry: Entry, payload: P, state: AgentState) => void) {
@@ -138,7 +162,7 @@ function ofTask<P>(apply: (entry: Entry, payload: P, state: AgentState) => void)
 
 function clearDraft(run: AgentRun): void {
   delete run.draft
-  delete run.draftReasoning
+  delete run.draftParts
 }
 
 function started({ tasks }: AgentState, task: StoredTask): void {
@@ -175,8 +199,14 @@ export function agentEvents(memoryMax: number) {
         delete state.digest
       started(state, task)
     },
-    reasoned: ofTask<{ offset: number; reasoning: string }>(({ run }, { offset, reasoning }) => {
-      run.draftReasoning = (run.draftReasoning ?? '').slice(0, offset) + reasoning
+    drafted: ofTask<DraftChanges>(({ run }, { changes, isRestart }) => {
+      if (isRestart) clearDraft(run)
+      for (const { index, offset, part } of changes) {
+        const parts = (run.draftParts ??= [])
+        const before = parts[index]
+        const kept = before && 'text' in before ? before.text.slice(0, offset) : ''
+        parts[index] = 'text' in part ? { ...part, text: kept + part.text } : part
+      }
     }),
     streamed: ofTask<Omit<AgentText, 'id'>>(({ run }, { offset, text }) => {
       run.draft = (run.draft ?? '').slice(0, offset) + text
@@ -207,13 +237,16 @@ export function agentEvents(memoryMax: number) {
     stepped: ofTask<Step>(
       (
         { task, run },
-        { message, costUsd, isTruncated, results = [], fault, files, digest, details },
+        { message, costUsd, isTruncated, results = [], fault, files, digest, details, inputs = [] },
         state,
       ) => {
         if (digest) state.digest = digest
         if (task.isTurn && state.digest) run.shortenedTurns = state.digest.turns
-        if (details) (run.details ??= {})[run.transcript.length] = details
-        if (files) (run.files ??= {})[run.transcript.length] = files
+        const position = run.transcript.length
+        if (details) (run.details ??= {})[position] = { ...run.details[position], ...details }
+        for (const [index, input] of inputs.entries())
+          if (input !== null) (run.details ??= {})[position + 1 + index] = { input }
+        if (files) (run.files ??= {})[position] = files
         delete run.hasBegun
         clearDraft(run)
         run.transcript.push(message, ...results)

@@ -9,20 +9,18 @@ import { denial, requestOf } from './request.ts'
 import { pendingCall } from './state.ts'
 import { ToolOutput } from './tool-output.ts'
 import { unknownEffect } from './toolbox.ts'
-import { withUploads } from './uploads.ts'
+import { storeOutputs } from './uploads.ts'
 import { approvalId, approvalsOf } from './view.ts'
 import { callingTask } from './run-agent.ts'
 import type { ChatMessage, ChatResult, ToolCall } from 'troupe/gateway'
 import type { Validator } from './json-schema.ts'
 import type { RequestInput } from './request.ts'
-import type { Pause, Step, Wait } from './state.ts'
-import type { ToolContext } from './types.ts'
+import type { DraftChanges, Pause, Step, Wait } from './state.ts'
+import type { AgentFilePart, ToolContext } from './types.ts'
+import type { UploadCache } from './upload-cache.ts'
 
 /** The longest pause between an agent's attempts during an outage, unless the provider asks for more. */
 const outagePauseMsMax = 15_000
-
-/** Characters in the data URLs of the images that a model generates in one reply. */
-const generatedLengthMax = 1_000_000
 
 /** Text that arrives within this time shares one journal record. */
 const textBatchMs = 50
@@ -30,10 +28,12 @@ const textBatchMs = 50
 export type Progress =
   | Wait
   | { readonly offset: number; readonly text: string }
-  | { readonly offset: number; readonly reasoning: string }
+  | DraftChanges
+  | { readonly file: AgentFilePart }
 
 interface StepInput extends RequestInput {
   readonly address: { agent: string; key: string }
+  readonly uploads: UploadCache
   logBug(tool: string, error: unknown): void
   /** Resolves when the progress is stored. */
   report(progress: Progress): Promise<void>
@@ -49,8 +49,15 @@ export async function performStep(input: StepInput, context: ToolContext): Promi
       hint: 'Simplify the task, use a stronger model, or raise stepsMax.',
     })
   const call = pendingCall(run)
-  return throughOutage(input, context.signal, (attempt) =>
+  const step = await throughOutage(input, context.signal, (attempt) =>
     call ? callTool(attempt, context, call) : callModel(attempt, context),
+  )
+  if ('cause' in step) return step
+  const storesFiles = input.task.isTurn && context.self.node.formatLevel >= formatLevels.agentUploads
+  return storeOutputs(
+    context.idempotencyKey,
+    step,
+    storesFiles ? (file) => input.report({ file }) : undefined,
   )
 }
 
@@ -113,27 +120,36 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
   }
 }
 
+/** The options with which a model call stores its draft. */
+function draftOptions(input: StepInput, { self }: ToolContext) {
+  const storesParts = self.node.formatLevel >= formatLevels.agentStreamedParts
+  let hasOldDraft = storesParts && (input.run.draft ?? input.run.draftParts) !== undefined
+  let offset = 0
+  const report = async (progress: Progress) => {
+    if (hasOldDraft) await input.report({ changes: [], isRestart: true })
+    hasOldDraft = false
+    await input.report(progress)
+  }
+  return {
+    keepsReasoning: input.spec.showsReasoning,
+    onParts: (changes: DraftChanges['changes']) => storesParts && report({ changes }),
+    async onText(text: string) {
+      await Promise.all([report({ offset, text }), sleep(textBatchMs)])
+      offset += text.length
+    },
+  }
+}
+
 /** Halves the context for as long as it is too long for the model, or for the turn's spend limit. */
 async function callModel(input: StepInput, context: ToolContext): Promise<Step> {
   const { spec, task, run } = input
   const { spendUsdMax = 1, stepsMax = 10, contextLengthMax = contextLengthDefault } = spec
   const validator = task.schema && (await validatorOf(task.schema, 'the answer'))
-  let offset = 0
-  const onText = async (text: string) => {
-    await Promise.all([input.report({ offset, text }), sleep(textBatchMs)])
-    offset += text.length
-  }
-  let reasoningOffset = 0
-  const onReasoning = async (reasoning: string) => {
-    if (!spec.showsReasoning || context.self.node.formatLevel < formatLevels.agentStreamedReasoning) return
-    await Promise.all([input.report({ offset: reasoningOffset, reasoning }), sleep(textBatchMs)])
-    reasoningOffset += reasoning.length
-  }
   const settings = await spec.prepareStep?.({ stepNumber: run.steps, body: task.body }, context)
   for (let lengthMax = contextLengthMax; ;) {
     const fitted = await fitContext(input, lengthMax, context)
-    const earlier = await Array.fromAsync(fitted.earlier, (turn) => withUploads(turn, context))
-    const loaded = { ...input, ...fitted, ...(await withUploads(input, context)), earlier }
+    const turns = await input.uploads.resolve([...fitted.earlier, { task, run }], context)
+    const loaded = { ...input, ...fitted, ...turns.at(-1), earlier: turns.slice(0, -1) }
     try {
       const result = await chat(context.self, await requestOf(loaded, run.steps === stepsMax - 1, settings), {
         signal: context.signal,
@@ -142,26 +158,19 @@ async function callModel(input: StepInput, context: ToolContext): Promise<Step> 
         mode: 'native',
         user: task.caller,
         onCancelled: input.charge,
-        ...(task.isTurn && { onText, onReasoning }),
+        ...(task.isTurn && draftOptions(input, context)),
       })
       const { digest } = fitted
-      const { reasoning, sources = [], images = [] } = result
-      const isTooLarge = images.join('').length > generatedLengthMax
+      const { parts, message } = result
+      const calls = task.isTurn ? (message.tool_calls ?? []) : []
+      const inputs = await Array.fromAsync(calls, (call) => input.toolbox.shownInput(call))
       const details = {
-        ...(spec.showsReasoning && reasoning && { reasoning }),
-        ...(sources.length > 0 && { sources }),
-        ...(images.length > 0 && !isTooLarge && { images }),
+        ...(parts && { parts }),
         ...(settings?.activeTools && { activeTools: [...settings.activeTools] }),
       }
       return {
         ...(await stepOf(result, validator)),
-        ...(isTooLarge && {
-          fault: {
-            code: 'agent-result-invalid',
-            message: `The images of the answer exceed ${generatedLengthMax} characters`,
-            hint: 'Ask for fewer or smaller images.',
-          },
-        }),
+        ...(inputs.some(Boolean) && { inputs }),
         ...(Object.keys(details).length > 0 && { details }),
         ...(digest && digest !== input.digest && { digest }),
       }

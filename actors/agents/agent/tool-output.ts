@@ -4,8 +4,6 @@ import type { AgentFile, AgentMessageDetails } from './types.ts'
 
 /** Characters of a tool's result that an agent sends to its model. */
 const toolResultLengthMax = 8_000
-/** Characters of a tool's result that a page gets whole. Of a longer result, it gets the text that the model got. */
-const pageResultLengthMax = 100_000
 /** Characters in the data URLs of one message to an agent, or of one tool result. */
 export const agentFilesLengthMax = 1_000_000
 
@@ -41,13 +39,17 @@ export class ToolOutput {
       text.length > toolResultLengthMax ? `${text.slice(0, toolResultLengthMax)}… (truncated)` : text
     ).toWellFormed()
     this.files = fits ? files : []
-    const keepsWhole = text.length > toolResultLengthMax && text.length <= pageResultLengthMax
-    this.details = { outcome, ...(keepsWhole && { wholeResult: text.toWellFormed() }) }
+    this.details = { outcome, ...(text.length > toolResultLengthMax && { wholeResult: text.toWellFormed() }) }
+  }
+
+  /** The model gets this output, and pages get `result`. */
+  inPlaceOf(result: ToolOutput): this {
+    return Object.assign(this, { details: { ...result.details, result: result.text } })
   }
 }
 
 /** `JSON.stringify` alone writes maps, sets and errors as `{}`, and throws after a tool has had its effect. */
-function textOf(result: unknown): string {
+export function textOf(result: unknown): string {
   if (typeof result === 'string') return result
   try {
     const text: string | undefined = JSON.stringify(result ?? null, (_, value: unknown) => {

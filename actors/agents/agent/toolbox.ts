@@ -1,15 +1,19 @@
 // An agent's own and MCP tools. It decides which calls run, whatever the model asks for.
+import { isDeepStrictEqual } from 'node:util'
 import { Fault, withTimeout } from 'troupe'
 import { invalid } from './input.ts'
 import { parseExactly, validatorOf } from './json-schema.ts'
 import { McpConnection } from './mcp.ts'
-import { ToolOutput } from './tool-output.ts'
+import { fromSdk } from './sdk-tool.ts'
+import { ToolOutput, textOf } from './tool-output.ts'
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
 import type { ToolCall } from 'troupe/gateway'
 import type { Validator } from './json-schema.ts'
-import type { AgentSpec, ApprovalRule, SdkTool, Tool, ToolContext } from './types.ts'
+import type { AdaptedTool } from './sdk-tool.ts'
+import type { AgentSpec, ApprovalRule, Tool, ToolContext } from './types.ts'
 
-type Tools = Map<string, { tool: Tool; validator: Validator }>
+type CheckedTool = { tool: AdaptedTool; validator: Validator }
+type Tools = Map<string, CheckedTool>
 
 /** Keeps a model from repeating a side effect, under a new idempotency key, because it takes the call for failed. */
 export const unknownEffect = 'It may have taken effect, so check before you repeat it.'
@@ -24,48 +28,14 @@ interface Permit {
   onBug(error: unknown): void
 }
 
-async function fromSdk(name: string, tool: SdkTool): Promise<Tool> {
-  type Callback<T> = (input: unknown, options: object) => T
-  const { execute, needsApproval = false } = tool as {
-    execute?: Callback<unknown>
-    needsApproval?: boolean | Callback<boolean>
-  }
-  if (execute === undefined)
-    throw invalid(
-      `the tool "${name}" has no execute function`,
-      'Tools that run in the browser or at the provider are not supported.',
-    )
-  const isLazy = typeof tool.inputSchema === 'function' && !('~standard' in tool.inputSchema)
-  const schema = (isLazy ? (tool.inputSchema as () => object)() : tool.inputSchema) as {
-    jsonSchema: unknown
-    validate?(value: unknown): Promise<{ success: boolean; value?: unknown; error: Error }>
-  }
-  const isStandard = '~standard' in schema
-  const invoke = async <T>(callback: Callback<T>, input: unknown, given: ToolContext) => {
-    const parsed = isStandard ? undefined : await schema.validate?.(input)
-    if (parsed?.success === false) throw parsed.error
-    return callback(parsed ? parsed.value : input, {
-      ...given,
-      toolCallId: given.idempotencyKey,
-      abortSignal: given.signal,
-      messages: [],
-    })
-  }
-  return {
-    description: typeof tool.description === 'string' ? tool.description : name,
-    parameters: (isStandard ? schema : await schema.jsonSchema) as NonNullable<Tool['parameters']>,
-    isIdempotent: tool.isIdempotent === true,
-    needsApproval:
-      typeof needsApproval === 'boolean'
-        ? needsApproval
-        : (input, given) => invoke(needsApproval, input, given),
-    async run(input, given) {
-      const result = await invoke(execute, input, given)
-      return Symbol.asyncIterator in Object(result)
-        ? (await Array.fromAsync(result as AsyncIterable<unknown>)).at(-1)
-        : result
-    },
-  }
+/** Validates a call's arguments. `shown` is the JSON of an AI SDK tool's input, if that differs from the arguments. */
+async function readInput({ tool, validator }: CheckedTool, json: string) {
+  const given = parseExactly(json || '{}')
+  if (typeof given !== 'object' || given === null || Array.isArray(given))
+    throw new Error('the arguments must be a JSON object')
+  const valid: unknown = await validator.validate(given)
+  const input = (tool.parse ? await tool.parse(valid) : valid) as Record<string, unknown>
+  return { input, shown: tool.parse && !isDeepStrictEqual(input, given) ? textOf(input) : null }
 }
 
 export class Toolbox {
@@ -86,6 +56,18 @@ export class Toolbox {
     }))
   }
 
+  /** The JSON of the input that a page shows before the call runs, if that differs from the arguments. */
+  async shownInput({ function: { name, arguments: json } }: ToolCall): Promise<string | null> {
+    const entry = (await this.tools()).get(name)
+    if (entry?.tool.parse === undefined) return null
+    try {
+      return (await readInput(entry, json)).shown
+    } catch {
+      // The call itself reports invalid arguments.
+      return null
+    }
+  }
+
   /** Returns a word instead of the output if a person must decide. Throws `tool-unavailable` if it is safe to call again. */
   async call(
     { function: { name, arguments: json } }: ToolCall,
@@ -104,10 +86,8 @@ export class Toolbox {
     try {
       if (entry === undefined)
         throw new Error(`the tool "${name}" is not permitted; use: ${[...tools.keys()].join(', ')}`)
-      const given = parseExactly(json || '{}')
-      if (typeof given !== 'object' || given === null || Array.isArray(given))
-        throw new Error('the arguments must be a JSON object')
-      const input = (await entry.validator.validate(given)) as Record<string, unknown>
+      const { input, shown } = await readInput(entry, json)
+      const { forModel } = entry.tool
       const { needsApproval: rule = false } = entry.tool
       const ask = (signal: AbortSignal) =>
         typeof rule === 'function' ? rule(input, { ...context, signal }) : rule
@@ -121,7 +101,18 @@ export class Toolbox {
         }
       }
       const result = await withTimeout(toolTimeoutMs, run, context.signal)
-      return result instanceof ToolOutput ? result : new ToolOutput(result)
+      const output = result instanceof ToolOutput ? result : new ToolOutput(result)
+      // A default such as a random id can differ from the one that `shownInput` has returned.
+      if (shown !== null) Object.assign(output.details, { input: shown })
+      if (forModel === undefined) return output
+      const convert = () => forModel({ toolCallId: context.idempotencyKey, input, output: result })
+      const converted = await withTimeout(toolTimeoutMs, convert, context.signal).catch((error: unknown) => {
+        context.signal.throwIfAborted()
+        permit.onBug(error)
+        // The error can quote what the conversion was meant to hide.
+        return new ToolOutput('The call has succeeded, but its result cannot be shown.')
+      })
+      return converted.inPlaceOf(output)
     } catch (error) {
       // An interrupted call has no result.
       context.signal.throwIfAborted()

@@ -1,7 +1,7 @@
 // The public types of agents, their tools and their tasks.
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { FaultRecord, Self } from 'troupe'
-import type { ChatMessage } from 'troupe/gateway'
+import type { ChatMessage, ReplyPart } from 'troupe/gateway'
 
 export interface ToolContext<C = unknown> {
   /** From the task. The model can neither read nor change it, so permissions belong here. */
@@ -87,15 +87,19 @@ export interface AgentStepSettings {
 
 /** What is stored about a message of the transcript, besides the text that the model reads. */
 export interface AgentMessageDetails {
-  readonly reasoning?: string
-  readonly sources?: readonly { readonly url: string; readonly title?: string }[]
-  /** The data URLs of the images that the model has generated. */
-  readonly images?: readonly string[]
+  /** A reply's parts in order, unless it is one text that is followed by the tool calls. */
+  readonly parts?: readonly ReplyPart[]
+  /** The JSON of an AI SDK tool's input, if its schema has changed the arguments, for example with a default. */
+  readonly input?: string
   readonly activeTools?: readonly string[]
   /** Whether a tool returned text or another value, failed, or was denied. */
   readonly outcome?: 'text' | 'json' | 'error' | 'denied'
-  /** A tool's result, if the model got only its start. */
+  /** The start of a tool's result, if the model got the text of `toModelOutput` instead. */
+  readonly result?: string
+  /** A tool's result, if it is longer than what a model gets. */
   readonly wholeResult?: string
+  /** Replaces a large `wholeResult`. Pass it to `history` as `file`. */
+  readonly resultFile?: string
   /** Only the model and staff see the result. */
   readonly isPrivate?: boolean
 }
@@ -190,6 +194,15 @@ export interface AgentMessage {
   readonly body?: unknown
   /** The first id of a message to remove with all later turns. A file with an empty `url` is taken from it by name. */
   readonly replaces?: string
+  /** What only pages show: the message's metadata, and its parts in order. `text` is the text parts, joined by line breaks. */
+  readonly display?: {
+    readonly metadata?: unknown
+    readonly parts: readonly (
+      | { readonly type: 'text'; readonly length: number }
+      | { readonly type: 'file' }
+      | { readonly type: `data-${string}`; readonly data: unknown }
+    )[]
+  }
 }
 
 export interface AgentDecision {
@@ -230,7 +243,9 @@ export interface AgentTurn extends Readonly<Pick<AgentRun, 'status' | 'spentUsd'
   readonly messageId?: string
   /** How many earlier turns the model saw only in shortened form. */
   readonly shortenedTurns?: number
-  readonly draftReasoning?: string
+  /** The parts of the draft, unless it is only text. */
+  readonly draftParts?: readonly (ReplyPart & { readonly isDeclared?: boolean })[]
+  readonly display?: AgentMessage['display']
   /** The media types of the attachments. */
   readonly fileTypes?: readonly string[]
   /** The names of the attachments. */
@@ -239,14 +254,13 @@ export interface AgentTurn extends Readonly<Pick<AgentRun, 'status' | 'spentUsd'
   readonly replies: {
     readonly text: string
     readonly costUsd: number | null
-    readonly reasoning?: string
-    readonly sources?: NonNullable<AgentMessageDetails['sources']>
-    readonly images?: readonly string[]
+    readonly parts?: readonly ReplyPart[]
     readonly calls: readonly (Omit<AgentApproval, 'id'> &
-      Pick<AgentMessageDetails, 'outcome' | 'wholeResult' | 'isPrivate'> & {
+      Pick<AgentMessageDetails, 'input' | 'outcome' | 'wholeResult' | 'resultFile' | 'isPrivate'> & {
         readonly result?: string
         /** The tool is in the agent's `tools`, and is not an MCP server's. */
         readonly isDeclared?: boolean
+        readonly title?: string
         readonly approval?: {
           readonly id: string
           readonly isApproved?: boolean
@@ -267,6 +281,8 @@ export interface AgentView<Turn = AgentTurn> {
   readonly turns: readonly Turn[]
   /** If there are earlier turns: what to pass as `before` to get them. */
   readonly before?: string
+  /** The content of the `file` that `history` was asked for. */
+  readonly base64?: string
 }
 
 /** A turn as any watcher sees it. Only staff get its costs, decisions and raw errors. */
@@ -300,7 +316,7 @@ export interface AgentRun {
   waitingFor?: FaultRecord
   /** The text of a turn's model call in progress. */
   draft?: string
-  draftReasoning?: string
+  draftParts?: ReplyPart[]
   /** By position in the transcript. */
   details?: Record<number, AgentMessageDetails>
   shortenedTurns?: number
@@ -319,8 +335,8 @@ export interface AgentProtocol<C = unknown> {
   send(message: AgentMessage): void
   status(id: string): AgentRun | undefined
   view(page?: { before?: string | undefined }): AgentView
-  /** The same turns without what only staff may see. */
-  history(page?: { before?: string | undefined }): AgentView<WatchedTurn>
+  /** The same turns without what only staff may see. With `file`, returns a generated file or a large result instead. */
+  history(page?: { before?: string | undefined; file?: string }): AgentView<WatchedTurn>
   /** Approves or denies the tool call that a task is paused at. */
   decide(decision: AgentDecision): void
   /** Continues a task that a provider's refusal has paused. */

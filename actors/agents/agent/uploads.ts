@@ -1,10 +1,10 @@
-// Images and PDFs that do not fit one message. Their parts are stored once, as `attached` events. The state and the
-// turns hold only a reference, `data:TYPE;upload,ID`, which is resolved for each model request.
+// Large files: attachments, generated images and tool results. Their parts are stored once, as `attached` events, so
+// that snapshots and views stay small. The turns hold only a reference, `data:TYPE;upload,ID`.
+import { hash } from 'node:crypto'
 import { checkTexts, invalid } from './input.ts'
-import { agentFilesLengthMax } from './tool-output.ts'
-import type { Ref } from 'troupe'
-import type { AgentState, Entry } from './state.ts'
-import type { AgentFile, AgentFilePart, ToolContext } from './types.ts'
+import { agentFilesLengthMax, filesLength } from './tool-output.ts'
+import type { AgentState, Step } from './state.ts'
+import type { AgentFile, AgentFilePart } from './types.ts'
 
 /** Characters of base64 in the uploaded files of one message to an agent, which is 10.5 MB. */
 const agentUploadLengthMax = 14_000_000
@@ -13,7 +13,13 @@ const agentUploadPartsMax = 250
 /** Each read of the history loads a whole batch of records, so reading parts singly would load them many times. */
 const partsPerRead = 20
 
-const uploadIdOf = (url: string): string | undefined => /^data:[^;,]*;upload,(.*)/s.exec(url)?.[1]
+/** Characters of a file or a tool's result that an agent keeps inside its turn. */
+const inlineLengthMax = 100_000
+/** Begins the ids of the files that the agent stores itself. */
+const ownPrefix = 'troupe/'
+const outputPrefix = `${ownPrefix}output/`
+
+export const uploadIdOf = (url: string): string | undefined => /^data:[^;,]*;upload,(.*)/s.exec(url)?.[1]
 const tooLarge = () =>
   invalid(`a message's uploads can have ${(agentUploadLengthMax * 0.75) / 1e6} MB in total`)
 
@@ -22,11 +28,13 @@ export function readPart({ uploads }: AgentState, given: unknown): AgentFilePart
   const { id, offset, base64 } = Object(given) as AgentFilePart
   checkTexts({ id }, 100)
   checkTexts({ base64 }, agentFilesLengthMax)
+  if (id.startsWith(ownPrefix)) throw invalid(`the id of a file must not start with "${ownPrefix}"`)
   const length = uploads?.get(id)?.length ?? 0
   if (offset + base64.length <= length) return undefined
   if (offset !== length) throw invalid(`the next part of "${id}" must have the offset ${length}`)
   if (length + base64.length > agentUploadLengthMax) throw tooLarge()
-  if ((uploads?.values().reduce((sum, { parts }) => sum + parts, 0) ?? 0) >= agentUploadPartsMax)
+  const attached = [...(uploads ?? [])].filter(([key]) => !key.startsWith(ownPrefix))
+  if (attached.reduce((sum, [, { parts }]) => sum + parts, 0) >= agentUploadPartsMax)
     throw invalid(`the conversation has ${agentUploadPartsMax} parts of files`, 'Start a new conversation.')
   return { id, offset, base64 }
 }
@@ -45,6 +53,7 @@ export function uploadedLength({ uploads }: AgentState, files: readonly AgentFil
 }
 
 interface Uploaded {
+  readonly state: AgentState
   history(options: {
     events: ['attached']
     limit: number
@@ -69,16 +78,62 @@ export async function readUpload(self: Uploaded, id: string): Promise<string> {
   throw invalid(`the upload "${id}" is no longer in the history`)
 }
 
-export async function withUploads({ task, run }: Entry, { self, signal }: ToolContext): Promise<Entry> {
-  if (!task.uploadedLength) return { task, run }
-  const agent = self.ref as unknown as Ref<{ upload(id: string): string }>
-  const files = await Array.fromAsync(task.files ?? [], async (file) => {
-    const id = uploadIdOf(file.url)
-    if (id === undefined) return file
-    return {
-      ...file,
-      url: `${file.url.split(';')[0]};base64,${await agent.ask('upload', id, { retry: { signal } })}`,
-    }
+/** Reads a generated file or a tool's result. Pages cannot read attachments. */
+export function readOutput(self: Uploaded, file: string): Promise<string> {
+  checkTexts({ file }, 1_000)
+  const id = uploadIdOf(file) ?? ''
+  if (!id.startsWith(outputPrefix) || !self.state.uploads?.has(id))
+    throw invalid(`the conversation has no file "${file}"`)
+  return readUpload(self, id)
+}
+
+type Store = (part: AgentFilePart) => Promise<unknown>
+
+/** Returns the reference. A repeat after a crash starts at offset 0 again, which replaces the earlier parts. */
+async function storeFile(id: string, url: string, store: Store): Promise<string> {
+  const base64 = url.slice(url.indexOf(',') + 1)
+  for (let offset = 0; offset < base64.length; offset += agentFilesLengthMax)
+    await store({ id, offset, base64: base64.slice(offset, offset + agentFilesLengthMax) })
+  return `${url.slice(0, url.indexOf(';'))};upload,${id}`
+}
+
+/** Replaces the large images and PDFs inside a message with references. */
+export function storeAttachments(
+  messageId: string,
+  files: readonly AgentFile[],
+  store: Store,
+): Promise<AgentFile[]> {
+  return Array.fromAsync(files, async (file, index) => {
+    if (file.url.length <= inlineLengthMax || file.url.startsWith('data:text/') || uploadIdOf(file.url))
+      return file
+    const id = `${ownPrefix}input/${hash('sha256', messageId)}/${index}`
+    return { ...file, url: await storeFile(id, file.url, store) }
   })
-  return { task: { ...task, files }, run }
+}
+
+/** Replaces a step's large files and result with references. Without `store`, only what fits the turn is kept. */
+export async function storeOutputs(stepKey: string, step: Step, store: Store | undefined): Promise<Step> {
+  const { wholeResult = '', parts, ...details } = step.details ?? {}
+  const idOf = (index: number) => `${outputPrefix}${hash('sha256', stepKey)}/${index}`
+  if (wholeResult.length > inlineLengthMax) {
+    const fits = Buffer.byteLength(wholeResult) <= agentUploadLengthMax * 0.75
+    if (!store || !fits || details.isPrivate || details.outcome === 'error') return { ...step, details }
+    const url = `data:text/plain;base64,${Buffer.from(wholeResult).toString('base64')}`
+    return { ...step, details: { ...details, resultFile: await storeFile(idOf(0), url, store) } }
+  }
+  const length = filesLength(parts?.filter((part) => part.type === 'file'))
+  if (parts === undefined || length <= inlineLengthMax) return step
+  const lengthMax = store ? agentUploadLengthMax : agentFilesLengthMax
+  if (length > lengthMax) {
+    const message = `The images of the answer exceed ${(lengthMax * 0.75) / 1e6} MB`
+    return {
+      ...step,
+      details: { ...details, parts: parts.filter(({ type }) => type !== 'file') },
+      fault: { code: 'agent-result-invalid', message, hint: 'Ask for fewer or smaller images.' },
+    }
+  }
+  const stored = await Array.fromAsync(parts, async (part, index) =>
+    store && part.type === 'file' ? { ...part, url: await storeFile(idOf(index), part.url, store) } : part,
+  )
+  return { ...step, details: { ...details, parts: stored } }
 }

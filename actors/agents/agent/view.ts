@@ -1,7 +1,7 @@
 // What watchers and queries see of an agent. A task's context and the provider's reasoning state are left out.
-import { isUnfinished, openingOf } from './state.ts'
+import { isUnfinished, openingOf, turnsOf } from './state.ts'
 import type { FaultRecord } from 'troupe'
-import type { ChatMessage } from 'troupe/gateway'
+import type { ChatMessage, ReplyPart } from 'troupe/gateway'
 import type { AgentState, Entry } from './state.ts'
 import type {
   AgentApproval,
@@ -12,6 +12,21 @@ import type {
   AgentView,
   WatchedTurn,
 } from './types.ts'
+
+/** Turns leave the view and the state in batches, because each removal sends watchers the whole view. */
+export const batchTurns = 20
+/** The view is computed after every event, so it omits older turns even while the model still sees them. */
+const recentTurns = 80
+
+const isDeclared = (tool: string, spec?: AgentSpec): boolean => Object.hasOwn(spec?.tools ?? {}, tool)
+
+/** Reasoning that was stored earlier is hidden once the agent no longer shows it. */
+function shownParts(parts: readonly ReplyPart[], spec?: AgentSpec): NonNullable<AgentTurn['draftParts']> {
+  return Array.from(
+    parts.filter(({ type }) => type !== 'reasoning' || spec?.showsReasoning),
+    (part) => (part.type === 'call-draft' ? { ...part, isDeclared: isDeclared(part.tool, spec) } : part),
+  )
+}
 
 const textOf = ({ content }: ChatMessage): string => (typeof content === 'string' ? content : '')
 
@@ -33,6 +48,7 @@ export function repliesOf(
     const calls = Array.from(message.tool_calls ?? [], ({ function: call }, offset) => {
       const position = index + 1 + offset
       const result = transcript[position]
+      const { title } = (spec?.tools?.[call.name] ?? {}) as { title?: unknown }
       const approval = approvalsOf(approvalId(id, position), approvals).at(-1)
       return {
         tool: call.name,
@@ -41,9 +57,10 @@ export function repliesOf(
         ...(result && {
           result: textOf(result),
           outcome: textOf(result).startsWith('Error:') ? ('error' as const) : ('text' as const),
-          ...details?.[position],
         }),
-        ...(Object.hasOwn(spec?.tools ?? {}, call.name) && { isDeclared: true }),
+        ...details?.[position],
+        ...(typeof title === 'string' && { title }),
+        ...(isDeclared(call.name, spec) && { isDeclared: true }),
         ...(approval && {
           approval: {
             id: approval.id,
@@ -56,12 +73,10 @@ export function repliesOf(
         ...(approval?.decision && { decision: { ...approval.decision } }),
       }
     })
-    const { reasoning, sources, images } = details?.[index] ?? {}
+    const { parts } = details?.[index] ?? {}
     replies.push({
       text: textOf(message),
-      ...(spec?.showsReasoning && reasoning && { reasoning }),
-      ...(sources && { sources }),
-      ...(images && { images }),
+      ...(parts && { parts: shownParts(parts, spec) }),
       calls,
       costUsd: costsUsd?.[replies.length] ?? null,
     })
@@ -69,7 +84,10 @@ export function repliesOf(
   return replies
 }
 
-export function turnOf({ task: { id, prompt, files, messageId }, run }: Entry, spec: AgentSpec): AgentTurn {
+export function turnOf(
+  { task: { id, prompt, files, messageId, display }, run }: Entry,
+  spec: AgentSpec,
+): AgentTurn {
   const {
     status,
     draft = '',
@@ -77,7 +95,7 @@ export function turnOf({ task: { id, prompt, files, messageId }, run }: Entry, s
     isTruncated = false,
     waitingFor,
     fault,
-    draftReasoning,
+    draftParts,
     shortenedTurns,
   } = run
   const approval = status === 'paused' ? run.approvals?.find(({ decision }) => !decision) : undefined
@@ -90,7 +108,8 @@ export function turnOf({ task: { id, prompt, files, messageId }, run }: Entry, s
     }),
     ...(messageId && { messageId }),
     ...(shortenedTurns && { shortenedTurns }),
-    ...(spec.showsReasoning && draftReasoning && { draftReasoning }),
+    ...(display && { display }),
+    ...(draftParts && { draftParts: shownParts(draftParts, spec) }),
     status,
     replies: repliesOf(id, run, spec),
     draft,
@@ -102,10 +121,16 @@ export function turnOf({ task: { id, prompt, files, messageId }, run }: Entry, s
   }
 }
 
-export function viewOf({ tasks, archive }: AgentState, spec: AgentSpec): AgentView {
+export function viewOf(state: AgentState, spec: AgentSpec): AgentView {
+  const turns = turnsOf(state)
+  const excess = Math.max(0, turns.length - recentTurns)
+  const omitted = new Set(turns.slice(0, excess - (excess % batchTurns)))
+  const earlier = omitted.size + (state.archive?.turns ?? 0)
   return {
-    turns: Array.from(tasks.values(), (entry) => turnOf(entry, spec)),
-    ...(archive && { before: `${archive.turns}:` }),
+    turns: [...state.tasks.values()]
+      .filter((entry) => !omitted.has(entry))
+      .map((entry) => turnOf(entry, spec)),
+    ...(earlier > 0 && { before: `${earlier}:` }),
   }
 }
 
@@ -124,10 +149,10 @@ function pick<T extends object, K extends keyof T>(value: T, keys: readonly K[])
 
 type Call = AgentTurn['replies'][number]['calls'][number]
 
-function publicResultOf(call: Call): Pick<Call, 'result' | 'wholeResult'> {
+function publicResultOf(call: Call): Pick<Call, 'result' | 'wholeResult' | 'resultFile'> {
   if (call.outcome === 'error' || call.outcome === 'denied')
     return { result: 'Error: the call has no result.' }
-  return call.isPrivate ? { result: 'null' } : pick(call, ['result', 'wholeResult'])
+  return call.isPrivate ? { result: 'null' } : pick(call, ['result', 'wholeResult', 'resultFile'])
 }
 
 /** Lists what a customer may see, so that a new field is private until it is added here. */
@@ -140,12 +165,12 @@ export function forCustomer(view: AgentView): AgentView<WatchedTurn> {
       status,
       draft,
       isTruncated,
-      ...pick(turn, ['messageId', 'fileTypes', 'shortenedTurns', 'draftReasoning']),
+      ...pick(turn, ['messageId', 'fileTypes', 'shortenedTurns', 'draftParts', 'display']),
       replies: Array.from(replies, (reply) => ({
-        ...pick(reply, ['text', 'reasoning', 'sources', 'images']),
+        ...pick(reply, ['text', 'parts']),
         costUsd: null,
         calls: Array.from(reply.calls, (call) => ({
-          ...pick(call, ['tool', 'arguments', 'outcome', 'isDeclared', 'approval']),
+          ...pick(call, ['tool', 'title', 'arguments', 'input', 'outcome', 'isDeclared', 'approval']),
           ...publicResultOf(call),
         })),
       })),

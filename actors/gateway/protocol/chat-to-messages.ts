@@ -231,3 +231,23 @@ export function stream({ stream_options }: RequestBody, atMs: number): StreamEnc
       stream_options?.include_usage ? [{ ...head, choices: [], usage: usageOf(tokens) }] : [],
   }
 }
+
+/** For agents, adds what an OpenAI client does not expect: reasoning, citations and the boundaries of blocks. */
+export function streamWithParts(body: RequestBody, atMs: number): StreamEncoder {
+  const encoder = stream(body, atMs)
+  // As in the AI SDK, the sources follow all other parts.
+  const annotations: Json[] = []
+  const partDeltaOf = ({ content_block: block, delta }: StreamEvent): Json | undefined => {
+    if (block) return { starts_part: true }
+    if (delta?.thinking) return { reasoning: delta.thinking }
+    if (delta?.citation?.url) annotations.push({ url_citation: delta.citation })
+    return delta?.stop_reason ? { annotations } : undefined
+  }
+  return {
+    ...encoder,
+    event(event) {
+      const delta = partDeltaOf(event)
+      return [...(delta ? [{ choices: [{ delta }] }] : []), ...encoder.event(event)]
+    },
+  }
+}

@@ -15,7 +15,7 @@ import type {
 } from './types.ts'
 
 const translated =
-  /^(model|messages|stream|max_tokens|temperature|top_p|reasoning_effort|tools|tool_choice|response_format)$/
+  /^(model|messages|stream|max_tokens|temperature|top_p|reasoning_effort|reasoning_summary|tools|tool_choice|response_format)$/
 
 /** The Responses API has no seed, stop sequences or penalties, and no output limit below 16. */
 export const canExpress = (body: RequestBody): boolean =>
@@ -58,6 +58,7 @@ export function request(body: RequestBody): Json {
     tool_choice,
     response_format: format,
     reasoning_effort: effort,
+    reasoning_summary: summary,
     max_tokens: _,
     ...same
   } = body as ChatRequest
@@ -72,7 +73,7 @@ export function request(body: RequestBody): Json {
     text: format && {
       format: { type: format.type, ...(format.json_schema && { strict: false, ...format.json_schema }) },
     },
-    ...(effort !== undefined && { reasoning: { effort }, include: ['reasoning.encrypted_content'] }),
+    ...(effort !== undefined && { reasoning: { effort, summary }, include: ['reasoning.encrypted_content'] }),
   }
 }
 
@@ -123,26 +124,57 @@ export function response(body: unknown, tokens: Tokens): Json {
   return { choices: [choiceOf(body as StreamEvent)], usage: usageOf(tokens) }
 }
 
+const chunkOf = (delta: Json): StreamEvent => ({ choices: [{ delta }] })
+
+/** The calls that run are those of the finished response, because not every server streams their arguments. */
+function lastChunk(whole: StreamEvent): StreamEvent {
+  const { message, finish_reason } = choiceOf(whole)
+  const tool_calls = Array.from(message.tool_calls ?? [], (call, index) => ({ ...call, index }))
+  return { choices: [{ delta: { ...message, content: null, tool_calls }, finish_reason }] }
+}
+
+/** `reply-parts.ts` describes the fields `starts_part` and `call_preview`. */
 export function stream(): StreamEncoder {
-  /** By field of the chat delta, what comes before its next text. A field without text so far has no entry. */
-  const separators = new Map<string, string>()
-  const chunksOf = (field: 'content' | 'reasoning', text: string) => {
-    if (text === '') return []
-    const delta = { [field]: (separators.get(field) ?? '') + text }
-    separators.set(field, '')
-    return [{ choices: [{ delta }] }]
+  let text: 'none' | 'open' | 'ended' = 'none'
+  /** By position in the response's output. */
+  const calls = new Map<number | undefined, { index: number; tool: string }>()
+
+  function textChunks(content: string): StreamEvent[] {
+    if (content === '') return []
+    const separator = text === 'ended' ? [chunkOf({ starts_part: true, content: messageSeparator })] : []
+    text = 'open'
+    return [...separator, chunkOf({ content })]
   }
+
+  function previewChunks(position: number | undefined, json: string): StreamEvent[] {
+    const call = calls.get(position)
+    return call ? [chunkOf({ call_preview: { ...call, text: json } })] : []
+  }
+
   return {
-    event({ type, delta, response: whole }) {
-      if (type === 'response.output_item.added' || type === 'response.reasoning_summary_part.added')
-        for (const field of separators.keys()) separators.set(field, messageSeparator)
-      if (type === 'response.output_text.delta') return chunksOf('content', delta as string)
-      if (type === 'response.reasoning_summary_text.delta' || type === 'response.reasoning_text.delta')
-        return chunksOf('reasoning', delta as string)
-      if (!whole || (type !== 'response.completed' && type !== 'response.incomplete')) return []
-      const { message, finish_reason } = choiceOf(whole)
-      const tool_calls = Array.from(message.tool_calls ?? [], (call, index) => ({ ...call, index }))
-      return [{ choices: [{ delta: { ...message, content: null, tool_calls }, finish_reason }] }]
+    event({ type = '', delta, item, output_index: position, response: whole }) {
+      switch (type) {
+        case 'response.output_item.added':
+        case 'response.reasoning_summary_part.added': {
+          if (text === 'open') text = 'ended'
+          const { type: kind, name: tool = '' } = (item ?? {}) as ResponseItem
+          if (kind !== 'function_call') return [chunkOf({ starts_part: true })]
+          calls.set(position, { index: calls.size, tool })
+          return previewChunks(position, '')
+        }
+        case 'response.function_call_arguments.delta':
+          return previewChunks(position, delta as string)
+        case 'response.output_text.delta':
+          return textChunks(delta as string)
+        case 'response.reasoning_summary_text.delta':
+        case 'response.reasoning_text.delta':
+          return [chunkOf({ reasoning: delta })]
+        case 'response.completed':
+        case 'response.incomplete':
+          return whole ? [lastChunk(whole)] : []
+        default:
+          return []
+      }
     },
     end: () => [],
   }

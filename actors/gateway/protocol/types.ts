@@ -193,6 +193,7 @@ export interface StreamEvent extends Json {
     partial_json?: string
     thinking?: string
     signature?: string
+    citation?: { url?: string }
     stop_reason?: string
     stop_sequence?: null
   }

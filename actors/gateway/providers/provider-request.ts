@@ -19,6 +19,8 @@ export interface ProviderRequest {
   readonly translations: readonly Translation[]
 }
 
+const chatToMessagesWithParts: Translation = { ...chatToMessages, stream: chatToMessages.streamWithParts }
+
 /** Throws `model-request-invalid` if the target's API cannot express the request. */
 export function providerRequest(
   clientApi: Api,
@@ -41,8 +43,11 @@ export function providerRequest(
     if (mode === 'native' && type === 'anthropic') body['cache_control'] ??= { type: 'ephemeral' }
     if (mode === 'native' && target.provider.hasResponses && chatToResponses.canExpress(body))
       translate(chatToResponses, 'responses')
+    // Only the Responses API must be asked for readable reasoning.
+    if (mode === 'native') delete body['reasoning_summary']
     if (api === 'responses' && !target.provider.hasResponses) translate(responsesToChat, 'chat')
-    if (api === 'chat' && type === 'anthropic') translate(chatToMessages, 'messages')
+    if (api === 'chat' && type === 'anthropic')
+      translate(mode === 'native' ? chatToMessagesWithParts : chatToMessages, 'messages')
     if (api === 'messages' && type !== 'anthropic') translate(messagesToChat, 'chat')
     body.model = target.model
     if (api === 'messages') body.messages = adaptMessages((body as MessagesRequest).messages)

@@ -28,10 +28,21 @@ export async function startChatApp(agents, script) {
       agents.map(({ name }) => [name, name === 'plain' ? { ...rule, query: true } : rule]),
     ),
   })
-  const route = (model) => ({ targets: [{ provider: 'p', model, price: { input: 0, output: 10 } }] })
+  const route = (model, provider = 'p') => ({
+    targets: [{ provider, model, price: { input: 0, output: 10 } }],
+  })
   const gateway = {
-    providers: { p: { url: provider.url } },
-    models: { chat: route('chat'), large: route('large') },
+    providers: {
+      p: { url: provider.url },
+      openai: { type: 'openai', url: provider.url },
+      anthropic: { type: 'anthropic', url: provider.url },
+    },
+    models: {
+      chat: route('chat'),
+      large: route('large'),
+      responses: route('responses', 'openai'),
+      messages: route('messages', 'anthropic'),
+    },
   }
   const http = { listen: `127.0.0.1:${await freePort()}` }
   const service = cleanup.use(

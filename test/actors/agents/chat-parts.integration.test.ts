@@ -1,0 +1,262 @@
+// What a conversation stores of each message, on all three provider APIs, with `streamText` as the oracle.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createAnthropic } from '@ai-sdk/anthropic'
+import { createOpenAI } from '@ai-sdk/openai'
+import { Chat } from '@ai-sdk/react'
+import {
+  convertToModelMessages,
+  stepCountIs,
+  streamText,
+  toUIMessageStream,
+  tool,
+  validateUIMessages,
+} from 'ai'
+import fc from 'fast-check'
+import { agentTool, defineAgent } from 'troupe/agents'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { z } from 'zod'
+import { eventually } from '../../support/readiness.ts'
+import { streamBlocks } from './block-streams.ts'
+import { startChatApp, streamDeltas } from './chat-app.ts'
+
+let app, script, seen, convert
+const apis = ['chat', 'responses', 'messages']
+const inputSchema = z.object({ city: z.string().default('Oslo'), days: z.number().default(3) })
+const tools = {
+  echo: { ...tool({ inputSchema, execute: (input) => input }), title: 'Echo' },
+  large: tool({ inputSchema, execute: () => ({ text: 'é'.repeat(120_000) }) }),
+  card: tool({ inputSchema, execute: () => ({ number: 'PRIVATE' }), toModelOutput: (call) => convert(call) }),
+}
+const base = { model: 'chat', instructions: 'Help.', tools }
+const pay = { description: 'Pay.', needsApproval: true, run: () => 'Paid' }
+const clerk = defineAgent('clerk', { ...base, instructions: 'Pay.', tools: { pay } })
+const agents = [
+  ...apis.map((model) =>
+    defineAgent(model, { ...base, model, showsReasoning: true, reasoningEffort: 'low' }),
+  ),
+  defineAgent('small', { ...base, contextLengthMax: 2_000, recalls: true }),
+  defineAgent('parent', { ...base, tools: { clerk: agentTool(clerk, 'Pays.') } }),
+  clerk,
+]
+
+beforeAll(async () => {
+  app = await startChatApp(agents, (request, response) => {
+    seen.push(request)
+    return script(request, response)
+  })
+})
+beforeEach(() => {
+  seen = []
+  script = () => 'Fine'
+  convert = () => ({ type: 'text', value: 'masked' })
+})
+afterAll(() => app?.close())
+
+const ignored = /^(id|toolCallId|sourceId|providerExecuted|citations|\w*[pP]roviderMetadata)$/
+const comparable = ({ messages }) =>
+  JSON.parse(JSON.stringify(messages, (key, value) => (ignored.test(key) ? undefined : value)))
+const chatOf = async (type, key) => (await app.open(type, key)).chat
+const callOnce =
+  (name, input = {}) =>
+  ({ messages }) =>
+    messages.findLast(({ content }) => !Array.isArray(content)).role === 'tool'
+      ? 'Done'
+      : { tool: name, input }
+const imageOf = (bytes, fill) => ({
+  type: 'file',
+  mediaType: 'image/png',
+  url: `data:image/png;base64,${Buffer.alloc(bytes, fill).toString('base64')}`,
+})
+
+test.for(apis)('has the parts of streamText in their order, also after a reload: %s', async (api) => {
+  const settings = { baseURL: app.providerUrl, apiKey: 'test' }
+  const model = (api === 'messages' ? createAnthropic : createOpenAI)(settings)[api](api)
+  const sendMessages = async ({ messages }) => {
+    const prompt = await convertToModelMessages(messages)
+    const { stream } = streamText({ model, tools, prompt, maxOutputTokens: 100, stopWhen: stepCountIs(3) })
+    return toUIMessageStream({ tools, stream, sendSources: true, generateMessageId: () => 'answer' })
+  }
+  const pieces = fc.array(fc.constantFrom('Да', ' so\n', '🙂'), { minLength: 1, maxLength: 3 })
+  const text = fc.record({ type: fc.constant('text'), pieces, cites: fc.boolean() })
+  const reasoning = fc.record({ type: fc.constant('reasoning'), pieces })
+  const call = fc.record({
+    type: fc.constant('call'),
+    name: fc.constantFrom(...Object.keys(tools)),
+    pieces: fc.constantFrom(['{}'], ['{"city":"Ro', 'me"}'], ['{"days":1,', '"city":""}']),
+  })
+  const blocksOf = (...kinds) => fc.array(fc.oneof(...kinds), { minLength: 2, maxLength: 5 })
+  const replies = fc.tuple(blocksOf(text, reasoning, call), blocksOf(text, reasoning))
+  const property = fc.asyncProperty(replies, async (steps) => {
+    const key = crypto.randomUUID()
+    const [chat, oracle] = [await chatOf(api, key), new Chat({ transport: { sendMessages } })]
+    for (const one of [chat, oracle]) {
+      const left = [...steps]
+      script = (_, response) => streamBlocks(api, response, left.shift(), () => one === chat && sleep(4))
+      await one.sendMessage({ text: 'Well?' })
+      expect(one.error).toBeUndefined()
+    }
+    // This part holds only the provider's metadata, such as the usage, which customers do not get.
+    oracle.lastMessage.parts = oracle.lastMessage.parts.filter(
+      ({ kind }) => kind !== 'anthropic.message_start',
+    )
+    expect(comparable(chat)).toEqual(comparable(oracle))
+    expect(comparable(await chatOf(api, key))).toEqual(comparable(oracle))
+  })
+  await fc.assert(property, {
+    seed: Number(process.env.TEST_SEED ?? 1),
+    numRuns: Number(process.env.TEST_RUNS ?? 5),
+    endOnFailure: true,
+  })
+  expect(JSON.stringify(seen)).not.toMatch(/PRIVATE|reasoning_summary/)
+  expect(seen[0].reasoning?.summary).toBe(api === 'responses' ? 'auto' : undefined)
+})
+
+test.for(
+  apis.flatMap((api) => [
+    [api, 'finishes'],
+    [api, 'is stopped'],
+  ]),
+)("streams a tool's input to two tabs from %s, until it %s", async ([api, end]) => {
+  const gate = Promise.withResolvers()
+  const steps = [
+    [{ type: 'call', name: 'echo', pieces: ['{"city":"Ber', 'gen"}'] }],
+    [{ type: 'text', pieces: ['Done'] }],
+  ]
+  script = (_, response) =>
+    streamBlocks(api, response, steps.shift(), (json) => json.includes('gen') && gate.promise)
+  const partial = { type: 'tool-echo', state: 'input-streaming', input: { city: 'Ber' } }
+  const { chat, transport } = await app.open(api, end)
+  const answered = chat.sendMessage({ text: 'Where?' })
+  await eventually(() => expect(chat.lastMessage.parts[1]).toMatchObject(partial))
+  const second = await chatOf(api, end)
+  const resumed = second.resumeStream()
+  await eventually(() => expect(second.lastMessage.parts[1]).toMatchObject(partial))
+  if (end === 'is stopped') await transport.stop()
+  gate.resolve()
+  await Promise.all([answered, resumed])
+  expect(chat.lastMessage.parts[1]?.output).toEqual(
+    end === 'finishes' ? { city: 'Bergen', days: 3 } : undefined,
+  )
+  for (const other of [second, await chatOf(api, end)]) expect(comparable(other)).toEqual(comparable(chat))
+})
+
+test('keeps what toModelOutput hides out of regenerated turns, the digest and recall', async () => {
+  script = callOnce('card')
+  const { chat, client } = await app.open('small', 'card')
+  await chat.sendMessage({ text: 'Card' })
+  await chat.regenerate()
+  await chat.sendMessage({ text: 'so '.repeat(800) })
+  script = callOnce('recall', { words: 'card' })
+  await chat.sendMessage({ text: 'Which?' })
+  expect(chat.messages[1].parts[1].output).toEqual({ number: 'PRIVATE' })
+  expect(seen.at(-1).messages.at(-1).content).toContain('masked')
+  expect(JSON.stringify(seen)).not.toContain('PRIVATE')
+  expect(JSON.stringify(await client.entity('small', 'card').ask('history'))).not.toContain('masked')
+})
+
+test.for([
+  ['Oslo', ({ input }) => ({ type: 'json', value: input })],
+  [
+    'data:image/png;base64,AAAA',
+    () => ({
+      type: 'content',
+      value: [{ type: 'file', mediaType: 'image/png', data: { type: 'data', data: new Uint8Array(3) } }],
+    }),
+  ],
+  ['has succeeded', ({ output }) => JSON.parse(output.number)],
+])('gives the model "%s" from toModelOutput', async ([expected, toModelOutput]) => {
+  convert = toModelOutput
+  script = callOnce('card')
+  const chat = await chatOf('chat', crypto.randomUUID())
+  await chat.sendMessage({ text: 'Card' })
+  expect(chat.lastMessage.parts[1].output).toEqual({ number: 'PRIVATE' })
+  expect(JSON.stringify(seen[1].messages)).toContain(expected)
+  expect(JSON.stringify(seen)).not.toContain('PRIVATE')
+})
+
+test('passes on a generated image that is larger than a view can be', async () => {
+  const { url } = imageOf(4e6, 'pixels!')
+  script = (_, response) =>
+    streamDeltas(response, [{ images: [{ image_url: { url } }] }, { content: 'Here' }])
+  const { chat, client } = await app.open('chat', 'image')
+  await chat.sendMessage({ text: 'Draw' })
+  expect(chat.error).toBeUndefined()
+  for (const { lastMessage } of [chat, await chatOf('chat', 'image')])
+    expect(lastMessage.parts[1].url === url).toBe(true)
+  const file = (await client.entity('chat', 'image').ask('history')).turns[0].replies[0].parts[0].url
+  await expect(client.entity('chat', 'other').ask('history', { file })).rejects.toThrow('has no file')
+  const part = { id: file.split(',')[1], offset: 0, base64: 'AAAA' }
+  await expect(client.entity('chat', 'image').ask('attach', part)).rejects.toThrow('must not start')
+})
+
+test('keeps photos and over a hundred turns in the default context, and pages back through them', async () => {
+  const photos = await chatOf('chat', 'photos')
+  const files = [1, 2, 3, 4].map((fill) => imageOf(700_000, fill))
+  for (const file of files) await photos.sendMessage({ files: [file] })
+  await (await chatOf('chat', 'photos')).regenerate()
+  expect(files.filter(({ url }) => JSON.stringify(seen[4]).includes(url))).toHaveLength(4)
+
+  script = () => ''
+  const agent = app.node.entity(agents[0], 'long')
+  const ids = Array.from({ length: 105 }, (_, turn) => `Q${turn}`)
+  for (const [turn, id] of ids.entries()) {
+    await agent.ask('send', { id, text: id })
+    if (turn % 15 === 14)
+      await eventually(async () => expect((await agent.ask('status', id)).status).toBe('completed'))
+  }
+  expect(
+    seen
+      .at(-1)
+      .messages.slice(1)
+      .map(({ content }) => content),
+  ).toEqual(ids)
+  const { chat, transport } = await app.open('chat', 'long')
+  const earlier = await transport.earlierMessages()
+  expect([earlier.length, await transport.earlierMessages()]).toEqual([40, []])
+  expect([...earlier, ...chat.messages].filter(({ role }) => role === 'user').map(({ id }) => id)).toEqual(
+    ids,
+  )
+})
+
+test("keeps the metadata and the parts of a user's message", async () => {
+  const { chat, client } = await app.open('chat', 'display')
+  const parts = [
+    { type: 'text', text: 'a\nb' },
+    { type: 'data-cart', data: [1] },
+    { type: 'text', text: 'c' },
+  ]
+  await chat.sendMessage({ parts, metadata: { atMs: 1 } })
+  expect(comparable(await chatOf('chat', 'display'))).toEqual(comparable(chat))
+  expect(seen[0].messages[1].content).toBe('a\nb\nc')
+  for (const display of [null, { parts: [null] }, { parts: [{ type: 'text', length: 1 }] }])
+    await expect(
+      client.entity('chat', 'display').ask('send', { id: 'x', text: 'Long', display }),
+    ).rejects.toThrow('display.parts')
+})
+
+test("does not remove another tab's messages unseen, and tells that tab of a removal", async () => {
+  const stale = await chatOf('chat', 'tabs')
+  await stale.sendMessage({ text: 'One' })
+  const other = await chatOf('chat', 'tabs')
+  script = () => (seen.length === 2 ? undefined : 'Fine')
+  const answered = other.sendMessage({ text: 'Two' })
+  await eventually(() => expect(seen).toHaveLength(2))
+  await stale.regenerate()
+  expect(stale.error.message).toContain('another tab has sent')
+  await (await chatOf('chat', 'tabs')).regenerate({ messageId: stale.messages[0].id })
+  await answered
+  expect(other.error.message).toContain('removed in another tab')
+})
+
+test.for(['decide', 'cancel'])("leaves valid messages when %s ends a child's approval", async (name) => {
+  script = (request) => callOnce(request.tools[0].function.name, { prompt: 'Go' })(request)
+  const { chat, client } = await app.open('parent', name)
+  const answered = chat.sendMessage({ text: 'Pay' })
+  await eventually(() => expect(chat.lastMessage.parts[1].state).toBe('approval-requested'))
+  await client
+    .entity('parent', name)
+    .ask(name, { id: chat.lastMessage.parts[1].approval.id, isApproved: false })
+  await answered
+  for (const { messages } of [chat, await chatOf('parent', name)])
+    await expect(validateUIMessages({ messages })).resolves.toHaveLength(2)
+})
