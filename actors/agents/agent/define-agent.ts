@@ -14,7 +14,15 @@ import {
 } from './input.ts'
 import { recall, recallTool } from './recall.ts'
 import { replacementOf, turnsFrom } from './replace.ts'
-import { agentEvents, agentTasksMax, fingerprint, isUnfinished, pendingCall, turnsOf } from './state.ts'
+import {
+  activeEntry,
+  agentEvents,
+  agentTasksMax,
+  fingerprint,
+  isUnfinished,
+  pendingCall,
+  turnsOf,
+} from './state.ts'
 import { performStep } from './step.ts'
 import { Toolbox } from './toolbox.ts'
 import { UploadCache } from './upload-cache.ts'
@@ -88,13 +96,13 @@ const callerOf = ({ metadata }: Pick<Self, 'metadata'>) => metadata['caller']?.t
 /** A task that is queued behind a paused one reports that pause, so that its caller does not wait without a cause. */
 function runOf(state: AgentState, id: string): AgentRun | undefined {
   const run = structuredClone(state.tasks.get(id)?.run)
-  const { status, waitingFor } = unfinished(state)[0]?.run ?? {}
+  const { status, waitingFor } = activeEntry(state)?.run ?? {}
   return run?.status === 'running' && status === 'paused' && waitingFor ? { ...run, status, waitingFor } : run
 }
 
 /** Nothing runs behind a paused task. */
 function current(state: AgentState) {
-  const [entry] = unfinished(state)
+  const entry = activeEntry(state)
   if (entry?.run.status !== 'running') return undefined
   return { ...entry, step: stepOf(entry) }
 }
@@ -139,7 +147,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
   function interrupt(self: AgentSelf & Pick<Self, 'cancel'>): void {
     self.cancel('step')
     self.resources.running.step = ''
-    const [entry] = unfinished(self.state)
+    const entry = activeEntry(self.state)
     const call = entry && pendingCall(entry.run)
     if (call) childOf(spec, call.function.name, self, `${self.path}/${stepOf(entry)}`)?.tell('cancel')
   }
@@ -194,6 +202,8 @@ export function defineAgent<C = undefined, const N extends string = string, Body
   const definition = defineActor(name, {
     state: (key: string): AgentState & { key: string } => ({ key, tasks: new Map(), memory: [] }),
     events: agentEvents(spec.memoryMax ?? 20),
+    // The state holds the model's whole context, and most events are a few words of a draft.
+    snapshots: { every: 5_000 },
     resources: {
       toolbox: (self: Pick<Self, 'node'>) => new Toolbox({ ...spec, tools }, self.node),
       uploads: () => new UploadCache(),
@@ -265,7 +275,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
             ...(stored && { files: stored, uploadedLength: uploadedLength(self.state, stored) }),
           }
           const ids = replaced.map((turn) => turn.task.id)
-          const [active] = unfinished(self.state)
+          const active = activeEntry(self.state)
           if (active && ids.includes(active.task.id)) interrupt(self)
           await (ids.length > 0 ? self.persist('replaced', { ids, task }) : self.persist('started', task))
         }
@@ -302,7 +312,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
         advance(self)
       },
       async retry(self) {
-        const [entry] = unfinished(self.state)
+        const entry = activeEntry(self.state)
         if (entry?.run.status !== 'paused') return
         if (entry.run.approvals?.some(({ decision }) => !decision))
           throw invalid('a tool call is waiting for approval', 'Send "decide" or "cancel".')

@@ -137,6 +137,17 @@ type Decision = NonNullable<AgentApproval['decision']>
 
 export const isUnfinished = ({ run }: Entry): boolean => run.status === 'running' || run.status === 'paused'
 
+const activeEntries = new WeakMap<AgentState['tasks'], Entry>()
+
+/** The first unfinished task. It stays the first until it ends, so a long conversation is searched once per turn. */
+export function activeEntry({ tasks }: AgentState): Entry | undefined {
+  const known = activeEntries.get(tasks)
+  if (known && isUnfinished(known) && tasks.get(known.task.id) === known) return known
+  const entry = tasks.values().find(isUnfinished)
+  if (entry) activeEntries.set(tasks, entry)
+  return entry
+}
+
 /** Caches a function of a turn's messages, which do not change once the turn has finished. */
 export function oncePerTurn<T>(compute: (turn: Entry) => T): (turn: Entry) => T {
   const values = new WeakMap<Entry, T>()

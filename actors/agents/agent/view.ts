@@ -1,5 +1,5 @@
 // What watchers and queries see of an agent. A task's context and the provider's reasoning state are left out.
-import { isUnfinished, openingOf, turnsOf } from './state.ts'
+import { activeEntry, openingOf, turnsOf } from './state.ts'
 import type { FaultRecord } from 'troupe'
 import type { ChatMessage, ReplyPart } from 'troupe/gateway'
 import type { AgentState, Entry } from './state.ts'
@@ -206,11 +206,12 @@ export function listingOf(
   }
 }
 
-export function summaryOf({ tasks, archive, abandonedUsd = 0 }: AgentState): AgentSummary | undefined {
+export function summaryOf(state: AgentState): AgentSummary | undefined {
+  const { tasks, archive, abandonedUsd = 0 } = state
   const entries = [...tasks.values()]
   const last = entries.at(-1)
   if (last === undefined) return undefined
-  const { run } = entries.find(isUnfinished) ?? last
+  const { run } = activeEntry(state) ?? last
   return {
     status: run.status,
     cause: (run.waitingFor ?? run.fault)?.message ?? '',

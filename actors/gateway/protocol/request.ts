@@ -97,7 +97,8 @@ export function measureRequest(body: RequestBody): RequestSize {
     if (typeof value === 'string') return Buffer.byteLength(value)
     if (typeof value !== 'object' || value === null) return 8
     let size = 0
-    for (const [key, item] of Object.entries(value)) {
+    for (const key of Object.keys(value)) {
+      const item = (value as Json)[key]
       writesCache ||= key === 'cache_control'
       const holdsData = isData || key === 'tools' || (key === 'input' && depth > 0)
       size += Buffer.byteLength(key) + 2 + measure(item, depth + 1, holdsData)

@@ -30,8 +30,8 @@ function* partsOf(root: Json, fields?: RegExp): Generator<Json> {
     if (Array.isArray(value)) for (const item of value) values.push(item)
     if (!isObject(value)) continue
     yield value
-    for (const [field, item] of Object.entries(value))
-      if (typeof item === 'object' && (fields?.test(field) ?? true)) values.push(item)
+    for (const field of Object.keys(value))
+      if (typeof value[field] === 'object' && (fields?.test(field) ?? true)) values.push(value[field])
   }
 }
 
@@ -41,10 +41,11 @@ export function* objectsUsed({ api, body }: ProviderRequest): Generator<ObjectNa
   if (api === 'responses') yield* names('conversation', body['conversation'])
   if (Array.isArray(body['input'])) yield* names('item', body['input'])
   for (const part of partsOf(body)) {
-    yield* names('file', part['file_id'], part['file_ids'])
-    yield* names('item', part['approval_request_id'])
-    yield* names('thread', part['previous_message_id'])
-    if (part['role']) yield* names('audio', part['audio'])
+    // A long conversation has thousands of parts without ids, and a generator for each would be most of its cost.
+    if ('file_id' in part || 'file_ids' in part) yield* names('file', part['file_id'], part['file_ids'])
+    if (part['approval_request_id']) yield* names('item', part['approval_request_id'])
+    if (part['previous_message_id']) yield* names('thread', part['previous_message_id'])
+    if (part['role'] && part['audio']) yield* names('audio', part['audio'])
     if (hasType(part, inContainer)) yield* names('container', part['container'], part['container_id'])
   }
 }
