@@ -13,9 +13,12 @@ import type { Report } from '../standalone.ts'
 const windowTurns = 150
 const attachment = { url: `data:text/plain;base64,${btoa('The parties agree. '.repeat(2_500))}` }
 
-/** Without the zeros that files are preallocated with. */
+/**
+ * The journal's records and snapshots, without the zeros that files are preallocated with. The query index is left out,
+ * because its write-ahead log grows with time and is then reused.
+ */
 function bytesIn(folder: string): number {
-  return globSync('**', { cwd: folder, withFileTypes: true })
+  return globSync('journal/log/*', { cwd: folder, withFileTypes: true })
     .filter((file) => file.isFile())
     .reduce(
       (sum, { parentPath, name }) => sum + readFileSync(join(parentPath, name)).findLastIndex(Boolean) + 1,
