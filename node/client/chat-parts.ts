@@ -14,6 +14,7 @@ interface ToolCall {
 type ReplyPart =
   | { type: 'text'; start: number; end?: number }
   | { type: 'reasoning'; text: string }
+  | { type: 'refusal'; text: string }
   | { type: 'source'; url: string; title?: string }
   | { type: 'file'; url: string }
   | { type: 'call' }
@@ -144,6 +145,9 @@ function partsOf(reply: Reply, stepId: string, turn: Turn, isTyped: boolean): St
       }
       case 'reasoning':
         parts.push({ ...part, id, state: 'done' })
+        break
+      case 'refusal':
+        parts.push({ type: 'text', text: part.text, state: 'done' })
         break
       case 'source':
         parts.push({ ...part, type: 'source-url', sourceId: id })

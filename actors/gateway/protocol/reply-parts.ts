@@ -13,6 +13,7 @@ import type { ChatMessage, Json } from './types.ts'
 export type ReplyPart =
   | { readonly type: 'text'; readonly start: number; readonly end?: number }
   | { readonly type: 'reasoning'; readonly text: string }
+  | { readonly type: 'refusal'; readonly text: string }
   | { readonly type: 'source'; readonly url: string; readonly title?: string }
   | { readonly type: 'file'; readonly url: string }
   | { readonly type: 'call' }
@@ -91,6 +92,7 @@ export class PartCollector {
     // Some servers send reasoning only as whole thinking blocks.
     const text = this.#keepsReasoning ? reasoningOf(message) : ''
     if (text && !parts.some(({ type }) => type === 'reasoning')) parts.unshift({ type: 'reasoning', text })
+    if (message.refusal) parts.push({ type: 'refusal', text: message.refusal })
     return isPlain(parts) ? undefined : parts
   }
 

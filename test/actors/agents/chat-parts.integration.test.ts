@@ -260,3 +260,11 @@ test.for(['decide', 'cancel'])("leaves valid messages when %s ends a child's app
   for (const { messages } of [chat, await chatOf('parent', name)])
     await expect(validateUIMessages({ messages })).resolves.toHaveLength(2)
 })
+
+test("shows the text of the model's refusal, also after a reload", async () => {
+  script = (_, response) => streamDeltas(response, [{ refusal: 'I can' }, { refusal: 'not' }])
+  const chat = await chatOf('chat', 'refusal')
+  await chat.sendMessage({ text: 'Well?' })
+  for (const { lastMessage } of [chat, await chatOf('chat', 'refusal')])
+    expect(lastMessage.parts[1]).toEqual({ type: 'text', text: 'I cannot', state: 'done' })
+})
