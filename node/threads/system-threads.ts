@@ -105,8 +105,8 @@ class SystemThread implements Thread, MonitoredHeap {
   readonly #clock: Clock
   readonly #worker: Worker
   readonly #port: MessagePort
-  /** The worker writes its turn count and its kernel thread id. */
-  readonly #turns = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT))
+  /** The worker writes its turn count, its kernel thread id, and whether it is compiling. */
+  readonly #turns = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT))
   /** The first failure; later ones are consequences. */
   #why: Fault | undefined = undefined
   #isGone = false
@@ -158,6 +158,7 @@ class SystemThread implements Thread, MonitoredHeap {
     return {
       idleMs: idle,
       activeMs: active,
+      isCompiling: Atomics.load(this.#turns, 2) === 1,
       turns: Atomics.load(this.#turns, 0) & 0x7fff_ffff,
       starvedMs: starvedMs(Atomics.load(this.#turns, 1)),
     }

@@ -6,6 +6,7 @@ import { Bug } from '../../runtime/invariant.ts'
 import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
 import { openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
 import { registerModuleHooks } from '../modules/module-hooks.ts'
+import { compilingListeners } from '../modules/typescript/compile.ts'
 import { onInterrupt } from '../platform/interrupts.ts'
 import { containRejection, containStrayErrors, currentOwner } from '../platform/stray-errors.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
@@ -42,6 +43,11 @@ export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>
   Atomics.store(start.turns, 1, kernelThreadId())
   const clock = new SystemClock()
   const inside = new WorkerContext(start, clock)
+  compilingListeners.add((isCompiling) => {
+    // Each compiled file counts as progress, so that its time is not added to that of the handler.
+    inside.turn()
+    Atomics.store(start.turns, 2, Number(isCompiling))
+  })
   const { runThread } =
     start.body === undefined ? await loadDefaultBody() : ((await import(start.body)) as ThreadBody)
   await runThread(inside, { clock, random: new SystemRandom() })

@@ -283,7 +283,12 @@ export class WorkerPool {
     member.loadShare = activeMs + idleMs > 0 ? activeMs / (activeMs + idleMs) : member.loadShare
     member.usage = usage
     const { pongs, isReady } = member
-    const sample = { atMs: this.#host.clock.now(), usage, pongs, isLoading: !isReady }
+    const sample = {
+      atMs: this.#host.clock.now(),
+      usage,
+      pongs,
+      isLoading: !isReady || usage.isCompiling === true,
+    }
     const { stall, verdict, silentMs } = detectStall(member.stall, sample, this.#limits)
     member.stall = stall
     if (verdict === 'ping') void this.#ping(member)

@@ -34,6 +34,8 @@ export interface ThreadRequest {
 export interface ThreadUsage {
   /** Total time spent waiting for a core, where the system reports it. */
   readonly starvedMs?: number
+  /** Whether it is compiling TypeScript, which may take as long as its start. */
+  readonly isCompiling?: boolean
   /** Event-loop idle time. */
   readonly idleMs: number
   /** Event-loop active time. */

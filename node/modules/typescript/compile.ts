@@ -21,6 +21,9 @@ export interface CompiledModule extends Pick<Analysis, 'code' | 'imports' | 'com
   readonly inputsKey?: string
 }
 
+/** Told when compiling starts and ends. It blocks the thread, also if a handler imports a module later. */
+export const compilingListeners: Set<(isCompiling: boolean) => void> = new Set()
+
 /** Whether the files in each list of inputs are unchanged. */
 const checkedInputs = new Map<string, boolean>()
 
@@ -31,9 +34,14 @@ export function compile(file: string, source: string): CompiledModule {
   const cached = readCache(file) as (CompiledModule & { readonly digest: string }) | undefined
   if (cached?.digest === digest && (cached.inputsKey === undefined || areUnchanged(cached.inputsKey)))
     return cached
-  const compiled = stripped(file, source) ?? transformed(file, source)
-  writeCache(file, { ...compiled, digest })
-  return compiled
+  for (const listener of compilingListeners) listener(true)
+  try {
+    const compiled = stripped(file, source) ?? transformed(file, source)
+    writeCache(file, { ...compiled, digest })
+    return compiled
+  } finally {
+    for (const listener of compilingListeners) listener(false)
+  }
 }
 
 /** Frees memory, and makes the next load notice edits of settings and types. */

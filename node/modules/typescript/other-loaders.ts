@@ -16,3 +16,8 @@ export function belongsToOtherLoader(context: HookContext): boolean {
   const handlers = Reflect.get(module, '_extensions') as object
   return '.ts' in handlers && ('.mjs' in handlers || isRequire(context))
 }
+
+/** Whether ts-node has evaluated the file as CommonJS. Loading it as an ES module would evaluate it a second time. */
+export function isLoadedByOtherLoader(file: string): boolean {
+  return belongsToOtherLoader({ conditions: ['require'] }) && file in module.createRequire(file).cache
+}

@@ -6,7 +6,7 @@ import { unusedPrefix } from './analyze.ts'
 import { compile } from './compile.ts'
 import { compiledModules, nativeModules } from './module-kinds.ts'
 import { nativeGraph } from './native-graph.ts'
-import { isRequire } from './other-loaders.ts'
+import { isLoadedByOtherLoader, isRequire } from './other-loaders.ts'
 import { emitsCommonJs, expectsCompiler, projectOf } from './project.ts'
 import { findSource, resolveLikeTypeScript } from './resolve.ts'
 import { isProjectFile, isTypeScript, readSource } from './source.ts'
@@ -36,12 +36,13 @@ export const resolveTypeScript: ResolveHookSync = (specifier, context, nextResol
   } else if (isTypeScript(url) && !nativeModules.has(url) && !compiledModules.has(url)) {
     // Node.js never adds or replaces the extension of a path.
     const needsCompiler = /^(\.|[@~]\/)/.test(specifier) && !/\.[cm]?ts([?#]|$)/.test(specifier)
-    const graph = needsCompiler
-      ? undefined
-      : nativeGraph(
-          resolved,
-          isRequired ? undefined : (one, parent) => nextResolve(one, { parentURL: parent }),
-        )
+    const graph =
+      needsCompiler || isLoadedByOtherLoader(fileURLToPath(url))
+        ? undefined
+        : nativeGraph(
+            resolved,
+            isRequired ? undefined : (one, parent) => nextResolve(one, { parentURL: parent }),
+          )
     // `nextResolve` writes its argument into the context, which other hooks share.
     if (parentURL !== '') context.parentURL = parentURL
     if (graph === undefined) markCompiled(url)

@@ -170,3 +170,18 @@ test('warns if class fields depend on settings that cannot be read', async () =>
   const [[warning]] = await Promise.all([once(process, 'warning'), project.values()])
   expect(warning.message).toMatch(/main\.ts, are set to undefined.*gone\.json/)
 })
+
+test('a worker that compiles a module for a handler has not stalled', async () => {
+  using project = scratchProject({
+    'app.ts': `import { defineActor } from 'troupe'
+      export const lazy = defineActor('lazy', { on: { value: async () => (await import('./late')).Late.Last } })`,
+    'late.ts': `export enum Late { ${Array.from({ length: 2_000 }, (_, index) => `M${index}`).join()}, Last = M7 }`,
+  })
+  await using other = await startNode({ threads: 1 })
+  await other.load(join(project.folder, 'app.ts'))
+  const ref: any = await other.spawn(other.definitions.get('lazy') as any, {
+    name: 'a',
+    place: { thread: 1 },
+  })
+  expect(await ref.ask('value', undefined, { timeoutMs: 60_000 })).toBe(7)
+})
