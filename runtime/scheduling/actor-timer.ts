@@ -166,7 +166,7 @@ export function checkTimer(cell: Cell, message: TimerMessage, time: TimerSchedul
       'timer-invalid',
       `${attempt}: ${String(ms)} is not a time of ${isPeriod ? 1 : 0} to ${delayMsMax} ms`,
       {
-        hint: 'Give the time in milliseconds.',
+        hint: 'Give the time in milliseconds. A longer timer needs { durable: true }.',
       },
     )
   }

@@ -119,11 +119,18 @@ function substituteFor(name: string, args: readonly unknown[]): Callable | undef
   const ruling = substitutes?.rule({ name, args, frames }) ?? { kind: 'refuse' }
   if (ruling.kind === 'allow') return undefined
   if (ruling.kind === 'substitute') return ruling.run as Callable
-  const [caller = 'by an unknown caller'] = frames
+  const caller = describeCallSite(frames)
   const { advice, mayBeCaught = false } = ruling
   const report = `${name} was called ${caller}${advice === undefined ? '' : `. ${advice}`}`
   if (!mayBeCaught) for (const tripped of listeners) tripped(report)
   throw leftFault(name, caller, advice)
+}
+
+/** For a call in a library, it adds the line of the app that led there. */
+function describeCallSite(frames: readonly string[]): string {
+  const [caller = 'by an unknown caller'] = frames
+  const own = frames.find((frame) => /:\d+/.test(frame) && !/node_modules|node:/.test(frame))
+  return own === undefined || own === caller ? caller : `${caller}, reached ${own}`
 }
 
 function isExempt(name: string, [caller = '', ...below]: readonly string[]): boolean {

@@ -10,6 +10,7 @@ import { watchQueues, settleRuns } from './run-checks.ts'
 import { noteStoredWork } from './stored-work-notes.ts'
 import { surroundingsOf } from './surroundings.ts'
 import { note, workloadBegins } from './timeline.ts'
+import { watchHandlerErrors, watchRejections } from './unseen-errors.ts'
 import type { App } from '../../../node/apps/app.ts'
 import type { AppSimulation, SimulateAppOptions } from '../../testing/app/app-test.ts'
 import type { Problem } from '../../testing/app/node-work.ts'
@@ -20,7 +21,7 @@ import type { Surroundings } from './surroundings.ts'
 
 const checkTimeoutMs = 600_000
 
-export class AppStory<A extends App, S> implements Story {
+export class AppStory<A extends App, S> implements Story, Disposable {
   readonly load: readonly string[] = []
   /** Only a last resort: the workload and the check have their own limits, which leave out the time in skips. */
   readonly overtimeMs = 36_000_000
@@ -29,6 +30,7 @@ export class AppStory<A extends App, S> implements Story {
   readonly #writes = new AcknowledgedWrites()
   #rates: QueueRates | undefined = undefined
   readonly #required: readonly App[]
+  readonly #undo = new DisposableStack()
   #hasPlayed = false
   #arena!: Arena
   #surroundings!: Surroundings<A>
@@ -49,6 +51,7 @@ export class AppStory<A extends App, S> implements Story {
 
   substitutes(arena: Arena): Substitutes {
     this.#arena = arena
+    this.#undo.use(watchRejections(arena))
     this.#surroundings = surroundingsOf(arena, this.#options.allowStuck)
     if (arena.plan.mishaps.some(({ kind }) => kind === 'bad-release')) this.#releases = new BadReleases(arena)
     return this.#surroundings.substitutes
@@ -59,6 +62,7 @@ export class AppStory<A extends App, S> implements Story {
     const { durability } = node.runtime.host
     this.#releases?.install(member)
     watchTransactions(node, (problem) => this.#arena.flaw(problem))
+    watchHandlerErrors(this.#arena, node, this.#options.allowStuck)
     if (durability === undefined) return
     this.#writes.observe(durability.journal, (record) => {
       this.#rates?.appended(node, record)
@@ -79,13 +83,16 @@ export class AppStory<A extends App, S> implements Story {
     const { skipper } = this.#surroundings
     skipper.repeatsFaults = true
     const limitMs = arena.plan.troubleMs + workloadOvertimeMs
-    this.#hasPlayed = await this.#attempt('workload', limitMs, () => this.#options.workload(this.#simulation))
+    this.#hasPlayed = await this.#attempt('workload', limitMs, async () => {
+      await this.#options.workload(this.#simulation)
+      await skipper.finish()
+    })
     skipper.repeatsFaults = false
   }
 
   async check(arena: Arena): Promise<void> {
     using users = this.#surroundings.users
-    const paused = await settleRuns(arena)
+    const paused = await settleRuns(arena, this.#surroundings.expectsRequest)
     await this.#writes.check(arena)
     const problems = await this.#findProblems(paused.filter(({ isBug }) => isBug))
     for (const text of unexpected(problems, this.#options.allowStuck)) arena.flaw(text)
@@ -109,6 +116,10 @@ export class AppStory<A extends App, S> implements Story {
     await checkKeys(arena, users)
   }
 
+  [Symbol.dispose](): void {
+    this.#undo.dispose()
+  }
+
   /** @param broken from the journals, since a node that has just started lists a paused run only after a minute */
   async #findProblems(broken: readonly Problem[]): Promise<Problem[]> {
     const listed = (await Promise.all(this.#arena.cluster.running.map(({ node }) => problemsOf(node)))).flat()
@@ -121,7 +132,7 @@ export class AppStory<A extends App, S> implements Story {
     const { skipper, users } = this.#surroundings
     const timeOut = async (): Promise<string> => {
       await skipper.sleepBesideSkips(limitMs)
-      return `the ${name} has not ended after ${Math.round(limitMs / 1_000)} s; unanswered: ${users.unanswered.join(', ')}`
+      return `the ${name} has not ended after ${Math.round(limitMs / 1_000)} s; unanswered: ${users.unanswered.join(', ') || 'nothing'}. To pass more time, use skip.`
     }
     const failure = await Promise.race([failureOf(name, run), timeOut()])
     if (failure === undefined) return true

@@ -1,16 +1,15 @@
 // Stands between a simulated app and the test's functions for its outside services.
-import { outOfContext } from '../../../runtime/context.ts'
+import { contextOwner, outOfContext } from '../../../runtime/context.ts'
 import { callingClock, describeCaller } from '../substitutes/calling-code.ts'
+import { awaitedDelayMs } from '../../testing/app/app-test.ts'
 import { connectionFailure, ServiceTable } from '../../testing/app/service-table.ts'
 import { processClock } from '../../testing/process-context.ts'
-import { brief, note } from './timeline.ts'
+import { brief, hint, note } from './timeline.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { Arena } from '../workloads/story.ts'
 
 const delayMsMax = { usual: 100, slow: 4_000 }
-/** A skip waits for a service's timers up to this long, such as the delay before a webhook. */
-const awaitedDelayMs = 60_000
 
 export class OutsideServices {
   readonly #arena: Arena
@@ -21,6 +20,8 @@ export class OutsideServices {
   readonly #timers = new Set<Alarm>()
   /** Calls that have not returned, with the clock of the process that made each. */
   readonly #calls = new Set<{ readonly clock: Clock & { readonly life?: string } }>()
+  /** By run, step and URL: the idempotency keys that were sent, and the attempt that sent the last one. */
+  readonly #sentKeys = new Map<string, { readonly keys: Set<string>; readonly round: number }>()
 
   constructor(arena: Arena) {
     this.#arena = arena
@@ -36,12 +37,18 @@ export class OutsideServices {
     }
   }
 
+  get hasTimers(): boolean {
+    return this.#timers.size > 0
+  }
+
   get isBusy(): boolean {
-    return this.#timers.size > 0 || this.#calls.values().some(({ clock }) => clock.life !== 'dead')
+    return this.hasTimers || this.#calls.values().some(({ clock }) => clock.life !== 'dead')
   }
 
   /** The test's `sleep`. Inside a service it counts as work of that service. */
   sleep(ms: number): Promise<void> {
+    if (typeof ms !== 'number' || Number.isNaN(ms))
+      throw new TypeError(`Cannot sleep for ${brief(ms) || 'undefined'}: expected a number of milliseconds`)
     const clock = this.#clock
     if (callingClock() !== clock) return this.#arena.sleep(ms)
     return new Promise((resolve) => void clock.alarm(clock.now() + ms, resolve))
@@ -87,10 +94,23 @@ export class OutsideServices {
         throw new TypeError('fetch failed')
       }
       signal.throwIfAborted()
+      this.#compareKey(request)
       // An aborted request still arrives.
       signal.addEventListener('abort', () => reject(signal.reason as Error))
       this.wrap(respond)(request).then(resolve, reject)
     })
+  }
+
+  /** An SDK that is given no key makes a new one for each call, which does not cover the retry of a step. */
+  #compareKey({ headers, url }: Request): void {
+    const { path, step, round = 1 } = contextOwner() ?? {}
+    const key = headers.get('idempotency-key')
+    if (key === null || step === undefined) return
+    const call = `${path} step "${step}" called ${url}`
+    const sent = this.#sentKeys.get(call) ?? { keys: new Set<string>(), round }
+    if (round > sent.round && !sent.keys.has(key))
+      hint(this.#arena, `${call} again with another key. Pass the step's idempotencyKey.`)
+    this.#sentKeys.set(call, { keys: sent.keys.add(key), round })
   }
 
   #recordedAlarm(atMs: number, run: () => void): Alarm {

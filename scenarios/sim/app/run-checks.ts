@@ -3,6 +3,7 @@ import { parentMetadata } from '../../../node/workflows/child.ts'
 import { queueLimits } from '../../../node/patterns/queue.ts'
 import { awaitsFix, isActive, isOpen } from '../../../node/workflows/history.ts'
 import { ticketsIn } from '../../../node/workflows/tickets.ts'
+import { awaitedDelayMs } from '../../testing/app/app-test.ts'
 import { isWorkflow } from '../../testing/app/node-work.ts'
 import { isFromBadRelease, isStuckForGood } from './bad-release.ts'
 import { entityAt, readStored, storedEntities } from './stored-entities.ts'
@@ -53,12 +54,17 @@ export async function watchQueues(arena: Arena): Promise<void> {
   }
 }
 
-/** Waits until no run has work to do and no reliable message is under way. @returns the paused runs */
-export async function settleRuns(arena: Arena): Promise<(Problem & { readonly isBug: boolean })[]> {
+/** Waits until no run has work to do and no reliable message or webhook is under way. @returns the paused runs */
+export async function settleRuns(
+  arena: Arena,
+  expectsRequest: () => boolean,
+): Promise<(Problem & { readonly isBug: boolean })[]> {
   const { clock } = arena.cluster
   const endMs = clock.now() + settleMsMax
+  const lastRequestMs = clock.now() + awaitedDelayMs
   const restless = new Map<string, string>()
   for (;;) {
+    const awaitsRequest = expectsRequest() && clock.now() <= lastRequestMs
     const stored = await Promise.all(
       storedEntities(arena).map(async (entity) =>
         Object.assign(entity, { replay: await readStored(entity) }),
@@ -76,7 +82,7 @@ export async function settleRuns(arena: Arena): Promise<(Problem & { readonly is
           node.entityManager.stuck.itemsOf(path).length > 0 ||
           hasWork(arena, runs, path)),
     )
-    if (busy.length === 0 || clock.now() > endMs) {
+    if ((busy.length === 0 && !awaitsRequest) || clock.now() > endMs) {
       for (const [path, { status, fault, divergence }] of runs)
         note(arena, `${path} is ${divergence ? 'paused' : status} ${(divergence ?? fault)?.message ?? ''}`)
       for (const { path, replay } of busy)

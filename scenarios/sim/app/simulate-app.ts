@@ -10,7 +10,7 @@ import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'
 import { runSimulation } from '../simulation.ts'
 import { loadRequiredApps } from './required-apps.ts'
-import { timelineOf } from './timeline.ts'
+import { hintsOf, timelineOf } from './timeline.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { InjectedFault, InjectedFaultKind } from '../injected-fault.ts'
 import type { Plan } from '../plan.ts'
@@ -34,6 +34,7 @@ const optionNames =
 /** The first fault comes early, so that a short workload meets one. */
 const firstFaultMsMax = 300
 const shownLinesMax = 40
+const shownHintsMax = 3
 
 /** Simulations replace `fetch` and the clock, so they take turns. */
 let last: Promise<unknown> = Promise.resolve()
@@ -58,7 +59,10 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   // The HTTP server is slow to load, and other users of the test kit do not need it.
   const { AppStory } = await import('./app-story.ts')
   const required = await loadRequiredApps([app, options.newer ?? app])
-  const play = (plan: Plan): Promise<Outcome> => runSimulation(plan, new AppStory(app, options, required))
+  const play = async (plan: Plan): Promise<Outcome> => {
+    using story = new AppStory(app, options, required)
+    return await runSimulation(plan, story)
+  }
   for (let seed = from; seed < from + seeds; seed++) {
     const drawn = planOf(seed, options)
     const missing = only?.find((number) => drawn.mishaps[number - 1] === undefined)
@@ -143,6 +147,7 @@ function checkRepeats(one: Outcome, other: Outcome): void {
       ...[...one.flaws, ...other.flaws].slice(0, 2),
       `histories: ${saveTimeline(one.plan, first)} and ${saveTimeline(one.plan, second)}`,
       'Look for a variable that outlives a run, or an import() or other real work. Create the state of a test in setup.',
+      'If an id differs, a library such as nanoid keeps a pool of random bytes: use crypto.randomUUID() instead.',
     ].join('\n  '),
   )
 }
@@ -169,7 +174,9 @@ function report(drawn: Plan, least: Outcome, isCutShort: boolean): string {
   const start = Math.max(0, failedAt < 0 && faultAt >= 0 ? faultAt - 5 : end - shownLinesMax)
   const shown = timeline.slice(start, start + shownLinesMax)
   return [
-    `${String(failed)}\n  timeline (${shown.length} of the history's ${timeline.length} lines):`,
+    String(failed),
+    ...hintsOf(least).slice(0, shownHintsMax),
+    `timeline (${shown.length} of the history's ${timeline.length} lines):`,
     ...shown,
   ].join('\n  ')
 }

@@ -13,6 +13,8 @@ export interface Surroundings<A extends App> {
   readonly substitutes: AppSubstitutes
   readonly users: SimulatedUsers
   readonly skipper: TimeSkipper
+  /** Whether a request to the app, such as a webhook, is under way or may follow a service's delay. */
+  expectsRequest(this: void): boolean
 }
 
 export function surroundingsOf<A extends App>(
@@ -47,5 +49,11 @@ export function surroundingsOf<A extends App>(
     sleep: (ms) => services.sleep(ms),
     skip: (ms) => skipper.skip(ms),
   }
-  return { simulation, substitutes, users, skipper }
+  return {
+    simulation,
+    substitutes,
+    users,
+    skipper,
+    expectsRequest: () => services.hasTimers || routes.pending > 0,
+  }
 }

@@ -3,10 +3,11 @@
 // Before each jump the cluster is healthy and all work has ended, so that a jump never makes anything time out. The
 // monotonic clock stays, and with it heartbeats and volatile timers. To the nodes a jump looks like a suspended machine:
 // they renew their leases, and then find timers due.
+import { ActorTimer } from '../../../runtime/scheduling/actor-timer.ts'
 import { stuckWorkOf, unexpected, workOf } from '../../testing/app/node-work.ts'
 import { isConverged } from '../health.ts'
 import { isFromBadRelease, isStuckForGood } from './bad-release.ts'
-import { note } from './timeline.ts'
+import { hint, note } from './timeline.ts'
 import type { WakeTime } from '../../../runtime/contracts/journal.ts'
 import type { Durable } from '../../../runtime/durable/durable.ts'
 import type { Arena } from '../workloads/story.ts'
@@ -17,6 +18,8 @@ const restTimeoutMs = 180_000
 /** Stuck work gets this long to succeed in a retry, since its cause may have been an outage of a service. */
 const stuckTimeoutMs = 90_000
 const pollMs = 50
+/** A volatile timer that is longer than this was probably meant to be durable. */
+const longTimerMs = 60_000
 /** Waiting this long costs less than a jump. */
 const shortWaitMs = 500
 /** Each of the seed's faults happens again at one of this many first jumps, so that later work meets faults too. */
@@ -44,6 +47,7 @@ export class TimeSkipper {
   readonly #deps: SkipperDeps
   /** Concurrent skips overlap, as concurrent sleeps do. */
   readonly #skips = new Set<Skip>()
+  readonly #hintedTimers = new Set<string>()
   #jumps = 0
   #timerJumps = 0
 
@@ -64,6 +68,11 @@ export class TimeSkipper {
     const skip = { ...Promise.withResolvers<void>(), untilMs, lastJump: this.#jumps + skipJumpsMax }
     if (this.#skips.add(skip).size === 1) void this.#run()
     await skip.promise
+  }
+
+  /** Waits for the skips that the test has not awaited, so that the date does not jump during its check. */
+  async finish(): Promise<void> {
+    await Promise.all(this.#skips.values().map(({ promise }) => promise))
   }
 
   async #run(): Promise<void> {
@@ -146,6 +155,7 @@ export class TimeSkipper {
     const gapMs = Math.ceil(toMs - cluster.clock.wall())
     if (gapMs <= shortWaitMs) await arena.sleep(gapMs)
     else {
+      this.#hintAtVolatileTimers()
       cluster.clock.jumpWall(gapMs)
       this.#deps.jumped()
       note(arena, `time skips to ${new Date(toMs).toISOString()}`)
@@ -165,6 +175,30 @@ export class TimeSkipper {
         if (durable !== undefined && durable.deliveryState.timers.size > 0) durable.reminders.arm()
       }
       node.reminderPoller?.pollNow()
+    }
+  }
+
+  #hintAtVolatileTimers(): void {
+    for (const { node } of this.#arena.cluster.running) {
+      const { registry, clock } = node.runtime.host
+      for (const path of registry.startingWith('', Infinity)) {
+        const cell = registry.get(path)
+        if (cell?.definition.isAtomic !== true) continue
+        for (const [key, timer] of cell.extrasIfAny?.timers ?? []) {
+          const name = `${cell.definition.name} ${key}`
+          if (
+            !(timer instanceof ActorTimer) ||
+            timer.dueMs - clock.now() < longTimerMs ||
+            this.#hintedTimers.has(name)
+          )
+            continue
+          this.#hintedTimers.add(name)
+          hint(
+            this.#arena,
+            `the timer "${key}" of ${path} lacks durable: true, so a skip does not fire it and a restart loses it.`,
+          )
+        }
+      }
     }
   }
 

@@ -4,9 +4,22 @@ import type { Outcome } from '../simulation.ts'
 import type { Arena } from '../workloads/story.ts'
 
 export const workloadBegins = 'the workload begins'
+const hintPrefix = 'possible cause: '
 
 export function note({ recorder }: Arena, why: string): void {
   recorder.add('run', { type: 'note', kind: 'app', why })
+}
+
+/** Notes something that is allowed, but often explains a failure. The report of a failed seed repeats it. */
+export function hint(arena: Arena, text: string): void {
+  note(arena, `${hintPrefix}${text}`)
+}
+
+export function hintsOf({ log }: Outcome): string[] {
+  const hints = log.flatMap((line) =>
+    line.type === 'note' && line.why?.startsWith(hintPrefix) ? line.why : [],
+  )
+  return [...new Set(hints)]
 }
 
 export function brief(value: unknown): string {

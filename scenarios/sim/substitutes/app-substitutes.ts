@@ -3,8 +3,15 @@ import { fileURLToPath } from 'node:url'
 import { contextOwner, trackTurns } from '../../../runtime/context.ts'
 import { callingClock } from './calling-code.ts'
 import { patchFetchDispatcher, patchHttpAgents } from './outgoing-http.ts'
-import { digest, randomSubstitutes, withCallback } from './randomness.ts'
-import { dateSubstitutes, patchDateFormats, patchUnguardedTimers, timerSubstitutes } from './time.ts'
+import { cryptographySubstitutes, ruleOnHmac } from './cryptography.ts'
+import { randomSubstitutes, withCallback } from './randomness.ts'
+import {
+  dateSubstitutes,
+  patchDateFormats,
+  patchTimeOrigin,
+  patchUnguardedTimers,
+  timerSubstitutes,
+} from './time.ts'
 import { fetchThrough } from './fetch-client.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
@@ -30,7 +37,7 @@ export class AppSubstitutes implements Substitutes {
     this.#table = {
       ...dateSubstitutes(this.#clock),
       ...timerSubstitutes(this.#clock),
-      'crypto.subtle.digest': digest,
+      ...cryptographySubstitutes,
       fetch: async (input: string | URL | Request, init?: RequestInit) =>
         await fetchThrough((request, signal) => send(request, { signal }), new Request(input, init)),
     }
@@ -40,6 +47,7 @@ export class AppSubstitutes implements Substitutes {
     trackTurns()
     patchUnguardedTimers(undo)
     patchDateFormats(undo)
+    patchTimeOrigin(undo)
     patchHttpAgents(undo, this.#fetch, this.#clock)
     patchFetchDispatcher(undo, this.#fetch)
   }
@@ -56,6 +64,8 @@ export class AppSubstitutes implements Substitutes {
     if (/^node:https?\./.test(name)) return { kind: 'allow' }
     // A data URL needs no network. OpenAI's SDK fetches one before its first upload.
     if (name === 'fetch' && String(args[0]).startsWith('data:')) return { kind: 'allow' }
+    const forHmac = ruleOnHmac(name, args)
+    if (forHmac !== undefined) return forHmac
     const library = /.*node_modules[/\\]([^/\\]+)/.exec(caller)?.[1]
     const isOutput = args[0] === 1 || args[0] === 2 || library !== undefined
     const run =
@@ -74,7 +84,9 @@ export class AppSubstitutes implements Substitutes {
    */
   #streamOf(name: string, library = 'app'): SubstituteTable {
     const label = `${library} ${name}`
-    const stream = this.#randomStreams.get(label) ?? randomSubstitutes(this.#random.fork(label))
+    const stream =
+      this.#randomStreams.get(label) ??
+      randomSubstitutes(this.#random.fork(label), () => this.#clock().wall())
     this.#randomStreams.set(label, stream)
     return stream
   }

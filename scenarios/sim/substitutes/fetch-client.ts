@@ -20,6 +20,7 @@ export async function fetchThrough(
       const decode = decoders.get(response.headers.get('content-encoding'))
       if (decode !== undefined && response.body !== null)
         response = new Response(decode(await response.arrayBuffer()), response)
+      if (response.body !== null) response = new Response(abortable(response.body, request), response)
       return Object.defineProperties(response, {
         url: { value: request.url, configurable: true },
         redirected: { value: count > 0, configurable: true },
@@ -29,6 +30,26 @@ export async function fetchThrough(
     request = await redirected(request, response.status, new URL(location, request.url))
   }
   throw new TypeError('fetch failed', { cause: new Error('unexpected redirect') })
+}
+
+/** It keeps the request, whose signal stops following the caller's once the request is garbage collected. */
+function abortable(body: ReadableStream<Uint8Array>, request: Request): ReadableStream<Uint8Array> {
+  const reader = body.getReader()
+  return new ReadableStream({
+    start(controller) {
+      request.signal.addEventListener('abort', () => {
+        controller.error(request.signal.reason)
+        reader.cancel(request.signal.reason).catch(() => undefined)
+      })
+    },
+    async pull(controller) {
+      const { done, value } = await reader.read()
+      request.signal.throwIfAborted()
+      if (done) controller.close()
+      else controller.enqueue(value)
+    },
+    cancel: (reason) => reader.cancel(reason),
+  })
 }
 
 async function redirected(request: Request, status: number, url: URL): Promise<Request> {

@@ -1,11 +1,10 @@
-// Seeded random values, and a digest that does not wait for the thread pool.
-import { createHash } from 'node:crypto'
+// Seeded random values.
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { SubstituteTable } from '../determinism-guard.ts'
 
-type Bytes = ArrayBuffer | ArrayBufferView
+export type Bytes = ArrayBuffer | ArrayBufferView
 
-export function randomSubstitutes(random: Random): SubstituteTable {
+export function randomSubstitutes(random: Random, wallMs: () => number): SubstituteTable {
   function fill<T extends Bytes>(target: T, offset = 0, count = Infinity): T {
     const { BYTES_PER_ELEMENT: width = 1 } = target as { BYTES_PER_ELEMENT?: number }
     const bytes = bufferOf(target).subarray(offset * width, (offset + count) * width)
@@ -13,19 +12,21 @@ export function randomSubstitutes(random: Random): SubstituteTable {
     return target
   }
 
-  function uuid(): string {
+  function uuid(version: 4 | 7): string {
     const bytes = fill(Buffer.alloc(16))
+    if (version === 7) bytes.writeUIntBE(Math.floor(wallMs()), 0, 6)
     // The version and the variant, as in RFC 9562.
-    bytes[6] = 0x40 | (bytes.readUInt8(6) & 0x0f)
+    bytes[6] = (version << 4) | (bytes.readUInt8(6) & 0x0f)
     bytes[8] = 0x80 | (bytes.readUInt8(8) & 0x3f)
     return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
   }
 
   return {
     'Math.random': () => random.next(),
-    'crypto.randomUUID': uuid,
+    'crypto.randomUUID': () => uuid(4),
     'crypto.getRandomValues': fill,
-    'node:crypto.randomUUID': uuid,
+    'node:crypto.randomUUID': () => uuid(4),
+    'node:crypto.randomUUIDv7': () => uuid(7),
     'node:crypto.getRandomValues': fill,
     'node:crypto.randomFillSync': fill,
     'node:crypto.randomFill': withCallback(fill),
@@ -34,13 +35,6 @@ export function randomSubstitutes(random: Random): SubstituteTable {
       second === undefined ? random.integer(first) : first + random.integer(second - first),
     ),
   }
-}
-
-export function digest(algorithm: string | { name: string }, data: Bytes): Promise<ArrayBuffer> {
-  return Promise.try(() => {
-    const hash = createHash(typeof algorithm === 'string' ? algorithm : algorithm.name)
-    return new Uint8Array(hash.update(bufferOf(data)).digest()).buffer
-  })
 }
 
 /** Lets a synchronous function also take a Node.js callback as its last argument. */
@@ -52,7 +46,7 @@ export function withCallback(run: (...args: never[]) => unknown): (...args: neve
   }
 }
 
-function bufferOf(data: Bytes): Buffer {
+export function bufferOf(data: Bytes): Buffer {
   return ArrayBuffer.isView(data)
     ? Buffer.from(data.buffer, data.byteOffset, data.byteLength)
     : Buffer.from(data)

@@ -202,6 +202,19 @@ export function patchDateFormats(undo: DisposableStack): void {
   undo.defer(replaceMember(Date.prototype, 'constructor', Date))
 }
 
+/** Tracing libraries add `performance.now()` to it to get the date. */
+export function patchTimeOrigin(undo: DisposableStack): void {
+  const { timeOrigin } = performance
+  Object.defineProperty(performance, 'timeOrigin', {
+    configurable: true,
+    get() {
+      const clock = callingClock()
+      return clock === undefined ? timeOrigin : clock.wall() - clock.now()
+    },
+  })
+  undo.defer(() => void Reflect.deleteProperty(performance, 'timeOrigin'))
+}
+
 function dateOr(date: unknown): unknown {
   return date === undefined && isPatched ? callingClock()?.wall() : date
 }

@@ -71,6 +71,9 @@ export const identityStub: App = defineApp({ name: 'identity' })
 /** How long a workload may go on after the faults. */
 export const workloadOvertimeMs = 300_000
 
+/** A skip and the check wait for a service's own delays up to this long, such as the delay before a webhook. */
+export const awaitedDelayMs = 60_000
+
 /** Imports a module that exports an app and the options of `simulateApp`. @throws {Fault} `file-unloadable` */
 export async function loadAppTest(url: string): Promise<AppTest> {
   const module: unknown = await importUserModule(url).catch((error: unknown) => {
@@ -100,7 +103,13 @@ export async function failureOf(
     return (await run()) === false && name === 'check' ? 'the check returned false' : undefined
   } catch (error) {
     const hint = Fault.is(error) && mayRetry(error) ? 'met an outage, which it must retry or catch' : 'failed'
-    const text = error instanceof Error && !Fault.is(error) ? String(error.stack) : String(error)
-    return `the ${name} ${hint}: ${text.replaceAll(/\n +at .*(node:|node_modules|scenarios.(sim|testing)).*/g, '')}`
+    return `the ${name} ${hint}: ${errorText(error)}`
   }
+}
+
+/** An error with the stack frames of the user's own code. */
+export function errorText(error: unknown): string {
+  if (Fault.is(error) && error.code === 'act-impossible') return `${error.message}. ${error.hint}`
+  const text = error instanceof Error && !Fault.is(error) ? String(error.stack) : String(error)
+  return text.replaceAll(/\n +at .*(node:|node_modules|scenarios.(sim|testing)).*/g, '')
 }

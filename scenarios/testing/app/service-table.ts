@@ -1,4 +1,5 @@
 // The mock HTTP services of an app's test, by origin.
+import { errorText } from './app-test.ts'
 
 export type Respond = (request: Request) => Response | Promise<Response>
 
@@ -34,7 +35,10 @@ export class ServiceTable {
     const subject = `the service for ${request.method} ${request.url}`
     const response = await Promise.try(respond, request).catch((error: unknown) => {
       if (isFailedAssertion(error)) this.#report(`${subject} failed an assertion: ${error.message}`)
-      throw error
+      if (!isEngineError(error)) throw error
+      this.#report(`${subject} has a bug: ${errorText(error)}`)
+      // The error itself would count as a bug of the step that made the request.
+      return Response.error()
     })
     if (typeof response?.status !== 'number') this.#report(`${subject} did not return a Response`)
     else if (response.type !== 'error') return response
@@ -43,6 +47,12 @@ export class ServiceTable {
 }
 
 /** `node:assert`, Chai and Vitest use the name, and Jest the property. A mock may throw other errors on purpose. */
-function isFailedAssertion(error: unknown): error is Error {
+export function isFailedAssertion(error: unknown): error is Error {
   return error instanceof Error && (error.name === 'AssertionError' || 'matcherResult' in error)
+}
+
+/** The class is not enough, since a mock may imitate the TypeError of a failed `fetch`. */
+function isEngineError(error: unknown): boolean {
+  const wording = /^Cannot (read|set|destructure) propert| is not (a function|a constructor|iterable)/
+  return error instanceof ReferenceError || (error instanceof TypeError && wording.test(error.message))
 }

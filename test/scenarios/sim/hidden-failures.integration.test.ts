@@ -1,8 +1,10 @@
 // Failures that a skip or the app's error handling must not hide, and ordinary code that must not fail a seed.
+import nodeCrypto from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtempDisposableSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { pino, destination } from 'pino'
 import { expect, test } from 'vitest'
@@ -111,4 +113,36 @@ test('Intl reads the virtual date, and fetch follows a redirect to a compressed 
       ),
   )
   expect(seen).toEqual([`${origin}/new`, 'tea', '2026-01-02', true])
+})
+
+async function signAndDerive() {
+  const { subtle } = crypto
+  const [secret, data] = [Buffer.from('secret'), Buffer.from('event')]
+  const key = await subtle.importKey('raw', secret, { name: 'HMAC', hash: 'SHA-256' }, false, [
+    'sign',
+    'verify',
+  ])
+  const signature = Buffer.from(await subtle.sign('HMAC', key, data))
+  return [
+    signature,
+    await subtle.verify('HMAC', key, signature, data),
+    await subtle.verify('HMAC', key, signature, secret),
+    await promisify(nodeCrypto.scrypt)('password', 'salt', 8, { N: 16 }),
+  ]
+}
+
+test('signatures equal the real ones, and a timeout ends a body that is still streaming', async () => {
+  let seen
+  await simulateRenewal(
+    async () => {
+      const response = await fetch(origin, { signal: AbortSignal.timeout(1_000) })
+      seen = [
+        await response.text().catch(({ name }) => name),
+        await signAndDerive(),
+        Math.abs(performance.timeOrigin + performance.now() - Date.now()) < 2,
+      ]
+    },
+    ({ service }) => service(origin, () => new Response(new ReadableStream())),
+  )
+  expect(seen).toEqual(['TimeoutError', await signAndDerive(), true])
 })
