@@ -51,7 +51,7 @@ export async function resolveRunConfig(
   const wanted = catalogue.filter(({ name, store }) =>
     named.length === 0 ? store !== (hasStore ? 'excluded' : 'required') : named.includes(name),
   )
-  const unavailable = await unavailableOf(wanted, plan, input.loopback || hasStore, hasStore)
+  const unavailable = await unavailableOf(wanted, plan, input.loopback, hasStore)
   if (input.require && unavailable.length > 0) throw unavailableFault(unavailable)
   const lost = new Set(unavailable.map(({ fault }) => fault))
   const faults = wanted.filter(({ name }) => !lost.has(name))

@@ -55,7 +55,7 @@ export const chaosRun: Command = defineCommand<RunInput, RunSummary>({
     fault: repeated(option(text('fault to inject instead of those in the plan; repeatable'))),
     out: optionOr(file('report folder; existing report files are replaced'), 'chaos-report'),
     loopback: flag('skip network namespaces: no privileges needed, no network faults'),
-    store: option(text('a postgres:// URL, where the nodes use a temporary schema; implies --loopback')),
+    store: option(text('a postgres:// URL, where the nodes use a temporary schema')),
     require: flag('fail if a planned fault is unavailable'),
   },
   examples: [
@@ -77,11 +77,12 @@ async function perform(input: RunInput, { progress, signal }: CommandContext): P
   const order = await resolveRunConfig(input, String(new SystemRandom().integer(2 ** 32)), new SystemDisk())
   const { plan, seed, steps, unavailable, replay } = order
   const test = input.app === undefined ? undefined : await loadAppTest(appUrlOf(input.app))
-  const isCut =
-    !input.loopback && input.store === undefined && (await Namespaces.unavailableReason()) === undefined
+  const isCut = !input.loopback && (await Namespaces.unavailableReason()) === undefined
   const startedMs = machineMs()
   await using database = input.store === undefined ? undefined : new RunDatabase(input.store)
-  await using testbed = await (isCut ? Namespaces : Loopback).open(plan.nodes)
+  await using testbed = await (isCut
+    ? Namespaces.open(plan.nodes, database?.endpoint)
+    : Loopback.open(plan.nodes))
   using app = test && (await RealAppTest.open(test, testbed.record.folder))
   const outcome = await runChaos({
     plan,

@@ -30,7 +30,7 @@ export function runText(answer: RunSummary, style: Style): string {
     verdict: String(verdict.holds),
     guarantee: title,
     checker,
-    why: verdict.reason,
+    why: verdict.reason.split('\n')[0] ?? '',
   }))
   const { faults, kinds } = countsOf(done)
   const troubles = done.flatMap(({ number, fault, hasBegun, trouble }) =>
@@ -43,11 +43,16 @@ export function runText(answer: RunSummary, style: Style): string {
           ),
         ],
   )
-  const told = `${faults} faults of ${kinds} kinds in ${seconds(lastedMs)}; the longest root outage was ${seconds(silentMsMax)}`
+  const told = `${faults} fault${faults === 1 ? '' : 's'} of ${kinds} kind${kinds === 1 ? '' : 's'} in ${seconds(lastedMs)}; the longest root outage was ${seconds(silentMsMax)}`
   return [
     ...tableLines(lines, columns, style),
     '',
     holds === true ? told : style.paint('bad', `${problems[`${holds}`]}; ${told}`),
+    // The table has room only for the start of a reason.
+    ...judgements
+      .filter(({ verdict }) => verdict.holds === false)
+      .flatMap(({ checker, verdict }) => `${checker}: ${verdict.reason}`.split('\n', 40))
+      .map((line) => style.safe(line, 2_000)),
     ...troubles,
     ...done.flatMap(({ number, fault, on, appFailures = [] }) =>
       appFailures.map((line) => style.safe(`during fault ${number}, ${fault} on ${on}: ${line}`, 500)),

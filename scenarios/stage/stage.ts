@@ -101,9 +101,13 @@ export class Stage {
         hint: "Add app: './app.test.ts' to the scenario.",
       })
     if (problems.length > 0)
-      throw new Fault('command-failed', `The app's test has failed: ${problems.slice(0, 5).join('; ')}`, {
-        hint: 'Run it with simulateApp, which also shows a timeline.',
-      })
+      throw new Fault(
+        'command-failed',
+        `The app's test has failed: ${problems.slice(0, 5).join('; ').replaceAll(/\s+/g, ' ')}`,
+        {
+          hint: 'Run it with simulateApp, which also shows a timeline.',
+        },
+      )
     this.say("the app's test has passed")
   }
 

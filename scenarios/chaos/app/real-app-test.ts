@@ -1,4 +1,5 @@
 // Runs an app's setup, workload and check in this process, against nodes that are real processes.
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
@@ -7,7 +8,7 @@ import { pathToFileURL } from 'node:url'
 import { WebSocket } from 'ws'
 import { systemPlatform } from '../../../node/client/platform.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
-import { failureOf, workloadOvertimeMs } from '../../testing/app/app-test.ts'
+import { awaitedDelayMs, failureOf, workloadOvertimeMs } from '../../testing/app/app-test.ts'
 import { fetchOver, readRequest, writeResponse } from '../../testing/app/http-messages.ts'
 import { unexpected } from '../../testing/app/node-work.ts'
 import { ServiceTable } from '../../testing/app/service-table.ts'
@@ -24,6 +25,8 @@ import type { NodeWork, Problem } from '../../testing/app/node-work.ts'
 
 const restTimeoutMs = 180_000
 const pollMs = 500
+/** Real processes cannot move their date, so a skip waits, up to this long. */
+const longestSkipMs = 120_000
 
 export interface RealRun {
   readonly nodes: readonly string[]
@@ -49,6 +52,9 @@ export class RealAppTest implements Disposable {
   }))
   #nodes: readonly string[] = []
   #connections = 0
+  readonly #isInService = new AsyncLocalStorage<boolean>()
+  /** The test's HTTP requests, and the sleeps of its services. */
+  #outsideWork = 0
 
   private constructor(test: AppTest, folder: string) {
     this.#test = test
@@ -121,21 +127,40 @@ export class RealAppTest implements Disposable {
     return {
       as: (user) => this.#users.clientOf(user) as never,
       request: async (path, init) =>
-        await fetchOver(() => this.#connect(), this.#users.requestOf(path, init)),
+        await this.#track(fetchOver(() => this.#connect(), this.#users.requestOf(path, init))),
       service: (origin: unknown, respond?: Respond) => {
         if (typeof origin !== 'string' || respond === undefined)
           throw onlySimulated(
             'service(fn)',
             'Let the app call it over HTTP, and use service(origin, respond).',
           )
-        this.#services.set(origin, respond)
+        this.#services.set(origin, (request) => this.#isInService.run(true, respond, request))
         return undefined as never
       },
       random: seededRandom(seed).fork('workload'),
-      // A service that repeats a webhook for ever must not keep this process alive.
-      sleep: (ms) => sleep(ms, undefined, { ref: false }),
-      skip: () => Promise.reject(onlySimulated('skip', 'Configure short periods, and use sleep.')),
+      sleep: (ms) => this.#sleep(ms),
+      skip: (ms) => this.#skip(ms),
     }
+  }
+
+  #sleep(ms: number): Promise<void> {
+    // A service that repeats a webhook for ever must not keep this process alive.
+    const slept = sleep(ms, undefined, { ref: false })
+    return this.#isInService.getStore() === true && ms <= awaitedDelayMs ? this.#track(slept) : slept
+  }
+
+  async #skip(ms: number): Promise<void> {
+    if (ms > longestSkipMs)
+      throw onlySimulated(
+        `a skip of more than ${longestSkipMs / 1_000} s`,
+        "It waits in real time there, so shorten the app's periods through the option config.",
+      )
+    await this.#sleep(ms)
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
+    this.#outsideWork++
+    return work.finally(() => this.#outsideWork--)
   }
 
   /** Connections go to the nodes in turn, as through a load balancer. */
@@ -165,12 +190,13 @@ export class RealAppTest implements Disposable {
     return new Response(null, { status: 502 })
   }
 
-  /** Waits until no node has work twice in a row, and records the work that is stuck or does not end. */
+  /** Waits until no node or service has work twice in a row, and records the work that is stuck or does not end. */
   async #settle(): Promise<void> {
     for (let [quiet, waitedMs] = [0, 0]; quiet < 2; waitedMs += pollMs) {
       await sleep(pollMs)
       const busy = ((await this.#askAll('work')) as NodeWork[]).find((work) => work.busy)?.busy
-      quiet = busy === undefined ? quiet + 1 : 0
+      const awaitsService = this.#outsideWork > 0 && waitedMs <= awaitedDelayMs
+      quiet = busy === undefined && !awaitsService ? quiet + 1 : 0
       if (busy === undefined || waitedMs < restTimeoutMs) continue
       this.#problems.add(`${busy} has unfinished work ${restTimeoutMs / 1_000} s after the workload`)
       break

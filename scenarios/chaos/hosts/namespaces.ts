@@ -1,8 +1,10 @@
 // Hosts as Linux network namespaces on one bridge, with partitions and packet loss.
 import { execFile, spawn } from 'node:child_process'
 import { promisify } from 'node:util'
+import { DatabaseRelay } from './database-relay.ts'
 import { RunRecord } from './run-record.ts'
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
+import type { DatabaseEndpoint } from './database-relay.ts'
 import type { Testbed } from './testbed.ts'
 
 const command = promisify(execFile)
@@ -17,6 +19,7 @@ const port = 4_001
 export class Namespaces implements Testbed {
   readonly count: number
   readonly record: RunRecord
+  databaseRelay: DatabaseRelay | undefined = undefined
   #rules = 0
 
   private constructor(count: number, record: RunRecord) {
@@ -37,12 +40,13 @@ export class Namespaces implements Testbed {
     }
   }
 
-  /** Creates hosts 1 to `count`, after cleaning up crashed runs. */
-  static async open(count: number): Promise<Namespaces> {
+  /** Creates hosts 1 to `count`, after cleaning up crashed runs. @param database the only outside address that they reach */
+  static async open(count: number, database?: DatabaseEndpoint): Promise<Namespaces> {
     await RunRecord.reap()
     const net = new Namespaces(count, await RunRecord.begin())
     try {
       await net.#make()
+      net.databaseRelay = database && (await DatabaseRelay.open(database, net))
       return net
     } catch (error) {
       await net[Symbol.asyncDispose]()
@@ -89,7 +93,9 @@ export class Namespaces implements Testbed {
       await this.#addDropFilter(to, 'egress', `u32 match ether src ${macOf(from)}`, 'all')
   }
 
+  /** Cuts a host off from all others and from the database. */
   async isolate(host: number): Promise<void> {
+    this.databaseRelay?.cut(host)
     for (let other = 1; other <= this.count; other++) if (other !== host) await this.cut(host, other)
   }
 
@@ -122,6 +128,7 @@ export class Namespaces implements Testbed {
 
   /** Removes all filters. Links that are down stay down. */
   async heal(): Promise<void> {
+    this.databaseRelay?.heal()
     for (let host = 1; host <= this.count; host++) {
       for (const direction of ['ingress', 'egress'])
         await command('tc', ['filter', 'del', 'dev', this.#linkName(host), direction])
@@ -130,15 +137,18 @@ export class Namespaces implements Testbed {
 
   /** Takes the link down, which the host can detect. */
   async unplug(host: number): Promise<void> {
+    this.databaseRelay?.cut(host)
     await command('ip', ['link', 'set', this.#linkName(host), 'down'])
   }
 
   async plug(host: number): Promise<void> {
+    this.databaseRelay?.heal()
     await command('ip', ['link', 'set', this.#linkName(host), 'up'])
   }
 
   /** Removes the network and kills the processes in it. */
   async [Symbol.asyncDispose](): Promise<void> {
+    this.databaseRelay?.[Symbol.dispose]()
     await this.record.clear()
   }
 

@@ -1,8 +1,10 @@
 // A temporary schema for the nodes of a chaos run, which can be returned to an earlier state.
 import { randomBytes } from 'node:crypto'
+import { Client } from 'pg'
 import { Database } from '../../../node/postgres/database.ts'
 import { parseStoreUrl } from '../../../node/postgres/store-options.ts'
 import type { Query } from '../../../node/postgres/database.ts'
+import type { DatabaseEndpoint } from './database-relay.ts'
 
 export class RunDatabase implements AsyncDisposable {
   /** The `store` option of a node. */
@@ -20,6 +22,11 @@ export class RunDatabase implements AsyncDisposable {
     own.searchParams.set('application_name', this.#schema)
     this.store = { url: own.href, secret: randomBytes(32).toString('hex') }
     this.#database = new Database(address)
+  }
+
+  get endpoint(): DatabaseEndpoint {
+    const { host, port } = new Client(this.store.url)
+    return { host, port }
   }
 
   /** Copies all tables at one moment. */

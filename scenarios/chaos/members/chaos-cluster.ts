@@ -16,6 +16,7 @@ import type { RunEvent, RunLine, RunLog } from '../../testing/history/run-log.ts
 const startMs = 90_000
 /** Enough that every node owns some. */
 const ledgerEntities = 16
+const convergencePollMs = 100
 
 export interface Convergence {
   readonly isReached: boolean
@@ -102,6 +103,7 @@ export class ChaosCluster implements AsyncDisposable {
       name,
       cluster,
       workload,
+      databaseRoute: this.testbed.databaseRelay?.routeOf(host),
       ...(threads === undefined || threads === 0 ? {} : { threads }),
       ...(this.database && { store: this.database.store }),
     }
@@ -191,9 +193,20 @@ export class ChaosCluster implements AsyncDisposable {
     })
   }
 
+  /**
+   * It polls, because each check reads all lines since `sinceMs`. A check after every chunk of output would delay the
+   * reading of the nodes' pipes, and a node stalls while its pipe is full.
+   */
   async converge(sinceMs: number, ms: number): Promise<Convergence> {
-    const isReached = await this.waiter.until(() => this.lacks(sinceMs).length === 0, ms)
-    return { isReached, afterMs: machineMs() - sinceMs, lacks: this.lacks(sinceMs) }
+    const untilMs = machineMs() + ms
+    let lacks = this.lacks(sinceMs)
+    while (lacks.length > 0 && machineMs() < untilMs) {
+      await this.waiter.sleep(Math.min(convergencePollMs, untilMs - machineMs()))
+      lacks = this.lacks(sinceMs)
+    }
+    const isReached = lacks.length === 0
+    if (!isReached) lacks.push(...this.running.values().flatMap((member) => stallsOf(member, sinceMs)))
+    return { isReached, afterMs: machineMs() - sinceMs, lacks }
   }
 
   /** The leader reported by most nodes, if any. */
@@ -264,6 +277,17 @@ export class ChaosCluster implements AsyncDisposable {
   async #each(order: MemberRequest): Promise<void> {
     await Promise.all([...this.running.values()].map((member) => member.ask(order)))
   }
+}
+
+/** On an overloaded machine, nodes go on losing their leases after the last injected fault. */
+function stallsOf({ name, lines }: MemberProcess, sinceMs: number): string[] {
+  const stallsMs = lines.flatMap((line) =>
+    line.type === 'note' && line.kind === 'node-still' && line.atMs - Number(line.why) >= sinceMs
+      ? Number(line.why)
+      : [],
+  )
+  if (stallsMs.length === 0) return []
+  return [`${name} stalled meanwhile for up to ${Math.max(...stallsMs)} ms, so the machine may be overloaded`]
 }
 
 function rootsAnswered(lines: readonly RunLine[], sinceMs: number): Set<string> {

@@ -7,6 +7,8 @@ export const incarnationVariable = 'TROUPE_CHAOS_LIFE'
 /** Set on a node that runs version 2 of the volatile entity type. */
 export const upgradedVariable = 'TROUPE_CHAOS_UPGRADED'
 
+const neverNotified = new Int32Array(new SharedArrayBuffer(4))
+
 /** A root's epoch on this node; known only on the main thread. */
 let epochOf: (root: string) => number | undefined = () => undefined
 
@@ -31,8 +33,9 @@ function writeLine(line: string): void {
     try {
       from += writeSync(1, bytes, from)
     } catch (error) {
-      // Retry while the pipe is full.
+      // Retry while the pipe is full, and leave the CPU to its reader meanwhile.
       if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error
+      Atomics.wait(neverNotified, 0, 0, 1)
     }
   }
 }

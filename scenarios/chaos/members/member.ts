@@ -17,6 +17,8 @@ import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { SystemDurableDisk } from '../../../node/platform/system/system-durable-disk.ts'
 import { SystemPathGuard } from '../../../node/trust/path-guard.ts'
 import { recordingEntity, hangingActor, recordingActor } from './recording-actors.ts'
+import { connectThroughRelay } from '../hosts/database-relay.ts'
+import type { RelayRoute } from '../hosts/database-relay.ts'
 import type { Cluster } from '../../../node/cluster/cluster.ts'
 import type { ClusterOptions } from '../../../node/cluster/cluster-options.ts'
 import type { JoinKind } from '../../../node/trust/join/token-store.ts'
@@ -32,6 +34,7 @@ export interface MemberPlan {
   readonly cluster: ClusterOptions
   /** Replaces the embedded council and the journal. */
   readonly store?: { readonly url: string; readonly secret: string }
+  readonly databaseRoute?: RelayRoute | undefined
   readonly threads?: number
   /** Paths of apps that add a workload, and their configuration. */
   readonly workload?:
@@ -82,6 +85,7 @@ process.on('uncaughtException', (error) => {
   process.exit(1)
 })
 process.env[incarnationVariable] = plan.life
+if (plan.databaseRoute !== undefined) connectThroughRelay(plan.databaseRoute)
 await setUpTrust()
 const node = await startNode({
   name: plan.name,

@@ -61,7 +61,7 @@ function facts({ plan, done, lastedMs, replay, blackouts }: ChaosReport): string
   const all = [
     ['Nodes', String(plan.nodes)],
     ['Lasted', seconds(lastedMs)],
-    ['Faults', `${count} of ${kinds} kinds`],
+    ['Faults', `${count} of ${kinds} kind${kinds === 1 ? '' : 's'}`],
     ['Longest root outage', seconds(longest)],
   ]
   const entries = all.map(

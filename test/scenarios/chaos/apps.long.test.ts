@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
+import { Namespaces } from '../../../scenarios/chaos/hosts/namespaces.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { expectKept } from '../../support/scenario.ts'
 
@@ -27,6 +28,22 @@ test("the ticket shop's test file passes under the smoke plan", async () => {
 test.skipIf(postgresBin() === undefined)('the built-in app passes on PostgreSQL', async () => {
   await using server = await startPostgres({ fsync: 'off' })
   expect(await chaos(`smoke --app escrow --store ${server.url}`)).toMatch(passed)
+})
+
+const canPartition = postgresBin() !== undefined && (await Namespaces.unavailableReason()) === undefined
+
+test.skipIf(!canPartition)('the built-in app passes partitions on PostgreSQL', async () => {
+  await using server = await startPostgres({ fsync: 'off' })
+  const output = await chaos(
+    `smoke --app escrow --store ${server.url} --fault isolate --fault mute --require --lasts 20s`,
+  )
+  expect(output).toMatch(passed)
+  expect(output).toContain('faults of 2 kinds')
+})
+
+test("a short skip waits, and so does the check for a service's delay", async () => {
+  const words = 'smoke --app test/scenarios/chaos/late-service-app.ts --nodes 1 --lasts 0s --loopback'
+  expect(await chaos(words)).toMatch(passed)
 })
 
 test('stuck work, an unanswered origin and a failed check fail a run with worker threads', async () => {
