@@ -7,6 +7,10 @@ import type { NondeterministicApi } from './nondeterministic-apis.ts'
 /** Node.js internals and the test runner are exempt; they do not affect the simulation. */
 const exemptCallers = /node:|node_modules\/(vitest|vite|@vitest|tinypool|birpc)\//
 
+/** Reading the stack is most of the cost of a guarded call, and grows with the number of frames. */
+const nearestFrames = 3
+const allFrames = 100
+
 export type Callable = (...args: unknown[]) => unknown
 
 /** Functions by the name of the API that they replace. That of `new Date` returns the constructor's argument. */
@@ -30,6 +34,8 @@ export interface Substitutes {
   readonly isAppRunning: boolean
   /** Applies the patches that the substitutes need beside the guard's. */
   install(undo: DisposableStack): void
+  /** Whether the deeper frames cannot change the ruling on the current call. */
+  needsOnlyCaller(caller: string): boolean
   rule(call: GuardedCall): Ruling
 }
 
@@ -113,13 +119,14 @@ export function replaceMember(holder: object, member: string, value: unknown): (
 function substituteFor(name: string, args: readonly unknown[]): Callable | undefined {
   // A saved reference to the proxy must work after the guard is removed.
   if (isReadingStack || listeners.size === 0) return undefined
-  // `getRandomValues` of `node:crypto` cannot be patched, but it forwards to the global one.
-  const frames = callersNow().filter((frame) => !frame.includes('(node:crypto:'))
+  let frames = callersNow(nearestFrames)
+  if (isExempt(name, frames)) return undefined
+  if (substitutes?.needsOnlyCaller(frames[0] ?? '') !== true) frames = callersNow(allFrames)
   if (isExempt(name, frames)) return undefined
   const ruling = substitutes?.rule({ name, args, frames }) ?? { kind: 'refuse' }
   if (ruling.kind === 'allow') return undefined
   if (ruling.kind === 'substitute') return ruling.run as Callable
-  const caller = describeCallSite(frames)
+  const caller = describeCallSite(callersNow(allFrames))
   const { advice, mayBeCaught = false } = ruling
   const report = `${name} was called ${caller}${advice === undefined ? '' : `. ${advice}`}`
   if (!mayBeCaught) for (const tripped of listeners) tripped(report)
@@ -144,15 +151,17 @@ function isExempt(name: string, [caller = '', ...below]: readonly string[]): boo
 }
 
 /** The stack frames outside this file. */
-function callersNow(): string[] {
+function callersNow(count: number): string[] {
   const { stackTraceLimit } = Error
   isReadingStack = true
-  Error.stackTraceLimit = 100
+  Error.stackTraceLimit = count
   try {
-    return (new Error('here').stack ?? '')
-      .split('\n')
-      .slice(4)
-      .map((frame) => frame.trim())
+    const trace = { stack: '' }
+    Error.captureStackTrace(trace, substituteFor)
+    // The first two lines are the heading and the proxy's trap.
+    const frames = trace.stack.split('\n').slice(2)
+    // `getRandomValues` of `node:crypto` cannot be patched, but it forwards to the global one.
+    return frames.map((frame) => frame.trim()).filter((frame) => !frame.includes('(node:crypto:'))
   } finally {
     Error.stackTraceLimit = stackTraceLimit
     isReadingStack = false

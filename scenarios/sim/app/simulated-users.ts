@@ -28,7 +28,7 @@ export class SimulatedUsers implements Disposable {
   }
 
   get unanswered(): string[] {
-    return this.sockets.flatMap((socket) => socket.unanswered)
+    return this.sockets.filter(({ operations }) => operations.size > 0).flatMap((socket) => socket.unanswered)
   }
 
   [Symbol.dispose](): void {

@@ -56,6 +56,11 @@ export class AppSubstitutes implements Substitutes {
     return callingClock() !== undefined
   }
 
+  /** No event function runs in a step, or in Fastify's plugin loader, which reads the date for every plugin. */
+  needsOnlyCaller(caller: string): boolean {
+    return contextOwner()?.step !== undefined || /node_modules[/\\]avvio[/\\]/.test(caller)
+  }
+
   rule({ name, args, frames }: GuardedCall): Ruling {
     const [caller = ''] = frames
     if (kernelFolders.some((folder) => caller.includes(folder))) return { kind: 'refuse' }

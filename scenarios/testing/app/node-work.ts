@@ -8,7 +8,8 @@ import type { ActorDefinition } from '../../../runtime/definition.ts'
 
 /** A run with a step in progress has a timer that is due within this time. A retry this near is also waited for. */
 const nearMs = 60_000
-const wakesPerPage = 200
+/** Small, because a skip polls, and the first of a node's own entries usually decides. */
+const wakesPerPage = 8
 
 export interface Problem {
   /** The path of an actor, or the name of an entity type. */

@@ -69,6 +69,13 @@ class Store {
     this.#undo.length = 0
   }
 
+  entries(range: TableRange): TableEntry[] {
+    return this.keys(range).map((key) => {
+      const bytes = Buffer.from(key, 'latin1')
+      return [bytes, this.#values.get(key) ?? bytes]
+    })
+  }
+
   keys({ gt, gte, lt, lte, reverse = false, limit = Infinity }: TableRange): readonly string[] {
     this.#keys ??= [...this.#values.keys()].toSorted()
     const first =
@@ -125,10 +132,7 @@ class MemoryTable implements Table {
 
   async *range(range: TableRange): AsyncGenerator<readonly TableEntry[]> {
     const store = this.#open() ?? (await never())
-    const entries = store.keys(range).map((key): TableEntry => {
-      const bytes = Buffer.from(key, 'latin1')
-      return [bytes, store.get(bytes) ?? bytes]
-    })
+    const entries = store.entries(range)
     for (let from = 0; from < entries.length; from += chunkEntriesMax) {
       yield entries.slice(from, from + chunkEntriesMax)
     }
