@@ -73,9 +73,10 @@ test('reports a failed injection without counting it', () => {
     { ...rest, holds: false, silentMsMax: 0, report: '' },
     new Style({ env: {}, isTerminal: false }),
   )
-  expect(text).toContain('a guarantee was broken; 1 faults of 1 kinds')
+  expect(text).toContain('a guarantee was broken; 1 fault of 1 kind in')
   expect(text).toContain('fault 2 pause did not happen: it was refused')
-  expect(htmlReport(report, log)).toContain('1 of 1 kinds')
+  expect(text).toMatch(/^C-SINGLE: .*until 2100 ms$/m)
+  expect(htmlReport(report, log)).toContain('1 of 1 kind<')
 })
 
 test('the JUnit report has a failure for each broken guarantee, and skips what is unknown', () => {
