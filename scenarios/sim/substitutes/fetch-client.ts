@@ -34,22 +34,27 @@ export async function fetchThrough(
 
 /** It keeps the request, whose signal stops following the caller's once the request is garbage collected. */
 function abortable(body: ReadableStream<Uint8Array>, request: Request): ReadableStream<Uint8Array> {
-  const reader = body.getReader()
-  return new ReadableStream({
-    start(controller) {
-      request.signal.addEventListener('abort', () => {
-        controller.error(request.signal.reason)
-        reader.cancel(request.signal.reason).catch(() => undefined)
-      })
+  // Opened on demand, since a mock may return one response many times to an app that reads only the status.
+  let reader: ReadableStreamDefaultReader<Uint8Array> | undefined
+  return new ReadableStream(
+    {
+      start(controller) {
+        request.signal.addEventListener('abort', () => {
+          controller.error(request.signal.reason)
+          reader?.cancel(request.signal.reason).catch(() => undefined)
+        })
+      },
+      async pull(controller) {
+        reader ??= body.getReader()
+        const { done, value } = await reader.read()
+        request.signal.throwIfAborted()
+        if (done) controller.close()
+        else controller.enqueue(value)
+      },
+      cancel: (reason) => reader?.cancel(reason),
     },
-    async pull(controller) {
-      const { done, value } = await reader.read()
-      request.signal.throwIfAborted()
-      if (done) controller.close()
-      else controller.enqueue(value)
-    },
-    cancel: (reason) => reader.cancel(reason),
-  })
+    { highWaterMark: 0 },
+  )
 }
 
 async function redirected(request: Request, status: number, url: URL): Promise<Request> {
