@@ -70,7 +70,7 @@ export const chaosRun: Command = defineCommand<RunInput, RunSummary>({
 })
 
 function appUrlOf(name: string): string {
-  return name === 'escrow' ? siblingModuleUrl('../../escrow/app-test') : pathToFileURL(name).href
+  return name === 'escrow' ? siblingModuleUrl('../../stories/escrow/app-test') : pathToFileURL(name).href
 }
 
 async function perform(input: RunInput, { progress, signal }: CommandContext): Promise<RunSummary> {
