@@ -4,7 +4,6 @@ import { connect, createServer, Socket } from 'node:net'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import type { Server } from 'node:net'
-import type { Testbed } from './testbed.ts'
 
 /** As `pg` reads it from a URL. A host that begins with a slash is the folder of a Unix socket. */
 export interface DatabaseEndpoint {
@@ -30,8 +29,8 @@ export class DatabaseRelay implements Disposable {
     this.#folder = folder
   }
 
-  static async open(endpoint: DatabaseEndpoint, { count, record }: Testbed): Promise<DatabaseRelay> {
-    const relay = new DatabaseRelay(endpoint, record.folder)
+  static async open(endpoint: DatabaseEndpoint, count: number, folder: string): Promise<DatabaseRelay> {
+    const relay = new DatabaseRelay(endpoint, folder)
     for (let host = 1; host <= count; host++) {
       const server = createServer((socket) => relay.#accept(socket, host))
       relay.#servers.push(server)

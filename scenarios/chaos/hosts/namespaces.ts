@@ -46,7 +46,7 @@ export class Namespaces implements Testbed {
     const net = new Namespaces(count, await RunRecord.begin())
     try {
       await net.#make()
-      net.databaseRelay = database && (await DatabaseRelay.open(database, net))
+      net.databaseRelay = database && (await DatabaseRelay.open(database, count, net.record.folder))
       return net
     } catch (error) {
       await net[Symbol.asyncDispose]()

@@ -15,7 +15,7 @@ test.skipIf(process.platform !== 'linux')("a cut holds back one host's bytes unt
   )
   await once(echo.listen(0, '127.0.0.1'), 'listening')
   const endpoint = { host: '127.0.0.1', port: echo.address().port }
-  using relay = await DatabaseRelay.open(endpoint, { count: 2, record: { folder: folder.path } })
+  using relay = await DatabaseRelay.open(endpoint, 2, folder.path)
   const [first, second] = [1, 2].map((host) => connect(relay.routeOf(host).path))
   await exchange(first, 'before')
   relay.cut(1)
