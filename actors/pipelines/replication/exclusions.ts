@@ -1,6 +1,7 @@
 // The tables and columns that a replica must not copy. Each is known by every identity and name that it has had, so it
 // stays excluded both when it is renamed and when it is dropped and created again. The ids of a table's partitions
 // count as its own, so a partition stays excluded when it is detached.
+import { Fault } from 'troupe'
 import type { SourceTable, TableIdentity } from './source-tables.ts'
 
 export interface Exclusion {
@@ -8,7 +9,6 @@ export interface Exclusion {
   readonly rule: string
   /** Missing until the rule has matched. */
   readonly table?: { readonly id: number; readonly name: string }
-  /** The number is 0 for a partition, which numbers its columns differently. */
   readonly column?: { readonly number: number; readonly name: string }
 }
 
@@ -17,8 +17,49 @@ const nameOf = ({ rule, table, column }: Exclusion): string =>
 
 const rulesOf = (all: readonly Exclusion[]): Set<string> => new Set(all.map(({ rule }) => rule))
 
+function isColumnOf(
+  exclusion: Exclusion,
+  table: TableIdentity,
+  { number, name }: { number: number; name: string },
+): boolean {
+  if (nameOf(exclusion) === `${table.name}.${name}`) return true
+  const { column } = exclusion
+  return exclusion.table?.id === table.id && (column?.number === number || column?.name === name)
+}
+
 export function excludedNames(all: readonly Exclusion[] = []): string[] {
   return [...new Set(all.map(nameOf))].toSorted()
+}
+
+/** The names by which a table or one of its partitions, and their columns, could be excluded. */
+const namesOf = ({ columns, hidden }: SourceTable, name: string): string[] => [
+  name,
+  ...[...columns, ...hidden].map((column) => `${name}.${column.name}`),
+]
+
+/** Throws for a key column, a single partition, and a name with a schema or in another case. */
+export function checkExclusion(
+  rule: string,
+  tables: readonly SourceTable[],
+  copied: readonly SourceTable[],
+  schema: string,
+): void {
+  for (const table of copied) {
+    if (table.key.some((column) => `${table.name}.${column}` === rule))
+      throw new Fault('option-invalid', `Cannot exclude "${rule}": it is part of the primary key`, {
+        hint: 'Keep the column, or exclude the whole table.',
+      })
+    if (table.partitions.some(({ name }) => namesOf({ ...table, hidden: [] }, name).includes(rule)))
+      throw new Fault('table-unknown', `Cannot exclude "${rule}": it is in a partition of "${table.name}"`, {
+        hint: 'Name the partitioned table instead.',
+      })
+  }
+  const names = tables.flatMap((table) => namesOf(table, table.name))
+  const meant = names.find((name) =>
+    [name, `${schema}.${name}`].some((spelling) => spelling.toLowerCase() === rule.toLowerCase()),
+  )
+  if (meant !== undefined && !names.includes(rule))
+    throw new Fault('table-unknown', `There is no table "${rule}" to exclude`, { hint: `Write "${meant}".` })
 }
 
 export class Exclusions {
@@ -26,6 +67,7 @@ export class Exclusions {
   all: readonly Exclusion[]
   /** The JSON of each of them. */
   readonly #known: Set<string>
+  readonly #included: readonly string[]
 
   constructor(
     stored: readonly Exclusion[] = [],
@@ -35,6 +77,7 @@ export class Exclusions {
     const lifted = new Set(stored.filter((each) => include.includes(nameOf(each))).map(({ rule }) => rule))
     this.all = stored.filter(({ rule }) => !lifted.has(rule))
     this.#known = new Set(this.all.map((each) => JSON.stringify(each)))
+    this.#included = include
     for (const rule of exclude) this.#add({ rule })
   }
 
@@ -42,34 +85,54 @@ export class Exclusions {
   matchTable({ id, name, partitions }: TableIdentity): boolean {
     const found = this.all.filter((each) => !each.column && (each.table?.id === id || nameOf(each) === name))
     for (const rule of rulesOf(found))
-      for (const each of [id, ...partitions]) this.#add({ rule, table: { id: each, name } })
+      for (const each of [{ id }, ...partitions]) this.#add({ rule, table: { id: each.id, name } })
     return found.length > 0
   }
 
   /** Like `matchTable`. */
   matchColumn(table: TableIdentity, { number, name }: { number: number; name: string }): boolean {
-    const found = this.all.filter(
-      (each) =>
-        nameOf(each) === `${table.name}.${name}` ||
-        (each.table?.id === table.id && (each.column?.number === number || each.column?.name === name)),
-    )
+    const found = this.all.filter((each) => isColumnOf(each, table, { number, name }))
     for (const rule of rulesOf(found)) {
       this.#add({ rule, table: { id: table.id, name: table.name }, column: { number, name } })
-      for (const id of table.partitions)
-        this.#add({ rule, table: { id, name: table.name }, column: { number: 0, name } })
+      for (const { id, numbers } of table.partitions)
+        this.#add({ rule, table: { id, name: table.name }, column: { number: numbers[name] ?? 0, name } })
     }
     return found.length > 0
   }
 
-  /** The name of an excluded table or column that a copy of this table would reveal, because it became a partition. */
-  revealedBy({ partitions, columns }: SourceTable): string | undefined {
+  /** Says how a partition of this table would reveal an excluded table or column, if it would. */
+  problemOfPartitions({ partitions, columns }: SourceTable): string | undefined {
+    for (const { id, name, numbers } of this.all.length > 0 ? partitions : []) {
+      const partition = { id, name, partitions: [] }
+      // Few partitions have an exclusion, so the others are not compared column by column.
+      const own = this.all.filter((each) => each.table?.id === id || nameOf(each).startsWith(name))
+      if (own.length === 0) continue
+      if (this.matchTable(partition)) {
+        const rule = own.find((each) => each.table?.id === id && each.column === undefined)
+        return `its partition "${name}" has the rows of the excluded "${rule ? nameOf(rule) : name}"`
+      }
+      const revealed = columns.find((column) =>
+        own.some((each) => isColumnOf(each, partition, { ...column, number: numbers[column.name] ?? -1 })),
+      )
+      if (revealed === undefined) continue
+      this.matchColumn(partition, { ...revealed, number: numbers[revealed.name] ?? -1 })
+      return `its partition "${name}" has the values of the excluded "${name}.${revealed.name}"`
+    }
+    return undefined
+  }
+
+  /**
+   * Like `problemOfPartitions`, for a table that the replica has never seen. It may be a partition that was created and
+   * detached between two batches.
+   */
+  problemOfNewTable({ name, columns, possibleParents }: SourceTable): string | undefined {
+    if (this.#included.includes(name)) return undefined
     const found = this.all.find(
       ({ table, column }) =>
-        table !== undefined &&
-        partitions.includes(table.id) &&
-        (column === undefined || columns.some(({ name }) => name === column.name)),
+        possibleParents.some(({ id }) => id === table?.id) &&
+        (column === undefined || columns.some((each) => each.name === column.name)),
     )
-    return found && nameOf(found)
+    return found && `it may be a detached partition with the data of the excluded "${nameOf(found)}"`
   }
 
   #add(exclusion: Exclusion): void {

@@ -24,7 +24,7 @@ export async function installCopies(
     await forTable(name, 'pause', transaction.install(copy.table, copy, before))
     if (transaction.inheritSecurity === undefined) continue
     for (const predecessor of predecessors)
-      await forTable(name, 'pause', transaction.inheritSecurity(name, predecessor))
+      await forTable(name, 'pause', transaction.inheritSecurity(name, predecessor, 'name'))
   }
 }
 

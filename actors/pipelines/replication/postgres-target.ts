@@ -131,7 +131,7 @@ export async function postgresTarget(url: string, context: TargetContext): Promi
       },
       rename: async (name, next) =>
         void (await session.query(`ALTER TABLE IF EXISTS ${nameOf(name)} RENAME TO ${quoteName(next)}`)),
-      inheritSecurity: (name, from) => inheritSecurity(session, nameOf(name), nameOf(from)),
+      inheritSecurity: (name, from, takes) => inheritSecurity(session, nameOf(name), nameOf(from), takes),
       async drop(name, isExcluded = false) {
         if (!isExcluded && (await hasRowSecurity(session, nameOf(name))))
           throw new Error(

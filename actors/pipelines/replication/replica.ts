@@ -13,11 +13,13 @@ import { evolve, layoutOf } from './evolution.ts'
 import { alteredFailure, codeOf, forTable, isRace, TableFailure } from './failures.ts'
 import { Installation, installCopies } from './installation.ts'
 import { insertedSince, keepsChecksum } from './polling.ts'
+import { formerHolders, heldBy, isSoleHolder, renamedHolder, withNewRelations } from './row-holders.ts'
 import { mark } from './source.ts'
 import { excludedNames } from './exclusions.ts'
 import type { Copy } from './background.ts'
 import type { Followed } from './change-buffer.ts'
 import type { Layout } from './evolution.ts'
+import type { RowHolders } from './row-holders.ts'
 import type { SourceTable } from './source-tables.ts'
 import type { Snapshot, Source } from './source.ts'
 import type { CopiedTable, ReplicaState, Target, TargetTransaction } from './target.ts'
@@ -58,7 +60,7 @@ type Phase =
 const definitionOf = ({ columns }: Layout): string =>
   JSON.stringify(columns.map(({ number, name, type }) => [number, name, type]))
 const versionOf = (table: SourceTable | undefined): string =>
-  `${table?.shape.signature} ${table?.problem?.message}`
+  `${table?.shape.signature} ${table?.problem?.message} ${table?.partitions.map(({ id }) => id).join()}`
 
 export class Replica {
   readonly #source: Source
@@ -105,6 +107,10 @@ export class Replica {
 
   get #installation(): Installation | undefined {
     return this.#phase.name === 'installing' ? this.#phase.installation : undefined
+  }
+
+  get #holders(): RowHolders {
+    return this.#state.holders ?? {}
   }
 
   get state(): ReplicaState {
@@ -206,7 +212,10 @@ export class Replica {
     if (snapshot === undefined) await this.#collectCopies()
     const marker = await mark(source.client)
     const walPosition = await source.walPosition()
-    this.#tables = await source.publishedTables(this.#state.tables)
+    this.#tables = await source.publishedTables(
+      this.#state.tables,
+      ({ id }) => this.#state.tables.length > 0 && !(id in this.#holders),
+    )
     if (JSON.stringify(source.exclusions.all) !== JSON.stringify(this.#state.excluded ?? []))
       await this.#save(undefined, [])
     await this.#followNames()
@@ -237,14 +246,14 @@ export class Replica {
     name: string | undefined,
     entries: readonly CopiedTable[],
     change?: (transaction: TargetTransaction) => Promise<void>,
-    renamed = this.#state.renamed ?? [],
+    fields: Pick<ReplicaState, 'renamed' | 'holders'> = {},
   ): Promise<void> {
     await using transaction = await this.#target.begin(change ? this.#tables : [])
     await change?.(transaction)
     const state = {
       ...this.#state,
       excluded: this.#source.exclusions.all,
-      renamed,
+      ...fields,
       tables: [...this.#state.tables.filter((each) => each.name !== name), ...entries],
     }
     await transaction.commit(state)
@@ -346,35 +355,29 @@ export class Replica {
         `${name}: ${next ? `Renamed to ${next}` : 'Dropped, because it is no longer a table of the source'}`,
       )
     }
-    if (added.size > 0)
-      await this.#save(
-        undefined,
-        Array.from(added, ([id, name]) => ({
-          name,
-          predecessors: [
-            this.#formerHolders([id, ...(this.#table(name)?.partitions ?? [])]),
-            new Map(this.#state.renamed).get(name) ?? [],
-          ].flat(),
-        })),
-      )
+    const holders = withNewRelations(this.#holders, this.#tables)
+    if (added.size > 0 || Object.keys(holders).length > Object.keys(this.#holders).length) {
+      const renamed = new Map(this.#state.renamed)
+      const entries = Array.from(added.values(), (name) => ({
+        name,
+        predecessors: [renamed.get(name) ?? []].flat(),
+      }))
+      await this.#save(undefined, entries, undefined, { holders })
+    }
     for (const { name } of this.#tables.filter(({ id, isStreamed }) => added.has(id) && !isStreamed))
       this.#log(
         `${name}: It is copied whenever its checksum changes. A logged table with a primary key or REPLICA IDENTITY FULL can stream`,
       )
   }
 
-  /** The copied tables that had the rows of any of these tables or partitions. */
-  #formerHolders(ids: readonly (number | undefined)[]): string[] {
-    return this.#state.tables
-      .filter(({ layout, shape }) =>
-        ids.some((id) => layout?.id === id || shape?.storage?.[String(id)] !== undefined),
-      )
-      .map(({ name }) => name)
-  }
-
   #drop({ name }: CopiedTable): Promise<void> {
     const isExcluded = excludedNames(this.#state.excluded).includes(name)
-    return this.#save(name, [], (transaction) => forTable(name, 'pause', transaction.drop(name, isExcluded)))
+    return this.#save(
+      name,
+      [],
+      (transaction) => forTable(name, 'pause', transaction.drop(name, isExcluded)),
+      { holders: renamedHolder(this.#holders, name, undefined) },
+    )
   }
 
   #rename(entry: CopiedTable, next: string): Promise<void> {
@@ -385,13 +388,13 @@ export class Replica {
     renamed.set(name, next).delete(next)
     async function change(transaction: TargetTransaction): Promise<void> {
       await transaction.rename(name, next)
-      if (predecessor !== undefined) await transaction.inheritSecurity?.(next, predecessor)
+      if (predecessor !== undefined) await transaction.inheritSecurity?.(next, predecessor, 'name')
     }
     return this.#save(
       name,
       [{ ...entry, name: next }],
       (transaction) => forTable(name, 'pause', change(transaction)),
-      [...renamed],
+      { renamed: [...renamed], holders: renamedHolder(this.#holders, name, next) },
     )
   }
 
@@ -455,7 +458,7 @@ export class Replica {
     for (const table of this.#tables) {
       const { name } = table
       const entry = this.#entry(name)
-      if (entry?.shape === undefined || table.isStreamed) continue
+      if (entry?.shape === undefined || table.isStreamed || !isSoleHolder(this.#holders, table)) continue
       const found = await insertedSince(this.#source.client, table, entry)
       if (found === undefined || (found.rows.length > 0 && !this.#target.isAtomic))
         await this.#invalidate(name)
@@ -470,6 +473,23 @@ export class Replica {
     }
     this.#compareAtMs = Date.now() + Math.max(comparisonIntervalMsMin, 10 * (Date.now() - startMs))
     return count
+  }
+
+  /** Secures the tables that take rows of others, in the transaction that writes those rows. Returns the new holders. */
+  async #inheritSecurity(
+    written: readonly { table: SourceTable }[],
+    open: () => Promise<TargetTransaction>,
+  ): Promise<RowHolders> {
+    let holders = this.#holders
+    for (const { table } of written) {
+      if (isSoleHolder(holders, table)) continue
+      const transaction = await open()
+      for (const former of formerHolders(holders, table))
+        if (transaction.inheritSecurity !== undefined)
+          await forTable(table.name, 'pause', transaction.inheritSecurity(table.name, former, 'rows'))
+      holders = heldBy(holders, table)
+    }
+    return holders
   }
 
   /** Installs the copies, and applies the transactions that committed before `until`. */
@@ -498,6 +518,8 @@ export class Replica {
         entries.set(name, { ...entry, name, shape, layout })
     }
 
+    const holders = await this.#inheritSecurity([...copies, ...followed], open)
+
     // A table is usually older than those that refer to it.
     const streamed = followed
       .filter(({ table }) => table.isStreamed)
@@ -520,7 +542,7 @@ export class Replica {
     }
 
     const end = buffer.next?.commitLsn ?? until
-    const state = { ...this.#state, lsn: lsnText(end), tables: [...entries.values()] }
+    const state = { ...this.#state, lsn: lsnText(end), holders, tables: [...entries.values()] }
     const isChanged =
       opened !== undefined || JSON.stringify(state.tables) !== JSON.stringify(this.#state.tables)
     if (isChanged || Date.now() - this.#savedMs >= idleSaveIntervalMs) {

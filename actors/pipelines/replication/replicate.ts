@@ -17,6 +17,7 @@ import { postgresTarget } from './postgres-target.ts'
 import { statusIntervalMs } from './background.ts'
 import { faultOf, isOutage } from './failures.ts'
 import { Replica } from './replica.ts'
+import { holdersOf } from './row-holders.ts'
 import { Source } from './source.ts'
 import { typedTarget } from './typed-target.ts'
 import { excludedNames, Exclusions } from './exclusions.ts'
@@ -169,6 +170,7 @@ async function resume(
     return {
       ...stored,
       format: 2,
+      holders: holdersOf(stored),
       tables: stored.tables.map((table) => (missing.includes(table.name) ? { name: table.name } : table)),
     }
   }
@@ -182,6 +184,7 @@ async function resume(
     ...(stored ?? fresh),
     format: fresh.format,
     publication,
+    holders: holdersOf(stored ?? fresh),
     tables,
     lsn: await source.createSlot(),
   }
@@ -213,8 +216,9 @@ async function follow(
     const unknown = await source.unknownTable([...resync, ...unmatched])
     if (unknown !== undefined) {
       const problem = `no table "${unknown}" to ${resync.includes(unknown) ? 'copy again' : 'exclude'}`
-      // An excluded table may have been dropped since the first start.
-      if (ends.stored !== undefined && !resync.includes(unknown)) log(`Warning: there is ${problem}`)
+      // An excluded table may have been dropped since the first start, or a migration may be about to create it.
+      if ((ends.stored?.tables.length ?? 0) > 0 && !resync.includes(unknown))
+        log(`Warning: there is ${problem}`)
       else
         throw new Fault('table-unknown', `There is ${problem}`, {
           hint: 'Write its name in the same case, without the schema.',

@@ -44,11 +44,18 @@ export interface SourceColumn {
   readonly initial: string | null
 }
 
+export interface Partition {
+  readonly id: number
+  readonly name: string
+  /** The number of each column, which can differ from its number in the whole table. */
+  readonly numbers: Readonly<Record<string, number>>
+}
+
 export interface TableIdentity {
   readonly id: number
   readonly name: string
-  /** The ids of its partitions, at any depth. */
-  readonly partitions: readonly number[]
+  /** At any depth. */
+  readonly partitions: readonly Partition[]
 }
 
 export interface SourceTable extends TableIdentity {
@@ -74,13 +81,16 @@ export interface SourceTable extends TableIdentity {
   readonly isLogged: boolean
   /** A table that inherits from it. */
   readonly heir: string | null
+  /** The partitioned tables from which it may have been detached. See `mayBeDetachedFrom`. */
+  readonly possibleParents: readonly Pick<TableIdentity, 'id' | 'name'>[]
 }
 
 interface Found extends Pick<SourceTable, 'id' | 'name' | 'columns' | 'key' | 'width' | 'identity' | 'heir'> {
   readonly isPartitioned: boolean
   readonly isReadable: boolean
+  readonly looksDetached: boolean | null
   readonly membership: number | null
-  readonly parts: readonly (Storage & { id: number; isLogged: boolean; hasKey: boolean; isFull: boolean })[]
+  readonly parts: readonly (Storage & Partition & { isLogged: boolean; hasKey: boolean; isFull: boolean })[]
   readonly labels: Record<string, string> | null
 }
 
@@ -116,6 +126,10 @@ const select = `SELECT c.oid AS id, relname AS name, relkind = 'p' AS "isPartiti
     (SELECT r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = c.oid AND pubname = $2) AS membership,
     relnatts AS width, relreplident AS identity, has_table_privilege(c.oid, 'SELECT') IS NOT FALSE AS "isReadable",
     (SELECT min(inhrelid::regclass::text) FROM pg_inherits WHERE inhparent = c.oid AND relkind = 'r') AS heir,
+    (SELECT bool_and(NOT own.xmin = fixed.xmin)
+        OR (count(DISTINCT own.xmin::text || ' ' || own.cmin::text) = 1 AND bool_and(NOT own.cmin = fixed.cmin))
+      FROM (SELECT xmin, cmin FROM ${attributes}) own, pg_attribute fixed
+      WHERE fixed.attrelid = c.oid AND fixed.attnum = -1) AS "looksDetached",
     (SELECT coalesce(json_agg(json_build_object('number', attnum, 'declared', format_type(atttypid, atttypmod),
         'initial', (SELECT min(array_to_string(attmissingval, '')) FROM pg_attribute
           WHERE attrelid = ANY (tree.ids) AND attname = a.attname AND atthasmissing),
@@ -133,6 +147,8 @@ const select = `SELECT c.oid AS id, relname AS name, relkind = 'p' AS "isPartiti
       SELECT inhrelid, pg_inherits.xmin::text FROM pg_inherits JOIN tree ON inhparent = id WHERE c.relkind = 'p')
     SELECT array_agg(id) AS ids, json_agg(json_build_object('id', id::int8, 'attached', attached, 'file', part.relfilenode::int8,
       'columns', (SELECT left(md5(string_agg(xmin::text, ',' ORDER BY attnum)), 12) FROM pg_attribute WHERE attrelid = id AND attnum > 0),
+      'name', part.relname, 'numbers', (SELECT coalesce(json_object_agg(attname, attnum), '{}') FROM pg_attribute
+        WHERE attached IS NOT NULL AND attrelid = id AND attnum > 0 AND NOT attisdropped),
       'isLogged', part.relpersistence = 'p', 'isFull', part.relreplident = 'f',
       'hasKey', part.relreplident IN ('d', 'f') AND EXISTS (SELECT FROM pg_index WHERE indrelid = id AND indisprimary AND indimmediate))) AS parts
     FROM tree JOIN pg_class part ON part.oid = id) AS tree
@@ -179,6 +195,16 @@ export function cannotCapture(name: string, reason: string): Fault {
   })
 }
 
+/**
+ * PostgreSQL does not record the former parent of a partition. But DETACH updates the catalog rows of all user columns
+ * and not those of the system columns, and the two tables share their columns, except those added or dropped since.
+ */
+function mayBeDetachedFrom(table: Found, parent: Found): boolean {
+  if (table.looksDetached !== true || table.id === parent.id) return false
+  const shared = table.columns.filter(({ name }) => parent.columns.some((column) => column.name === name))
+  return shared.length === Math.min(table.columns.length, parent.columns.length)
+}
+
 export async function sourceTables(client: Client, selection: Selection): Promise<SourceTable[]> {
   const { schema, table, publication, isGiven, excludesColumn } = selection
   const { rows } = await client.query<Found>({
@@ -189,9 +215,11 @@ export async function sourceTables(client: Client, selection: Selection): Promis
   const members = new Map(
     (isGiven ? await membersOf(client, publication) : []).map((each) => [each.id, each]),
   )
-  return Array.from(rows, ({ isPartitioned, isReadable, membership, parts, labels, ...found }) => {
+  const partitioned = rows.filter(({ isPartitioned }) => isPartitioned)
+  return Array.from(rows, (row) => {
+    const { isPartitioned, isReadable, membership, parts, labels, ...found } = row
     const { id, name, key } = found
-    const partitions = parts.map((part) => part.id).filter((each) => each !== id)
+    const partitions = parts.filter((part) => part.id !== id)
     const member = members.get(id)
     const listed = member?.listed?.match(/\d+/g)?.map(Number)
     const hidden = found.columns.filter(
@@ -238,6 +266,7 @@ export async function sourceTables(client: Client, selection: Selection): Promis
     return {
       ...found,
       partitions,
+      possibleParents: partitioned.filter((parent) => mayBeDetachedFrom(row, parent)),
       columns,
       hidden,
       quoted,

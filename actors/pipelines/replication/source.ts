@@ -7,7 +7,7 @@ import { dropSlot, idleSlot } from '../connectors/postgres/slot.ts'
 import { quoteName, quoteText } from '../data/columns.ts'
 import { causeOf, codeOf, isRace } from './failures.ts'
 import { cannotCapture, sourceTables } from './source-tables.ts'
-import { Exclusions } from './exclusions.ts'
+import { checkExclusion, Exclusions } from './exclusions.ts'
 import type { Client } from 'pg'
 import type { Session } from '../connectors/postgres/session.ts'
 import type { SourceTable } from './source-tables.ts'
@@ -173,16 +173,11 @@ export class Source implements AsyncDisposable {
     })
   }
 
-  /** Throws for the exclusion of a key column, before the target can remember it. */
+  /** Throws for a new exclusion that cannot hide what it names, before the target can remember it. */
   async checkExclusions(names: readonly string[]): Promise<void> {
-    for (const table of await this.#describe(this.client)) {
-      if (this.exclusions.matchTable(table)) continue
-      const name = table.key.map((column) => `${table.name}.${column}`).find((each) => names.includes(each))
-      if (name !== undefined)
-        throw new Fault('option-invalid', `Cannot exclude "${name}": it is part of the primary key`, {
-          hint: 'Keep the column, or exclude the whole table.',
-        })
-    }
+    const tables = await this.#describe(this.client)
+    const copied = tables.filter((table) => !this.exclusions.matchTable(table))
+    for (const name of names) checkExclusion(name, tables, copied, this.#options.schema)
   }
 
   async unknownTable(names: readonly string[]): Promise<string | undefined> {
@@ -196,19 +191,21 @@ export class Source implements AsyncDisposable {
     )
   }
 
-  async #tables(): Promise<SourceTable[]> {
+  async #tables(isNew: (table: SourceTable) => boolean): Promise<SourceTable[]> {
     const { needsColumns, warn } = this.#options
     const tables = []
-    for (const table of await this.#describe(this.client)) {
+    const { exclusions } = this
+    for (const table of (await this.#describe(this.client)).filter((each) => !exclusions.matchTable(each))) {
       const { name, from, columns, problem } = table
-      if (this.exclusions.matchTable(table)) continue
-      const revealed = this.exclusions.revealedBy(table)
+      const revealed =
+        exclusions.problemOfPartitions(table) ??
+        (isNew(table) ? exclusions.problemOfNewTable(table) : undefined)
       if (revealed !== undefined)
         tables.push({
           ...table,
           problem: cannotCapture(
             name,
-            `a partition has the data of the excluded "${revealed}"; exclude it here too, or include it again`,
+            `${revealed}; hide the data in this table too with --exclude, or allow it with --include`,
           ),
         })
       else if (!needsColumns || columns.length > 0 || problem !== undefined) tables.push(table)
@@ -229,9 +226,13 @@ export class Source implements AsyncDisposable {
   /**
    * The current tables, after the publication has been made to hold exactly the streamed ones. An administrator's
    * publication selects the tables instead, and a `known` table that has left it has a problem.
+   * @param isNew whether the table has appeared since the replica's first start, and was never seen as a partition
    */
-  async publishedTables(known: readonly { name: string }[]): Promise<SourceTable[]> {
-    const tables = await this.#tables()
+  async publishedTables(
+    known: readonly { name: string }[],
+    isNew: (table: SourceTable) => boolean,
+  ): Promise<SourceTable[]> {
+    const tables = await this.#tables(isNew)
     if (this.publication !== undefined)
       return tables.filter(({ name, isPublished }) => isPublished || known.some((each) => each.name === name))
     const { rows: surplus } = await this.client.query<{ name: string }>(
@@ -256,7 +257,7 @@ export class Source implements AsyncDisposable {
         }
       }
     }
-    return isChanged ? this.publishedTables(known) : tables
+    return isChanged ? this.publishedTables(known, isNew) : tables
   }
 
   async walPosition(): Promise<string> {
@@ -286,11 +287,13 @@ export class Source implements AsyncDisposable {
     // A table that is rewritten after a snapshot appears empty in it, so the tables are locked and compared.
     for (const { from } of wanted) await client.query(`LOCK ${from} IN ACCESS SHARE MODE`)
     const now = new Set((await this.#describe(other)).map(({ name, shape }) => JSON.stringify([name, shape])))
-    const tables = (await this.#describe(client)).filter(
-      ({ name, origin, shape }) =>
-        wanted.some((each) => each.name === name && each.origin === origin) &&
-        now.has(JSON.stringify([name, shape])),
-    )
+    const tables = (await this.#describe(client))
+      .filter(
+        ({ name, origin, shape }) =>
+          wanted.some((each) => each.name === name && each.origin === origin) &&
+          now.has(JSON.stringify([name, shape])),
+      )
+      .filter((table) => this.exclusions.problemOfPartitions(table) === undefined)
     lsn ??= await mark(other)
     const owned = stack.move()
     return { client, lsn, tables, [Symbol.asyncDispose]: () => owned.disposeAsync() }

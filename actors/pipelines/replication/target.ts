@@ -3,6 +3,7 @@ import type { Exclusion } from './exclusions.ts'
 import type { Client } from 'pg'
 import type { TextRow } from '../data/columns.ts'
 import type { Layout } from './evolution.ts'
+import type { RowHolders } from './row-holders.ts'
 import type { Shape, SourceTable } from './source-tables.ts'
 
 export interface CopiedTable {
@@ -13,7 +14,7 @@ export interface CopiedTable {
   readonly layout?: Layout | undefined
   /** The types of its columns in the target. */
   readonly types?: readonly string[]
-  /** Until its first copy: the tables that had its name or its rows, whose row security it gets. */
+  /** Until its first copy: the tables that had its name, whose row security it gets. */
   readonly predecessors?: readonly string[] | undefined
   /** Of all rows, for a table that is not streamed. */
   readonly checksum?: string | undefined
@@ -33,6 +34,7 @@ export interface ReplicaState {
   readonly lsn: string
   readonly tables: readonly CopiedTable[]
   readonly excluded?: readonly Exclusion[]
+  readonly holders?: RowHolders
   /** The former names of tables, each with the current name. */
   readonly renamed?: readonly (readonly [former: string, current: string])[]
 }
@@ -70,8 +72,11 @@ export interface TargetTransaction extends AsyncDisposable {
   refresh?(tables: readonly SourceTable[]): Promise<void>
   /** Only for an atomic target. */
   rename(name: string, next: string): Promise<void>
-  /** Gives a table without row security that of another. */
-  inheritSecurity?(name: string, from: string): Promise<void>
+  /**
+   * Gives a table without row security that of the table whose name or rows it takes. Throws if it takes rows and has
+   * other policies.
+   */
+  inheritSecurity?(name: string, from: string, takes: 'name' | 'rows'): Promise<void>
   /** Throws if the table has row security that a successor would lack, unless the user has excluded it. */
   drop(name: string, isExcluded?: boolean): Promise<void>
   /** Without a state, the tables no longer belong to a replica. */

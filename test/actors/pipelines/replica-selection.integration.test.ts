@@ -7,6 +7,16 @@ import { useDatabases } from './replica-databases.ts'
 const create = (name: string) =>
   `CREATE TABLE ${name} (id int PRIMARY KEY, secret text, n int); INSERT INTO ${name} VALUES (1, 's', 1);`
 
+const partitioned = (name: string) => `${create(`${name}1`)}
+  CREATE TABLE ${name} (LIKE ${name}1 INCLUDING ALL) PARTITION BY RANGE (id);
+  ALTER TABLE ${name} ATTACH PARTITION ${name}1 DEFAULT;`
+const emptyParent = (name: string) =>
+  `CREATE TABLE ${name} (id int PRIMARY KEY, secret text, n int) PARTITION BY RANGE (id);`
+const secure = (name: string, rule = 'n > 1') =>
+  `ALTER TABLE ${name} ENABLE ROW LEVEL SECURITY; CREATE POLICY few ON ${name} USING (${rule});`
+const securedTables = `SELECT string_agg(tablename, ' ' ORDER BY tablename) AS names
+  FROM pg_policies JOIN pg_tables USING (tablename) WHERE rowsecurity AND qual = '(n > 1)'`
+
 describe.skipIf(postgresBin() === undefined)('a replica', () => {
   const { database } = useDatabases()
   async function pair(name: string) {
@@ -34,9 +44,6 @@ describe.skipIf(postgresBin() === undefined)('a replica', () => {
 
   test('hides the data of detached and attached partitions', async () => {
     const { sql, follow } = await pair('partitions')
-    const partitioned = (name: string) => `${create(`${name}1`)}
-      CREATE TABLE ${name} (LIKE ${name}1 INCLUDING ALL) PARTITION BY RANGE (id);
-      ALTER TABLE ${name} ATTACH PARTITION ${name}1 DEFAULT;`
     const names = ['a', 'b', 'c']
     await expect(follow(names.map(partitioned).join(''), { exclude: ['c.id'] })).rejects.toThrow(
       'primary key',
@@ -50,6 +57,51 @@ describe.skipIf(postgresBin() === undefined)('a replica', () => {
     ])
     await expect(follow('ALTER TABLE c ATTACH PARTITION b1 DEFAULT')).rejects.toThrow('the excluded "b"')
     expect(await sql('TABLE c')).toEqual([])
+  })
+
+  test('hides a column that is renamed while its partition moves', async () => {
+    const { sql, follow } = await pair('moved')
+    await follow(partitioned('a') + emptyParent('b'), { exclude: ['a.secret'] })
+    for (const name of ['a1', 'a1.n', 'public.b', 'a.N'])
+      await expect(follow('', { exclude: [name] })).rejects.toMatchObject({ code: 'table-unknown' })
+    await follow('ALTER TABLE a DETACH PARTITION a1; ALTER TABLE a1 RENAME secret TO other')
+    expect(await sql('TABLE a1')).toEqual([{ id: 1, n: 1 }])
+    await expect(
+      follow(`ALTER TABLE a1 RENAME other TO third; ALTER TABLE b RENAME secret TO third;
+        ALTER TABLE b ATTACH PARTITION a1 DEFAULT`),
+    ).rejects.toThrow('the excluded "a1.third"')
+    expect(await sql('TABLE b')).toEqual([])
+    await follow('', { exclude: ['b.third'] })
+    expect(await sql('TABLE b')).toEqual([{ id: 1, n: 1 }])
+  })
+
+  test('hides a partition that was created and detached while the replica was stopped', async () => {
+    const { sql, follow } = await pair('unseen')
+    await follow(emptyParent('a'), { exclude: ['a.secret'] })
+    await sql(secure('a'))
+    await expect(
+      follow(`CREATE TABLE a1 PARTITION OF a DEFAULT; INSERT INTO a VALUES (1, 's', 1);
+        ALTER TABLE a DETACH PARTITION a1; ${create('unrelated')}`),
+    ).rejects.toThrow('may be a detached partition')
+    expect(await sql(`SELECT id, to_regclass('a1') AS a1 FROM unrelated`)).toEqual([{ id: 1, a1: null }])
+    await follow('', { include: ['a1'] })
+    await follow('')
+    expect(await sql(securedTables)).toEqual([{ names: 'a a1' }])
+  })
+
+  test('moves row security with the rows, or pauses a table that has other policies', async () => {
+    const { sql, follow } = await pair('holders')
+    await follow(partitioned('a') + emptyParent('b') + emptyParent('c') + create('x') + create('y'))
+    await sql(secure('a') + secure('c', 'true') + secure('x'))
+    await follow(`ALTER TABLE a DETACH PARTITION a1; ALTER TABLE b ATTACH PARTITION a1 DEFAULT;
+      ALTER TABLE x RENAME TO z; ALTER TABLE y RENAME TO x; ALTER TABLE z RENAME TO y`)
+    expect(await sql(securedTables)).toEqual([{ names: 'a b x y' }])
+    await expect(
+      follow('ALTER TABLE b DETACH PARTITION a1; ALTER TABLE c ATTACH PARTITION a1 DEFAULT'),
+    ).rejects.toThrow('other policies')
+    expect(await sql('TABLE c')).toEqual([])
+    await expect(follow('ALTER TABLE c DETACH PARTITION a1; DROP TABLE b')).rejects.toThrow('"b" is paused')
+    expect(await sql(securedTables)).toEqual([{ names: 'a a1 b x y' }])
   })
 
   test('streams a publication with a column list', async () => {
