@@ -35,7 +35,7 @@ export function indexSignature(definition: ActorDefinition): string {
 }
 
 /** A function's syntax tree, which has no comments, spaces, optional punctuation or style of quotes. */
-function withoutFormatting(text: string): string {
+export function withoutFormatting(text: string): string {
   const readings = [
     () => parse(`(${text})`, syntax),
     () => parse(`({${text}})`, syntax),
