@@ -245,6 +245,7 @@ const builtIn: readonly Connector[] = [
       ...login,
       ...tableOrQuery,
       ...tableSink,
+      parent,
     },
     load: async () => (await import('./clickhouse.ts')).clickhouse,
   },

@@ -19,7 +19,9 @@ import { matchColumns, planLoad } from './load-plan.ts'
 import { inScope, reportStale, withoutStale } from './load-rule.ts'
 import { project } from './projection.ts'
 import { resolveTable } from './table-name.ts'
-import { firstMisfit, integerCapacity, valueInvalid } from './value-fit.ts'
+import { firstMisfit, integerCapacity, scaleNeeded, valueInvalid } from './value-fit.ts'
+import { planChildren } from './clickhouse-children.ts'
+import { inferredComment, isValue } from './inferred-columns.ts'
 import { prepareColumns, untypedComment } from './untyped-columns.ts'
 import type { ClickHouseClient } from '@clickhouse/client'
 import type { Column, Table, TextRow } from '../data/columns.ts'
@@ -109,6 +111,14 @@ export class Session implements AsyncDisposable {
     await this.client.command({ query, abort_signal: this.#signal })
   }
 
+  /** Waits until the mutation has removed the rows. */
+  async delete(table: string, condition: string): Promise<void> {
+    const hasRows = async (): Promise<boolean> =>
+      (await this.value(`SELECT 1 FROM ${table} WHERE ${condition} LIMIT 1`)) === '1'
+    if (await hasRows()) await this.run(`ALTER TABLE ${table} DELETE WHERE ${condition}`)
+    while (await hasRows()) await setTimeout(100, undefined, { signal: this.#signal })
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.client.close()
   }
@@ -151,32 +161,49 @@ export const clickhouse: Driver<ClickHouseOptions> = {
       existing.length === 0 ? [] : await Array.fromAsync(session.select(`DESCRIBE TABLE ${target}`))
     await prepareColumns(
       workspace,
-      { rows, key },
+      { ...plan, rows },
       {
         existing: existing.map(({ name }) => name),
         marked: described.filter((row) => row.includes(untypedComment)).map(([name]) => name ?? ''),
-        hasValue: async (name) =>
-          (await session.value(`SELECT count(${identifier(name)}) FROM ${target}`)) !== '0',
+        inferred: new Map(
+          described
+            .filter((row) => row.includes(inferredComment))
+            .map(([name, type]) => [name ?? '', type ?? '']),
+        ),
+        typeOf: (column) => clickHouseType(column, isModern),
+        hasValue: async (name, ignored) =>
+          (await session.value(
+            `SELECT 1 FROM ${target} WHERE ${isValue(identifier(name), ignored, literal)} LIMIT 1`,
+          )) === '1',
         retype: ({ name }) => session.run(`ALTER TABLE ${target} DROP COLUMN ${identifier(name)}`),
         prepare: () => createColumns(workspace, session, target, { rows, key }, isModern),
-        mark: (name) =>
-          session.run(`ALTER TABLE ${target} COMMENT COLUMN ${identifier(name)} ${literal(untypedComment)}`),
+        mark: (name, comment) =>
+          session.run(`ALTER TABLE ${target} COMMENT COLUMN ${identifier(name)} ${literal(comment)}`),
       },
     )
-    if (version !== undefined && rows.rows > 0) {
+    if (version !== undefined && rows.rows > 0 && plan.parents === undefined) {
       const versions = `(SELECT ${[...key, version.name].map(identifier).join(', ')} FROM ${target} FINAL)`
       const { table: stored } = await readRows(session, versions, { workspace, typing: {} })
       const loaded = rows
       rows = await withoutStale(workspace, plan, { stored, loaded }, 'loaded')
       reportStale(workspace, plan, loaded.rows - rows.rows)
     }
+    const owned = `ifNull(${inScope(plan, (name) => `toString(${identifier(name)})`, literal)}, 0)`
+    if (plan.parents !== undefined && !clears) {
+      const id = `hex(sipHash128(concat(${key.map((name) => `hex(toString(${identifier(name)})), ','`).join(', ')})))`
+      const names = (version ? [...key, version.name] : key).map(identifier).join(', ')
+      const source = `(SELECT ${names}, ${id} AS _troupe_id FROM ${target} FINAL WHERE ${owned})`
+      const { table: stored } = await readRows(session, source, { workspace, typing: {} })
+      const { current, removed } = await planChildren(workspace, { ...plan, rows }, plan.parents, stored)
+      // A repeated attempt finds the rows that are still to be deleted.
+      await insert(session, target, current, context, isModern)
+      for await (const ids of workspace.textRows(removed))
+        await session.delete(target, `${id} IN (${ids.map(([each]) => literal(each ?? '')).join(', ')})`)
+      return
+    }
     if (clears && Object.keys(plan.scope ?? {}).length > 0) {
       // Exchanging the table would lose what the loads of other scopes write meanwhile.
-      const owned = `ifNull(${inScope(plan, (name) => `toString(${identifier(name)})`, literal)}, 0)`
-      const hasRows = async (): Promise<boolean> =>
-        (await session.value(`SELECT 1 FROM ${target} WHERE ${owned} LIMIT 1`)) === '1'
-      if (await hasRows()) await session.run(`ALTER TABLE ${target} DELETE WHERE ${owned}`)
-      while (await hasRows()) await setTimeout(100, undefined, { signal: workspace.signal })
+      await session.delete(target, owned)
       await insert(session, target, rows, { ...context, loadId: randomUUID() }, isModern)
       return
     }
@@ -338,7 +365,10 @@ async function createColumns(
     const type = found?.type ?? clickHouseType(column, isModern)
     const misfit = await firstMisfit(workspace, table, column, capacityOf(type))
     if (misfit !== null) {
-      const wider = found === undefined || key.includes(column.name) ? undefined : widened(type, column)
+      const wider =
+        found === undefined || key.includes(column.name)
+          ? undefined
+          : widened(type, await scaleNeeded(workspace, table, column))
       if (wider === undefined || !(await canWiden(wider, column)))
         throw valueInvalid(type, column.name, misfit)
       await session.run(`ALTER TABLE ${target} MODIFY COLUMN ${identifier(column.name)} Nullable(${wider})`)
@@ -358,10 +388,9 @@ async function createColumns(
 }
 
 /** Only the number types that a first batch gets are widened, for more decimal places. */
-function widened(type: string, column: Column): string | undefined {
+function widened(type: string, scale: number): string | undefined {
   const isWidenable = /^Nullable\((Int64|Decimal\(38, ?\d+\))\)$/.test(type)
-  const scale = scaleOf(column.type)
-  return isWidenable && scale > scaleOf(engineType(type)) ? `Decimal(38, ${scale})` : undefined
+  return isWidenable && scale <= 38 && scale > scaleOf(engineType(type)) ? `Decimal(38, ${scale})` : undefined
 }
 
 const until = (day: string): string => `${day} 23:59:59.999999`

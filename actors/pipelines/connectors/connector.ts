@@ -47,6 +47,10 @@ export interface ReadContext extends ConnectorContext {
   readonly parents?: Table | undefined
   /** For each sink that the rows reach, whether it replaces the child rows of a parent. */
   readonly replacesChildren?: readonly boolean[] | undefined
+  /** No sink would store a row twice if it were read again. */
+  readonly allowsRepeats?: boolean | undefined
+  /** The task's policy for changed columns. */
+  readonly drift?: string | undefined
   /** Set in a run. See `WriteContext`. */
   readonly loadId?: string | undefined
   readonly typing: TypingOptions

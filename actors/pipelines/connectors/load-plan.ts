@@ -70,6 +70,12 @@ export async function planLoad(workspace: Workspace, table: Table, options: Sink
       },
     )
   const children = await workspace.table(`FROM ${latest} WHERE ${isKept.join(' OR ')}`)
+  const repeated = await workspace.value(`SELECT concat_ws(', ', ${nameList(key)})
+    FROM (SELECT DISTINCT * FROM ${scan(children)}) GROUP BY ${nameList(key)} HAVING count(*) > 1 LIMIT 1`)
+  if (repeated !== null)
+    throw new Fault('key-invalid', `Cannot upsert: different child rows have the key ${repeated}`, {
+      hint: 'Add their position in the list to the key. If a run can deliver a parent twice, set version.',
+    })
   const rows = await workspace.table(
     `SELECT DISTINCT ${nameList(version ? [...parent, version] : parent)} FROM ${latest}`,
   )
@@ -148,7 +154,7 @@ export async function matchColumns<O extends SinkOptions>(
   options: O,
   existing: readonly string[],
 ): Promise<[Table, O]> {
-  if (existing.length === 0 && options.mode === 'upsert') await warnOfMissingSnapshot(workspace, table)
+  if (existing.length === 0 && options.mode === 'upsert') await checkNewTable(workspace, table)
   function targetName(name: string): string {
     if (existing.includes(name)) return name
     const matches = existing.filter((each) => each.toLowerCase() === name.toLowerCase())
@@ -180,7 +186,11 @@ export async function matchColumns<O extends SinkOptions>(
 }
 
 /** Changes that begin a new table, as after the table was dropped, lack the rows that have not changed. */
-async function warnOfMissingSnapshot(workspace: Workspace, table: Table): Promise<void> {
+export async function checkNewTable(workspace: Workspace, table: Table): Promise<void> {
+  if (table.columns.some(({ isIncrement }) => isIncrement === true))
+    throw new Fault('rows-lost', 'The table is missing, and a new one lacks the rows of earlier runs', {
+      hint: 'Restore the table, or use "pipeline reset" to load all rows again.',
+    })
   if (!table.columns.some(({ origin }) => origin !== undefined)) return
   if (
     (await workspace.value(`SELECT 1 FROM ${scan(table)} WHERE ${changeColumn} = 'truncate' LIMIT 1`)) ===

@@ -82,6 +82,10 @@ export async function ruleOf(
   const primary = input.columns.filter(({ isKey }) => isKey === true)
   const hasVersions = primary.length === 0 || primary.some(({ name }) => !key.has(name))
   const version = given.version ?? (hasVersions && list.has(cursor ?? '') ? cursor : undefined)
+  if (version === undefined && cursor !== undefined && given.parent !== undefined && hasVersions)
+    workspace.warn(
+      `Select ${quoteName(cursor)} too, or an outdated copy of a parent can replace or join its current child rows`,
+    )
   if (version !== undefined) requireColumn(table.columns, version)
   return [table, { ...options, scope, key: [...key], version: key.has(version ?? '') ? undefined : version }]
 }

@@ -8,10 +8,11 @@ import { Fault } from 'troupe'
 import { familyOf, fitsNumber, instantType, isInteger, nameList, quoteName, scan } from '../data/columns.ts'
 import { encodeValue } from '../data/records.ts'
 import { typeColumns } from '../data/typing.ts'
-import { cascadeRefused, conflictClause, loadsTable, planLoad } from './load-plan.ts'
+import { cascadeRefused, conflictClause, checkNewTable, loadsTable, planLoad } from './load-plan.ts'
 import { claimScope, hasStaleParent, inScope, isStale, reportStale } from './load-rule.ts'
 import { project } from './projection.ts'
 import { valueInvalid } from './value-fit.ts'
+import { inferredComment, isValue } from './inferred-columns.ts'
 import { prepareColumns } from './untyped-columns.ts'
 import type { SQLInputValue } from 'node:sqlite'
 import type { ColumnPlan } from '../data/column-profile.ts'
@@ -78,6 +79,8 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
       workspace.log('An earlier attempt has already written these rows')
       return
     }
+    if (options.mode === 'upsert' && columnsOf(database, options.table).length === 0)
+      await checkNewTable(workspace, table)
     await prepareTarget(workspace, database, options.table, plan)
     const targets = columnsOf(database, options.table)
     async function runForRows(sql: string, rows: Table): Promise<number> {
@@ -286,27 +289,48 @@ function prepareTarget(
   plan: LoadPlan,
 ): Promise<void> {
   const existing = columnsOf(database, table)
-  const markOf = (name: string): string => `untyped ${nameList([table, name]).toLowerCase()}`
+  const markOf = (name: string, comment?: string): string =>
+    `${comment === inferredComment ? 'inferred' : 'untyped'} ${nameList([table, name]).toLowerCase()}`
   const marks = database.prepare(`SELECT 1 FROM ${loadsTable} WHERE id = ?`)
   return prepareColumns(workspace, plan, {
     existing: existing.map(({ name }) => name),
     marked: existing
       .filter(({ name, type }) => type === 'TEXT' && marks.get(markOf(name)))
       .map(({ name }) => name),
-    hasValue: (name) =>
-      database.prepare(`SELECT 1 FROM ${quoteName(table)} WHERE ${quoteName(name)} IS NOT NULL`).get() !==
-      undefined,
-    async retype(column) {
-      const [alter, name] = [`ALTER TABLE ${quoteName(table)}`, quoteName(column.name)]
-      const type = await sqliteType(workspace, plan.rows, column)
-      if (type !== 'TEXT')
-        database.exec(
-          `${alter} ADD _troupe_typed ${type}; ${alter} DROP ${name}; ${alter} RENAME _troupe_typed TO ${name}`,
-        )
+    inferred: new Map(
+      existing
+        .filter(({ name }) => marks.get(markOf(name, inferredComment)))
+        .map(({ name, type }) => [name, type]),
+    ),
+    typeOf: (column) => sqliteType(workspace, plan.rows, column),
+    hasValue: (name, ignored) =>
+      database
+        .prepare(`SELECT 1 FROM ${quoteName(table)} WHERE ${isValue(quoteName(name), ignored)}`)
+        .get() !== undefined,
+    retype: (column) => convert(column, 'NULL'),
+    converter: {
+      number: (value) => `troupe_digits(${value})`,
+      time: (value, minutes) =>
+        `datetime(substr(${value}, 1, 19), '${minutes} minutes') || '.' || substr(rtrim(substr(${value}, 21), 'Z') || '000000', 1, 6)`,
+      convert,
     },
     prepare: createColumns,
-    mark: (name) => database.prepare(`INSERT OR IGNORE INTO ${loadsTable} (id) VALUES (?)`).run(markOf(name)),
+    mark: (name, comment) =>
+      database.prepare(`INSERT OR IGNORE INTO ${loadsTable} (id) VALUES (?)`).run(markOf(name, comment)),
   })
+
+  async function convert(column: Column, text: string): Promise<void> {
+    const [alter, name] = [`ALTER TABLE ${quoteName(table)}`, quoteName(column.name)]
+    const type = await sqliteType(workspace, plan.rows, column)
+    if (type === findColumn(existing, column.name)?.type) return
+    // SQLite's own cast keeps only 15 digits.
+    database.function('troupe_digits', { useBigIntArguments: true }, (value) =>
+      value === null ? null : String(value),
+    )
+    database.exec(`${alter} ADD _troupe_typed ${type};
+      UPDATE ${quoteName(table)} SET _troupe_typed = ${text} WHERE ${name} IS NOT NULL;
+      ${alter} DROP ${name}; ${alter} RENAME _troupe_typed TO ${name}`)
+  }
 
   async function createColumns(): Promise<void> {
     const added = []

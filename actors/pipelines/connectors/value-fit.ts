@@ -108,6 +108,12 @@ export async function firstMisfit(
     WHERE ${quoteName(column.name)} IS NOT NULL AND (${conditions.join(' OR ')}) LIMIT 1`)
 }
 
+/** The decimal places that a number column needs. Those of a double depend on its values, as after 0.1 + 0.2. */
+export async function scaleNeeded(workspace: Workspace, table: Table, column: Column): Promise<number> {
+  if (column.type !== 'DOUBLE' || column.inferred === undefined) return scaleOf(column.type)
+  return Number(await workspace.value(`SELECT max(${placesOf(toText(column))}) FROM ${scan(table)}`))
+}
+
 export function valueInvalid(targetType: string, name: string, value: string): Fault {
   return new Fault(
     'value-invalid',

@@ -18,6 +18,10 @@ export interface ColumnPlan {
   readonly fallback?: string | undefined
   /** The source declares a decimal of any scale, so the values decide only the scale. */
   readonly isDecimal?: boolean
+  /** The first value of a field, other than a word for null, is a string. */
+  readonly startsWithText?: boolean | undefined
+  /** A value that the type must fit too. */
+  readonly example?: string | undefined
 }
 
 export interface Conventions {
@@ -50,6 +54,7 @@ export class ColumnProfile {
     for (const notation of notations) {
       if (this.#allows(notation, conventions)) this.#matches.set(notation, 0)
     }
+    this.add(plan.example ?? null)
   }
 
   /** Whether further values can change the result. */

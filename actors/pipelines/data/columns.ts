@@ -18,6 +18,24 @@ export interface Column {
   readonly isCaptured?: boolean
   /** With `isCaptured`: identifies the captured table. */
   readonly origin?: string | undefined
+  /** With `isCaptured`: the rows make sense only in a table that has those of the earlier runs. */
+  readonly isIncrement?: boolean
+  /** The values of a field of records have decided the type, so later values may change it. */
+  readonly inferred?: InferredField
+}
+
+/** A `blank` field has had only words for null, such as `N/A`, which are text until a number or date arrives. */
+export type FieldKind = 'blank' | 'text' | 'json' | 'number' | 'boolean' | 'date' | 'timestamp' | 'instant'
+
+export interface InferredField {
+  readonly kind: FieldKind
+  /**
+   * How all values so far were written: `plain`, or for times a pattern such as `0000-00-00T00:00:00+02:00`. Undefined
+   * if their text cannot be restored from the typed values.
+   */
+  readonly spelling?: string | undefined
+  /** Set in the run that changes the kind. */
+  readonly former?: InferredField | undefined
 }
 
 export interface PostgresEnum {

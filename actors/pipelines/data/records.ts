@@ -1,4 +1,5 @@
 // Builds a table from JavaScript objects whose keys and types may vary.
+import { nullWords } from '../../shared/text/notations.ts'
 import { checkColumnCount, familyOf, quoteName, tableColumnsMax, uniqueNames } from './columns.ts'
 import { isExactNumber, isRecord, parseDataJson, stringifyMarked } from './json.ts'
 import { typeColumns } from './typing.ts'
@@ -11,10 +12,17 @@ import type { Workspace } from './workspace.ts'
 /** The only column of a table that has no rows and whose columns are unknown. */
 const placeholderColumn = '_empty'
 
+interface Field {
+  readonly index: number
+  readonly families: Set<TypeFamily>
+  /** See `ColumnPlan`. */
+  startsWithText?: boolean
+}
+
 export class RecordWriter {
   readonly #workspace: Workspace
   readonly #spool: Spool
-  readonly #columns = new Map<string, { index: number; families: Set<TypeFamily> }>()
+  readonly #columns = new Map<string, Field>()
   #hasQuotedNumber = false
 
   constructor(workspace: Workspace) {
@@ -55,6 +63,8 @@ export class RecordWriter {
         )
       }
       column.families.add(family)
+      if (column.startsWithText === undefined && !nullWords.includes(text))
+        column.startsWithText = family === 'text'
       row[column.index] = text
     }
     this.#spool.add(row)
@@ -81,12 +91,23 @@ export class RecordWriter {
     if (this.rows === 0) for (const { name } of options.previous ?? []) this.#column(name)
     for (const name of Object.keys(options.types ?? {})) if (name !== '*') this.#column(name)
     if (this.#columns.size === 0) this.#column(placeholderColumn)
-    const names = uniqueNames(
-      Array.from(this.#columns.keys(), (key) => this.#knownName(key, options.previous ?? [])),
+    const { previous = [] } = options
+    const wanted = Array.from(
+      this.#columns.keys(),
+      (key, index) => this.#knownName(key, previous) || `column${index + 1}`,
     )
-    const plans = [...this.#columns].map(([key, { index, families }]) =>
-      planOf(names[index] ?? key, [...families], origin.find(({ name }) => name === key)?.type),
+    // Of two fields that differ only in case, the known one keeps its name.
+    const known = new Set(previous.map(({ name }) => name))
+    const order = [...wanted.entries()].toSorted(
+      ([, a], [, b]) => Number(known.has(b)) - Number(known.has(a)),
     )
+    const names = new Map(
+      uniqueNames(order.map(([, name]) => name)).map((name, place) => [order[place]?.[0], name]),
+    )
+    const plans = Array.from(this.#columns, ([key, { index, families, startsWithText }]) => ({
+      ...planOf(names.get(index) ?? key, [...families], origin.find(({ name }) => name === key)?.type),
+      startsWithText,
+    }))
     return typeColumns(this.#workspace, this.#spool.relation(plans.length), plans, options)
   }
 
@@ -101,7 +122,7 @@ export class RecordWriter {
       : key
   }
 
-  #column(name: string): { index: number; families: Set<TypeFamily> } {
+  #column(name: string): Field {
     let column = this.#columns.get(name)
     if (column === undefined) {
       column = { index: this.#columns.size, families: new Set() }

@@ -16,6 +16,7 @@ import { nullWords } from '../../shared/text/notations.ts'
 import type { ColumnPlan, Conventions } from './column-profile.ts'
 import type { Column, Table } from './columns.ts'
 import type { DecimalSpelling } from './decimal-spelling.ts'
+import type { FieldHistory } from './field-history.ts'
 import type { Notation } from './notations.ts'
 import type { Workspace } from './workspace.ts'
 
@@ -28,6 +29,8 @@ export interface TypingOptions extends Conventions {
   readonly previous?: readonly Column[] | undefined
   /** Fields of records whose strings stay text, even if all of them look like dates. */
   readonly textColumns?: readonly string[] | undefined
+  /** Set if the rows join those of earlier runs. It receives the inferred types. */
+  readonly history?: Pick<FieldHistory, 'add' | 'planOf'> | undefined
 }
 
 /** The types that a definition may name. */
@@ -66,13 +69,17 @@ export async function typeColumns(
     plan.families?.includes('time') && !types.has(plan.name) && options.textColumns?.includes(plan.name)
       ? { name: plan.name, type: 'VARCHAR' }
       : plan
-  const profiles = plans.map(
-    (plan) =>
-      new ColumnProfile(asKnown(plan), (types.get(plan.name) ?? types.get('*'))?.toUpperCase(), options),
-  )
+  const profiles = plans.map((plan) => {
+    const declared = (types.get(plan.name) ?? types.get('*'))?.toUpperCase()
+    const extended = declared === undefined ? options.history?.planOf(asKnown(plan)) : undefined
+    return new ColumnProfile(extended ?? asKnown(plan), declared, options)
+  })
 
   const table = await convert(workspace, relation, profiles, options)
-  for (const profile of profiles) {
+  for (const [index, profile] of profiles.entries()) {
+    const values = { relation, source: `c${index}`, isBlank: profile.isOpen && profile.isEmpty }
+    if (profile.declared === undefined)
+      await options.history?.add(workspace, profile.plan, table.columns[index]?.type ?? '', values)
     for (const warning of profile.warnings) workspace.warn(`${quoteName(profile.plan.name)} ${warning}`)
   }
   return table

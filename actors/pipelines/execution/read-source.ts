@@ -1,6 +1,7 @@
 // Reads a source from its last checkpoint, and applies the cursor and the schema-drift policy.
 import { Fault } from 'troupe'
 import { familyOf, quoteName, scan, withDeclarations } from '../data/columns.ts'
+import { FieldHistory } from '../data/field-history.ts'
 import { hasUnknownColumns } from '../data/records.ts'
 import { scopeOf, sourceOf, splitProgress } from './checkpoint.ts'
 import { applyCursor, fetchCandidates } from './cursor.ts'
@@ -45,8 +46,9 @@ export async function readSource(
   const isTyped = ({ name }: Column): boolean =>
     wasUntyped?.includes(name) === false && previous?.some((column) => column.name === name) === true
   const textColumns = known
-    .filter((column) => column.type === 'VARCHAR' && isTyped(column))
+    .filter((column) => column.type === 'VARCHAR' && isTyped(column) && column.inferred?.kind !== 'blank')
     .map(({ name }) => name)
+  const history = historyOf(resolved, request, known)
   async function read(
     part: Pick<ReadContext, 'cursor' | 'columns'>,
     limit: number | undefined,
@@ -54,7 +56,7 @@ export async function readSource(
     const context = {
       ...request,
       ...part,
-      typing: { types, previous, textColumns },
+      typing: { types, previous, textColumns, history },
       position: progress?.position,
       limit,
     }
@@ -100,13 +102,14 @@ export async function readSource(
   const compared = isIncremental(resolved) ? await withKnownColumns(workspace, all, known) : all
   const accepted = await applyDrift(workspace, compared, before ?? all.columns, request.drift ?? 'warn')
   const current = withDeclarations(await withKnownColumns(workspace, accepted, known), all.columns)
-  const { columns } = current
+  const columns = current.columns.map((column) => history?.describe(column) ?? column)
   const untyped = await untypedNames(
     workspace,
     current,
     columns.filter((column) => !isTyped(column)),
   )
-  if (cursorOptions === undefined) return { table: current, checkpoint: { ...next, columns, untyped } }
+  if (cursorOptions === undefined)
+    return { table: { ...current, columns }, checkpoint: { ...next, columns, untyped } }
   const { table, state } = await applyCursor(
     { ...fetched, table: current },
     cursorOptions,
@@ -114,6 +117,18 @@ export async function readSource(
     cursorContext,
   )
   return { table: { ...table, columns }, checkpoint: { ...next, ...state, columns, untyped } }
+}
+
+/** Entities need no history, because they are read again when a field changes its type. */
+function historyOf(
+  resolved: Resolved,
+  { isAccumulated }: SourceRequest,
+  known: readonly Column[],
+): FieldHistory | undefined {
+  if (isAccumulated !== true || !hasOptionalFields(resolved) || resolved.connector.name === 'entities')
+    return undefined
+  const declared = Object.keys(resolved.options['types'] ?? {})
+  return new FieldHistory(known.filter(({ name }) => !declared.includes(name) && !declared.includes('*')))
 }
 
 /** Where the source continues, after any edits of the pipeline. `previous` are the columns of its last run. */

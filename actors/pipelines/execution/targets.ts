@@ -12,6 +12,8 @@ export interface SinkNeeds {
   readonly allowsRepeats: boolean
   /** Every sink keeps the last row of each key. */
   readonly isUpserted: boolean
+  /** A sink adds the rows to those of earlier runs. */
+  readonly isAccumulated: boolean
   readonly isPostgresCopy: boolean
   readonly isReplaced: boolean
   /** For each sink, whether it has a `parent`. */
@@ -38,6 +40,7 @@ export async function needsOfSinks(
   return {
     allowsRepeats: upserts.every((isUpsert, index) => isUpsert || replaces[index]),
     isUpserted: sinks.length > 0 && !upserts.includes(false),
+    isAccumulated: sinks.some((sink) => sink['mode'] === 'append' || sink['mode'] === 'upsert'),
     replacesChildren: sinks.map((sink) => sink['parent'] !== undefined),
     isReplaced: replaces.includes(true),
     isPostgresCopy: isDirect && resolved.every((sink) => sink?.connector.name === 'postgres'),

@@ -125,8 +125,15 @@ async function readRecords(
     const isDeclared = Object.keys(options.types ?? {}).every(
       (name) => name === '*' || plans.some((plan) => plan.name === name),
     )
+    // It also knows the columns of fields that differ only in case.
+    const hasTwin = plans.some((plan) =>
+      options.previous?.some(
+        ({ name }) => name !== plan.name && name.toLowerCase() === plan.name.toLowerCase(),
+      ),
+    )
     try {
-      if (relation !== undefined && isDeclared) return await typeColumns(workspace, relation, plans, options)
+      if (relation !== undefined && isDeclared && !hasTwin)
+        return await typeColumns(workspace, relation, plans, options)
     } catch (error) {
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
     }

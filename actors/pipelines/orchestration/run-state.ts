@@ -179,6 +179,10 @@ export function resultOf(
       (sum, [name, { output }]) => sum + (pipeline.tasks[name]?.[kind] ? (output?.rows ?? 0) : 0),
       0,
     )
+  // The output of a sink is its input, which includes the rows that it has rejected.
+  const refused = entries
+    .filter(([name, { output }]) => pipeline.tasks[name]?.write !== undefined && output !== undefined)
+    .reduce((sum, [, { rejected }]) => sum + (rejected?.rows ?? 0), 0)
   const isSuccess = entries.every(([, { status }]) => status === 'succeeded')
   const [name, failed] = entries.find(([, { status }]) => status === 'failed') ?? []
   const unsuccessful = isCancelled ? 'cancelled' : 'failed'
@@ -186,7 +190,7 @@ export function resultOf(
     number,
     status: isSuccess ? 'succeeded' : unsuccessful,
     rowsRead: rowsOf('read'),
-    rowsWritten: rowsOf('write'),
+    rowsWritten: rowsOf('write') - refused,
     rowsRejected: entries.reduce((sum, [, { rejected }]) => sum + (rejected?.rows ?? 0), 0),
     warnings: entries
       .flatMap(([task, { warnings = [] }]) => warnings.map((warning) => `${task}: ${warning}`))

@@ -65,14 +65,21 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
   const outputs = new Map<string, Table | undefined>()
 
   /** Reads a source as a whole, which neither uses nor moves its position. */
-  async function readAll(name: string, read: Endpoint, workspace: Workspace): Promise<Table> {
+  async function readAll(
+    name: string,
+    read: Endpoint,
+    workspace: Workspace,
+    parents: Table | undefined,
+  ): Promise<Table> {
     const { connector, options } = await resolveEndpoint(read, 'read', common)
     const whole = { ...options, cursor: undefined, onlyNew: undefined }
     const limit = connector.isIncremental === true ? Number.MAX_SAFE_INTEGER : undefined
     const needs = await needsOfSinks(consumersOf(pipeline, name), (sink) =>
       resolveEndpoint(sink, 'write', common),
     )
-    return (await readSource({ connector, options: whole }, { ...common, ...needs, workspace, limit })).table
+    return (
+      await readSource({ connector, options: whole }, { ...common, ...needs, workspace, limit, parents })
+    ).table
   }
   async function compute(name: string, task: TaskSpec): Promise<Table | undefined> {
     const inputs = new Map(
@@ -83,7 +90,7 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
     )
     if (task.write !== undefined || task.waitMs !== undefined) return inputs.values().next().value
     const workspace = newWorkspace(task)
-    if (task.read !== undefined) return readAll(name, task.read, workspace)
+    if (task.read !== undefined) return readAll(name, task.read, workspace, inputs.values().next().value)
     return (await performTask(task, { ...common, mode: 'run', workspace, inputs, loadId: '' })).table
   }
 

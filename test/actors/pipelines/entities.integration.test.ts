@@ -1,5 +1,5 @@
 // Entities as a source and a sink, judged by `export`.
-import { rmSync } from 'node:fs'
+import { cpSync, rmSync } from 'node:fs'
 import { defineApp, defineEntity } from 'troupe'
 import { connect } from 'troupe/client'
 import { validatePipeline } from 'troupe/pipelines'
@@ -11,7 +11,7 @@ import { app, nextRelease, order } from './order-app.ts'
 
 const endpointOf = ({ url, token }: any) => ({ connector: 'entities', url, token, type: 'order' })
 
-test('a table equals the export after writes, an erasure, compaction and a release', async () => {
+test('a table equals the export after writes, an erasure, compaction, a restart, a restore and a release', async () => {
   const local = project()
   const options = { data: local.path('service'), http: { listen: `127.0.0.1:${await freePort()}` } }
   const table = { path: 'w.duckdb', table: 'orders' }
@@ -43,6 +43,17 @@ test('a table equals the export after writes, an erasure, compaction and a relea
     code: expect.stringMatching(/^(auth|credentials)-/),
   })
   await first.stop()
+  cpSync(options.data, local.path('backup'), { recursive: true })
+  await using restarted = await serveInProcess({ ...options, apps: [app] })
+  await restarted.node.entity(order, 'lost').ask('add', { amount: 1 })
+  expect(await sync(restarted)).toBe('changes')
+  await restarted.stop()
+  options.data = local.path('backup')
+  await using restored = await serveInProcess({ ...options, apps: [app] })
+  // The journal grows past the stored position again.
+  for (const key of 'abcdefghijklmnop') await restored.node.entity(order, key).ask('add', { amount: 1 })
+  expect(await sync(restored)).toBe('all')
+  await restored.stop()
   await using second = await serveInProcess({ ...options, apps: [nextRelease()] })
   expect(await sync(second)).toBe('all')
   expect(Object.keys((await local.read({ ...endpointOf(second), fields: ['due'] })).rows[0])).toEqual([
@@ -92,7 +103,7 @@ test('refuses to continue a load whose sent rows have moved, and does not send N
   expect((await local.read(endpointOf(service))).rows[1]).toMatchObject({ total: 7 })
 })
 
-test('follows fields that change their type, and warns of a lost table', async () => {
+test('follows fields that change their type, and refuses to continue a lost table', async () => {
   const note = defineEntity('order', {
     state: () => ({}),
     on: { set: ({ state }, fields: object) => void Object.assign(state, fields) },
@@ -114,7 +125,7 @@ test('follows fields that change their type, and warns of a lost table', async (
   await sync()
   await set('a', { age: 'three' })
   await set('b', { tags: '12' })
-  await sync({ fields: ['age', 'tags'] })
+  await sync()
   expect(new Set((await local.read(table)).rows)).toEqual(
     new Set([
       { _key: 'a', age: 'three', tags: [1] },
@@ -122,5 +133,5 @@ test('follows fields that change their type, and warns of a lost table', async (
     ]),
   )
   rmSync(local.path(table.path))
-  expect(JSON.stringify(await sync({ fields: ['age', 'tags'] }))).toContain('lacks the rows of earlier runs')
+  expect(JSON.stringify(await sync())).toContain('lacks the rows of earlier runs')
 })

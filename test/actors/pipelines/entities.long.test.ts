@@ -1,12 +1,14 @@
 // The entity source on a cluster and on PostgreSQL.
 import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { defineApp, defineEntity } from 'troupe'
 import { connect } from 'troupe/client'
 import { expect, test } from 'vitest'
 import { secret } from '../../node/postgres/servers.ts'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { serveInProcess, serveProcesses } from '../../support/serve.ts'
 import { project } from './fixtures.ts'
+import { servers } from './servers.ts'
 
 const apps = [new URL('order-app.ts', import.meta.url).pathname]
 
@@ -35,7 +37,7 @@ async function follow({ url, token }: any, disrupt?: () => Promise<unknown>) {
   for (let key = 5; key < 12; key++) await add(key)
   await disrupt?.()
   await add(30)
-  await sync()
+  return await sync()
 }
 
 test('follows writes and an erasure through a failover', async () => {
@@ -43,10 +45,23 @@ test('follows writes and an erasure through a failover', async () => {
   await follow(cluster.nodes[0], () => cluster.nodes[2]!.kill())
 })
 
+test('continues from its position after a node has restarted', async () => {
+  await using cluster = await serveProcesses({ count: 3, apps, env: { TROUPE_THREADS: '0' } })
+  expect(await follow(cluster.nodes[0], () => cluster.nodes[2]!.restart())).toBeLessThan(21)
+})
+
 test.skipIf(postgresBin() === undefined)('follows writes and an erasure on PostgreSQL', async () => {
   await using server = await startPostgres({ fsync: 'off' })
   await using service = await serveInProcess({ apps, store: { url: server.url, secret } })
   await follow(service)
+  async function changes({ url, token }: any, since: string) {
+    using client = connect(url, { token })
+    return await Array.fromAsync(client.stream<any>('export', { type: 'order', since }))
+  }
+  const { position } = (await changes(service, 'start')).at(-1)
+  await service.stop()
+  await using restarted = await serveInProcess({ apps, store: { url: server.url, secret } })
+  expect(await changes(restarted, position)).toEqual([{ position: expect.any(String) }])
 })
 
 test("the ticket shop's table equals its export after writes, erasures, a release and a failover", async () => {
@@ -104,3 +119,27 @@ test("the ticket shop's table equals its export after writes, erasures, a releas
   await deposit('ahj')
   expect(await sync()).toHaveLength(8)
 })
+
+test.for(['postgres', 'clickhouse'] as const)(
+  'follows a field through several types in %s',
+  async (connector, { skip }) => {
+    await using server = await servers[connector]()
+    skip(server === undefined)
+    const note = defineEntity('note', {
+      state: () => ({ value: null as unknown }),
+      on: { set: ({ state }, value: unknown) => void (state.value = value) },
+    })
+    await using service = await serveInProcess({ apps: [defineApp({ name: 'notes', entities: [note] })] })
+    const local = project()
+    const table = { connector, ...server!.connection, table: 't' }
+    const tasks = {
+      a: { read: { connector: 'entities', url: service.url, token: service.token, type: 'note' } },
+      b: { inputs: ['a'], write: { ...table, mode: 'upsert', key: ['_key'] } },
+    }
+    for (const value of [1, 0.1 + 0.2, 'three', 4]) {
+      await service.node.entity(note, 'a').ask('set', value)
+      expect((await local.run({ tasks })).tasks.flatMap(({ fault }) => fault ?? [])).toEqual([])
+      expect((await local.read(table)).rows).toMatchObject([{ value }])
+    }
+  },
+)

@@ -1,8 +1,8 @@
 // Increments keep one schema, child rows follow their parents, and HTTP sources make the requests that APIs need.
 import { DuckDBInstance } from '@duckdb/node-api'
-import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
+import { expectSameInIncrements } from './increments.ts'
 import { api, project } from './fixtures.ts'
 
 test.for(['w.db', 'w.duckdb', 'postgres'])(
@@ -25,6 +25,7 @@ test.for(['w.db', 'w.duckdb', 'postgres'])(
         { id: 2, sku: 'pen', fee: null },
       ]),
     )
+    await expect(write([1, 'pen', 1], [1, 'pen', 2])).rejects.toMatchObject({ code: 'key-invalid' })
     await expect(write([1, 'pen'], [1, null, 5])).rejects.toMatchObject({ code: 'key-invalid' })
     await local.write(
       { ...table, mode: 'upsert', key: ['id', 'sku'], parent: ['id'], version: 'fee' },
@@ -39,37 +40,19 @@ test.for(['w.db', 'w.duckdb', 'postgres'])(
   },
 )
 
-test('generated records give the same values however they are divided', async () => {
-  const fields = {
-    n: fc.constantFrom(null, 900, 1000, 0.25, 1e-7),
-    flag: fc.option(fc.boolean()),
-    text: fc.constantFrom(null, '007', 'N/A', ''),
-    nested: fc.constantFrom(null, [1], { a: 'b' }),
+test('generated records give the same values however they are divided', () =>
+  expectSameInIncrements([{ path: 'w.duckdb' }], Number(process.env.TEST_SEED ?? 2)))
+
+test('refuses to turn times into text if their offsets are no longer known', async () => {
+  const local = project()
+  async function load(...values: string[]) {
+    local.put('in.json', JSON.stringify(values.map((at) => ({ at }))))
+    const write = { path: 'w.db', table: 't', mode: 'append' }
+    const run = await local.run({ tasks: { a: { read: { path: 'in.json' } }, b: { inputs: ['a'], write } } })
+    return run.tasks[1]!.fault?.code
   }
-  const increments = fc.array(
-    fc.array(fc.record(fields, { requiredKeys: [] }), { minLength: 1, maxLength: 2 }),
-    { minLength: 3, maxLength: 3 },
-  )
-  for (const parts of fc.sample(increments, { seed: Number(process.env.TEST_SEED ?? 1), numRuns: 2 })) {
-    const local = project()
-    const table = { path: 'w.duckdb', table: 't' }
-    const all: object[] = []
-    for (const part of parts) {
-      const records = part.map((record, index) => ({ id: all.length + index, ...record }))
-      all.push(...records)
-      local.put('in.json', JSON.stringify(records))
-      await local.run({
-        tasks: {
-          a: { read: { path: 'in.json' } },
-          b: { inputs: ['a'], write: { ...table, mode: 'append' } },
-        },
-      })
-    }
-    const [stored, given] = [(await local.read(table)).rows, all].map((rows) =>
-      rows.map((row) => Object.fromEntries(Object.entries(row).filter(([, value]) => value !== null))),
-    )
-    expect(stored).toEqual(given)
-  }
+  expect(await load('2025-01-01T10:00:00+01:00', '2025-07-01T10:00:00+02:00')).toBeUndefined()
+  expect(await load('soon')).toBe('value-invalid')
 })
 
 test('a known field stays, with its text as written', async () => {
@@ -150,6 +133,9 @@ test('fields that differ only in case keep their columns', async () => {
   const { checkpoint } = await local.read({ path: 'in.json' })
   local.put('in.json', '[{"ID":3}]')
   expect((await local.read({ path: 'in.json' }, { checkpoint })).rows).toEqual([{ id: null, ID_2: 3 }])
+  local.put('in.json', '[{"ID":4,"id":5}]')
+  const onlyId = { ...checkpoint, columns: checkpoint.columns!.slice(0, 1) }
+  expect((await local.read({ path: 'in.json' }, { checkpoint: onlyId })).rows).toEqual([{ id: 5, ID_2: 4 }])
 })
 
 test('reads the DuckDB types that Parquet lacks, and names a file that it cannot open', async () => {

@@ -9,11 +9,13 @@ import {
   scaleOf,
   scan,
   toText,
+  withoutTrailingZeros,
 } from '../../data/columns.ts'
 import { typeColumns } from '../../data/typing.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { loadsTable, matchColumns, planLoad } from '../load-plan.ts'
 import { claimScope, comparableIn, hasStaleParent, inScope, isStale, reportStale } from '../load-rule.ts'
+import { inferredComment, isValue } from '../inferred-columns.ts'
 import { prepareColumns, untypedComment } from '../untyped-columns.ts'
 import { valueInvalid } from '../value-fit.ts'
 import { attach } from './file.ts'
@@ -69,14 +71,34 @@ export const duckdb: Driver<DuckDbOptions> = {
       workspace.log('An earlier attempt has already written these rows')
       return
     }
-    await prepareColumns(own, plan, {
+    const convert = ({ name, type }: Column, text: string): Promise<unknown> =>
+      own.query(`ALTER TABLE ${target} ALTER ${quoteName(name)} TYPE ${type} USING (${text})::${type}`)
+    await prepareColumns(workspace, plan, {
       existing: names,
-      marked: existing.filter(({ isMarked }) => isMarked).map(({ name }) => name),
-      hasValue: async (name) => (await own.value(`SELECT count(${quoteName(name)}) FROM ${target}`)) !== '0',
-      retype: ({ name, type }) => own.query(`ALTER TABLE ${target} ALTER ${quoteName(name)} TYPE ${type}`),
+      marked: existing
+        .filter(({ type, comment }) => type === 'VARCHAR' && comment === untypedComment)
+        .map(({ name }) => name),
+      inferred: new Map(
+        existing.filter(({ comment }) => comment === inferredComment).map(({ name, type }) => [name, type]),
+      ),
+      typeOf: ({ type }) => type,
+      hasValue: async (name, ignored) =>
+        (await own.value(`SELECT 1 FROM ${target} WHERE ${isValue(quoteName(name), ignored)} LIMIT 1`)) !==
+        null,
+      retype: (column) => convert(column, 'NULL'),
+      converter: {
+        // DuckDB prints an exponent from 1e-5 on, and JavaScript from 1e-7 on.
+        number: (value) =>
+          withoutTrailingZeros(
+            `if(regexp_matches(${value}::VARCHAR, 'e-0[56]'), TRY_CAST(${value}::VARCHAR AS DECIMAL(38,24))::VARCHAR, ${value}::VARCHAR)`,
+          ),
+        time: (value, minutes) =>
+          `strftime(make_timestamp(epoch_us(${value}) + ${minutes * 60e6}), '%Y-%m-%d %H:%M:%S.%f')`,
+        convert,
+      },
       prepare: () => createColumns(own, options, plan),
-      mark: (name) =>
-        own.query(`COMMENT ON COLUMN ${target}.${quoteName(name)} IS ${quoteText(untypedComment)}`),
+      mark: (name, comment) =>
+        own.query(`COMMENT ON COLUMN ${target}.${quoteName(name)} IS ${quoteText(comment)}`),
     })
     const owned = `${target} AS stored WHERE ${inScope(plan)}`
     await claimScope(plan, { table: options.table.toLowerCase(), owned, loads }, (sql) => own.query(sql))
@@ -116,14 +138,14 @@ function castTo(column: Column, type: string): string {
 async function columnsOf(
   workspace: Workspace,
   { schema = 'main', table }: DuckDbOptions,
-): Promise<(Column & { isMarked: boolean })[]> {
+): Promise<(Column & { comment: string })[]> {
   const rows =
     await workspace.query(`SELECT column_name, data_type, comment FROM duckdb_columns() WHERE database_name = 'file'
     AND lower(schema_name) = lower(${quoteText(schema)}) AND lower(table_name) = lower(${quoteText(table)})`)
   return rows.map(([name, type, comment]) => ({
     name: name ?? '',
     type: type ?? '',
-    isMarked: type === 'VARCHAR' && comment === untypedComment,
+    comment: comment ?? '',
   }))
 }
 

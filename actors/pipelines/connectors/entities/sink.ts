@@ -2,7 +2,7 @@
 import { createHash, hash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { Fault, isOutage } from 'troupe'
-import { changeColumn, requireColumn } from '../../data/columns.ts'
+import { changeColumn, nameList, requireColumn, scan } from '../../data/columns.ts'
 import { rowDecoder, stringifyMarked } from '../../data/json.ts'
 import type { Client } from 'troupe/client'
 import type { Table, TextRow } from '../../data/columns.ts'
@@ -34,7 +34,23 @@ export async function sendRows(
   const idPlaces = idempotencyKey?.map(placeOf)
   const names = fields ?? table.columns.map(({ name }) => name).filter((name) => name !== entityKey)
   for (const name of names) placeOf(name)
-  const decode = rowDecoder(table.columns, { nonFinite: (word) => Number(word.replace('inf', 'Infinity')) })
+  let longNumber: string | undefined
+  function keep(digits: string): string {
+    if (longNumber === undefined)
+      workspace.warn(`Numbers that JavaScript would round, such as ${digits}, become strings`)
+    return (longNumber = digits)
+  }
+  if (idempotencyKey !== undefined) {
+    const repeats = await workspace.value(
+      `SELECT count(*) - count(DISTINCT row(${nameList([entityKey, ...idempotencyKey])})) FROM ${scan(table)}`,
+    )
+    if (repeats !== '0')
+      workspace.warn(`${repeats} rows repeat the idempotencyKey of another row, and take no effect`)
+  }
+  const decode = rowDecoder(table.columns, {
+    keep,
+    nonFinite: (word) => Number(word.replace('inf', 'Infinity')),
+  })
   const recordOrder = idempotencyKey === undefined ? await checkOrder(table, entityKey, context) : undefined
 
   async function send(cells: TextRow, number: number): Promise<void> {

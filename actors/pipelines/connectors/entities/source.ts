@@ -1,9 +1,14 @@
 // Turns the output of `export --since` into captured changes, with a column for each field of the state.
+//
+// A field whose values are of several kinds is JSON. When a field changes its kind, every entity is read again, so the
+// table never depends on which states a run has happened to see.
 import { Fault } from 'troupe'
 import { asCaptured, changeColumn, nameList } from '../../data/columns.ts'
 import { isRecord } from '../../data/json.ts'
 import { JsonText, RecordWriter } from '../../data/records.ts'
 import type { Client } from 'troupe/client'
+import type { Spool } from '../../data/spool.ts'
+import { kindOfType } from '../../data/field-history.ts'
 import type { ReadContext, ReadResult } from '../connector.ts'
 
 const keyColumn = '_key'
@@ -17,37 +22,103 @@ interface Position {
   readonly since: string
   /** Another selection needs every entity again. */
   readonly selection: string
+  /** Of the values since every entity was last read. */
+  readonly kinds: readonly (readonly [field: string, kind: Kind])[]
+}
+
+type Kind = 'text' | 'number' | 'boolean' | 'date' | 'json'
+
+interface Changes {
+  /** Each row is the JSON of a key, a change and the selected fields. */
+  readonly spool: Spool
+  readonly kinds: Map<string, Kind>
+  since: string
+  isSnapshot: boolean
 }
 
 type Change = { reset: true } | { position: string } | { key: string; state?: unknown; deleted?: true }
 
 export async function readStates(
   client: Client,
-  { type, fields }: StateOptions,
-  { workspace, position, limit = Infinity, typing }: ReadContext,
+  options: StateOptions,
+  context: ReadContext,
 ): Promise<ReadResult> {
-  const selection = JSON.stringify([type, fields, typing.types])
-  const last = position as Position | undefined
-  let since = last?.selection === selection ? last.since : 'start'
+  const { type, fields } = options
+  const { workspace, typing, drift, allowsRepeats = false } = context
+  const selection = JSON.stringify([type, fields, typing.types, drift === 'keep'])
+  const position = context.position as Position | undefined
+  const last = position?.selection === selection ? position : undefined
+  const isDeclared = (name: string): boolean => (typing.types?.[name] ?? typing.types?.['*']) !== undefined
+  const first = await fetchChanges(client, options, last, context)
+  const known = new Map(last?.kinds)
+  const isRetyped = [...first.kinds].some(
+    ([name, kind]) => (known.get(name) ?? kind) !== kind && !isDeclared(name),
+  )
+  const { spool, kinds, since, isSnapshot } =
+    isRetyped && allowsRepeats && !first.isSnapshot
+      ? await fetchChanges(client, options, undefined, context)
+      : first
+
   const writer = new RecordWriter(workspace)
   writer.declare([keyColumn, changeColumn, ...(fields ?? [])])
+  const isJson = (name: string): boolean =>
+    isDeclared(name) ? /^json$/i.test(typing.types?.[name] ?? '') : kinds.get(name) === 'json'
+  for await (const chunk of workspace.stream(`FROM ${spool.relation(1)}`)) {
+    for (const [text] of chunk) {
+      const [key, change, entries = []] = JSON.parse(text ?? '') as [
+        string | null,
+        string,
+        [string, unknown][]?,
+      ]
+      const cells = entries.map(
+        ([name, value]) => [name, isJson(name) ? jsonCellOf(value) : cellOf(value)] as const,
+      )
+      writer.add({ ...Object.fromEntries(cells), [keyColumn]: key, [changeColumn]: change })
+    }
+  }
   // A state has dates of its own, so a string stays text even if it looks like a date.
-  const textColumns = new Set([keyColumn, changeColumn, ...(typing.textColumns ?? [])])
-  // A column that has had nested values stays JSON, in which the text "12" differs from the number.
-  const nested = new Set(typing.previous?.filter((each) => each.type === 'JSON').map(({ name }) => name))
+  const texts = [...kinds.keys()].filter((name) => kinds.get(name) === 'text')
+  const table = await writer.finish({ ...typing, textColumns: [keyColumn, changeColumn, ...texts] })
+  const columns = Array.from(table.columns, (column) => {
+    if (column.name === keyColumn) return { ...column, isKey: true }
+    if (column.name === changeColumn) return { ...column, isIncrement: !isSnapshot }
+    return kinds.has(column.name) ? { ...column, inferred: { kind: kindOfType(column.type) } } : column
+  })
+  return {
+    table: asCaptured({ ...table, columns }, `entities ${type}`),
+    position: { since, selection, kinds: [...kinds] },
+  }
+}
+
+async function fetchChanges(
+  client: Client,
+  { type, fields }: StateOptions,
+  last: Position | undefined,
+  { workspace, limit = Infinity }: ReadContext,
+): Promise<Changes> {
+  const changes: Changes = {
+    spool: workspace.spool(),
+    kinds: new Map(last?.kinds),
+    since: last?.since ?? 'start',
+    isSnapshot: false,
+  }
+  const { spool, kinds, since } = changes
+  const add = (...row: unknown[]): void => spool.add([JSON.stringify(row)])
   const unseen = new Set(since === 'start' ? fields : [])
-  const changes = client.stream('export', { type, since }, { signal: workspace.signal })
-  for await (const change of changes as AsyncIterable<Change>) {
-    if ('position' in change) since = change.position
+  const stream = client.stream('export', { type, since }, { signal: workspace.signal })
+  for await (const change of stream as AsyncIterable<Change>) {
+    if ('position' in change) changes.since = change.position
     else if ('reset' in change) {
       workspace.log(`Reading every entity of "${type}"`)
-      writer.add({ [changeColumn]: 'truncate' })
-    } else if (change.deleted) writer.add({ [keyColumn]: change.key, [changeColumn]: 'delete' })
+      changes.isSnapshot = true
+      kinds.clear()
+      add(null, 'truncate')
+    } else if (change.deleted) add(change.key, 'delete')
     else {
       const entries = fieldsOf(change.state).filter(([name]) => fields?.includes(name) ?? true)
       for (const [name, value] of entries) {
         unseen.delete(name)
-        if (typeof value === 'string') textColumns.add(name)
+        addKind(kinds, name, value)
         if (name === keyColumn || name === changeColumn)
           throw new Fault(
             'value-invalid',
@@ -57,22 +128,23 @@ export async function readStates(
             },
           )
       }
-      const cells = Object.fromEntries(
-        entries.map(([name, value]) => [name, nested.has(name) ? jsonCellOf(value) : cellOf(value)]),
-      )
-      writer.add({ ...cells, [keyColumn]: change.key, [changeColumn]: 'upsert' })
+      add(change.key, 'upsert', entries)
     }
-    if (writer.rows > limit) break
+    if (spool.rows > limit) break
   }
-  if (unseen.size > 0 && writer.rows > 1)
+  if (unseen.size > 0 && spool.rows > 1)
     workspace.warn(`No state of "${type}" has ${nameList([...unseen])}; check the spelling under fields`)
-  const table = await writer.finish({ ...typing, textColumns: [...textColumns] })
-  const columns = table.columns.with(0, {
-    name: keyColumn,
-    type: table.columns[0]?.type ?? 'VARCHAR',
-    isKey: true,
-  })
-  return { table: asCaptured({ ...table, columns }, `entities ${type}`), position: { since, selection } }
+  return changes
+}
+
+function addKind(kinds: Map<string, Kind>, name: string, value: unknown): void {
+  const cell = cellOf(value)
+  if (cell === null) return
+  let kind: Kind = 'json'
+  if (typeof cell === 'string') kind = typeof value === 'string' ? 'text' : 'date'
+  else if (typeof cell === 'boolean') kind = 'boolean'
+  else if (typeof cell !== 'object') kind = 'number'
+  kinds.set(name, (kinds.get(name) ?? kind) === kind ? kind : 'json')
 }
 
 /** A state that is not a record, such as a number or a map, is the one field `value`. */

@@ -4,6 +4,7 @@ import { cascadeRefused } from '../load-plan.ts'
 import { firstMisfit, integerCapacity, valueInvalid } from '../value-fit.ts'
 import { ensureEnum, enumType } from './enums.ts'
 import { tableName } from './session.ts'
+import { inferredComment, isValue } from '../inferred-columns.ts'
 import { prepareColumns, untypedComment } from '../untyped-columns.ts'
 import { withoutDependents } from '../../replication/postgres-dependents.ts'
 import type { Client } from 'pg'
@@ -50,31 +51,44 @@ export async function withEnums(client: Client, options: PostgresOptions, table:
   return { ...table, columns }
 }
 
+const newTypeOf = (column: Column): string => column.postgresType ?? postgresType(column.type)
+
 export async function prepareTarget(
   workspace: Workspace,
   client: Client,
   target: string,
   plan: LoadPlan,
 ): Promise<void> {
-  const { rows } = await client.query<{ name: string; comment: string | null }>(
-    `SELECT attname AS name, col_description(attrelid, attnum) AS comment FROM pg_attribute
+  const { rows } = await client.query<{ name: string; type: string; comment: string | null }>(
+    `SELECT attname AS name, format_type(atttypid, NULL) AS type, col_description(attrelid, attnum) AS comment FROM pg_attribute
      WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped`,
     [target],
   )
+  const convert = (column: Column, text: string): Promise<void> =>
+    withoutDependents(client, target, [column.name], async () => {
+      const [name, type] = [quoteName(column.name), newTypeOf(column)]
+      await client.query(`ALTER TABLE ${target} ALTER ${name} TYPE ${type} USING (${text})::${type};
+        COMMENT ON COLUMN ${target}.${name} IS NULL`)
+    })
   await prepareColumns(workspace, plan, {
     existing: rows.map(({ name }) => name),
     marked: rows.filter(({ comment }) => comment === untypedComment).map(({ name }) => name),
-    hasValue: async (name) =>
-      (await client.query(`SELECT FROM ${target} WHERE ${quoteName(name)} IS NOT NULL LIMIT 1`)).rowCount ===
-      1,
-    retype: (column) =>
-      withoutDependents(client, target, [column.name], async () => {
-        const [name, type] = [quoteName(column.name), column.postgresType ?? postgresType(column.type)]
-        await client.query(`ALTER TABLE ${target} ALTER ${name} TYPE ${type} USING ${name}::${type};
-        COMMENT ON COLUMN ${target}.${name} IS NULL`)
-      }),
+    inferred: new Map(
+      rows.filter(({ comment }) => comment === inferredComment).map(({ name, type }) => [name, type]),
+    ),
+    typeOf: newTypeOf,
+    hasValue: async (name, ignored) =>
+      (await client.query(`SELECT FROM ${target} WHERE ${isValue(quoteName(name), ignored)} LIMIT 1`))
+        .rowCount === 1,
+    retype: (column) => convert(column, 'NULL'),
+    converter: {
+      number: (value) => `regexp_replace(${value}::text::numeric::text, '[.]0*$|([.][0-9]*[1-9])0+$', '\\1')`,
+      time: (value, minutes) =>
+        `to_char(${value}::timestamp + interval '${minutes} minutes', 'YYYY-MM-DD HH24:MI:SS.US')`,
+      convert,
+    },
     prepare: () => createColumns(workspace, client, target, plan),
-    mark: (name) => client.query(`COMMENT ON COLUMN ${target}.${quoteName(name)} IS '${untypedComment}'`),
+    mark: (name, comment) => client.query(`COMMENT ON COLUMN ${target}.${quoteName(name)} IS '${comment}'`),
   })
 }
 
