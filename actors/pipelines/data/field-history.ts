@@ -84,8 +84,8 @@ export class FieldHistory {
       spelling = timeSpelling.exec(only ?? '')?.[0]
     } else if (type === 'DOUBLE' || plan.families?.includes('time')) {
       // A double may have had an exponent, and strings among the values may have any form.
-      if (!(await holds(`regexp_full_match(${source}, 'true|false|-?\\d+(\\.\\d*[1-9])?')`)))
-        spelling = undefined
+      const isPlain = await holds(`regexp_full_match(${source}, 'true|false|-?\\d+(\\.\\d*[1-9])?')`)
+      if (!isPlain) spelling = undefined
     }
     const isUniform = before === undefined || (before.kind === kind && before.spelling === spelling)
     this.#current.set(plan.name.toLowerCase(), { kind, spelling: isUniform ? spelling : undefined })
