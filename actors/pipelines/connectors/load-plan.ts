@@ -5,6 +5,7 @@ import {
   hasChanges,
   nameList,
   quoteName,
+  quoteText,
   requireColumn,
   scan,
   withDeclarations,
@@ -68,6 +69,20 @@ export async function planLoad(workspace: Workspace, table: Table, options: Sink
       {
         hint: 'Choose a key that every child has, such as its position in the list. If a run can deliver a parent twice, set version.',
       },
+    )
+  // Such values may be the parent's, or those of an only child that lacks its key.
+  const others = table.columns.filter(
+    ({ name }) => ![...key, version, changeColumn, ...Object.keys(scope)].includes(name),
+  )
+  const filled = others.map(
+    ({ name }) => `if(${quoteName(name)} IS NULL, NULL, ${quoteText(quoteName(name))})`,
+  )
+  const dropped = await workspace.value(
+    `SELECT any_value(coalesce(${[...filled, 'NULL'].join(', ')})) FROM ${latest} WHERE NOT (${isKept.join(' OR ')})`,
+  )
+  if (dropped !== null)
+    workspace.warn(
+      `A row without ${nameList(own)} stands for a parent without children, so its ${dropped} is not written`,
     )
   const children = await workspace.table(`FROM ${latest} WHERE ${isKept.join(' OR ')}`)
   const repeated = await workspace.value(`SELECT concat_ws(', ', ${nameList(key)})
