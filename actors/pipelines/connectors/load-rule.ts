@@ -82,7 +82,9 @@ export async function ruleOf(
   const primary = input.columns.filter(({ isKey }) => isKey === true)
   const hasVersions = primary.length === 0 || primary.some(({ name }) => !key.has(name))
   const version = given.version ?? (hasVersions && list.has(cursor ?? '') ? cursor : undefined)
-  if (version === undefined && cursor !== undefined && given.parent !== undefined && hasVersions)
+  // Children that an HTTP source requests for each parent are always current.
+  const isUnnested = given.parent?.some((name) => !name.startsWith('_parent_')) === true
+  if (version === undefined && cursor !== undefined && isUnnested && hasVersions)
     workspace.warn(
       `Select ${quoteName(cursor)} too, or an outdated copy of a parent can replace or join its current child rows`,
     )
