@@ -157,7 +157,8 @@ export async function withoutStale(
   const { version, key, rows } = plan
   if (!sides.stored.columns.some(({ name }) => name.toLowerCase() === version?.name.toLowerCase()))
     return sides[side]
-  const same = key.map((name) =>
+  // The children of one parent share its version.
+  const same = (plan.parents?.key ?? key).map((name) =>
     ['stored', 'loaded'].map((row) => comparableIn(row, requireColumn(rows.columns, name))).join(' = '),
   )
   const stale = hasChanges(sides.loaded)

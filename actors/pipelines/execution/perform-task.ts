@@ -4,7 +4,7 @@ import { normalize } from 'node:path/posix'
 import { setTimeout } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { ruleOf } from '../connectors/load-rule.ts'
-import { withDeclarations } from '../data/columns.ts'
+import { requireColumn, withDeclarations } from '../data/columns.ts'
 import { hasUnknownColumns } from '../data/records.ts'
 import { substituteSql } from '../definition/variables.ts'
 import { keepDeletes } from '../transforms/changes.ts'
@@ -117,6 +117,11 @@ export async function performTask(
   } else if (task.write !== undefined) {
     const sink = await resolveEndpoint(task.write, 'write', context)
     const [rows, options] = await ruleOf(workspace, input, sink, context.sourceCursor)
+    if (sink.connector.name === 'entities')
+      for (const name of ['entityKey', 'idempotencyKey', 'fields'].flatMap(
+        (each) => (options[each] ?? []) as string | string[],
+      ))
+        requireColumn(rows.columns, name)
     if (mode === 'run')
       await withDriver(sink, workspace.signal, (driver) => driver.write?.(options, rows, context))
   }

@@ -48,3 +48,12 @@ test('neither a late file nor a repair brings back an older version', async () =
   expect(await repair(path('test.json'))).toBe('equal')
   expect(sql('a.db', 'SELECT status FROM t')).toEqual([{ status: 'shipped' }])
 })
+
+test('a repair does not add the children of an outdated parent', async () => {
+  const { run, sql, put, path } = project({ 'a.csv': 'id,sku,v\n1,pen,2\n' })
+  const write = { path: 'a.db', table: 't', mode: 'upsert', key: ['id', 'sku'], parent: ['id'], version: 'v' }
+  await run({ tasks: { a: { read: { path: 'a.csv' } }, load: { inputs: ['a'], write } } })
+  put('a.csv', 'id,sku,v\n1,ink,1\n')
+  expect(await repair(path('test.json'))).toBe('equal')
+  expect(sql('a.db', 'SELECT sku FROM t')).toEqual([{ sku: 'pen' }])
+})
