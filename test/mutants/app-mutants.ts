@@ -51,8 +51,8 @@ export const appMutants = [
   {
     name: 'a query ignores allows',
     file: 'node/apps/access-decision.ts',
-    find: 'rule?.allows && (',
-    plant: 'undefined && (',
+    find: 'rule?.allows &&',
+    plant: 'undefined &&',
     seenAs: /A tenant sees another/,
   },
 ]

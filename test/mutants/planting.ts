@@ -23,8 +23,9 @@ const top = join(import.meta.dirname, '../..')
 
 export function copyTree(): string {
   const folder = mkdtempSync(join(tmpdir(), 'troupe-mutants-'))
+  // The examples find Troupe through a relative link, which must lead to the copy.
   for (const name of copied.filter((part) => existsSync(join(top, part))))
-    cpSync(join(top, name), join(folder, name), { recursive: true, force: true, errorOnExist: false })
+    cpSync(join(top, name), join(folder, name), { recursive: true, verbatimSymlinks: true })
   symlinkSync(join(top, 'node_modules'), join(folder, 'node_modules'))
   return folder
 }
