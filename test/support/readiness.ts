@@ -38,13 +38,16 @@ export async function launch(
   env: NodeJS.ProcessEnv = {},
   startMs: number = 240_000,
 ): Promise<AsyncDisposable> {
-  const child = spawn(program, args, { cwd: folder, env: { ...offlineEnv, ...env } })
+  // A start script may run the server as its child, so it gets a process group that can be ended as a whole.
+  const detached = program.endsWith('.sh')
+  const child = spawn(program, args, { cwd: folder, env: { ...offlineEnv, ...env }, detached })
   const exited = once(child, 'exit')
   let output = ''
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk) => (output = `${output}${chunk}`.slice(-4000)))
   async function stop(): Promise<void> {
-    child.kill('SIGKILL')
+    if (detached && !hasEnded()) process.kill(-child.pid!, 'SIGKILL')
+    else child.kill('SIGKILL')
     await exited
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 })
   }
