@@ -10,6 +10,9 @@ export interface Random {
 
   /** Returns an independent stream determined only by the seed and label, regardless of earlier draws. */
   fork(label: string): Random
+
+  /** Bytes that nobody can predict. Omitted by a seeded source, which cannot keep a secret. */
+  secretBytes?(count: number): Uint8Array
 }
 
 /** Creates a portable, deterministic, non-cryptographic source. A numeric seed equals its decimal string. */

@@ -113,6 +113,8 @@ export interface AtomicContext {
   stateFor(envelope: Envelope | undefined): unknown
   /** Between messages, appends what is staged, in a record that replaces all earlier ones unless those have events. */
   rewrite(): void
+  /** Makes later records wait for a write to another stream. If that fails, they fail too and the entity recovers. */
+  appendAfter(write: Promise<void>): void
   /** A read-only handler has returned. */
   readerEnded(name: string): void
   /** Runs an effect if the open message commits. */

@@ -1,4 +1,4 @@
-// The unseeded `Random` implementation. Suitable for jitter and selection, not for secrets.
+// The unseeded `Random` implementation. Its numbers are suitable for jitter and selection, not for secrets.
 import { invariant } from '../../../runtime/invariant.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 
@@ -15,6 +15,10 @@ export class SystemRandom implements Random {
     )
     // With 53 random bits, the bias is below limit / 2^53.
     return Math.floor(Math.random() * limit)
+  }
+
+  secretBytes(count: number): Uint8Array {
+    return crypto.getRandomValues(new Uint8Array(count))
   }
 
   fork(_label: string): Random {

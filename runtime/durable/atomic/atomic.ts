@@ -290,6 +290,10 @@ export class Atomic implements AtomicContext, WriteMode {
     this.#appendChange({ isWhole: this.#cell.definition.keepsState || this.#log.willHaveData === false })
   }
 
+  appendAfter(write: Promise<void>): void {
+    this.#log.appendAfter(write)
+  }
+
   /** Appends a record that has nothing of the open message. @throws {Fault} nothing was appended */
   appendAside(timers: NonNullable<Staged['timers']>): void {
     if (this.#log.fatalFault !== undefined) throw this.#log.fatalFault
@@ -335,7 +339,8 @@ export class Atomic implements AtomicContext, WriteMode {
     // A change that was prepared before a recovery no longer has its messages.
     const message =
       enlisted === undefined ? (name === lockedName ? '(transaction)' : name) : [...enlisted].join(', ')
-    return [message, call?.metadata?.['caller']?.toWellFormed() ?? null]
+    const sender = call?.metadata?.['caller'] ?? call?.metadata?.['operator']
+    return [message, sender?.toWellFormed() ?? null]
   }
 
   #recordOf({ events, saved }: StateChange, staged: Staged | undefined): NewRecord {

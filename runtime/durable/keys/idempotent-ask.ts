@@ -15,6 +15,7 @@ import { parseOnce } from '../system-messages.ts'
 import { handlerFault, reportsBug } from '../failure-kind.ts'
 import { briefKeySuffix } from '../../messaging/retry.ts'
 import { briefExpiry } from './key-expiry.ts'
+import { encryptReply } from './encrypted-replies.ts'
 import type { CachedResult, KeyEntry, KeyRow } from './recent-keys.ts'
 import type { Cell } from '../../cell.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -187,7 +188,11 @@ class IdempotentAsk implements Origin, Receipt {
     // Deleting a reply takes an activation and a write, which a number or a boolean is not worth.
     const hasText = typeof reply === 'string' || (typeof reply === 'object' && reply !== null)
     const expiry = hasText && this.isBrief ? briefExpiry(this.#cell, durable) : undefined
-    this.#stage({ reply: copyData(reply), ...(isLarge && { isLarge }), ...expiry })
+    const result =
+      expiry === undefined || this.#cell.definition.keepsState
+        ? { reply: copyData(reply) }
+        : encryptReply(this.#cell, durable, reply)
+    this.#stage({ ...result, ...(isLarge && { isLarge }), ...expiry })
   }
 
   settle(reply: unknown): void {

@@ -7,6 +7,7 @@ import { entryOf } from './recent-keys.ts'
 import { Fault } from '../../fault.ts'
 import { isPath, pathBytesMax } from '../../path.ts'
 import { recordTagsMax } from '../../contracts/journal.ts'
+import { briefKeyMsMax } from '../../messaging/retry.ts'
 import type { KeyFilter } from './key-filter.ts'
 import type { Handled } from '../delivery-state.ts'
 import type { JournalRecord } from '../../contracts/journal.ts'
@@ -26,6 +27,7 @@ const section = { records: 32, bytes: 131_072, ms: 3_600_000 }
 const sectionsTrimmedAtOnce = 4
 
 export const onlyLasting: Archived = { timed: false, lasting: true, unscoped: false }
+const onlyBrief: Archived = { timed: false, lasting: false, unscoped: false, briefUntilMs: Infinity }
 
 const streamSuffix = /\/keys\$(timed|brief|lasting)$/
 
@@ -130,6 +132,24 @@ export class KeyArchive {
     return (entry as { readonly reply: Handled } | undefined)?.reply
   }
 
+  /** Stores a secret of encrypted replies, until it expires like a brief key. @throws {Fault} as `add` */
+  addSecret(entry: KeyEntry, nowMs: number): Promise<void> {
+    return this.#append('brief', [['secret', entry]], nowMs)
+  }
+
+  /** @throws {Fault} as `find` */
+  async findSecret(id: string): Promise<Uint8Array | undefined> {
+    const [entry] = await this.find(onlyBrief, id)
+    return (entry as { readonly reply: Uint8Array } | undefined)?.reply
+  }
+
+  /** Deletes the brief keys and the secrets. @throws {Fault} those of `Journal.read`, and as `add` */
+  async clearBrief(nowMs: number): Promise<void> {
+    // A claim of a stream that does not exist could leave a row in the store.
+    const records = await this.#durability.journal.read(this.#idOf('brief'), 0, 2)
+    if (records.some(({ kind }) => kind !== 'end')) await this.clear(onlyBrief, nowMs)
+  }
+
   /** Deletes all keys. @throws {Fault} those of `Journal.recover` and `Journal.append` */
   async clear(archived: Archived, nowMs: number): Promise<void> {
     for (const stream of streams.filter((one) => hasStream(archived, one)))
@@ -143,7 +163,7 @@ export class KeyArchive {
     const last: JournalRecord[] = []
     const { epoch, seq } = await journal.recover(id, undefined, (records) => last.push(...records))
     try {
-      const isNewSection = isSectionOver(last, atMs)
+      const isNewSection = isSectionOver(last, atMs, stream === 'brief' ? briefKeyMsMax : section.ms)
       const keepFrom = isNewSection && stream !== 'lasting' ? await this.#firstUnexpired(id, atMs) : undefined
       const appended: Promise<void>[] = []
       for (const replies of recordsFor(rows)) {
@@ -207,10 +227,9 @@ function recordsFor(rows: readonly KeyRow[]): KeyRow[][] {
   return records
 }
 
-function isSectionOver(records: readonly JournalRecord[], nowMs: number): boolean {
+function isSectionOver(records: readonly JournalRecord[], nowMs: number, ageMsMax: number): boolean {
   const [first] = records
-  if (first === undefined || records.length >= section.records || nowMs - first.atMs >= section.ms)
-    return true
+  if (first === undefined || records.length >= section.records || nowMs - first.atMs >= ageMsMax) return true
   return records.reduce((bytes, { body }) => bytes + body.byteLength, 0) >= section.bytes
 }
 

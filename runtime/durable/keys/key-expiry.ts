@@ -2,6 +2,7 @@
 import { formatLevels } from '../../format-level.ts'
 import { briefKeyMsMax } from '../../messaging/retry.ts'
 import { parseOnce, parseReminder } from '../system-messages.ts'
+import { forgetSecret } from './encrypted-replies.ts'
 import { KeyArchive } from './key-archive.ts'
 import { keyId } from './key-lookup.ts'
 import { entryOf } from './recent-keys.ts'
@@ -46,12 +47,10 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
   try {
     await durable.settle(false)
     const nowMs = cell.host.clock.wall()
-    const { briefUntilMs = Infinity } = deliveryState.keys?.justArchived ?? deliveryState.keys?.archived ?? {}
-    if (briefUntilMs <= nowMs && cell.extras.durable === durable)
-      await new KeyArchive(cell.path, durability).clear(
-        { timed: false, lasting: false, unscoped: false, briefUntilMs },
-        nowMs,
-      )
+    if (briefStreamEndMs(cell, durable) <= nowMs && cell.extras.durable === durable) {
+      forgetSecret(durable)
+      await new KeyArchive(cell.path, durability).clearBrief(nowMs)
+    }
     if (cell.extras.durable !== durable) return () => 'taken'
     const nextMs = deliveryState.keys?.dropBrief(nowMs)
     if (deliveryState.keys?.capture().length === 0) deliveryState.keys = undefined
@@ -71,6 +70,13 @@ export async function expireKeys(cell: Cell, durable: DurableContext): Postponed
     if (cell.accepted === 1) cell.host.passivateSoon(cell)
     return 'taken'
   }
+}
+
+/** From when nothing in the stream of brief keys is needed; Infinity if there is no such stream. */
+function briefStreamEndMs({ definition }: Cell, { deliveryState: { keys } }: DurableContext): number {
+  // With events, the stream also has the secrets of the recent keys' replies.
+  if (!definition.keepsState) return keys?.briefUntilMs ?? 0
+  return (keys?.justArchived ?? keys?.archived)?.briefUntilMs ?? Infinity
 }
 
 export function expiryTimerAt(dueMs: number): DurableTimer {

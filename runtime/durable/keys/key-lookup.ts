@@ -5,6 +5,7 @@ import { onceName, parseOnce } from '../system-messages.ts'
 import { digestOf } from './digest.ts'
 import { KeyArchive, lostReply } from './key-archive.ts'
 import { archivedKey, entryOf } from './recent-keys.ts'
+import { decryptReply, isEncrypted } from './encrypted-replies.ts'
 import type { Cell } from '../../cell.ts'
 import type { CallMessage, Message } from '../../messaging/call-message.ts'
 import type { DurableContext } from '../durable-context.ts'
@@ -68,7 +69,7 @@ export function lookUpKey(
   recent.push(...(prefetched ?? []))
   const isKnown =
     keys.archived === undefined || (prefetched ?? keys.get(key.id)) !== undefined || isFiltered(keys, key.id)
-  if (isKnown && !isFull(durable, keys)) return recent
+  if (isKnown && !isFull(durable, keys) && !recent.some(isEncrypted)) return recent
   return (async () => {
     const archived = isKnown ? [] : await findArchived(cell, durable, keys, key)
     if (isFull(durable, keys)) {
@@ -77,7 +78,7 @@ export function lookUpKey(
       const archive = new KeyArchive(cell.path, durable.durability)
       keys.justArchived = await archive.add(keys, cell.host.clock.wall(), keepKeysMs(cell))
     }
-    return [...recent, ...archived]
+    return await Promise.all([...recent, ...archived].map((entry) => decryptReply(cell, durable, entry)))
   })()
 }
 

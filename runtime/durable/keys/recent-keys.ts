@@ -22,6 +22,8 @@ export type KeyEntry = CachedResult & {
   readonly isLarge?: boolean
   /** A timer deletes it when it expires. Any other expired key stays until the actor stores new ones. */
   readonly isBrief?: boolean
+  /** The reply is bytes, which are encrypted with this secret of the archive. */
+  readonly secretId?: string
 }
 
 /** What an actor's archive holds, so that a lookup can skip the rest. */
@@ -82,17 +84,23 @@ export class RecentKeys {
     this.#rows.set(id === undefined ? row[0] : `\n${id}`, row)
   }
 
+  /** When the last brief key expires, be it recent or archived; 0 if there is none. */
+  get briefUntilMs(): number {
+    const entries = this.rows().flatMap((row) => entryOf(row) ?? [])
+    const times = entries.map(({ isBrief, expiresMs = 0 }) => (isBrief === true ? expiresMs : 0))
+    return Math.max(this.archived?.briefUntilMs ?? 0, ...times)
+  }
+
   /** Forgets what has expired of the brief keys. @returns when the last of the others expires */
   dropBrief(nowMs: number): number | undefined {
-    let lastMs = this.archived?.briefUntilMs ?? 0
-    if (this.archived !== undefined && lastMs <= nowMs) {
+    const lastMs = this.briefUntilMs
+    if (this.archived !== undefined && (this.archived.briefUntilMs ?? 0) <= nowMs) {
       const { briefUntilMs: _, ...rest } = this.archived
       this.archived = rest.timed || rest.lasting ? rest : undefined
     }
     for (const [id, row] of this.#rows) {
       const { isBrief = false, expiresMs = 0 } = entryOf(row) ?? {}
       if (isBrief && expiresMs <= nowMs) this.#rows.delete(id)
-      else if (isBrief) lastMs = Math.max(lastMs, expiresMs)
     }
     this.justArchived = undefined
     return lastMs > nowMs ? lastMs : undefined

@@ -7,6 +7,7 @@
 import { revertedEvent } from '../system-messages.ts'
 import { noteAppend } from './full-disk.ts'
 import { Staging } from './staging.ts'
+import { HeldAppends } from './held-appends.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { Fault } from '../../fault.ts'
@@ -71,6 +72,7 @@ export class CommitLog {
   isReleased = false
   readonly #cell: Cell
   #inFlight = 0
+  #held: HeldAppends | undefined = undefined
   #refused: Fault | undefined = undefined
   #waiting: (() => void)[] | undefined = undefined
 
@@ -118,7 +120,8 @@ export class CommitLog {
     // An event-sourced actor retains the events before a full state.
     const replacesAll = kind !== 'commit' && (definition.keepsState || commit.state === undefined)
     const body = record.body ?? this.encode(seq, commit)
-    this.owner.durability.journal.append(
+    const journal = this.#held ?? this.owner.durability.journal
+    journal.append(
       {
         id: this.id,
         epoch: this.epoch,
@@ -139,6 +142,14 @@ export class CommitLog {
     this.#inFlight++
     this.owner.beginCommitting()
     return seq
+  }
+
+  /** Holds later records back until a write to another stream is durable. It is fatal if that write fails. */
+  appendAfter(write: Promise<void>): void {
+    // The wait counts as a record in flight, so that the log is not drained before it ends.
+    if (this.#held === undefined) this.#inFlight++
+    const held = (this.#held ??= new HeldAppends())
+    void held.waitFor(write).then(() => this.#releaseHeld())
   }
 
   /** A snapshot has the number of the last record that it covers, and nothing waits for it. */
@@ -168,6 +179,17 @@ export class CommitLog {
     const mayApply = failure === undefined && !this.isReleased && this.fatalFault === undefined
     completion.ended(failure, mayApply && this.#advance(seq, record, completion))
     if (this.isDrained) this.#drained()
+    else this.#releaseHeld()
+  }
+
+  #releaseHeld(): void {
+    const held = this.#held
+    // Earlier records end first, because a failure of the held ones must not be reported for them.
+    if (held === undefined || held.isWaiting || this.#inFlight > held.size + 1) return
+    this.#held = undefined
+    if (held.failure !== undefined) this.fail(held.failure)
+    held.release(this.owner.durability.journal, this.fatalFault)
+    if (--this.#inFlight === 0) this.#drained()
   }
 
   #failed(fault: Fault): void {

@@ -1,0 +1,76 @@
+// Makes the replies that an entity with events stores for `retry` deletable, although its records are kept for good.
+// Such a reply is encrypted with a random secret, which is stored in the stream of brief keys and expires with them.
+import { briefKeyMsMax } from '../../messaging/retry.ts'
+import { digestOf } from './digest.ts'
+import { KeyArchive, lostReply } from './key-archive.ts'
+import type { Cell } from '../../cell.ts'
+import type { DurableContext } from '../durable-context.ts'
+import type { KeyEntry } from './recent-keys.ts'
+
+interface Secret {
+  readonly id: string
+  readonly bytes: Uint8Array
+  /** Later replies need a new secret, so that each expires before its secret does. */
+  readonly usedUntilMs: number
+  /** Gives each reply a nonce of its own. Only the incarnation that has made a secret encrypts with it. */
+  uses: number
+}
+
+const algorithm = 'aes-256-gcm'
+const [secretBytes, nonceBytes, tagBytes] = [32, 12, 16]
+
+const secrets = new WeakMap<DurableContext, Secret>()
+
+/** If this needs a new secret, the entity's next records wait until the secret is durable. */
+export function encryptReply(cell: Cell, durable: DurableContext, reply: unknown): KeyEntry {
+  const plain = Uint8Array.from(durable.durability.codec.encode({ replies: [['', reply]] }, 'store a reply'))
+  const secret = currentSecret(cell, durable)
+  const nonce = Buffer.alloc(nonceBytes)
+  nonce.writeUInt32BE(secret.uses++)
+  const cipher = process.getBuiltinModule('node:crypto').createCipheriv(algorithm, secret.bytes, nonce)
+  const parts = [nonce, cipher.update(plain), cipher.final(), cipher.getAuthTag()]
+  return { reply: new Uint8Array(Buffer.concat(parts)), secretId: secret.id }
+}
+
+export function isEncrypted({ secretId }: KeyEntry): boolean {
+  return secretId !== undefined
+}
+
+/** Without its secret, the entry still shows that the ask was handled. @throws {Fault} those of `KeyArchive.find` */
+export async function decryptReply(
+  cell: Cell,
+  { durability }: DurableContext,
+  entry: KeyEntry,
+): Promise<KeyEntry> {
+  if (entry.secretId === undefined || !('reply' in entry)) return entry
+  const { secretId, reply, ...rest } = entry
+  const secret = await new KeyArchive(cell.path, durability).findSecret(secretId)
+  if (secret === undefined) return { ...rest, fault: lostReply }
+  const bytes = reply as Uint8Array
+  const decipher = process
+    .getBuiltinModule('node:crypto')
+    .createDecipheriv(algorithm, secret, bytes.subarray(0, nonceBytes))
+    .setAuthTag(bytes.subarray(-tagBytes))
+  const plain = Buffer.concat([decipher.update(bytes.subarray(nonceBytes, -tagBytes)), decipher.final()])
+  return { ...rest, reply: durability.codec.decode(new Uint8Array(plain)).replies?.[0]?.[1] }
+}
+
+/** Call before the stored secrets are deleted. */
+export function forgetSecret(durable: DurableContext): void {
+  secrets.delete(durable)
+}
+
+function currentSecret({ host, path }: Cell, durable: DurableContext): Secret {
+  const nowMs = host.clock.wall()
+  const current = secrets.get(durable)
+  if (current !== undefined && nowMs < current.usedUntilMs) return current
+  const { random } = host
+  const bytes =
+    random.secretBytes?.(secretBytes) ?? Uint8Array.from({ length: secretBytes }, () => random.integer(256))
+  const id = digestOf(JSON.stringify([path, 'secret', ...bytes]))
+  const secret = { id, bytes, usedUntilMs: nowMs + briefKeyMsMax, uses: 0 }
+  secrets.set(durable, secret)
+  const entry = { id, reply: bytes, expiresMs: secret.usedUntilMs + briefKeyMsMax }
+  durable.atomic?.appendAfter(new KeyArchive(path, durable.durability).addSecret(entry, nowMs))
+  return secret
+}

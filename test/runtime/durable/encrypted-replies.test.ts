@@ -1,0 +1,76 @@
+// An entity with events keeps its records, but not the replies that it stored only for a retry.
+import { expect, test } from 'vitest'
+import { defineEntity, Fault } from 'troupe'
+import { startTestNode } from 'troupe/testing'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+
+const minute = 60_000
+const desk = defineEntity('desk', {
+  state: () => ({ visits: 0 }),
+  events: { visited: (state) => void state.visits++ },
+  snapshots: { every: 5 },
+  on: {
+    visit: (self) => (self.persist('visited'), { address: `Private Road ${self.state.visits}` }),
+    count: ({ state }) => state.visits,
+  },
+})
+
+const journalOf = (node) => node.runtime.host.durability.journal
+const visit = (node, key) => node.entity(desk, 'a').ask('visit', undefined, { retryKey: `${key}~` })
+const reply = (number) => ({ address: `Private Road ${number}` })
+
+async function secretsOf(node) {
+  const { codec } = node.runtime.host.durability
+  const records = await journalOf(node).read('desk/a/keys$brief', 0, 1_000)
+  return records.filter(({ body }) => codec.decode(body).replies?.[0]?.[0] === 'secret')
+}
+
+test('a retry gets the reply after a crash, and no record ever holds it as text', async () => {
+  const crashed = await startTestNode()
+  const journal = journalOf(crashed)
+  const append = journal.append.bind(journal)
+  let written = ''
+  journal.append = (record, done) => ((written += Buffer.from(record.body).toString()), append(record, done))
+  const keys = Array.from({ length: 300 }, (_, index) => index + 1)
+  expect(await Promise.all(keys.map((key) => visit(crashed, key)))).toEqual(keys.map(reply))
+  expect(await secretsOf(crashed)).toHaveLength(1)
+
+  await using node = await startTestNode({ journal, seed: 2 })
+  expect(await Promise.all(keys.map((key) => visit(node, key)))).toEqual(keys.map(reply))
+  await node.advance(11 * minute)
+  expect(await secretsOf(node)).toEqual([])
+  expect(written).toContain('visited')
+  expect(written).not.toContain('Private')
+  expect(await node.entity(desk, 'a').ask('count')).toBe(300)
+})
+
+test.each([0.5, 4, 9])(
+  'used every %d minutes, it answers retries and deletes old secrets',
+  async (minutes) => {
+    await using node = await startTestNode()
+    const lag = Math.floor(9 / minutes)
+    for (let number = 1; number * minutes < 150; number++) {
+      expect(await visit(node, number)).toEqual(reply(number))
+      if (number > lag) expect(await visit(node, number - lag)).toEqual(reply(number - lag))
+      await node.advance(minutes * minute)
+      const [oldest] = await secretsOf(node)
+      expect(node.clock.wall() - oldest.atMs).toBeLessThan(60 * minute)
+    }
+  },
+)
+
+test('if the secret cannot be stored, neither is the change, and earlier changes succeed', async () => {
+  await using node = await startTestNode()
+  const journal = journalOf(node)
+  const append = journal.append.bind(journal)
+  const full = new Fault('journal-full', 'The disk is full')
+  journal.append = (record, done) =>
+    record.id.endsWith('$brief')
+      ? queueMicrotask(() => done(full))
+      : append(record, (fault) => pause(node.clock, 100).then(() => done(fault)))
+  const outcomes = Promise.allSettled([node.entity(desk, 'a').ask('visit'), visit(node, 'second')])
+  await node.advance(3_000)
+  expect(await outcomes).toMatchObject([{ value: reply(1) }, { reason: { code: 'journal-full' } }])
+  journal.append = append
+  expect([await visit(node, 'second'), await visit(node, 'second')]).toEqual([reply(2), reply(2)])
+})
