@@ -13,6 +13,7 @@ import { toReplyJson } from './platform/reply-json.ts'
 import { Sampler } from './sampler.ts'
 import { supervisionSpec } from '../supervisors/supervision-spec.ts'
 import { Supervisor } from '../supervisors/supervisor.ts'
+import type { TellOptions } from '../runtime/actor.ts'
 import type { EventKind } from '../runtime/diagnostics/event-log.ts'
 import type { DeadLetter } from '../runtime/messaging/dead-letters.ts'
 import type { Exit } from '../runtime/lifecycle/exit.ts'
@@ -56,10 +57,10 @@ export class Operator {
    * Sends a message and throws if it is rejected synchronously.
    * @throws {Fault} `payload-unencodable` or why it was refused
    */
-  tell(cell: Cell, message: string, payload: unknown): void {
+  tell(cell: Cell, message: string, payload: unknown, options?: TellOptions): void {
     const { totals, deadLetters } = cell.host
     const refusedBefore = totals.refused
-    refOf(cell).tell(message, payload)
+    refOf(cell).tell(message, payload, options)
     if (totals.refused === refusedBefore) return
     const letter = deadLetters.list().at(-1)
     throw deadLetterFault({ to: cell, name: message }, letter?.reason ?? 'actor-stopped')

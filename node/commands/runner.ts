@@ -4,6 +4,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { commandNamed } from './names.ts'
 import { system } from './access.ts'
 import { validateInput } from './validate-input.ts'
+import { withSender } from './actors/sender.ts'
 import type { CommandNode } from './context.ts'
 import type { Access, AccessRequest, Caller } from './access.ts'
 import type { Command } from './define.ts'
@@ -148,7 +149,8 @@ async function bindBuiltIns(node: CommandNode): Promise<BoundCommand[]> {
   const { runOnNode } = await import('./dispatch/execute.ts')
   const bind = (command: Command): BoundCommand => ({
     ...command,
-    run: (input, context) => runOnNode(node, command, input, context),
+    run: (input, context) =>
+      runOnNode(node, command, withSender(node.runtime.host, command.name, input, context.caller), context),
   })
   return builtInCommands.map(bind)
 }

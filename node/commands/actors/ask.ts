@@ -4,6 +4,8 @@ import { actorUnknown, receiverAt } from '../dispatch/actor-lookup.ts'
 import { duration, message, optionOr, path, payload } from '../parameters.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { defineCommand } from '../define.ts'
+import { senderOptions } from './sender.ts'
+import type { SentBy } from './sender.ts'
 import type { Plain } from '../../plain.ts'
 import type { Command } from '../define.ts'
 
@@ -38,14 +40,15 @@ export const ask: Command<AskInput, AskResult> = defineCommand({
   runsIn: 'threads',
   where: ({ actor }) => ({ in: 'home', path: actor, wakes: true }),
   view: async () => (await import('../views/actors.ts')).ask,
-  async run(input, { local, signal }) {
+  async run(input: AskInput & SentBy, { local, signal }) {
     const { definition } = receiverAt(local, input.actor)
     const value = await validateMessage({ ...input, definition }, signal)
     const ref = local.runtime.find(input.actor)
     if (ref === undefined) throw actorUnknown(local, input.actor)
     const { clock } = local.runtime.host
     const startMs = clock.now()
-    const reply = await unlessAborted(signal, ref.ask(input.message, value, { timeoutMs: input.timeout }))
+    const options = { timeoutMs: input.timeout, ...senderOptions(input, definition) }
+    const reply = await unlessAborted(signal, ref.ask(input.message, value, options))
     const tookMs = Math.round((clock.now() - startMs) * 1_000) / 1_000
     const shown = local.operator.plain(reply, 'whole')
     return {

@@ -3,6 +3,8 @@ import { validateMessage } from './validate-message.ts'
 import { receiverAt } from '../dispatch/actor-lookup.ts'
 import { message, path, payload } from '../parameters.ts'
 import { defineCommand } from '../define.ts'
+import { senderOptions } from './sender.ts'
+import type { SentBy } from './sender.ts'
 import type { Command } from '../define.ts'
 
 export interface TellInput {
@@ -37,12 +39,12 @@ export const tell: Command<TellInput, TellResult> = defineCommand({
   runsIn: 'threads',
   where: ({ actor }) => ({ in: 'home', path: actor, wakes: true }),
   view: async () => (await import('../views/actors.ts')).tell,
-  async run(input, { local, signal }) {
+  async run(input: TellInput & SentBy, { local, signal }) {
     const { definition } = receiverAt(local, input.actor)
     const value = await validateMessage({ ...input, definition }, signal)
     // Validation is asynchronous, so the actor may have stopped or been replaced.
     const cell = receiverAt(local, input.actor)
-    local.operator.tell(cell, input.message, value)
+    local.operator.tell(cell, input.message, value, senderOptions(input, definition))
     return { path: cell.path, message: input.message, waiting: cell.waiting }
   },
 })

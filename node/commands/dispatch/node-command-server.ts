@@ -92,15 +92,15 @@ function named(name: string, answers: Command['answers']): Command {
 /** @throws {Fault} `command-unknown` for local-only commands, and the faults of `inputOf` */
 function checkedInput(command: Command, given: unknown): unknown {
   const known: Record<string, unknown> = {}
-  for (const [key, value] of Object.entries(Object(given) as Record<string, unknown>))
-    if (value !== undefined) known[key] = value
+  const { sentBy, ...parameters } = Object(given) as Record<string, unknown>
+  for (const [key, value] of Object.entries(parameters)) if (value !== undefined) known[key] = value
   const input = inputOf(command, known)
   if (
     command.across !== undefined ||
     command.where?.(input).in === 'home' ||
     command.subject?.(input) !== undefined
   )
-    return input
+    return typeof sentBy === 'string' ? { ...(input as object), sentBy } : input
   throw refused(command.name, 'the command is local only')
 }
 
