@@ -1,5 +1,6 @@
 // Names the operator of `ask` and `tell`, so that an entity's history shows who has changed it by hand.
 import { formatLevels } from '../../../runtime/format-level.ts'
+import { system } from '../access.ts'
 import type { Cell, Host } from '../../../runtime/cell.ts'
 import type { Caller } from '../access.ts'
 
@@ -9,7 +10,7 @@ export interface SentBy {
 }
 
 export function withSender(host: Host, command: string, input: unknown, caller: Caller): unknown {
-  if ((command !== 'ask' && command !== 'tell') || caller.kind === 'system') return input
+  if ((command !== 'ask' && command !== 'tell') || caller === system) return input
   // A node of an earlier release refuses a field that it does not know.
   return host.formatLevel() < formatLevels.commitCauses ? input : { ...(input as object), sentBy: caller.id }
 }

@@ -14,8 +14,11 @@ export const wallet = defineEntity('wallet', {
 })
 
 export const loyalty = defineEntity('loyalty', {
-  state: () => ({ points: 0 }),
-  on: { add: ({ state }, points: number) => (state.points += points) },
+  state: () => ({ points: 0, street: '' }),
+  on: {
+    add: ({ state }, points: number) => (state.points += points),
+    move: ({ state }, street: string) => void (state.street = street),
+  },
 })
 
 export const order = defineWorkflow('order', async (flow) => {

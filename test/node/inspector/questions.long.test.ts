@@ -1,4 +1,5 @@
 // The everyday questions, answered in the inspector of a three-node cluster after a restart.
+import { globSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
@@ -21,6 +22,7 @@ test.skipIf(!hasChromium)(
       first.call('ask', { actor: path, message, payload, timeout: 60_000 })
     for (const amount of [5, 7]) await ask(actor, 'add', { amount })
     for (const points of [3, 4, 5]) await ask('loyalty/ada', 'add', points)
+    for (const street of ['Private Road', 'Public Square']) await ask('loyalty/eve', 'move', street)
     await ask('order/1', 'start')
     await eventually(async () => (await first.call('inspector logs')).groups.length === 1)
     await Promise.all(nodes.map((node) => node.stop()))
@@ -61,5 +63,14 @@ test.skipIf(!hasChromium)(
       incomplete: [],
     })
     expect(ui.errors).toEqual([])
+
+    const filesWithPastState = () =>
+      globSync(join(cluster.folder, '**')).filter(
+        (path) => statSync(path).isFile() && readFileSync(path).includes('Private Road'),
+      )
+    await eventually(() => filesWithPastState().length > 0)
+    await first.call('erase', { actor: 'loyalty/eve' })
+    await Promise.all(nodes.map((node) => node.stop()))
+    expect(filesWithPastState()).toEqual([])
   },
 )

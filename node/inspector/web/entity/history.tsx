@@ -94,7 +94,7 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
                   title: 'Caller',
                   cell: ({ caller }) =>
                     caller === null ? (
-                      <span className="muted">the app or an operator</span>
+                      <span className="muted">the app or its console</span>
                     ) : (
                       caller && <CallerLink caller={caller} />
                     ),
