@@ -7,6 +7,8 @@ import { pathsUnder, readText, root } from './source-tree.ts'
 
 const site = join(root, 'site')
 const pages = join(site, '.pages')
+/** The README is also the home page, and the changelog would match most searches. */
+const unsearched = new Set(['README.md', 'CHANGELOG.md'])
 const run = (line: string): void => void execSync(line, { cwd: site, stdio: 'inherit' })
 
 function write(path: string, text: string): void {
@@ -25,13 +27,24 @@ function forSite(markdown: string): string {
 
 rmSync(pages, { recursive: true, force: true })
 for (const path of pathsUnder().filter((one) => /^((docs|examples|deploy)\/.*|\w+)\.md$/.test(one)))
-  write(path, forSite(readText(path)))
+  write(path, (unsearched.has(path) ? '---\nsearch: false\n---\n' : '') + forSite(readText(path)))
 write('index.md', forSite(readText('README.md')))
 cpSync(join(root, 'docs/images'), join(pages, 'docs/images'), { recursive: true })
+
+// The default theme shows about 75 columns of code, and the examples have up to 120. Diagrams must not wrap.
+const css = `
+:root:root { --vp-layout-max-width: 1680px; --vp-code-font-size: 13px }
+#app .VPDoc .content-container { max-width: 1000px }
+#app .vp-doc :is(p, li) { max-width: 720px }
+#app .language-text code { line-height: 1.25 }
+@media (min-width: 768px) {
+  #app :is(.language-ts, .language-sh, .language-html) code { white-space: pre-wrap }
+}`
 
 const config = {
   title: 'Troupe',
   base: process.env['SITE_BASE'] ?? '/',
+  head: [['style', {}, css]],
   outDir: '../dist',
   themeConfig: {
     search: { provider: 'local' },
