@@ -75,8 +75,12 @@ async function commandsIn(
     .filter(({ name }) => name !== 'help' && name !== 'exit')
 }
 
+/** These only read. Their risk is high because they show stored data, which is audited. */
+const auditedReads = new Set(['export', 'stuck ls'])
+
 /** An app may declare a lower risk for a change that needs no audit. */
 function mayChange(command: Command): boolean {
+  if (auditedReads.has(command.name) && consoleCommands.includes(command)) return false
   if (command.risk === 'high') return true
   return !consoleCommands.includes(command) && !isReadOnly({ ...command, risk: 'low' })
 }

@@ -152,7 +152,7 @@ export const init: CliCommand = defineCliCommand({
   },
   render: ({ dir, files }) =>
     [
-      `Created ${files.join(', ')} in ${dir}. In that folder, run:`,
+      `Created ${files.join(', ')} in "${dir}". In that folder, run:`,
       '  npm install',
       '  npm test',
       '  npm run dev',

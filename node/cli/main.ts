@@ -86,7 +86,11 @@ async function run(
   const target = await targetOf(given, lookups)
   const { options } = target
   commandName = await commandNameOf(target, lookups)
-  if (target.kind === 'console') return (await runWithoutJournal(options)) ?? (await runSession(options))
+  if (target.kind === 'console') {
+    const { noteEmptyNode } = await import('./unknown-command.ts')
+    noteEmptyNode(options)
+    return (await runWithoutJournal(options)) ?? (await runSession(options))
+  }
   if (target.kind === 'program') return await runProgram(target.name, args, options)
   if (target.kind === 'offline') {
     const { runOffline } = await import('./offline.ts')

@@ -5,7 +5,7 @@ import { faultText } from '../commands/format/fault-text.ts'
 import { commandLines, helpPage } from '../commands/format/help-page.ts'
 import { Style } from '../commands/format/style.ts'
 import { inputOf } from '../commands/input.ts'
-import { subcommandsOf, resolveCommand } from '../commands/names.ts'
+import { matchCommand, subcommandsOf, resolveCommand } from '../commands/names.ts'
 import { readArguments } from '../console/parser/arguments.ts'
 import { plainOutput } from '../console/shell/pipe.ts'
 import { redrawnLine } from '../console/shell/redrawn-line.ts'
@@ -73,6 +73,12 @@ export async function runOffline(
     const isCancelled = fault.code === 'command-cancelled'
     if (isJson) output.write(envelope(name, clock.wall(), { error: fault }))
     else output.notice(isCancelled ? style.paint('faint', 'cancelled') : faultText(fault, style))
+    if (!isJson && fault.code === 'command-unknown') {
+      const { builtInCommands } = await import('../commands/registry.ts')
+      const onNode = matchCommand(builtInCommands, words)
+      if (onNode !== undefined && onNode.name !== group.name)
+        output.notice(`"${onNode.name}" needs a running service; name it with --url or --data.`)
+    }
     return isParsed ? (isCancelled ? 130 : 1) : 2
   }
 }

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { skippedFamilies } from './family-commands.ts'
 import { suggestName } from '../../runtime/suggest-name.ts'
+import type { SessionOptions } from './target.ts'
 
 /** The configuration file that `troupe init` writes. */
 const projectFile = 'troupe.yaml'
@@ -21,6 +22,15 @@ export function noteOtherCommands(word: string, known: readonly string[], config
 export function noteProjectFile(config: unknown): void {
   if (skipsProjectFile(config))
     process.stderr.write(`${projectFile} is not read without "--config ${projectFile}".\n`)
+}
+
+/** In a project, the answer of an empty node is easily mistaken for that of the project's service. */
+export function noteEmptyNode({ input, words }: SessionOptions): void {
+  const hasOwnNode = input.load.length > 0 || (input.journal ?? input.cluster) !== undefined
+  if (hasOwnNode || words.some(({ text }) => text === '--help' || text === '-h')) return
+  const config = process.env['TROUPE_CONFIG'] ?? projectFile
+  if (existsSync(config))
+    process.stderr.write(`This runs on a new, empty node. To reach your app, add "--config ${config}".\n`)
 }
 
 function skipsProjectFile(config: unknown): boolean {

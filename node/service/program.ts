@@ -128,7 +128,7 @@ export function programHelp(
     ...parameterLines({ ...program, parameters }, style),
     heading('Run'),
     ...Object.entries(programCommands).map(([name, [usage, summary]]) =>
-      row(`${name} ${usage}`, 15, summary),
+      row(`${name} ${usage}`, 16, summary),
     ),
     heading('Commands'),
     row('query workflow stuck user', 47, 'Manage your app'),

@@ -24,7 +24,8 @@ export async function passphraseFrom(
   guard: PathGuard,
 ): Promise<string> {
   const { passphrase, passphraseFile } = options
-  if ((passphrase === undefined) === (passphraseFile === undefined)) {
+  if (passphrase === undefined && passphraseFile === undefined) throw invalid('none was given')
+  if (passphrase !== undefined && passphraseFile !== undefined) {
     throw invalid('give exactly one of a passphrase and a passphrase file')
   }
   const given = passphrase ?? (await readPassphrase(passphraseFile ?? '', disk, guard))

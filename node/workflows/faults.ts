@@ -28,9 +28,13 @@ export function workflowFull(items: string): Fault {
 }
 
 export function workflowUnknown(path: string): Fault {
-  return new Fault('workflow-unknown', `Cannot find the run "${path}": it was never started`, {
-    hint: 'Check the key, or send "start" first.',
-  })
+  return new Fault(
+    'workflow-unknown',
+    `Cannot find the run "${path}": it was never started, or has been deleted`,
+    {
+      hint: 'Check the key, or send "start" first.',
+    },
+  )
 }
 
 export function workflowEnded(attempt: string, path: string, status: string): Fault {

@@ -156,6 +156,8 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
       `${name} has ${Math.round(memoryShare * 100)} % of its memory in use`,
       'Add memory, or lower residentMax.',
     )
+  if ((statistics.stuckItems ?? 0) > 0)
+    yield warning('stuck work', `${name} has work that waits for a bug fix`, 'Run "stuck ls".')
   if (deadLetters > 0)
     yield warning('dead letters', `${name} could not deliver ${deadLetters} messages`, 'Run "dead".')
   for (const { node, lateMs } of replicas.filter((replica) => replica.lateMs > thresholds.replicaLagMs))

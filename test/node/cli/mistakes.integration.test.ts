@@ -16,6 +16,9 @@ test.each([
   ['--data typo -e lss -e ls', 1, /^data-missing.*typo does not exist/],
   ['spawn --data typo', 2, /^argument-missing[^]*typo does not exist/],
   ['events --data typo', 1, /^data-missing.*typo does not exist/],
+  ['stuck ls --data typo', 1, /^data-missing.*typo does not exist/],
+  ['export user --data typo', 1, /^data-missing.*typo does not exist/],
+  ['cluster spread', 2, /"cluster spread" needs a running service/],
   ['ls --help --data typo', 0, /^$/],
   ['--journal typo ls', 1, /^data-missing.*journal folder typo does not exist/],
   ['--journal typo journal verify', 1, /^data-missing.*typo does not exist/],
@@ -38,6 +41,12 @@ test("an unknown command points to the project's configuration, unless that was 
   writeFileSync(join(folder.path, 'troupe.yaml'), 'apps: []\n')
   expect((await folder.run('counter add visits')).err).toContain('need "--config troupe.yaml"')
   expect((await folder.run('counter add visits --config troupe.yaml')).err).toMatch(/^command-unknown/)
+})
+
+test('a command in a project says when it runs on an empty node', async () => {
+  using folder = scratch()
+  writeFileSync(join(folder.path, 'troupe.yaml'), 'apps: []\n')
+  expect((await folder.run('workflow ls')).err).toMatch(/empty node.*--config troupe.yaml/)
 })
 
 test('a change creates a journal, which can then be read, unlike another folder', async () => {

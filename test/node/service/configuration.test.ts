@@ -123,6 +123,7 @@ const healthy = {
 test.each([
   [healthy, {}, []],
   [null, {}, ['problem node']],
+  [{ ...healthy, stuckItems: 1 }, {}, ['warning stuck work']],
   [
     { ...healthy, isFrozen: true },
     { unplacedRoots: 2 },

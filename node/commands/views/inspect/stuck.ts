@@ -17,7 +17,7 @@ export const stuckLs: View<StuckList> = {
       return (
         failures.join('\n') ||
         style.paint('good', `${style.characters.ok} nothing is stuck on the running nodes`) +
-          '\nWork is listed once it has failed there. For stopped data, use "troupe check".'
+          '\nWork is listed once it has failed there. If the service is stopped, start it and look again.'
       )
     const shown = items.length < total ? `; ${items.length} are shown` : ''
     return [...items.flatMap((item) => itemLines(item, style)), ...failures, `${total} stuck${shown}`].join(

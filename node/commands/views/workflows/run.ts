@@ -35,11 +35,13 @@ export const workflowShow: View<RunDetails & { readonly path: string }> = {
           : (step.fault?.message ?? step.tries.findLast((one) => one.error)?.error)
       return error === undefined || error === fault?.message ? [] : `Error of "${step.name}": ${error}`
     })
+    const thrownAt = fault?.details?.['line']
     const facts = [
       `${path} is ${status}`,
       ...(input === undefined ? [] : [`Input: ${JSON.stringify(input)}`]),
       ...(result === undefined ? [] : [`Result: ${JSON.stringify(result)}`]),
       ...(fault === undefined ? [] : [`${fault.code}: ${fault.message}`, fault.hint]),
+      ...(typeof thrownAt === 'string' ? [`Line: ${thrownAt}`] : []),
       ...errors,
       ...(signals.length === 0 ? [] : [`Stored signals: ${signals.map(({ name }) => name).join(', ')}`]),
     ]
