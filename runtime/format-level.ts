@@ -51,6 +51,7 @@ export const formatLevels = {
   agentStreamedParts: 5,
   agentChildren: 5,
   agentUploads: 5,
+  agentDerivedAnswers: 5,
 
   // Gateway
   gatewayUserBudgets: 4,
@@ -58,6 +59,7 @@ export const formatLevels = {
   gatewayTenantCheck: 4,
   gatewayToolPrices: 4,
   gatewayItemOrigins: 5,
+  gatewayResponseDrafts: 5,
 
   // Graph
   graphStableFileIds: 4,

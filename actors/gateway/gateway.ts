@@ -13,7 +13,7 @@ import { typicalOutputTokens } from './providers/attempt.ts'
 import { countTokens } from './providers/count-tokens.ts'
 import { callWithFallback } from './providers/fallback.ts'
 import { orderTargets } from './providers/routing.ts'
-import { partialResponse } from './responses/partial-response.ts'
+import { ResponseRecorder } from './responses/response-recorder.ts'
 import { ResponseStore } from './responses/response-store.ts'
 import { RouteTable } from './settings/route-table.ts'
 import { Statistics } from './statistics.ts'
@@ -209,13 +209,11 @@ export class Gateway {
         return hit.text
       }
       let copy = cacheKey === undefined ? undefined : ''
-      let delivered = ''
-      const ended = this.#active.get(request.controller)
+      const recorder =
+        expanded && given['store'] !== false && mode !== 'compact'
+          ? new ResponseRecorder(this.responses, expanded, key.tenant, this.#host)
+          : undefined
       const write = (text: string) => {
-        if (expanded && given['store'] !== false) {
-          delivered += text
-          if (ended) this.responses.expectSave(text, key.tenant, ended)
-        }
         if (copy !== undefined) copy = copy.length > cachedResponseLengthMax ? undefined : copy + text
         return request.write?.(text, record)
       }
@@ -226,7 +224,7 @@ export class Gateway {
         bound,
         limit,
         toolCallsMax,
-        write,
+        write: recorder ? (frames) => recorder.relay(frames, write) : write,
         signal,
         mode,
         clock: this.clock,
@@ -236,27 +234,16 @@ export class Gateway {
         ownership: this.responses.ownership(key.tenant),
         onHeaders: (headers) => request.onHeaders?.(headers),
       }
-      const store = async () => {
-        if (!expanded || mode === 'compact') return
-        try {
-          const { attempt } = bill
-          const response = attempt?.response ?? partialResponse(delivered)
-          const origin = attempt?.response ? originOf(attempt.target) : ''
-          if (response) await this.responses.save(expanded, response, key.tenant, origin)
-        } catch (error) {
-          // The answer is paid for, so it is delivered even if it cannot be stored.
-          this.#host.log.warn(`Cannot store a response: ${String(error)}`)
-        }
-      }
       const text = await callWithFallback(
         call,
         orderTargets(route, complexity, { ...bound, output: Math.min(bound.output, typicalOutputTokens) }),
         bill,
-      ).catch(async (error: unknown) => {
-        await store()
-        throw error
+      ).finally(() => {
+        const { attempt } = bill
+        return recorder?.end(
+          attempt?.response && { response: attempt.response, origin: originOf(attempt.target) },
+        )
       })
-      await store()
       if (cacheKey && copy !== undefined)
         this.cache.put(cacheKey, { text: copy + text, costUsd: bill.attemptCost / nanosPerUsd, semantic })
       return text

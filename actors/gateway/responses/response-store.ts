@@ -1,10 +1,11 @@
 // Keeps the conversations of the Responses API in the cluster, so that any node and any provider can continue them.
 import { hash } from 'node:crypto'
-import { Fault, formatLevels, withTimeout } from 'troupe'
+import { Fault, formatLevels } from 'troupe'
 import { invalidRequest } from '../protocol/errors.ts'
 import { originField, ownItemId } from '../protocol/foreign-history.ts'
 import { parseJson } from '../protocol/json.ts'
 import { itemsOf } from '../protocol/responses-to-chat.ts'
+import { eventsIn, isEssential, partialOutput } from './partial-response.ts'
 import { objectsCreated, objectsUsed } from './provider-objects.ts'
 import { linkAt, storedResponse } from './stored-response.ts'
 import type { Node } from 'troupe'
@@ -25,8 +26,6 @@ const anyTenant = ':any'
 const providerObjectsMax = 10_000
 /** For the marks of objects that a provider can keep until they are deleted. */
 const centuryMs = 36_500 * 86_400_000
-/** Longer than a stopped answer waits for its usage. */
-const saveWaitMs = 10_000
 const lookupsAtOnce = 64
 /** The kinds of items that every provider can be given, or can do without. */
 const portableItems: ReadonlySet<unknown> = new Set(['message', 'function_call', 'reasoning'])
@@ -51,7 +50,7 @@ interface ItemPointer {
   readonly origin: string
 }
 
-interface Expanded {
+export interface Expanded {
   readonly body: RequestBody
   readonly inherited: number
   readonly previousId?: string
@@ -71,8 +70,6 @@ export class ResponseStore {
   readonly #ttlMs: number
   /** How long a provider is taken to keep a response. */
   readonly #markTtlMs: number
-  /** By tenant and id, the items that this node has streamed and not yet stored. */
-  readonly #unsaved = new Map<string, Promise<void>>()
 
   constructor(
     node: Pick<Node, 'entity' | 'formatLevel'>,
@@ -103,14 +100,11 @@ export class ResponseStore {
     const input = [...(earlier ?? [])]
     const outputs = new Map<string, Promise<ResponseItem[]>>()
     const find = async (responseId: string, itemId: unknown) => {
-      if (!outputs.has(responseId)) outputs.set(responseId, this.#load(responseId, tenant).then(outputOf))
+      if (!outputs.has(responseId)) outputs.set(responseId, this.#output(responseId, tenant))
       return (await outputs.get(responseId))?.find((one) => one.id === itemId)
     }
-    const resolve = async (item: ResponseItem): Promise<ResponseItem> => {
+    const resolve = async (item: ResponseItem): Promise<ResponseItem | []> => {
       if (!isReference(item)) return item
-      const saved = this.#unsaved.get(`${tenant} ${String(item.id)}`)
-      // After the timeout, the item is treated like any other that is not stored.
-      if (saved) await Promise.allSettled([withTimeout(saveWaitMs, () => saved)])
       const key = ownItemId.exec(String(item.id))?.[1]
       if (key) {
         const own = await find(`resp_${key}`, item.id)
@@ -121,27 +115,44 @@ export class ResponseStore {
       if (pointer === undefined) return item
       const { responseId, origin } = JSON.parse(pointer.response) as ItemPointer
       const found = await find(responseId, item.id)
-      return found ? Object.assign({ [originField]: origin }, found) : item
+      if (found === undefined || (origin !== '' && !portableItems.has(found.type))) return item
+      // No provider has the items of an unfinished response, so a reference would fail in every later request.
+      if (origin === '' && !isEssential(found)) return []
+      return Object.assign({ [originField]: origin }, found)
     }
     const unresolved = [...itemsOf(body)]
     if (unresolved.filter(isReference).length > providerObjectsMax) throw tooManyObjects()
     while (unresolved.length > 0)
-      input.push(...(await Promise.all(unresolved.splice(0, lookupsAtOnce).map(resolve))))
+      input.push(...(await Promise.all(unresolved.splice(0, lookupsAtOnce).map(resolve))).flat())
     if (earlier) return { body: { ...rest, input }, inherited: earlier.length, previousId: id as string }
     return { body: outputs.size > 0 ? { ...body, input } : body, inherited: 0 }
   }
 
-  /**
-   * A client can stop a stream and send its next request before the gateway has noticed the stop. References to the
-   * items in these frames therefore wait for `saved`.
-   */
-  expectSave(frames: string, tenant: string, saved: Promise<void>): void {
-    const keys = Array.from(frames.matchAll(/"id": ?"([^"]+)"/g), ([, id]) => `${tenant} ${id}`)
-    if (keys.length === 0) return
-    for (const key of keys) this.#unsaved.set(key, saved)
-    void saved.finally(() => {
-      for (const key of keys) this.#unsaved.delete(key)
-    })
+  keepsDraft({ body }: Expanded): boolean {
+    return (
+      this.#ttlMs > 0 &&
+      !body['previous_response_id'] &&
+      this.#node.formatLevel >= formatLevels.gatewayResponseDrafts
+    )
+  }
+
+  /** `offset` is the length of the draft so far. */
+  async addToDraft(
+    id: string,
+    tenant: string,
+    { offset, frames, newItems }: { offset: number; frames: string; newItems: readonly Json[] },
+  ): Promise<void> {
+    const draft = this.#entity(id, `:draft ${tenant}`)
+    const stored = { version: 1, input: '[]', response: frames } as const
+    await Promise.all([
+      offset === 0 ? draft.ask('save', { stored, ttlMs: this.#ttlMs }, retried) : draft.ask('append', frames),
+      this.#pointTo({ responseId: id, origin: '' }, newItems, tenant),
+    ])
+  }
+
+  /** If the message is lost, the draft expires like a response. */
+  discardDraft(id: string, tenant: string): void {
+    this.#entity(id, `:draft ${tenant}`).tell('delete')
   }
 
   /** `origin` names the target that keeps the response. It is empty for an unfinished response, which none keeps. */
@@ -175,11 +186,16 @@ export class ResponseStore {
       await link.ask('save', { stored, ttlMs: this.#ttlMs }, retried)
       previous = link.path
     }
-    if (isOwn(id) || this.#node.formatLevel < formatLevels.gatewayItemOrigins) return
-    const pointer = markOf({ responseId: id, origin }, this.#ttlMs)
-    const items = (response['output'] as ResponseItem[]).filter(({ type }) => portableItems.has(type))
+    await this.#pointTo({ responseId: id, origin }, response['output'] as Json[], tenant)
+  }
+
+  /** The gateway's own item ids contain their response's id, so they need no pointer. */
+  async #pointTo(pointer: ItemPointer, items: readonly Json[], tenant: string): Promise<void> {
+    if (isOwn(pointer.responseId) || this.#node.formatLevel < formatLevels.gatewayItemOrigins) return
+    // A draft's write can arrive late, and must not replace the pointer of the finished response.
+    const mark = { ...markOf(pointer, this.#ttlMs), keepsFirst: pointer.origin === '' }
     await Promise.all(
-      items.map((item) => this.#entity(String(item.id), `:item ${tenant}`).ask('save', pointer, retried)),
+      items.map(({ id }) => this.#entity(String(id), `:item ${tenant}`).ask('save', mark, retried)),
     )
   }
 
@@ -242,9 +258,19 @@ export class ResponseStore {
   }
 
   async delete(id: string, tenant: string): Promise<Json> {
-    await this.get(id, tenant)
+    if (await this.#load(id, `:draft ${tenant}`))
+      await this.#entity(id, `:draft ${tenant}`).ask('delete', undefined, retried)
+    else await this.get(id, tenant)
     await this.#entity(id, tenant).ask('delete', undefined, retried)
     return { id, object: 'response', deleted: true }
+  }
+
+  async #output(id: string, tenant: string): Promise<ResponseItem[]> {
+    const stored = await this.#load(id, tenant)
+    if (stored) return outputOf(stored)
+    const draft = await this.#load(id, `:draft ${tenant}`)
+    // The response can replace its draft between the two reads.
+    return draft ? partialOutput(eventsIn(draft.response)) : outputOf(await this.#load(id, tenant))
   }
 
   async #load(id: string, tenant: string): Promise<Stored | undefined> {

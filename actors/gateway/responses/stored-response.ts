@@ -9,7 +9,7 @@ export interface Stored {
   readonly previous?: string | undefined
   /** JSON text, which keeps large integers. */
   readonly input: string
-  /** Empty if the input continues in the next link. */
+  /** Empty if the input continues in the next link. A draft has the frames of its stream here. */
   readonly response: string
   readonly isDeleted?: boolean
 }
@@ -26,6 +26,9 @@ export const storedResponse = defineActor('gateway-response', {
     changed(state, { stored }: { stored?: Stored }) {
       state.stored = stored
     },
+    appended(state, text: string) {
+      state.stored &&= { ...state.stored, response: state.stored.response + text }
+    },
     held: (state, path: string) => void (state.holders ??= new Set()).add(path),
     released: (state, path: string) => void state.holders?.delete(path),
     hidden(state, isDeleted: boolean) {
@@ -41,6 +44,10 @@ export const storedResponse = defineActor('gateway-response', {
       self.after(ttlMs, 'delete', undefined, { durable: true })
       await self.persist('changed', { stored })
       await linkAt(self, stored.previous)?.ask('hold', self.path, { retry: true })
+    },
+    /** Extends a draft, unless it has been deleted. */
+    async append(self, text: string): Promise<void> {
+      if (self.state.stored) await self.persist('appended', text)
     },
     get: ({ state }): Stored | undefined => state.stored,
     async hold(self, path: string): Promise<void> {
