@@ -1,8 +1,19 @@
 // Converts the successive states of a turn to the chunks from which `useChat` builds the turn's parts.
 import { isOpen, metadataOf, stepsOf } from './chat-parts.ts'
-import type { GeneratedFile, Source, StepPart, TextPart, ToolPart, Turn } from './chat-parts.ts'
+import type {
+  Cited,
+  Described,
+  GeneratedFile,
+  JsonObject,
+  Source,
+  StepPart,
+  TextPart,
+  ToolPart,
+  Turn,
+} from './chat-parts.ts'
 
-type CallHead = {
+type CallHead = Described & {
+  toolMetadata?: JsonObject
   toolCallId: string
   toolName: string
   title?: string
@@ -13,7 +24,8 @@ export type Chunk =
   | { type: 'start'; messageId: string }
   | { type: 'start-step' | 'finish-step' | 'reset-step' }
   | { type: 'finish'; finishReason?: 'stop' | 'length' | 'content-filter' | 'tool-calls' }
-  | { type: 'text-start' | 'text-end' | 'reasoning-start' | 'reasoning-end'; id: string }
+  | ({ type: 'text-start' | 'text-end' | 'reasoning-start' | 'reasoning-end'; id: string } & Described &
+      Cited)
   | { type: 'text-delta' | 'reasoning-delta'; id: string; delta: string }
   | Source
   | GeneratedFile
@@ -23,8 +35,8 @@ export type Chunk =
   | { type: 'tool-approval-request'; toolCallId: string; approvalId: string; approvalDescriptor?: unknown }
   | { type: 'tool-approval-response'; approvalId: string; approved: boolean }
   | { type: 'tool-output-denied'; toolCallId: string }
-  | { type: 'tool-output-available'; toolCallId: string; output: unknown }
-  | { type: 'tool-output-error'; toolCallId: string; errorText: string }
+  | ({ type: 'tool-output-available'; toolCallId: string; output: unknown; preliminary?: true } & Described)
+  | ({ type: 'tool-output-error'; toolCallId: string; errorText: string } & Described)
   | { type: 'message-metadata'; messageMetadata: unknown }
   | { type: 'error'; errorText: string }
 
@@ -33,13 +45,19 @@ const approvalOf = (
 ): { id: string; approved?: boolean; descriptor?: unknown } | undefined =>
   part && 'approval' in part ? part.approval : undefined
 
+const isPreliminary = (part: ToolPart | undefined): boolean => part !== undefined && 'preliminary' in part
+const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other)
+
 /** The chunks that lead from `shown` to `part`. `providerExecuted` keeps the page from running the tool or resending. */
 function* toolChunks(shown: ToolPart | undefined, part: ToolPart): Generator<Chunk> {
-  const { toolCallId, input, title } = part
+  const { toolCallId, input, title, toolMetadata, callProviderMetadata: providerMetadata } = part
+  const described = providerMetadata && { providerMetadata }
   const head: CallHead = {
     toolCallId,
     toolName: part.type === 'dynamic-tool' ? part.toolName : part.type.slice('tool-'.length),
     ...(title && { title }),
+    ...(toolMetadata && { toolMetadata }),
+    ...described,
     dynamic: part.type === 'dynamic-tool',
     providerExecuted: true,
   }
@@ -49,8 +67,7 @@ function* toolChunks(shown: ToolPart | undefined, part: ToolPart): Generator<Chu
     if (inputTextDelta) yield { type: 'tool-input-delta', toolCallId, inputTextDelta }
     return
   }
-  if (JSON.stringify(shown?.input) !== JSON.stringify(input))
-    yield { type: 'tool-input-available', ...head, input }
+  if (!isSame(shown?.input, input)) yield { type: 'tool-input-available', ...head, input }
   const [before, approval] = [approvalOf(shown), approvalOf(part)]
   if (approval) {
     const { id: approvalId, approved, descriptor } = approval
@@ -65,12 +82,18 @@ function* toolChunks(shown: ToolPart | undefined, part: ToolPart): Generator<Chu
     if (approved !== undefined && (isNew || approved !== before.approved))
       yield { type: 'tool-approval-response', approvalId, approved }
   }
-  if (part.state === shown?.state) return
+  if (isPreliminary(shown) ? isSame(shown, part) : part.state === shown?.state) return
   if (part.state === 'output-denied') yield { type: 'tool-output-denied', toolCallId }
   if (part.state === 'output-available')
-    yield { type: 'tool-output-available', toolCallId, output: part.output }
+    yield {
+      type: 'tool-output-available',
+      toolCallId,
+      output: part.output,
+      ...described,
+      ...(part.preliminary && { preliminary: true }),
+    }
   if (part.state === 'output-error')
-    yield { type: 'tool-output-error', toolCallId, errorText: part.errorText }
+    yield { type: 'tool-output-error', toolCallId, errorText: part.errorText, ...described }
 }
 
 /** A part as the page has it. `hasEnded` says that no more text can be added to it. */
@@ -82,14 +105,20 @@ interface Shown {
 /** Whether chunks can turn the shown part into the next. A repeated model call, for example, can write another text. */
 function continues({ part, hasEnded }: Shown, next: StepPart | undefined): boolean {
   if (part.type !== next?.type) return false
-  if ('url' in part) return part.url === (next as typeof part).url
+  if ('url' in part)
+    return part.type === 'file' ? part.url === (next as GeneratedFile).url : isSame(part, next)
   if ('text' in part) {
-    const { text } = next as TextPart
-    return hasEnded ? text === part.text : text.startsWith(part.text)
+    const { text, providerMetadata } = next as TextPart
+    if (hasEnded) return text === part.text && isSame(providerMetadata, part.providerMetadata)
+    return (
+      text.startsWith(part.text) && (providerMetadata !== undefined || part.providerMetadata === undefined)
+    )
   }
   const call = next as ToolPart
   if (part.state === 'input-streaming' && call.state === 'input-streaming')
     return call.rawInput.startsWith(part.rawInput)
+  // No chunk takes back the intermediate value of a call that was interrupted.
+  if (isPreliminary(part) && call.state !== 'output-available' && call.state !== 'output-error') return false
   return approvalOf(part) === undefined || approvalOf(call) !== undefined
 }
 
@@ -98,10 +127,12 @@ function* partChunks(id: string, shown: Shown | undefined, { part, hasEnded }: S
   else if ('url' in part) {
     if (shown === undefined) yield part
   } else if (!shown?.hasEnded) {
-    if (shown === undefined) yield { type: `${part.type}-start`, id }
+    const { providerMetadata, citations } = part
+    const described = providerMetadata && { providerMetadata }
+    if (shown === undefined) yield { type: `${part.type}-start`, id, ...described }
     const delta = part.text.slice((shown?.part as TextPart | undefined)?.text.length)
     if (delta) yield { type: `${part.type}-delta`, id, delta }
-    if (hasEnded) yield { type: `${part.type}-end`, id }
+    if (hasEnded) yield { type: `${part.type}-end`, id, ...described, ...(citations && { citations }) }
   }
 }
 
@@ -139,7 +170,7 @@ export function encoder(id: string, isTyped: boolean): (turn: Turn) => Generator
     cause = waitingFor
     if (isOpen(turn)) return
     const { fault } = turn
-    const messageMetadata = metadataOf(turn)
+    const messageMetadata = metadataOf(turn, isTyped)
     if (messageMetadata) yield { type: 'message-metadata', messageMetadata }
     if (fault === undefined) yield { type: 'finish', finishReason: turn.isTruncated ? 'length' : 'stop' }
     else if (isTyped && fault.code === 'agent-refused')

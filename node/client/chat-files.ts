@@ -18,8 +18,8 @@ export async function uploadLarge(
   files: readonly { url?: string }[],
   uploaded: Map<string, string>,
 ): Promise<readonly object[]> {
-  if (files.reduce((sum, { url = '' }) => sum + url.length, 0) <= inlineLength) return files
-  for (const { url = '' } of files) {
+  const fitInline = files.reduce((sum, { url = '' }) => sum + url.length, 0) <= inlineLength
+  for (const { url = '' } of fitInline ? [] : files) {
     const [head, type] = /^data:(image\/\w+|application\/pdf);base64,/.exec(url) ?? []
     if (head === undefined || uploaded.has(url)) continue
     const id = newId()
@@ -30,6 +30,24 @@ export async function uploadLarge(
     uploaded.set(url, `data:${type};upload,${id}`)
   }
   return Array.from(files, (file) => ({ ...file, url: uploaded.get(file.url ?? '') ?? file.url }))
+}
+
+/** Fills in the content of a turn's attachments, and adds their references to `uploaded`. */
+export async function withAttachments(
+  agent: Conversation,
+  turn: Turn,
+  uploaded: Map<string, string>,
+): Promise<Turn> {
+  const displayed = turn.display?.parts.filter((part) => part.type === 'file')
+  const fileUrls: string[] = []
+  for (const [index, type] of (turn.fileTypes ?? []).entries()) {
+    const reply = await agent.ask('history', { file: `${index}:${turn.id}` }, { retry: true })
+    const { base64, reference } = reply as { base64: string; reference?: string }
+    const url = `data:${displayed?.[index]?.urlType ?? type};base64,${base64}`
+    if (reference) uploaded.set(url, reference)
+    fileUrls.push(url)
+  }
+  return { ...turn, fileUrls }
 }
 
 const isReference = (url: string): boolean => /^data:[^;]*;upload,/.test(url)

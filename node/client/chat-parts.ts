@@ -1,4 +1,15 @@
 // Converts an agent's turns to the AI SDK's message parts.
+type JsonValue = string | number | boolean | null | JsonObject | JsonValue[]
+export type JsonObject = { [field: string]: JsonValue | undefined }
+export type Described = { providerMetadata?: Record<string, JsonObject> }
+export type Cited = {
+  citations?: {
+    source: { type: 'source'; sourceType: 'url'; id: string; url: string; title?: string } & Described
+    startIndex?: number
+    endIndex?: number
+    citedText?: string
+  }[]
+}
 interface ToolCall {
   readonly tool: string
   readonly arguments: string
@@ -8,17 +19,23 @@ interface ToolCall {
   readonly resultFile?: string
   readonly input?: string
   readonly title?: string
+  readonly metadata?: JsonObject
+  readonly preliminary?: { result: string; outcome: 'text' | 'json' }
   readonly isDeclared?: boolean
   readonly approval?: { id: string; isApproved?: boolean; childCall?: { tool: string; arguments: string } }
 }
-type ReplyPart =
-  | { type: 'text'; start: number; end?: number }
-  | { type: 'reasoning'; text: string }
-  | { type: 'refusal'; text: string }
-  | { type: 'source'; url: string; title?: string }
-  | { type: 'file'; url: string }
-  | { type: 'call' }
-  | { type: 'call-draft'; tool: string; text: string; isDeclared?: boolean }
+type ReplyPart = Described &
+  Cited &
+  (
+    | { type: 'text'; start: number; end?: number }
+    | { type: 'reasoning'; text: string }
+    | { type: 'refusal'; text: string }
+    | { type: 'source'; url: string; title?: string }
+    | { type: 'file'; url: string }
+    | { type: 'call' }
+    | { type: 'call-draft'; tool: string; text: string; isDeclared?: boolean }
+  )
+type DisplayedFile = { type: 'file'; mediaType?: string; urlType?: string; isUnnamed?: boolean }
 type DataPart = { type: `data-${string}`; data: unknown }
 interface Reply {
   readonly text: string
@@ -31,12 +48,14 @@ export interface Turn {
   readonly prompt: string
   readonly files?: readonly string[]
   readonly fileTypes?: readonly string[]
+  /** The transport downloads these. */
+  readonly fileUrls?: readonly string[]
   readonly status: string
   readonly draft: string
   readonly draftParts?: readonly ReplyPart[]
   readonly display?: {
     metadata?: unknown
-    parts: readonly ({ type: 'text'; length: number } | { type: 'file' } | DataPart)[]
+    parts: readonly ({ type: 'text'; length: number } | DisplayedFile | DataPart)[]
   }
   readonly isTruncated?: boolean
   readonly shortenedTurns?: number
@@ -51,18 +70,23 @@ type Outcome =
   | { state: 'approval-requested'; approval: { id: string; descriptor?: unknown } }
   | { state: 'approval-responded'; approval: { id: string; approved: boolean } }
   | { state: 'output-denied'; approval: { id: string; approved: false } }
-  | { state: 'output-available'; output: unknown }
+  | { state: 'output-available'; output: unknown; preliminary?: true }
   | { state: 'output-error'; errorText: string }
 export type ToolPart = ({ type: 'dynamic-tool'; toolName: string } | { type: `tool-${string}` }) & {
   toolCallId: string
   title?: string
   input: unknown
+  toolMetadata?: JsonObject
+  callProviderMetadata?: Record<string, JsonObject>
 } & Outcome
-export type Source = { type: 'source-url'; sourceId: string; url: string; title?: string }
+export type Source = { type: 'source-url'; sourceId: string; url: string; title?: string } & Described
 export type GeneratedFile = { type: 'file'; filename?: never; mediaType: string; url: string }
-export type TextPart =
-  | { type: 'text'; text: string; state?: 'done' }
-  | { type: 'reasoning'; id: string; text: string; state: 'done' }
+export type TextPart = Described &
+  Cited &
+  (
+    | { type: 'text'; text: string; state?: 'done' }
+    | { type: 'reasoning'; id: string; text: string; state: 'done' }
+  )
 export type StepPart = TextPart | GeneratedFile | Source | ToolPart
 type Part =
   | StepPart
@@ -86,7 +110,8 @@ function valueOf(json: string): unknown {
 }
 
 function outcomeOf(call: ToolCall, turn: Turn, isTyped: boolean): Outcome {
-  const result = call.wholeResult ?? call.result
+  const preliminary = isTyped ? call.preliminary : undefined
+  const result = call.wholeResult ?? call.result ?? preliminary?.result
   const { id, isApproved, childCall } = (isTyped ? call.approval : undefined) ?? {}
   const described = childCall && {
     descriptor: { toolName: childCall.tool, input: valueOf(childCall.arguments || '{}') },
@@ -103,7 +128,7 @@ function outcomeOf(call: ToolCall, turn: Turn, isTyped: boolean): Outcome {
   if (result === undefined)
     return { ...decided, state: 'output-error', errorText: 'Error: the turn was stopped.' }
   // A server of release 0.3.0 sends no outcome.
-  const { outcome = result.startsWith('Error:') ? 'error' : 'text' } = call
+  const { outcome = result.startsWith('Error:') ? 'error' : 'text' } = preliminary ?? call
   if (outcome === 'denied' && id !== undefined)
     return { state: 'output-denied', approval: { id, approved: false } }
   if (outcome === 'denied' || outcome === 'error')
@@ -112,6 +137,7 @@ function outcomeOf(call: ToolCall, turn: Turn, isTyped: boolean): Outcome {
     ...decided,
     state: 'output-available',
     output: isTyped && outcome === 'json' ? valueOf(result) : result,
+    ...(preliminary && { preliminary: true }),
   }
 }
 
@@ -125,10 +151,22 @@ function layoutOf({ parts }: Reply, isTyped: boolean): readonly ReplyPart[] {
   return [...ofType('reasoning'), { type: 'text', start: 0 }, ...ofType('source')]
 }
 
+/** The AI SDK repeats the metadata of a call on its result. */
+function describeCall(call: ToolPart, { providerMetadata }: Described): ToolPart {
+  if (providerMetadata === undefined) return call
+  const hasResult = call.state === 'output-available' || call.state === 'output-error'
+  return {
+    ...call,
+    callProviderMetadata: providerMetadata,
+    ...(hasResult && { resultProviderMetadata: providerMetadata }),
+  }
+}
+
 function partsOf(reply: Reply, stepId: string, turn: Turn, isTyped: boolean): StepPart[] {
   const calls = Array.from(reply.calls, (call, index): ToolPart => ({
     ...toolTypeOf(call.tool, isTyped && call.isDeclared),
     ...(isTyped && call.title && { title: call.title }),
+    ...(isTyped && call.metadata && { toolMetadata: call.metadata }),
     toolCallId: `${stepId}/${index}`,
     input: valueOf((isTyped ? call.input : undefined) ?? (call.arguments || '{}')),
     ...outcomeOf(call, turn, isTyped),
@@ -137,17 +175,19 @@ function partsOf(reply: Reply, stepId: string, turn: Turn, isTyped: boolean): St
   let draftCalls = 0
   for (const part of layoutOf(reply, isTyped)) {
     const id = `${stepId}/${parts.length}`
+    const { providerMetadata, citations } = part
+    const details = { ...(providerMetadata && { providerMetadata }), ...(citations && { citations }) }
     switch (part.type) {
       case 'text': {
         const text = reply.text.slice(part.start, part.end)
-        if (text) parts.push({ type: 'text', text, state: 'done' })
+        if (text) parts.push({ type: 'text', text, state: 'done', ...details })
         break
       }
       case 'reasoning':
         parts.push({ ...part, id, state: 'done' })
         break
       case 'refusal':
-        parts.push({ type: 'text', text: part.text, state: 'done' })
+        parts.push({ type: 'text', text: part.text, state: 'done', ...details })
         break
       case 'source':
         parts.push({ ...part, type: 'source-url', sourceId: id })
@@ -157,7 +197,7 @@ function partsOf(reply: Reply, stepId: string, turn: Turn, isTyped: boolean): St
           parts.push({ ...part, mediaType: part.url.slice('data:'.length, part.url.indexOf(';')) })
         break
       case 'call':
-        parts.push(...calls.splice(0, 1))
+        parts.push(...calls.splice(0, 1).map((call) => describeCall(call, part)))
         break
       case 'call-draft':
         // A call that the model had not finished when the turn was stopped never runs.
@@ -181,50 +221,67 @@ export function stepsOf(turn: Turn, isTyped: boolean): StepPart[][] {
   return replies.map((reply, step) => partsOf(reply, `${turn.id}/${step}`, turn, isTyped))
 }
 
-/** The SDK's `error` does not survive a reload, so a finished answer also has its failure here. */
-export function metadataOf({ shortenedTurns, fault }: Turn): object | undefined {
-  if (!shortenedTurns && !fault) return undefined
+/** The SDK's `error` and finish reason do not survive a reload, so an answer also says here that it is incomplete. */
+export function metadataOf(turn: Turn, isTyped: boolean): object | undefined {
+  const { shortenedTurns, fault } = turn
+  const isTruncated = isTyped && turn.isTruncated
+  if (!shortenedTurns && !fault && !isTruncated) return undefined
   return {
+    ...(isTruncated && { isTruncated }),
     ...(shortenedTurns && { shortenedTurns }),
     ...(fault && { fault: { code: fault.code, message: fault.message } }),
   }
 }
 
-/** What the agent must store of a user's message besides its text and files. The usual message needs nothing. */
+type SentPart = { type: string; text?: string; url?: string; mediaType?: string; filename?: string }
+
+function displayedFile({ url = '', mediaType, filename }: SentPart): DisplayedFile {
+  const urlType = /^data:([^,]*);base64,/.exec(url)?.[1]
+  return {
+    type: 'file',
+    ...(mediaType !== undefined && { mediaType }),
+    ...(urlType !== undefined && { urlType }),
+    ...(filename === undefined && { isUnnamed: true }),
+  }
+}
+
+/** What the agent must store of a user's message besides its text and files. A single text needs nothing. */
 export function displayOf({
   parts,
   metadata,
 }: {
-  parts: readonly { type: string; text?: string }[]
+  parts: readonly SentPart[]
   metadata?: unknown
 }): object | undefined {
-  const isUsual = parts.every(
-    ({ type, text }, index) => type === 'file' || (type === 'text' && text && index === parts.length - 1),
-  )
+  const isUsual = parts.length === 1 && parts[0]?.type === 'text'
   if (isUsual && metadata === undefined) return undefined
   return {
     ...(metadata !== undefined && { metadata }),
     parts: parts.map((part) => {
       if (part.type === 'text') return { type: 'text', length: part.text?.length }
-      return part.type === 'file' ? { type: 'file' } : part
+      return part.type === 'file' ? displayedFile(part) : part
     }),
   }
 }
 
 function questionOf(turn: Turn, isTyped: boolean): Message {
   const { prompt, display } = turn
-  const files = (turn.files ?? []).map((filename, index): Part => ({
-    type: 'file',
+  const files = (turn.files ?? []).map((filename, index) => ({
+    type: 'file' as const,
     filename,
     mediaType: turn.fileTypes?.[index] ?? '',
-    url: '',
+    url: turn.fileUrls?.[index] ?? '',
   }))
   const head = { id: turn.messageId ?? turn.id, role: 'user' as const }
   if (!isTyped || display === undefined)
     return { ...head, parts: isTyped && prompt === '' ? files : [...files, { type: 'text', text: prompt }] }
   let start = 0
   const parts = display.parts.flatMap((part): Part[] => {
-    if (part.type === 'file') return files.splice(0, 1)
+    if (part.type === 'file') {
+      const { filename = '', mediaType = '', url = '' } = files.shift() ?? {}
+      const file = { type: part.type, mediaType: part.mediaType ?? mediaType, url }
+      return [part.isUnnamed ? file : { ...file, filename }]
+    }
     if (part.type !== 'text') return [part]
     const text = prompt.slice(start, start + part.length)
     start += part.length + '\n'.length
@@ -237,7 +294,7 @@ export function messagesOf(turn: Turn, isTyped: boolean, isLast: boolean): Messa
   const { id } = turn
   const question = questionOf(turn, isTyped)
   const parts: Part[] = []
-  const metadata = metadataOf(turn)
+  const metadata = metadataOf(turn, isTyped)
   const answer: Message = { id: `${id}/answer`, role: 'assistant', parts, ...(metadata && { metadata }) }
   // The SDK appends a resumed answer to the chat, unless a message with its id already holds its place.
   if (isOpen(turn)) return isLast ? [question] : [question, answer]

@@ -1,7 +1,7 @@
 // Connects the AI SDK's `useChat` to an agent. It derives each answer's stream from the watched view.
 import { Fault } from '../../runtime/fault.ts'
 import { encoder } from './chat-chunks.ts'
-import { downloader, newId, uploadLarge } from './chat-files.ts'
+import { downloader, newId, uploadLarge, withAttachments } from './chat-files.ts'
 import { displayOf, isOpen, messagesOf } from './chat-parts.ts'
 import type { Chunk } from './chat-chunks.ts'
 import type { Turn, UntypedMessage } from './chat-parts.ts'
@@ -122,7 +122,7 @@ function follow(
 /**
  * A transport for `useChat` of AI SDK 7. The caller needs `send`, `cancel` and `watch` on the agent's entity.
  * With `typedParts`, the agent's own tools arrive as `tool-NAME` parts, results are values instead of JSON text, and calls
- * have the SDK's approval states. Large results and generated files then need `history`.
+ * have the SDK's approval states. Attachments, large results and generated files then need `history`.
  * With `approves` too, the user answers approvals with `addToolApprovalResponse`, and needs `decide`.
  */
 export function chatTransport(
@@ -167,8 +167,10 @@ export function chatTransport(
   }
   const load = async ({ turns, before }: View) => {
     const messages = []
-    for (const turn of turns)
-      messages.push(...messagesOf(await download(turn), typedParts, turn === turns.at(-1)))
+    for (const turn of turns) {
+      const whole = typedParts ? await withAttachments(agent, await download(turn), uploaded) : turn
+      messages.push(...messagesOf(whole, typedParts, turn === turns.at(-1)))
+    }
     for (const turn of turns) known.add(turn.messageId ?? turn.id)
     earlierPosition = before
     return messages

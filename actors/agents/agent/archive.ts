@@ -27,13 +27,27 @@ export function knownPrompt({ tasks, archivedPrompts }: AgentState, id: string):
   return entry ? fingerprint(entry.task.prompt) : archivedPrompts?.get(fingerprint(id))
 }
 
-interface Archived {
+export interface Archived {
   readonly state: AgentState
   history(options: {
     events: ['archived']
     limit: number
     before: string | undefined
   }): Promise<{ events: readonly { payload: unknown }[]; next: string | null }>
+}
+
+/** Finds a turn in the state or in the archive. A replaced turn is in neither. */
+export async function findTurn(self: Archived, id: string): Promise<Entry | undefined> {
+  const { tasks, archivedPrompts } = self.state
+  if (!archivedPrompts?.has(fingerprint(id))) return tasks.get(id)
+  let before: string | undefined
+  do {
+    const { events, next } = await self.history({ events: ['archived'], limit: 1, before })
+    const entry = ((events[0]?.payload ?? []) as Entry[]).find(({ task }) => task.id === id)
+    if (entry) return entry
+    before = next ?? undefined
+  } while (before !== undefined)
+  return undefined
 }
 
 /** A position is the number of earlier turns, a colon, and where to continue in the event history. */

@@ -18,6 +18,7 @@ import {
   activeEntry,
   agentEvents,
   agentTasksMax,
+  answerOf,
   fingerprint,
   isUnfinished,
   pendingCall,
@@ -26,7 +27,7 @@ import {
 import { performStep } from './step.ts'
 import { Toolbox } from './toolbox.ts'
 import { UploadCache } from './upload-cache.ts'
-import { readOutput, readPart, readUpload, storeAttachments, uploadedLength } from './uploads.ts'
+import { readFile, readPart, readUpload, storeAttachments, uploadedLength } from './uploads.ts'
 import { forCustomer, listingOf, summaryOf, viewOf } from './view.ts'
 import type { Definition, Ref, Self, TaskDone, TaskFailed } from 'troupe'
 import type { ChildTool } from './child.ts'
@@ -96,6 +97,7 @@ const callerOf = ({ metadata }: Pick<Self, 'metadata'>) => metadata['caller']?.t
 /** A task that is queued behind a paused one reports that pause, so that its caller does not wait without a cause. */
 function runOf(state: AgentState, id: string): AgentRun | undefined {
   const run = structuredClone(state.tasks.get(id)?.run)
+  if (run) run.answer ||= answerOf(run)
   const { status, waitingFor } = activeEntry(state)?.run ?? {}
   return run?.status === 'running' && status === 'paused' && waitingFor ? { ...run, status, waitingFor } : run
 }
@@ -268,7 +270,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
           })
           const stored =
             files.length > 0 && self.node.formatLevel >= formatLevels.agentUploads
-              ? await storeAttachments(id, files, async (part) => self.persist('attached', part))
+              ? await storeAttachments(self.state, files, async (part) => self.persist('attached', part))
               : undefined
           const task = {
             ...admitted,
@@ -292,7 +294,7 @@ export function defineAgent<C = undefined, const N extends string = string, Body
       status: (self, id: string) => runOf(self.state, id),
       view: (self, page?: Page) => pageOf(self, spec, page?.before),
       async history(self, page?: Page & { file?: string }) {
-        if (page?.file !== undefined) return { turns: [], base64: await readOutput(self, page.file) }
+        if (page?.file !== undefined) return { turns: [], ...(await readFile(self, page.file)) }
         return forCustomer(await pageOf(self, spec, page?.before))
       },
       async decide(self, given: AgentDecision) {

@@ -31,7 +31,7 @@ export function readMessage(
   checkTexts({ id }, agentLabelLengthMax)
   checkTexts({ text })
   if (!Array.isArray(list) || list.length > 20) throw invalid('files must be a list of at most 20')
-  // After a reload, a page has only the names of the files that it sends again.
+  // After a reload, a page without `typedParts` has only the names of the files that it sends again.
   const unused = [...replacedFiles]
   const files = list.map((file: AgentFile | undefined) => {
     const index = file?.url === '' ? unused.findIndex(({ filename }) => filename === file.filename) : -1
@@ -67,7 +67,15 @@ export function readDisplay({ display, text, files = [] }: AgentMessage): AgentM
   if (!Array.isArray(parts)) throw mismatch()
   let [end, fileCount] = [-1, 0]
   for (const part of parts as unknown[]) {
-    const { type, length } = Object(part) as { type: unknown; length: number }
+    const {
+      type,
+      length,
+      mediaType = '',
+      urlType = '',
+    } = Object(part) as Record<string, unknown> & { length: number }
+    // A comma would end the header of the file's URL, and so change its content.
+    if (typeof mediaType !== 'string' || typeof urlType !== 'string' || urlType.includes(','))
+      throw mismatch()
     if (type === 'file') fileCount++
     else if (type === 'text' && Number.isInteger(length) && length >= 0 && (end < 0 || text[end] === '\n'))
       end += 1 + length

@@ -4,6 +4,12 @@ import { ToolOutput, isMedia } from './tool-output.ts'
 import type { AgentFile, SdkTool, Tool, ToolContext } from './types.ts'
 
 export interface AdaptedTool extends Tool {
+  /** Replaces `run`, and passes on each value that a generator yields. */
+  readonly runStreaming?: (
+    input: unknown,
+    context: ToolContext,
+    onValue?: (value: unknown) => void,
+  ) => Promise<unknown>
   /** Applies the tool's own validation to arguments that match `parameters`. */
   readonly parse?: (input: unknown) => Promise<unknown>
   /** What the model gets instead of the result. */
@@ -92,6 +98,13 @@ export async function fromSdk(name: string, tool: SdkTool): Promise<AdaptedTool>
     validate?(value: unknown): Promise<{ success: boolean; value?: unknown; error: Error }>
   }
   const isStandard = '~standard' in schema
+  const run: NonNullable<AdaptedTool['runStreaming']> = async (input, given, onValue) => {
+    const result = await execute(input, optionsOf(given))
+    if (!(Symbol.asyncIterator in Object(result))) return result
+    let last: unknown
+    for await (last of result as AsyncIterable<unknown>) onValue?.(last)
+    return last
+  }
   return {
     description: typeof tool.description === 'string' ? tool.description : name,
     parameters: (isStandard ? schema : await schema.jsonSchema) as NonNullable<Tool['parameters']>,
@@ -106,11 +119,7 @@ export async function fromSdk(name: string, tool: SdkTool): Promise<AdaptedTool>
       if (parsed?.success === false) throw parsed.error
       return parsed ? parsed.value : input
     },
-    async run(input, given) {
-      const result = await execute(input, optionsOf(given))
-      return Symbol.asyncIterator in Object(result)
-        ? (await Array.fromAsync(result as AsyncIterable<unknown>)).at(-1)
-        : result
-    },
+    run,
+    runStreaming: run,
   }
 }

@@ -86,6 +86,11 @@ export function pendingCall({ transcript }: AgentRun): ToolCall | undefined {
   return transcript[last]?.tool_calls?.[transcript.length - last - 1]
 }
 
+export function answerOf({ status, transcript }: AgentRun): string {
+  const content = transcript.at(-1)?.content
+  return status === 'completed' && typeof content === 'string' ? content : ''
+}
+
 export const fingerprint = (text: string): string => hash('sha256', text, 'base64').slice(0, 12)
 
 /** What the model sees in place of a conversation's first turns. */
@@ -101,6 +106,8 @@ export interface Step {
   readonly message: ChatMessage
   readonly costUsd: number
   readonly isTruncated?: boolean
+  /** Leaves the run's `answer` empty, because snapshots and the archive would have the text twice. */
+  readonly omitsAnswer?: boolean
   readonly details?: AgentMessageDetails
   readonly files?: readonly AgentFile[]
   /** For each of the message's tool calls, the `input` of its details. */
@@ -131,6 +138,7 @@ export interface DraftChanges {
   readonly changes: readonly { index: number; offset: number; part: ReplyPart }[]
   /** Discards the draft of a model call that a crash has interrupted. */
   readonly isRestart?: boolean
+  readonly preliminary?: AgentRun['preliminary']
 }
 
 type Decision = NonNullable<AgentApproval['decision']>
@@ -174,6 +182,7 @@ function ofTask<P>(apply: (entry: Entry, payload: P, state: AgentState) => void)
 function clearDraft(run: AgentRun): void {
   delete run.draft
   delete run.draftParts
+  delete run.preliminary
 }
 
 function started({ tasks }: AgentState, task: StoredTask): void {
@@ -210,8 +219,9 @@ export function agentEvents(memoryMax: number) {
         delete state.digest
       started(state, task)
     },
-    drafted: ofTask<DraftChanges>(({ run }, { changes, isRestart }) => {
+    drafted: ofTask<DraftChanges>(({ run }, { changes, isRestart, preliminary }) => {
       if (isRestart) clearDraft(run)
+      if (preliminary) run.preliminary = preliminary
       for (const { index, offset, part } of changes) {
         const parts = (run.draftParts ??= [])
         const before = parts[index]
@@ -248,7 +258,18 @@ export function agentEvents(memoryMax: number) {
     stepped: ofTask<Step>(
       (
         { task, run },
-        { message, costUsd, isTruncated, results = [], fault, files, digest, details, inputs = [] },
+        {
+          message,
+          costUsd,
+          isTruncated,
+          omitsAnswer,
+          results = [],
+          fault,
+          files,
+          digest,
+          details,
+          inputs = [],
+        },
         state,
       ) => {
         if (digest) state.digest = digest
@@ -270,13 +291,14 @@ export function agentEvents(memoryMax: number) {
         if (fault) Object.assign(run, { status: 'failed', fault })
         if (fault || message.tool_calls) return
         run.status = 'completed'
-        run.answer = typeof message.content === 'string' ? message.content : ''
+        if (!omitsAnswer) run.answer = answerOf(run)
         if (task.isTurn) return
         const text = `Task: ${task.prompt.slice(0, 1_000)}\nAnswer: ${run.answer.slice(0, 4_000)}`
         remembered(state, { id: `task ${task.id}`, from: 'your earlier work', text: text.toWellFormed() })
       },
     ),
     failed: ofTask<{ fault: FaultRecord }>(({ run }, { fault }) => {
+      delete run.preliminary
       Object.assign(run, { status: 'failed', fault })
     }),
   }

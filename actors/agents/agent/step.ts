@@ -5,6 +5,7 @@ import { chat } from 'troupe/gateway'
 import { childOf, runChild } from './child.ts'
 import { contextLengthDefault, fitContext, lengthOf } from './context.ts'
 import { parseExactly, validatorOf } from './json-schema.ts'
+import { PreliminaryWriter } from './preliminary.ts'
 import { denial, requestOf } from './request.ts'
 import { pendingCall } from './state.ts'
 import { ToolOutput } from './tool-output.ts'
@@ -89,11 +90,14 @@ async function callTool(input: StepInput, context: ToolContext, call: ToolCall):
     context.self.node.formatLevel < formatLevels.agentChildren
       ? undefined
       : { ...input.address, id: task.id, caller: task.caller, mayOutlast: true }
+  const showsValues = task.isTurn && context.self.node.formatLevel >= formatLevels.agentStreamedParts
+  using values = new PreliminaryWriter((preliminary) => input.report({ changes: [], preliminary }))
   const output = await callingTask.run(parent, () =>
     toolbox.call(call, context, {
       isApproved: decision !== undefined,
       hasBegun: run.hasBegun === true,
       onBug: (error) => input.logBug(tool, error),
+      ...(showsValues && { onValue: (value: unknown) => values.add(value) }),
       begin: () => input.report({ hasBegun: true, spentUsd: run.spentUsd }),
     }),
   )
@@ -164,12 +168,15 @@ async function callModel(input: StepInput, context: ToolContext): Promise<Step> 
       const { parts, message } = result
       const calls = task.isTurn ? (message.tool_calls ?? []) : []
       const inputs = await Array.fromAsync(calls, (call) => input.toolbox.shownInput(call))
+      const omitsAnswer =
+        task.isTurn && calls.length === 0 && context.self.node.formatLevel >= formatLevels.agentDerivedAnswers
       const details = {
         ...(parts && { parts }),
         ...(settings?.activeTools && { activeTools: [...settings.activeTools] }),
       }
       return {
         ...(await stepOf(result, validator)),
+        ...(omitsAnswer && { omitsAnswer }),
         ...(inputs.some(Boolean) && { inputs }),
         ...(Object.keys(details).length > 0 && { details }),
         ...(digest && digest !== input.digest && { digest }),

@@ -26,6 +26,8 @@ interface Permit {
   begin(): Promise<void>
   /** Gets what the tool's own code has thrown, unless that is a fault. */
   onBug(error: unknown): void
+  /** Gets each value of a generator tool. */
+  readonly onValue?: (value: unknown) => void
 }
 
 /** Validates a call's arguments. `shown` is the JSON of an AI SDK tool's input, if that differs from the arguments. */
@@ -87,14 +89,17 @@ export class Toolbox {
       if (entry === undefined)
         throw new Error(`the tool "${name}" is not permitted; use: ${[...tools.keys()].join(', ')}`)
       const { input, shown } = await readInput(entry, json)
-      const { forModel } = entry.tool
+      const { forModel, runStreaming } = entry.tool
       const { needsApproval: rule = false } = entry.tool
       const ask = (signal: AbortSignal) =>
         typeof rule === 'function' ? rule(input, { ...context, signal }) : rule
       if (!isApproved && (await withTimeout(toolTimeoutMs, ask, context.signal))) return 'unapproved'
       const run = async (signal: AbortSignal): Promise<unknown> => {
         try {
-          return await entry.tool.run(input, { ...context, signal })
+          const given = { ...context, signal }
+          return await (runStreaming
+            ? runStreaming(input, given, permit.onValue)
+            : entry.tool.run(input, given))
         } catch (error) {
           if (!Fault.is(error) && !signal.aborted) permit.onBug(error)
           throw error

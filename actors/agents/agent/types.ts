@@ -199,7 +199,13 @@ export interface AgentMessage {
     readonly metadata?: unknown
     readonly parts: readonly (
       | { readonly type: 'text'; readonly length: number }
-      | { readonly type: 'file' }
+      | {
+          readonly type: 'file'
+          /** The types of the part and of its data URL. The agent itself stores all text as `text/plain`. */
+          readonly mediaType?: string
+          readonly urlType?: string
+          readonly isUnnamed?: boolean
+        }
       | { readonly type: `data-${string}`; readonly data: unknown }
     )[]
   }
@@ -258,9 +264,12 @@ export interface AgentTurn extends Readonly<Pick<AgentRun, 'status' | 'spentUsd'
     readonly calls: readonly (Omit<AgentApproval, 'id'> &
       Pick<AgentMessageDetails, 'input' | 'outcome' | 'wholeResult' | 'resultFile' | 'isPrivate'> & {
         readonly result?: string
-        /** The tool is in the agent's `tools`, and is not an MCP server's. */
+        /** The tool is in the agent's `tools`, and is neither dynamic nor an MCP server's. */
         readonly isDeclared?: boolean
         readonly title?: string
+        /** The `metadata` of an AI SDK tool. */
+        readonly metadata?: object
+        readonly preliminary?: AgentRun['preliminary']
         readonly approval?: {
           readonly id: string
           readonly isApproved?: boolean
@@ -283,6 +292,8 @@ export interface AgentView<Turn = AgentTurn> {
   readonly before?: string
   /** The content of the `file` that `history` was asked for. */
   readonly base64?: string
+  /** If that file is an upload: the URL with which `send` can use it again. */
+  readonly reference?: string
 }
 
 /** A turn as any watcher sees it. Only staff get its costs, decisions and raw errors. */
@@ -317,6 +328,8 @@ export interface AgentRun {
   /** The text of a turn's model call in progress. */
   draft?: string
   draftParts?: ReplyPart[]
+  /** The latest value of a generator tool that is still running. */
+  preliminary?: { readonly result: string; readonly outcome: 'text' | 'json' }
   /** By position in the transcript. */
   details?: Record<number, AgentMessageDetails>
   shortenedTurns?: number
@@ -335,7 +348,7 @@ export interface AgentProtocol<C = unknown> {
   send(message: AgentMessage): void
   status(id: string): AgentRun | undefined
   view(page?: { before?: string | undefined }): AgentView
-  /** The same turns without what only staff may see. With `file`, returns a generated file or a large result instead. */
+  /** The same turns without what only staff may see. With `file`, returns an attachment, a generated file or a large result instead. */
   history(page?: { before?: string | undefined; file?: string }): AgentView<WatchedTurn>
   /** Approves or denies the tool call that a task is paused at. */
   decide(decision: AgentDecision): void

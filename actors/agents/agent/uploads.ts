@@ -1,10 +1,12 @@
 // Large files: attachments, generated images and tool results. Their parts are stored once, as `attached` events, so
 // that snapshots and views stay small. The turns hold only a reference, `data:TYPE;upload,ID`.
 import { hash } from 'node:crypto'
+import { findTurn } from './archive.ts'
 import { checkTexts, invalid } from './input.ts'
 import { agentFilesLengthMax, filesLength } from './tool-output.ts'
+import type { Archived } from './archive.ts'
 import type { AgentState, Step } from './state.ts'
-import type { AgentFile, AgentFilePart } from './types.ts'
+import type { AgentFile, AgentFilePart, AgentView } from './types.ts'
 
 /** Characters of base64 in the uploaded files of one message to an agent, which is 10.5 MB. */
 const agentUploadLengthMax = 14_000_000
@@ -78,36 +80,52 @@ export async function readUpload(self: Uploaded, id: string): Promise<string> {
   throw invalid(`the upload "${id}" is no longer in the history`)
 }
 
-/** Reads a generated file or a tool's result. Pages cannot read attachments. */
-export function readOutput(self: Uploaded, file: string): Promise<string> {
-  checkTexts({ file }, 1_000)
-  const id = uploadIdOf(file) ?? ''
-  if (!id.startsWith(outputPrefix) || !self.state.uploads?.has(id))
-    throw invalid(`the conversation has no file "${file}"`)
-  return readUpload(self, id)
+/** `file` is the reference of a generated file or a tool's result, or `INDEX:TURN` for an attachment. */
+export async function readFile(
+  self: Uploaded & Archived,
+  file: string,
+): Promise<Pick<AgentView, 'base64' | 'reference'>> {
+  checkTexts({ file }, 2_000)
+  const outputId = uploadIdOf(file)
+  if (outputId?.startsWith(outputPrefix) && self.state.uploads?.has(outputId))
+    return { base64: await readUpload(self, outputId) }
+  const [, index, turnId] = /^(\d+):(.*)/s.exec(file) ?? []
+  const turn = turnId === undefined ? undefined : await findTurn(self, turnId)
+  const url = turn?.task.files?.[Number(index)]?.url
+  if (url === undefined) throw invalid(`the conversation has no file "${file}"`)
+  const id = uploadIdOf(url)
+  return id === undefined
+    ? { base64: url.slice(url.indexOf(',') + 1) }
+    : { base64: await readUpload(self, id), reference: url }
 }
 
 type Store = (part: AgentFilePart) => Promise<unknown>
+
+const referenceOf = (id: string, url: string): string => `${url.slice(0, url.indexOf(';'))};upload,${id}`
 
 /** Returns the reference. A repeat after a crash starts at offset 0 again, which replaces the earlier parts. */
 async function storeFile(id: string, url: string, store: Store): Promise<string> {
   const base64 = url.slice(url.indexOf(',') + 1)
   for (let offset = 0; offset < base64.length; offset += agentFilesLengthMax)
     await store({ id, offset, base64: base64.slice(offset, offset + agentFilesLengthMax) })
-  return `${url.slice(0, url.indexOf(';'))};upload,${id}`
+  return referenceOf(id, url)
 }
 
-/** Replaces the large images and PDFs inside a message with references. */
+/** Replaces the large images and PDFs inside a message with references. A file that is sent again is not stored again. */
 export function storeAttachments(
-  messageId: string,
+  { uploads }: AgentState,
   files: readonly AgentFile[],
   store: Store,
 ): Promise<AgentFile[]> {
-  return Array.fromAsync(files, async (file, index) => {
+  return Array.fromAsync(files, async (file) => {
     if (file.url.length <= inlineLengthMax || file.url.startsWith('data:text/') || uploadIdOf(file.url))
       return file
-    const id = `${ownPrefix}input/${hash('sha256', messageId)}/${index}`
-    return { ...file, url: await storeFile(id, file.url, store) }
+    const id = `${ownPrefix}input/${hash('sha256', file.url)}`
+    // A file inside a message fits one part, so a known id has the whole file.
+    return {
+      ...file,
+      url: uploads?.has(id) ? referenceOf(id, file.url) : await storeFile(id, file.url, store),
+    }
   })
 }
 

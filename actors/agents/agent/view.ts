@@ -1,4 +1,4 @@
-// What watchers and queries see of an agent. A task's context and the provider's reasoning state are left out.
+// What watchers and queries see of an agent. A task's context is left out, and so is reasoning unless the agent shows it.
 import { activeEntry, openingOf, turnsOf } from './state.ts'
 import type { FaultRecord } from 'troupe'
 import type { ChatMessage, ReplyPart } from 'troupe/gateway'
@@ -18,7 +18,12 @@ export const batchTurns = 20
 /** The view is computed after every event, so it omits older turns even while the model still sees them. */
 const recentTurns = 80
 
-const isDeclared = (tool: string, spec?: AgentSpec): boolean => Object.hasOwn(spec?.tools ?? {}, tool)
+/** What an AI SDK tool declares for pages. */
+const traitsOf = (tool: string, spec?: AgentSpec) =>
+  (spec?.tools?.[tool] ?? {}) as { type?: unknown; title?: unknown; metadata?: object; inputSchema?: object }
+
+const isDeclared = (tool: string, spec?: AgentSpec): boolean =>
+  Object.hasOwn(spec?.tools ?? {}, tool) && traitsOf(tool, spec).type !== 'dynamic'
 
 /** Reasoning that was stored earlier is hidden once the agent no longer shows it. */
 function shownParts(parts: readonly ReplyPart[], spec?: AgentSpec): NonNullable<AgentTurn['draftParts']> {
@@ -39,7 +44,7 @@ export const approvalsOf = (id: string, approvals: readonly AgentApproval[] = []
 
 export function repliesOf(
   id: string,
-  { transcript, approvals, costsUsd, details }: AgentRun,
+  { transcript, approvals, costsUsd, details, preliminary }: AgentRun,
   spec?: AgentSpec,
 ): AgentTurn['replies'] {
   const replies: AgentTurn['replies'] = []
@@ -48,7 +53,7 @@ export function repliesOf(
     const calls = Array.from(message.tool_calls ?? [], ({ function: call }, offset) => {
       const position = index + 1 + offset
       const result = transcript[position]
-      const { title } = (spec?.tools?.[call.name] ?? {}) as { title?: unknown }
+      const { title, metadata, inputSchema } = traitsOf(call.name, spec)
       const approval = approvalsOf(approvalId(id, position), approvals).at(-1)
       return {
         tool: call.name,
@@ -59,6 +64,8 @@ export function repliesOf(
           outcome: textOf(result).startsWith('Error:') ? ('error' as const) : ('text' as const),
         }),
         ...details?.[position],
+        ...(preliminary && position === transcript.length && { preliminary }),
+        ...(inputSchema && metadata && { metadata }),
         ...(typeof title === 'string' && { title }),
         ...(isDeclared(call.name, spec) && { isDeclared: true }),
         ...(approval && {
@@ -149,10 +156,12 @@ function pick<T extends object, K extends keyof T>(value: T, keys: readonly K[])
 
 type Call = AgentTurn['replies'][number]['calls'][number]
 
-function publicResultOf(call: Call): Pick<Call, 'result' | 'wholeResult' | 'resultFile'> {
+function publicResultOf(call: Call): Pick<Call, 'preliminary' | 'result' | 'wholeResult' | 'resultFile'> {
   if (call.outcome === 'error' || call.outcome === 'denied')
     return { result: 'Error: the call has no result.' }
-  return call.isPrivate ? { result: 'null' } : pick(call, ['result', 'wholeResult', 'resultFile'])
+  return call.isPrivate
+    ? { result: 'null' }
+    : pick(call, ['preliminary', 'result', 'wholeResult', 'resultFile'])
 }
 
 /** Lists what a customer may see, so that a new field is private until it is added here. */
@@ -170,7 +179,16 @@ export function forCustomer(view: AgentView): AgentView<WatchedTurn> {
         ...pick(reply, ['text', 'parts']),
         costUsd: null,
         calls: Array.from(reply.calls, (call) => ({
-          ...pick(call, ['tool', 'title', 'arguments', 'input', 'outcome', 'isDeclared', 'approval']),
+          ...pick(call, [
+            'tool',
+            'title',
+            'metadata',
+            'arguments',
+            'input',
+            'outcome',
+            'isDeclared',
+            'approval',
+          ]),
           ...publicResultOf(call),
         })),
       })),

@@ -1,6 +1,7 @@
 // Serves an OpenAI client from an Anthropic provider.
 import { untranslatable } from './errors.ts'
 import { isObject, parseJson } from './json.ts'
+import { annotationOf, describeBlock } from './part-details.ts'
 import type {
   Block,
   ChatMessage,
@@ -237,10 +238,17 @@ export function streamWithParts(body: RequestBody, atMs: number): StreamEncoder 
   const encoder = stream(body, atMs)
   // As in the AI SDK, the sources follow all other parts.
   const annotations: Json[] = []
-  const partDeltaOf = ({ content_block: block, delta }: StreamEvent): Json | undefined => {
-    if (block) return { starts_part: true }
+  let open: Json & { citations: Json[] } = { citations: [] }
+  const partDeltaOf = ({ type, content_block: block, delta }: StreamEvent): Json | undefined => {
+    if (block) {
+      open = { ...block, citations: [] }
+      return { starts_part: true }
+    }
+    if (type === 'content_block_stop') return { describes_part: describeBlock(open) }
     if (delta?.thinking) return { reasoning: delta.thinking }
-    if (delta?.citation?.url) annotations.push({ url_citation: delta.citation })
+    if (delta?.signature) open['signature'] = delta.signature
+    if (delta?.citation) open.citations.push(delta.citation)
+    if (delta?.citation?.url) annotations.push(annotationOf(delta.citation))
     return delta?.stop_reason ? { annotations } : undefined
   }
   return {

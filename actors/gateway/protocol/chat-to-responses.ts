@@ -1,5 +1,6 @@
 // Serves an agent's chat request from a provider's Responses API. The provider stores nothing.
 import { usageOf } from './chat-to-messages.ts'
+import { annotationsOf, describeItem } from './part-details.ts'
 import { isPackedState, statePrefix } from './reasoning.ts'
 import type {
   ChatMessage,
@@ -94,8 +95,8 @@ function choiceOf({ output, incomplete_details: cut }: StreamEvent): {
       .map(({ text }) => text ?? '')
       .join(''),
   )
-  const annotations = parts
-    .flatMap((part) => (part as { annotations?: Json[] }).annotations ?? [])
+  const annotations = items
+    .flatMap(annotationsOf)
     .filter(({ type }) => type === 'url_citation')
     .map(({ type, ...url_citation }) => ({ type, url_citation }))
   const calls = items
@@ -133,9 +134,11 @@ function lastChunk(whole: StreamEvent): StreamEvent {
   return { choices: [{ delta: { ...message, content: null, tool_calls }, finish_reason }] }
 }
 
-/** `reply-parts.ts` describes the fields `starts_part` and `call_preview`. */
+/** `reply-parts.ts` describes the fields `starts_part`, `describes_part` and `call_preview`. */
 export function stream(): StreamEncoder {
   let text: 'none' | 'open' | 'ended' = 'none'
+  /** The latest message or reasoning. */
+  let open: { position: number | undefined; item: ResponseItem } = { position: undefined, item: {} }
   /** By position in the response's output. */
   const calls = new Map<number | undefined, { index: number; tool: string }>()
 
@@ -151,17 +154,34 @@ export function stream(): StreamEncoder {
     return call ? [chunkOf({ call_preview: { ...call, text: json } })] : []
   }
 
+  const startChunks = () => [
+    chunkOf({ starts_part: true }),
+    chunkOf({ describes_part: describeItem(open.item, false) }),
+  ]
+
   return {
-    event({ type = '', delta, item, output_index: position, response: whole }) {
+    event({
+      type = '',
+      delta,
+      item: given,
+      output_index: position,
+      summary_index: summary,
+      response: whole,
+    }) {
+      const item = (given ?? {}) as ResponseItem
       switch (type) {
         case 'response.output_item.added':
-        case 'response.reasoning_summary_part.added': {
           if (text === 'open') text = 'ended'
-          const { type: kind, name: tool = '' } = (item ?? {}) as ResponseItem
-          if (kind !== 'function_call') return [chunkOf({ starts_part: true })]
-          calls.set(position, { index: calls.size, tool })
-          return previewChunks(position, '')
-        }
+          if (item.type === 'function_call') {
+            calls.set(position, { index: calls.size, tool: item.name ?? '' })
+            return [...previewChunks(position, ''), chunkOf({ describes_part: describeItem(item, false) })]
+          }
+          open = { position, item }
+          return startChunks()
+        case 'response.reasoning_summary_part.added':
+          return summary === 0 ? [] : startChunks()
+        case 'response.output_item.done':
+          return position === open.position ? [chunkOf({ describes_part: describeItem(item, true) })] : []
         case 'response.function_call_arguments.delta':
           return previewChunks(position, delta as string)
         case 'response.output_text.delta':

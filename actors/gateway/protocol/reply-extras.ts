@@ -1,5 +1,7 @@
 // Reads the reasoning, the citations and the images of a chat reply, in the dialects of the providers.
-export interface ChatSource {
+import type { PartDetails } from './part-details.ts'
+
+export interface ChatSource extends PartDetails {
   readonly url: string
   readonly title?: string
 }
@@ -21,7 +23,15 @@ export function reasoningOf(message: object): string {
 
 export function sourcesOf(message: object): ChatSource[] {
   return ((message as Extras).annotations ?? []).flatMap(({ url_citation: cited }) =>
-    cited ? [{ url: cited.url, ...(cited.title && { title: cited.title }) }] : [],
+    cited
+      ? [
+          {
+            url: cited.url,
+            ...(cited.title && { title: cited.title }),
+            ...(cited.providerMetadata && { providerMetadata: cited.providerMetadata }),
+          },
+        ]
+      : [],
   )
 }
 

@@ -6,7 +6,7 @@ import { chatTransport, connect } from 'troupe/client'
 import type { UIMessage } from '@ai-sdk/react'
 import type { AgentChatTransport } from 'troupe/client'
 
-type Message = UIMessage<{ waitingFor: string | null }>
+type Message = UIMessage<{ waitingFor?: string | null; shortenedTurns?: number }>
 
 const client = connect()
 const root = createRoot(document.querySelector('main') ?? document.body)
@@ -24,13 +24,14 @@ function Chat({ transport, earlier }: { transport: AgentChatTransport; earlier: 
     void sendMessage({ text: form.get('text') as string, files: attachment.current?.files ?? [] })
   return (
     <>
-      {messages.map(({ id, role, parts }) => (
+      {messages.map(({ id, role, parts, metadata }) => (
         <article key={id} className={role}>
           {parts.map((part, index) => {
             if (part.type === 'text') return <p key={index}>{part.text}</p>
             if (part.type === 'file') return <small key={index}>{part.filename}</small>
             return part.type === 'dynamic-tool' && <code key={index}>{part.toolName}</code>
           })}
+          {metadata?.shortenedTurns && <small>The agent saw only excerpts of the oldest messages.</small>}
         </article>
       ))}
       {waitingFor && (

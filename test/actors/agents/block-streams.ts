@@ -1,5 +1,5 @@
 // Writes a reply's blocks as the events of each provider API. A block is `{ type, pieces, name, cites }`, where the type
-// is `text`, `reasoning` or `call`.
+// is `text`, `reasoning` or `call`. Reasoning without pieces has only its encrypted state.
 const source = { url: 'https://example.com/', title: 'A' }
 const citation = { ...source, start_index: 0, end_index: 1 }
 const usage = { input_tokens: 10, output_tokens: 5 }
@@ -25,9 +25,13 @@ function* messages(blocks) {
   for (const [index, { type, pieces, name, cites }] of blocks.entries()) {
     const [content_block, kind, field] = {
       text: [{ type: 'text', text: '' }, 'text_delta', 'text'],
-      reasoning: [{ type: 'thinking', thinking: '' }, 'thinking_delta', 'thinking'],
+      reasoning: [
+        pieces.length > 0 ? { type: 'thinking', thinking: '' } : { type: 'redacted_thinking', data: 'state' },
+        'thinking_delta',
+        'thinking',
+      ],
       call: [
-        { type: 'tool_use', id: crypto.randomUUID(), name, input: {} },
+        { type: 'tool_use', id: crypto.randomUUID(), name, input: {}, caller: { type: 'direct' } },
         'input_json_delta',
         'partial_json',
       ],
@@ -37,7 +41,7 @@ function* messages(blocks) {
     const cited = { type: 'web_search_result_location', ...source, cited_text: 'x', encrypted_index: 'e' }
     if (cites) yield change({ type: 'citations_delta', citation: cited })
     for (const piece of pieces) yield change({ type: kind, [field]: piece })
-    if (type === 'reasoning') yield change({ type: 'signature_delta', signature: 's' })
+    if (content_block.type === 'thinking') yield change({ type: 'signature_delta', signature: `s${index}` })
     yield { type: 'content_block_stop', index }
   }
   yield { type: 'message_delta', delta: { stop_reason: hasCalls(blocks) ? 'tool_use' : 'end_turn' }, usage }
@@ -48,28 +52,36 @@ function* responses(blocks) {
   const response = { id: crypto.randomUUID(), created_at: 1, model: 'm', output: [] }
   yield { type: 'response.created', response }
   for (const [output_index, { type, pieces, name, cites }] of blocks.entries()) {
-    const [id, text] = [crypto.randomUUID(), pieces.join('')]
+    const [id, text] = [`${type}_${output_index}_${hasCalls(blocks)}`, pieces.join('')]
     const annotations = cites ? [{ type: 'url_citation', ...citation }] : []
     const [kind, item, content] = {
       text: [
         'output_text',
-        { type: 'message', role: 'assistant' },
+        { type: 'message', role: 'assistant', phase: hasCalls(blocks) ? 'commentary' : 'final_answer' },
         { content: [{ type: 'output_text', text, annotations }] },
       ],
       reasoning: [
         'reasoning_summary_text',
         { type: 'reasoning' },
-        { summary: [{ type: 'summary_text', text }] },
+        {
+          summary: pieces.map((piece) => ({ type: 'summary_text', text: piece })),
+          encrypted_content: `state of ${id}`,
+        },
       ],
       call: [
         'function_call_arguments',
-        { type: 'function_call', call_id: id, name, arguments: '' },
+        { type: 'function_call', call_id: crypto.randomUUID(), name, arguments: '' },
         { arguments: text },
       ],
     }[type]
-    const place = { item_id: id, output_index, content_index: 0, summary_index: 0 }
+    const place = { item_id: id, output_index, content_index: 0 }
     yield { type: 'response.output_item.added', output_index, item: { id, ...item } }
-    for (const delta of pieces) yield { type: `response.${kind}.delta`, ...place, delta }
+    for (const [summary_index, delta] of pieces.entries()) {
+      const at = { ...place, summary_index }
+      if (type === 'reasoning') yield { type: 'response.reasoning_summary_part.added', ...at }
+      yield { type: `response.${kind}.delta`, ...at, delta }
+      if (type === 'reasoning') yield { type: 'response.reasoning_summary_part.done', ...at }
+    }
     for (const annotation of annotations)
       yield { type: 'response.output_text.annotation.added', ...place, annotation }
     response.output.push({ id, ...item, ...content, status: 'completed' })

@@ -5,6 +5,7 @@ import { createOpenAI } from '@ai-sdk/openai'
 import { Chat } from '@ai-sdk/react'
 import {
   convertToModelMessages,
+  dynamicTool,
   stepCountIs,
   streamText,
   toUIMessageStream,
@@ -19,11 +20,21 @@ import { eventually } from '../../support/readiness.ts'
 import { streamBlocks } from './block-streams.ts'
 import { startChatApp, streamDeltas } from './chat-app.ts'
 
-let app, script, seen, convert
+let app, script, seen, convert, afterValue
 const apis = ['chat', 'responses', 'messages']
 const inputSchema = z.object({ city: z.string().default('Oslo'), days: z.number().default(3) })
 const tools = {
-  echo: { ...tool({ inputSchema, execute: (input) => input }), title: 'Echo' },
+  echo: { ...tool({ inputSchema, execute: (input) => input }), title: 'Echo', metadata: { icon: 'sun' } },
+  loose: dynamicTool({ inputSchema, execute: () => 1 }),
+  count: tool({
+    inputSchema,
+    async *execute({ city }) {
+      for (const value of ['Error: none yet', { city }]) {
+        yield value
+        await afterValue(value)
+      }
+    },
+  }),
   large: tool({ inputSchema, execute: () => ({ text: 'é'.repeat(120_000) }) }),
   card: tool({ inputSchema, execute: () => ({ number: 'PRIVATE' }), toModelOutput: (call) => convert(call) }),
 }
@@ -36,6 +47,11 @@ const agents = [
   ),
   defineAgent('small', { ...base, contextLengthMax: 2_000, recalls: true }),
   defineAgent('parent', { ...base, tools: { clerk: agentTool(clerk, 'Pays.') } }),
+  defineAgent('reserved', {
+    ...base,
+    body: z.object({ model: z.string() }),
+    prepareStep: ({ body }) => body,
+  }),
   clerk,
 ]
 
@@ -52,7 +68,7 @@ beforeEach(() => {
 })
 afterAll(() => app?.close())
 
-const ignored = /^(id|toolCallId|sourceId|providerExecuted|citations|\w*[pP]roviderMetadata)$/
+const ignored = /^(id|toolCallId|sourceId|providerExecuted)$/
 const comparable = ({ messages }) =>
   JSON.parse(JSON.stringify(messages, (key, value) => (ignored.test(key) ? undefined : value)))
 const chatOf = async (type, key) => (await app.open(type, key)).chat
@@ -68,43 +84,101 @@ const imageOf = (bytes, fill) => ({
   url: `data:image/png;base64,${Buffer.alloc(bytes, fill).toString('base64')}`,
 })
 
-test.for(apis)('has the parts of streamText in their order, also after a reload: %s', async (api) => {
+async function preliminaryIn(chat, value) {
+  const find = () =>
+    comparable(chat)
+      .at(-1)
+      .parts.find(({ preliminary }) => preliminary)
+  await eventually(() => expect(find()?.output).toEqual(value))
+  return find()
+}
+
+test.for(apis)('has the parts of streamText live, in a second tab and after a reload: %s', async (api) => {
   const settings = { baseURL: app.providerUrl, apiKey: 'test' }
   const model = (api === 'messages' ? createAnthropic : createOpenAI)(settings)[api](api)
   const sendMessages = async ({ messages }) => {
-    const prompt = await convertToModelMessages(messages)
-    const { stream } = streamText({ model, tools, prompt, maxOutputTokens: 100, stopWhen: stepCountIs(3) })
+    // The SDK's providers refuse some text files that an agent takes.
+    const prompt = await convertToModelMessages(
+      Array.from(messages, (one) => ({ ...one, parts: one.parts.filter(({ type }) => type !== 'file') })),
+    )
+    const { stream } = streamText({
+      model,
+      tools,
+      prompt,
+      providerOptions: { openai: { store: false } },
+      maxOutputTokens: 100,
+      stopWhen: stepCountIs(3),
+    })
     return toUIMessageStream({ tools, stream, sendSources: true, generateMessageId: () => 'answer' })
   }
   const pieces = fc.array(fc.constantFrom('Да', ' so\n', '🙂'), { minLength: 1, maxLength: 3 })
   const text = fc.record({ type: fc.constant('text'), pieces, cites: fc.boolean() })
-  const reasoning = fc.record({ type: fc.constant('reasoning'), pieces })
+  const reasoning = fc.record({ type: fc.constant('reasoning'), pieces: fc.oneof(pieces, fc.constant([])) })
   const call = fc.record({
     type: fc.constant('call'),
     name: fc.constantFrom(...Object.keys(tools)),
     pieces: fc.constantFrom(['{}'], ['{"city":"Ro', 'me"}'], ['{"days":1,', '"city":""}']),
   })
   const blocksOf = (...kinds) => fc.array(fc.oneof(...kinds), { minLength: 2, maxLength: 5 })
-  const replies = fc.tuple(blocksOf(text, reasoning, call), blocksOf(text, reasoning))
-  const property = fc.asyncProperty(replies, async (steps) => {
+  // The SDK runs a reply's calls at once, so the values of two generators would have no fixed order.
+  const replies = fc.tuple(
+    blocksOf(text, reasoning, call).filter(
+      (blocks) => blocks.filter(({ name }) => name === 'count').length < 2,
+    ),
+    blocksOf(text, reasoning),
+  )
+  const files = fc.subarray([
+    imageOf(10, 1),
+    { ...imageOf(90_000, 2), filename: 'large.png' },
+    {
+      type: 'file',
+      filename: 'a.csv',
+      mediaType: 'text/csv',
+      url: 'data:text/csv;charset=utf-8;base64,YTti',
+    },
+    { type: 'file', filename: 'a.md', mediaType: '', url: 'data:application/octet-stream;base64,IyBh' },
+  ])
+  const property = fc.asyncProperty(replies, files, async (steps, attached) => {
     const key = crypto.randomUUID()
     const [chat, oracle] = [await chatOf(api, key), new Chat({ transport: { sendMessages } })]
+    let second, resumed
+    const intermediate = new Map([
+      [chat, []],
+      [oracle, []],
+    ])
     for (const one of [chat, oracle]) {
       const left = [...steps]
-      script = (_, response) => streamBlocks(api, response, left.shift(), () => one === chat && sleep(4))
-      await one.sendMessage({ text: 'Well?' })
+      script = async (_, response) => {
+        second ??= await chatOf(api, key)
+        resumed ??= second.resumeStream()
+        return streamBlocks(api, response, left.shift(), () => one === chat && sleep(4))
+      }
+      afterValue = async (value) => {
+        const part = await preliminaryIn(one, value)
+        intermediate.get(one).push(part)
+        if (one === chat) expect(await preliminaryIn(second, value)).toEqual(part)
+      }
+      await one.sendMessage({ text: 'Well?', files: attached })
       expect(one.error).toBeUndefined()
     }
-    // This part holds only the provider's metadata, such as the usage, which customers do not get.
+    await resumed
+    // This part holds only the model's name and usage, which are staff data.
     oracle.lastMessage.parts = oracle.lastMessage.parts.filter(
       ({ kind }) => kind !== 'anthropic.message_start',
     )
-    expect(comparable(chat)).toEqual(comparable(oracle))
-    expect(comparable(await chatOf(api, key))).toEqual(comparable(oracle))
+    for (const tab of [chat, second, await chatOf(api, key)])
+      expect(comparable(tab)).toEqual(comparable(oracle))
+    expect(intermediate.get(chat)).toEqual(intermediate.get(oracle))
   })
+  const everyKind = [
+    ...[[], ['a', 'b']].map((words) => ({ type: 'reasoning', pieces: words })),
+    { type: 'text', pieces: ['c'], cites: true },
+    ...Object.keys(tools).map((name) => ({ type: 'call', name, pieces: ['{}'] })),
+  ]
   await fc.assert(property, {
     seed: Number(process.env.TEST_SEED ?? 1),
-    numRuns: Number(process.env.TEST_RUNS ?? 5),
+    examples: [[[everyKind, everyKind.slice(0, 3)], []]],
+    numRuns: 1 + Number(process.env.TEST_RUNS ?? 5),
     endOnFailure: true,
   })
   expect(JSON.stringify(seen)).not.toMatch(/PRIVATE|reasoning_summary/)
@@ -267,4 +341,69 @@ test("shows the text of the model's refusal, also after a reload", async () => {
   await chat.sendMessage({ text: 'Well?' })
   for (const { lastMessage } of [chat, await chatOf('chat', 'refusal')])
     expect(lastMessage.parts[1]).toEqual({ type: 'text', text: 'I cannot', state: 'done' })
+})
+
+test("shows a generator's latest value after a reload, and does not leave it as the result of a stopped call", async () => {
+  const gate = Promise.withResolvers()
+  afterValue = (value) => value.city && gate.promise
+  script = callOnce('count')
+  const { chat, transport } = await app.open('chat', 'generator')
+  const answered = chat.sendMessage({ text: 'Count' })
+  const part = await preliminaryIn(chat, { city: 'Oslo' })
+  const reloaded = await chatOf('chat', 'generator')
+  const resumed = reloaded.resumeStream()
+  expect(await preliminaryIn(reloaded, { city: 'Oslo' })).toEqual(part)
+  await transport.stop()
+  gate.resolve()
+  await Promise.all([answered, resumed])
+  expect(chat.lastMessage.parts[1].state).toBe('output-error')
+  for (const tab of [reloaded, await chatOf('chat', 'generator')])
+    expect(comparable(tab)).toEqual(comparable(chat))
+})
+
+test('keeps the attachments of archived turns and the marks of shortened turns through a reload', async () => {
+  const { chat, client } = await app.open('small', 'archive')
+  const url = `data:text/plain;base64,${btoa('word '.repeat(140_000))}`
+  const files = [{ type: 'file', filename: 'a.txt', mediaType: 'text/plain', url }]
+  for (const text of ['a', 'b', 'c', 'd']) await chat.sendMessage({ text, files })
+  expect(chat.lastMessage.metadata).toEqual({ shortenedTurns: 3 })
+  const reloaded = await app.open('small', 'archive')
+  const earlier = await reloaded.transport.earlierMessages()
+  expect(earlier).toHaveLength(4)
+  expect(comparable({ messages: [...earlier, ...reloaded.chat.messages] })).toEqual(comparable(chat))
+  const { id: messageId } = chat.messages.at(-2)
+  await chat.sendMessage({ text: 'Without the file', messageId })
+  await expect(client.entity('small', 'archive').ask('history', { file: `0:${messageId}` })).rejects.toThrow(
+    'has no file',
+  )
+})
+
+test.for([200_000, 900_000])(
+  'stores a file of %i bytes once, however often it is answered',
+  async (bytes) => {
+    const key = `once ${bytes}`
+    const { chat, client } = await app.open('chat', key)
+    const agent = client.entity('chat', key)
+    const reference = async () =>
+      (await agent.ask('history', { file: `0:${(await agent.ask('history')).turns[0].id}` })).reference
+    await chat.sendMessage({ files: [imageOf(bytes, 1)] })
+    const first = await reference()
+    expect(first).toContain(';upload,')
+    for (const tab of [chat, await chatOf('chat', key)]) {
+      await tab.regenerate()
+      expect([tab.error, await reference()]).toEqual([undefined, first])
+    }
+  },
+)
+
+test.for(['responses', 'messages'])('withholds the state of reasoning that is not shown: %s', async (api) => {
+  script = (_, response) =>
+    streamBlocks(api, response, [
+      { type: 'reasoning', pieces: [] },
+      { type: 'text', pieces: ['Yes'] },
+    ])
+  const { chat, client } = await app.open('reserved', api)
+  await chat.sendMessage({ text: 'Well?' }, { body: { model: api } })
+  expect(chat.lastMessage.parts.map(({ type }) => type)).toEqual(['step-start', 'text'])
+  expect(JSON.stringify(await client.entity('reserved', api).ask('history'))).not.toContain('state')
 })

@@ -109,6 +109,8 @@ test('ends with the same messages as streamText, also after a reload', async () 
     toUIMessageStream({
       tools: { look },
       sendSources: true,
+      messageMetadata: ({ part }) =>
+        part.type === 'finish' && part.finishReason === 'length' ? { isTruncated: true } : undefined,
       stream: streamText({
         model,
         tools: { look },
@@ -213,6 +215,7 @@ test('gives the model a 10 MB PDF at each question, and refuses a larger one', a
   const file = fileOf('application/pdf', Buffer.alloc(10 * 2 ** 20, '%PDF-1.7 abcd'))
   await (await app.open('plain', 'pdf')).chat.sendMessage({ text: 'Read', files: [file] })
   const { chat } = await app.open('plain', 'pdf')
+  expect(chat.messages[0].parts[0].url === file.url).toBe(true)
   await chat.regenerate()
   await chat.sendMessage({ text: 'And?' })
   expect(chat.error).toBeUndefined()
@@ -351,15 +354,19 @@ test('removes the later turns when a refused message is edited', async () => {
   expect(textsOf((await app.open('plain', 'refused')).chat)).toEqual(['One', 'Fine', 'Two', 'Fine'])
 })
 
-test('refuses an edit that keeps only some files of the same name', async () => {
+test('an edit that keeps only some files of the same name needs their content', async () => {
   script = () => 'Fine'
   const first = await app.open('plain', 'names')
   await first.chat.sendMessage({ files: [fileOf('image/png', 'A'), fileOf('image/png', 'B')] })
   const { chat } = await app.open('plain', 'names')
   const [{ id, parts }] = chat.messages
   expect(parts).toHaveLength(2)
-  await chat.sendMessage({ files: [parts[1]], messageId: id })
+  await chat.sendMessage({ files: [{ ...parts[1], url: '' }], messageId: id })
   expect(chat.error.message).toContain('several files')
+  await chat.sendMessage({ files: [parts[1]], messageId: id })
+  expect(seen.at(-1).messages[1].content).toMatchObject([
+    { image_url: { url: fileOf('image/png', 'B').url } },
+  ])
 })
 
 test('cuts a title between characters', async () => {
