@@ -7,7 +7,6 @@ import { Bill } from './keys/bill.ts'
 import { KeyClient } from './keys/key-client.ts'
 import { keyStorePath } from './keys/key-store.ts'
 import { badResponse } from './protocol/errors.ts'
-import { originOf } from './protocol/foreign-history.ts'
 import { checkBounded, complexityOf, measureRequest, parseRequest, userOf } from './protocol/request.ts'
 import { typicalOutputTokens } from './providers/attempt.ts'
 import { countTokens } from './providers/count-tokens.ts'
@@ -238,12 +237,11 @@ export class Gateway {
         call,
         orderTargets(route, complexity, { ...bound, output: Math.min(bound.output, typicalOutputTokens) }),
         bill,
-      ).finally(() => {
-        const { attempt } = bill
-        return recorder?.end(
-          attempt?.response && { response: attempt.response, origin: originOf(attempt.target) },
-        )
+      ).catch(async (error: unknown) => {
+        await recorder?.end(bill.attempt)
+        throw error
       })
+      await recorder?.end(bill.attempt)
       if (cacheKey && copy !== undefined)
         this.cache.put(cacheKey, { text: copy + text, costUsd: bill.attemptCost / nanosPerUsd, semantic })
       return text

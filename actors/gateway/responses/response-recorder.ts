@@ -2,9 +2,10 @@
 // this node has crashed. So a stream's output is appended to a draft before it is sent. When the request ends, the
 // whole or partial response is stored, and the draft is deleted.
 import { withTimeout } from 'troupe'
+import { originOf } from '../protocol/foreign-history.ts'
 import { draftFrames, eventsIn, partialResponse } from './partial-response.ts'
 import type { AppContext } from 'troupe'
-import type { Json } from '../protocol/types.ts'
+import type { Attempt } from '../providers/attempt.ts'
 import type { Expanded, ResponseStore } from './response-store.ts'
 
 /** Text that arrives within this time shares one journal record. */
@@ -40,11 +41,12 @@ export class ResponseRecorder {
     if (isWithinText) await new Promise<void>((resolve) => void this.#host.clock.after(textBatchMs, resolve))
   }
 
-  /** `finished` is missing if the answer was stopped or broke off. Its `origin` names the target that wrote it. */
-  async end(finished?: { response: Json; origin: string }): Promise<void> {
+  /** The attempt has no response if the answer was stopped or broke off. */
+  async end(attempt: Attempt | undefined): Promise<void> {
     try {
-      const response = finished?.response ?? partialResponse(this.#delivered)
-      if (response) await this.#store.save(this.#request, response, this.#tenant, finished?.origin)
+      const response = attempt?.response ?? partialResponse(this.#delivered)
+      const origin = attempt?.response ? originOf(attempt.target) : ''
+      if (response) await this.#store.save(this.#request, response, this.#tenant, origin)
       if (this.#responseId !== undefined) this.#store.discardDraft(this.#responseId, this.#tenant)
     } catch (error) {
       // The answer is paid for, so it is delivered even if it cannot be stored.
