@@ -218,7 +218,10 @@ function partsOf(reply: Reply, stepId: string, turn: Turn, isTyped: boolean): St
 export function stepsOf(turn: Turn, isTyped: boolean): StepPart[][] {
   const replies = [...turn.replies]
   if (turn.draft || turn.draftParts) replies.push({ text: turn.draft, parts: turn.draftParts, calls: [] })
-  return replies.map((reply, step) => partsOf(reply, `${turn.id}/${step}`, turn, isTyped))
+  const steps = replies.map((reply, step) => partsOf(reply, `${turn.id}/${step}`, turn, isTyped))
+  // The SDK shows a step only with its first part, so an empty answer after a tool call adds none.
+  if (turn.status === 'completed' && steps.length > 1 && steps.at(-1)?.length === 0) steps.pop()
+  return steps
 }
 
 /** The SDK's `error` and finish reason do not survive a reload, so an answer also says here that it is incomplete. */

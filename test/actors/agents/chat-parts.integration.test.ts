@@ -407,3 +407,10 @@ test.for(['responses', 'messages'])('withholds the state of reasoning that is no
   expect(chat.lastMessage.parts.map(({ type }) => type)).toEqual(['step-start', 'text'])
   expect(JSON.stringify(await client.entity('reserved', api).ask('history'))).not.toContain('state')
 })
+
+test('has the same parts after a reload if the answer after a call is empty', async () => {
+  script = ({ messages }) => (messages.at(-1).role === 'tool' ? '' : { tool: 'echo', input: {} })
+  const chat = await chatOf('chat', 'empty')
+  await chat.sendMessage({ text: 'Well?' })
+  expect(comparable(await chatOf('chat', 'empty'))).toEqual(comparable(chat))
+})
