@@ -25,10 +25,6 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
       'Healing grew a pool without consent, which could overload its dependency.',
     ],
     [
-      'test/actors/healing/loop.integration.test.ts: escalates when actions hang',
-      'A broken sensor opened no incident, so nobody learned that its value was not watched.',
-    ],
-    [
       'test/actors/identity/single-sign-on.test.ts: a login has the roles',
       'Quotation marks were not escaped in the HTML of login pages.',
     ],
