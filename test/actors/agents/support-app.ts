@@ -8,6 +8,12 @@ const send = {
   parameters: { type: 'object' },
   run: ({ hangs }) => (hangs ? new Promise(() => {}) : 'Sent'),
 }
-const support = defineAgent('support', { model: 'm', instructions: 'Help.', tools: { send } })
+// The context holds about 60 short turns, so that a test reaches the digest and the archive.
+const support = defineAgent('support', {
+  model: 'm',
+  instructions: 'Help.',
+  tools: { send },
+  contextLengthMax: 3_000,
+})
 
 export const app = defineApp({ name: 'shop', requires: ['gateway'], entities: [support] })

@@ -7,6 +7,10 @@ import { releaseFolder } from '../../support/programs.ts'
 import { startStrictProvider } from '../gateway/strict-providers.ts'
 
 const previous = releaseFolder('6582be52')
+/** What only later releases put in the view of a finished turn. */
+const laterFields = new Set(['parts', 'outcome', 'isDeclared', 'approval', 'shortenedTurns'])
+const withoutLaterFields = (value) =>
+  JSON.parse(JSON.stringify(value, (key, item) => (laterFields.has(key) ? undefined : item)))
 
 test.skipIf(previous === undefined)(
   '0.2.0 reads all that is written before finalizing',
@@ -77,7 +81,7 @@ test.skipIf(previous === undefined)(
     const written = await stored()
 
     await restart(previous)
-    expect(await stored()).toEqual(written)
+    expect(await stored()).toEqual(withoutLaterFields(written))
     expect(await owner.retrieve(second.id)).toEqual(second)
     await say('Back')
     const third = await owner.create(after(second, 'Three'))
