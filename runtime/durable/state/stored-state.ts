@@ -15,6 +15,12 @@ import type { Replay } from './replay.ts'
 /** An entity without events repeats its timers and keys in a `whole` record only after this many records, or bytes of state. */
 const betweenWholes = { records: 64, bytes: 262_144 }
 
+/**
+ * A snapshot at passivation is skipped if it is larger than both of these. Otherwise a large entity that is used now
+ * and then would write its whole state for every few events.
+ */
+const earlySnapshot = { bytesMax: 32_768, bytesPerRecordMax: 512 }
+
 /** Null if the entity is left out of its index; undefined if the index has to find the fields by a replay. */
 export type NotedFields = IndexFields | null | undefined
 
@@ -118,8 +124,12 @@ export class StoredState {
   /** Writes a snapshot if at least `recordsMin` records are new, and the state in memory is the durable one. */
   snapshot(recordsMin: number): void {
     const { seq, owner } = this.log
-    if (this.#isSnapshotDue(seq, recordsMin) && owner.gate?.isClosed !== true)
-      this.#captureSnapshot(seq, owner.deliveryState.capture())?.()
+    if (!this.#isSnapshotDue(seq, recordsMin) || owner.gate?.isClosed === true) return
+    const { snapshotEvery, spec } = this.#cell.definition
+    const records = this.#recordsSinceSnapshot(seq)
+    const isOptional = records < snapshotEvery && spec.snapshots?.deletesEvents !== true
+    const bytesMax = Math.max(earlySnapshot.bytesMax, records * earlySnapshot.bytesPerRecordMax)
+    this.#captureSnapshot(seq, owner.deliveryState.capture(), isOptional ? bytesMax : Infinity)?.()
   }
 
   /** Encodes a snapshot if one is due at this record. @returns a function to call once the record is durable */
@@ -167,7 +177,11 @@ export class StoredState {
     )
   }
 
-  #captureSnapshot(seq: number, deliveryState: Commit | undefined): (() => void) | undefined {
+  #captureSnapshot(
+    seq: number,
+    deliveryState: Commit | undefined,
+    bytesMax = Infinity,
+  ): (() => void) | undefined {
     const { log, snapshotSeq } = this
     const { isAtomic, spec } = this.#cell.definition
     if (log.isReleased || log.fatalFault !== undefined || snapshotSeq === 'forgotten') return undefined
@@ -179,6 +193,10 @@ export class StoredState {
     this.snapshotSeq = seq
     try {
       const encoded = log.encode(seq, { state: this.current(), ...deliveryState })
+      if (encoded.byteLength > bytesMax) {
+        this.snapshotSeq = snapshotSeq
+        return undefined
+      }
       const body = seq === log.seq ? encoded : Uint8Array.from(encoded)
       return () => {
         if (this.snapshotSeq !== 'forgotten')

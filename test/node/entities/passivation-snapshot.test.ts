@@ -134,3 +134,21 @@ test('snapshots on passivation in a worker thread', async () => {
   expect(records.at(-1)).toBe(`snapshot ${snapshotOnSleepMin}`)
   expect(await ada.ask('coins')).toEqual({ owner: 'ada', coins: snapshotOnSleepMin })
 })
+
+test('a large entity that sleeps often writes snapshots in proportion to its events', async () => {
+  await using node = await startTestNode()
+  const book = defineActor('book', {
+    state: () => ({ text: 'x'.repeat(50_000), reads: 0 }),
+    events: { read: (state) => void state.reads++ },
+    on: { read: (self) => self.persist('read'), reads: ({ state }) => state.reads },
+  })
+  node.entities(book, { idleMs: 1_000 })
+  const snapshots = new Set()
+  for (let visit = 0; visit < 25; visit++) {
+    for (let count = 0; count < 10; count++) await node.entity(book, 'a').ask('read')
+    await node.advance(10_000)
+    snapshots.add((await node.runtime.host.durability.journal.head('book/a')).snapshotSeq)
+  }
+  expect([...snapshots]).toEqual([0, 100, 200])
+  expect(await node.entity(book, 'a').ask('reads')).toBe(250)
+})
