@@ -34,6 +34,7 @@ export class BodyCodec implements CommitCodec {
 
   encode(commit: Commit, attempt: string): Uint8Array {
     const row = this.#row(commit, attempt)
+    if (mayBeUnreadable(commit)) checkReadable(row, attempt)
     const { bytes } = this.#encoder.encode(row, row.length)
     if (bytes.byteLength > recordBytesMax) throw tooLarge(bytes.byteLength, attempt)
     return bytes
@@ -115,6 +116,28 @@ export class BodyCodec implements CommitCodec {
   /** Normalizes each payload separately, so it has the same depth limit as a message. */
   #admit(payload: unknown, attempt: string): unknown {
     return this.#encoder.admit(payload, attempt)
+  }
+}
+
+/** Names, keys and times come from an app, which may pass any value. The common commits skip the full check. */
+function mayBeUnreadable({ timers, sent, events, replies }: Commit): boolean {
+  return (
+    (timers ?? sent) !== undefined || events?.some(lacksName) === true || replies?.some(lacksName) === true
+  )
+}
+
+function lacksName(row: readonly unknown[]): boolean {
+  return typeof row[0] !== 'string'
+}
+
+/** A record that the reader refuses would keep its actor from ever loading again. */
+function checkReadable(row: readonly unknown[], attempt: string): void {
+  try {
+    parseCommit(row)
+  } catch (error) {
+    throw new Fault('payload-unencodable', `Cannot ${attempt}: ${describeThrown(error).message}`, {
+      hint: 'Pass names and keys as strings, and times as numbers of milliseconds.',
+    })
   }
 }
 

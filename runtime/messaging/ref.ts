@@ -75,6 +75,7 @@ export class LocalRef implements Ref {
   }
 
   tell(name: string, payload?: unknown, options?: TellOptions): void {
+    if (typeof name !== 'string') throw nameInvalid(this.path)
     const host = this.#host
     const cell = this.#cell
     const cause = host.current ?? contextMessage()
@@ -101,6 +102,7 @@ export class LocalRef implements Ref {
     const host = this.#host
     const cause = host.current ?? contextMessage()
     try {
+      if (typeof name !== 'string') throw nameInvalid(this.path)
       const timeoutMs = timeoutOf(options)
       if (host.isStrict) checkPayload(host, `ask "${this.path}" for "${name}"`, payload)
       const retryKey = host.hasGates ? gateOf(cause)?.keyFor?.([this.path, name, payload]) : undefined
@@ -120,6 +122,7 @@ export class LocalRef implements Ref {
   }
 
   stream(name: string, payload?: unknown, options?: StreamOptions): AsyncGenerator<never, void> {
+    if (typeof name !== 'string') throw nameInvalid(this.path)
     const host = this.#host
     if (host.isStrict) checkPayload(host, `stream "${name}" from "${this.path}"`, payload)
     const header = headerFor(host.current ?? contextMessage(), options)
@@ -136,6 +139,7 @@ export class LocalRef implements Ref {
   }
 
   async offer(message: string, data?: unknown, options?: OfferOptions): Promise<void> {
+    if (typeof message !== 'string') throw nameInvalid(this.path)
     const host = this.#host
     const timeoutMs = timeoutOf(options)
     if (host.isStrict) checkPayload(host, `offer "${this.path}" "${message}"`, data)
@@ -453,4 +457,10 @@ export function checkEncodable(host: Host, attempt: string, payload: unknown): v
       hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances cannot be serialized.',
     })
   }
+}
+
+function nameInvalid(path: string): Fault {
+  return new Fault('message-unknown', `Cannot send to "${path}": the name of the message is not a string`, {
+    hint: 'Pass the name first, and then the payload.',
+  })
 }

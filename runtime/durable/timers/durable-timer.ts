@@ -112,6 +112,10 @@ function checkMessage(cell: Cell, attempt: string, { key, name }: TimerMessage):
 function checkTime(attempt: string, { delayMs, periodMs }: TimerSchedule, catchUp: unknown): void {
   const min = periodMs === undefined ? 0 : 1
   const ms = periodMs ?? delayMs
+  if (typeof (ms ?? 0) !== 'number')
+    throw new Fault('timer-invalid', `${attempt}: its time is not a number`, {
+      hint: 'Give the time in milliseconds, such as Number(text) or date.getTime() - Date.now().',
+    })
   if (!(ms >= min && ms <= durableDelayMsMax)) {
     throw new Fault(
       'timer-invalid',
