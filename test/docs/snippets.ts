@@ -80,7 +80,14 @@ export class Snippets implements Disposable {
       include,
     }
     const file = this.write('tsconfig.json', JSON.stringify(configuration))
-    const { code, output, errors } = await runProgram('tsc', ['--pretty', 'false', '-p', file])
+    const tsc = join(root, 'node_modules/typescript/bin/tsc')
+    const { code, output, errors } = await runProgram(process.execPath, [
+      tsc,
+      '--pretty',
+      'false',
+      '-p',
+      file,
+    ])
     const found = linesOf(output + errors)
     return code === 0 || found.length > 0 ? found : [`the compiler ended with ${code}`]
   }
