@@ -6,13 +6,20 @@ import { describeThrown } from '../../runtime/thrown.ts'
 import { decodeFile } from '../commands/validate-input.ts'
 import type { Environment } from './settings.ts'
 
+/** Matches each line, or several for a quoted value. Captures the name, the quoted value, its quote and the rest. */
+const entries = /^[ \t]*(?:(?:export +)?([\w.-]+)[ \t]*=[ \t]*((["'`])[^]*?\3)?)?(.*)/gm
+
 /** The file's variables that the process does not have already. @throws {Fault} `config-unreadable` */
 export function variablesIn(file: string): Environment {
   try {
     const text = decodeFile(readFileSync(file), file).replaceAll(/\r\n?/g, '\n')
     checkSyntax(text)
-    const all = parseEnv(text)
-    return Object.fromEntries(Object.entries(all).filter(([name]) => process.env[name] === undefined))
+    // Given the whole file, Node.js takes the next line as the value if only spaces follow a `=`.
+    // It also keeps `export` in the name of an empty variable.
+    const all = text
+      .matchAll(entries)
+      .flatMap(([entry]) => Object.entries(parseEnv(`${entry.trim().replace(/^export +/, '')}\n`)))
+    return Object.fromEntries(all.filter(([name]) => process.env[name] === undefined))
   } catch (error) {
     const message = Fault.is(error)
       ? error.message
@@ -25,7 +32,6 @@ export function variablesIn(file: string): Environment {
 
 /** Node.js skips the lines that it does not understand, and cuts a value at its second quotation mark. */
 function checkSyntax(text: string): void {
-  const entries = /^[ \t]*(?:(?:export +)?([\w.-]+)[ \t]*=[ \t]*((["'`])[^]*?\3)?)?(.*)/gm
   for (const { 1: name, 2: quoted, 4: rest = '', index } of text.matchAll(entries)) {
     if (/^\s*(#|$)/.test(rest)) continue
     if (name === undefined)

@@ -24,3 +24,10 @@ test.each([
   writeFileSync(join(folder.path, '.env'), text)
   expect(() => variablesIn(join(folder.path, '.env'))).toThrow(message)
 })
+
+test('an empty value does not take the next line', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-env-'))
+  const file = join(folder.path, '.env')
+  writeFileSync(file, 'TITLE= \nSECRET="a\n b "\n  # OLD=1\nexport CITY=\nSHOP= # none\nDRINK=tea')
+  expect(variablesIn(file)).toEqual({ TITLE: '', SECRET: 'a\n b ', CITY: '', SHOP: '', DRINK: 'tea' })
+})
