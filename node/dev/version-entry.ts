@@ -1,16 +1,13 @@
 // The process of one version under `troupe dev`. It imports Troupe in advance, and the app when it is told to.
-import { existsSync } from 'node:fs'
-import { enableCompileCache, registerHooks } from 'node:module'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { enableCompileCache } from 'node:module'
 import { inspect } from 'node:util'
 import { Fault } from '../../runtime/fault.ts'
 import { invariant } from '../../runtime/invariant.ts'
 import { Listener } from '../http/listener.ts'
 import { familyModule } from '../modules/families.ts'
+import { onImportedFile } from '../modules/imported-files.ts'
 import { registerModuleHooks } from '../modules/module-hooks.ts'
 import { warmUpCompiler } from '../modules/typescript/compile.ts'
-import { consultedFileListeners } from '../modules/typescript/consulted-files.ts'
-import { isProjectFile } from '../modules/typescript/source.ts'
 import { loadConfiguration } from '../service/configuration.ts'
 import { checkApps } from '../service/doctor/startup-checks.ts'
 import { devVariables } from '../service/env-file.ts'
@@ -43,44 +40,11 @@ function report(message: Report): void {
   if (process.connected) process.send?.(message)
 }
 
-function reportFile(url: unknown): void {
-  if (typeof url !== 'string' || !url.startsWith('file:') || url.includes('/node_modules/')) return
-  const path = fileURLToPath(url)
-  report({ type: 'file', path, stamp: stampOf(path) })
-}
-
-/** Reports this package.json, or else the nearest one above it. */
-function reportManifest(url: URL): void {
-  const above = new URL('../package.json', url)
-  if (existsSync(url)) reportFile(url.href)
-  else if (above.href !== url.href) reportManifest(above)
-}
-
-/** Includes files that are imported later, and those that do not exist yet. */
-function reportImports(): void {
-  consultedFileListeners.add((path) => reportFile(pathToFileURL(path).href))
-  registerHooks({
-    resolve(specifier, context, nextResolve) {
-      try {
-        const resolved = nextResolve(specifier, context)
-        reportFile(resolved.url)
-        // The package.json of a workspace decides which file its name refers to.
-        if (/^[\w@#][^:]*$/.test(specifier) && isProjectFile(resolved.url))
-          reportManifest(new URL('package.json', resolved.url))
-        return resolved
-      } catch (error) {
-        reportFile((error as { url?: unknown }).url)
-        throw error
-      }
-    },
-  })
-}
-
 /** Imports the apps and validates their configuration, without opening the data folder. */
 async function load(session: DevSession): Promise<undefined> {
   clearTimeout(warmUp)
   await preloaded
-  reportImports()
+  onImportedFile((path) => report({ type: 'file', path, stamp: stampOf(path) }))
   Object.assign(process.env, devVariables(session.envFile))
   const { settings, ...appConfig } = await loadConfiguration(session.flags, process.env)
   // One thread starts fastest, and strict mode reports the payloads that could not cross threads.

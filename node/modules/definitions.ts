@@ -234,7 +234,8 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
       hint: 'Name the files in it, one by one.',
     })
   }
-  const { name, message } = describeThrown(error)
+  const { name, message: fullMessage } = describeThrown(error)
+  const message = fullMessage.replace(/\nRequire stack:\n- (.*)[^]*/, ' imported from $1')
   // Imported lazily: it is rarely needed and would slow every thread's startup.
   const { placeOf } = await import('./load-place.ts')
   const place = await placeOf(error, url)
@@ -252,10 +253,10 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
 
 function importHint(message: string): string | undefined {
   if (message.includes('depend on compiler settings'))
-    return 'Deploy tsconfig.json and the files that it extends, or copy their settings into it.'
+    return 'Check that tsconfig.json and the files that it extends are deployed, and are valid.'
   if (/export named|Named export/.test(message))
     return 'Check the name. If it is a type, use "import type" or "export type".'
-  if (/^Cannot find package '(@\/|~)/.test(message))
+  if (/^Cannot find (package|module) '(@\/|~)/.test(message))
     return 'Check the path, and that a tsconfig.json with this alias in "paths" is in the folder of the file or above it.'
   return undefined
 }

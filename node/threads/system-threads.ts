@@ -1,4 +1,5 @@
 // Implements `Threads` with Node.js workers.
+import { shareCacheWithWorkers } from '../modules/typescript/cache.ts'
 import { startWithChannel } from '../platform/worker-channel.ts'
 import { starvedMs, withOwnHeapLimit, workerHeapMiB } from '../platform/worker-limits.ts'
 import { enableCompileCache, flushCompileCache, getCompileCacheDir } from 'node:module'
@@ -225,6 +226,7 @@ function startWorker(start: ThreadStart): Worker {
  */
 function cachedEnvironment(): NodeJS.ProcessEnv {
   enableCompileCache()
+  shareCacheWithWorkers()
   // Node.js writes the cache only on exit, which is too late for this worker.
   flushCompileCache()
   const directory = getCompileCacheDir()

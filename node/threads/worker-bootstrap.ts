@@ -5,6 +5,7 @@ import { trackTurns } from '../../runtime/context.ts'
 import { Bug } from '../../runtime/invariant.ts'
 import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
 import { openThreadWire } from '../../transports/thread/thread-wire-ends.ts'
+import { forwardImportedFiles } from '../modules/imported-files.ts'
 import { registerModuleHooks } from '../modules/module-hooks.ts'
 import { compilingListeners } from '../modules/typescript/compile.ts'
 import { onInterrupt } from '../platform/interrupts.ts'
@@ -38,6 +39,7 @@ export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>
     if (!containRejection(reason) && !inside.containUnowned(reason)) throw reason
   })
   registerModuleHooks()
+  forwardImportedFiles()
   // Only SystemThreads starts workers with this entry, and it gives them a ThreadStart.
   const start = workerData as ThreadStart
   Atomics.store(start.turns, 1, kernelThreadId())

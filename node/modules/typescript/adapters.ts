@@ -23,7 +23,7 @@ export function propertyAdapter(
     `import whole, * as found ${from}`,
     `export * ${from}`,
     `for (const name of ${quote(required)}) if (!(name in found || name in Object(whole)))`,
-    `  throw new SyntaxError(${quote(fileURLToPath(url))} + " has no export named '" + name + "'")`,
+    `  throw new SyntaxError(${quote(url.startsWith('file:') ? fileURLToPath(url) : url)} + " has no export named '" + name + "'")`,
     'const read = (name) => (name in found ? found[name] : whole?.[name])',
     ...names.map(
       (name, index) => `const v${index} = read(${quote(name)}); export { v${index} as ${quote(name)} }`,

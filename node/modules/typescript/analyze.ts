@@ -13,7 +13,7 @@ export interface ImportedNames {
   readonly doubtful: string[]
   /** Read from `import * as`. */
   readonly members: string[]
-  /** Whether there is an `import * as`, through which any name may be read. */
+  /** Whether there is an `import * as` or an `import()`, through which any name may be read. */
   hasNamespace?: boolean
   /** Read from the default import. */
   readonly defaultMembers: string[]
@@ -40,6 +40,8 @@ interface Uses {
   readonly exported: Set<string>
   readonly declared: Set<string>
   readonly members: Map<string, Set<string>>
+  /** The specifiers of `import()`. */
+  readonly dynamicImports: Set<string>
   /** Public class fields without an initializer. */
   readonly bareFields: Node[]
   /** Whether a class with `extends` has public fields. */
@@ -71,6 +73,7 @@ export function analyze(code: string): Analysis | undefined {
     namesFrom(node.source).doubtful.push(...node.specifiers.map(({ local }) => nameOf(local)))
     hasAmbiguousImports = true
   }
+  for (const [specifier, names] of imports) if (uses.dynamicImports.has(specifier)) names.hasNamespace = true
   const isFree = (name: string): boolean =>
     uses.read.has(name) && !uses.tested.has(name) && !imported.includes(name) && !uses.declared.has(name)
   return {
@@ -107,6 +110,7 @@ function usesIn(program: Program): Uses {
     exported: new Set(),
     declared: new Set(),
     members: new Map(),
+    dynamicImports: new Set(),
     bareFields: [],
     hasDerivedFields: false,
   }
@@ -134,6 +138,9 @@ function usesIn(program: Program): Uses {
     },
     ExportNamedDeclaration({ source, specifiers }) {
       if (!source) for (const { local } of specifiers) uses.exported.add(nameOf(local))
+    },
+    ImportExpression({ source }) {
+      if (source.type === 'Literal') uses.dynamicImports.add(nameOf(source))
     },
     UnaryExpression({ operator, argument }) {
       if (operator === 'typeof' && argument.type === 'Identifier') uses.tested.add(argument.name)

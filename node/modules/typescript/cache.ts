@@ -4,7 +4,10 @@ import { hash, randomUUID } from 'node:crypto'
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
 import module from 'node:module'
 import { join } from 'node:path'
+import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { packageVersion } from '../../version.ts'
+
+const folderKey = 'troupe:loader-cache'
 
 export function digestOf(text: string): string {
   return hash('sha256', text)
@@ -37,8 +40,21 @@ export function writeCache(key: string, value: unknown): void {
   }
 }
 
-function entryOf(key: string): string | undefined {
+/**
+ * Makes new workers use this thread's entries. Node.js names its cache folder after the flags of V8, which a service
+ * changes while it starts, so a worker would otherwise get another folder and compile every file again.
+ */
+export function shareCacheWithWorkers(): void {
+  const folder = cacheFolder()
+  if (folder !== undefined) setEnvironmentData(folderKey, folder)
+}
+
+function cacheFolder(): string | undefined {
   if (module.getCompileCacheDir() === undefined) module.enableCompileCache()
-  const folder = module.getCompileCacheDir()
+  return (getEnvironmentData(folderKey) as string | undefined) ?? module.getCompileCacheDir()
+}
+
+function entryOf(key: string): string | undefined {
+  const folder = cacheFolder()
   return folder && join(folder, `troupe-${digestOf(`${packageVersion()} ${key}`)}.json`)
 }

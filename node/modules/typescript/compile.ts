@@ -4,14 +4,14 @@
 // file keeps the function text that Node.js gives it, and only the other files go to the compiler.
 import { join } from 'node:path'
 import { analyze } from './analyze.ts'
-import { digestOf, fileStamp, readCache, writeCache } from './cache.ts'
-import { noteConsulted } from './consulted-files.ts'
+import { digestOf, readCache, writeCache } from './cache.ts'
+import { areCurrent, noteInputs } from './inputs.ts'
 import { lex } from './outline.ts'
 import { definesClassFields, emitsCommonJs, forgetProjects, projectOf } from './project.ts'
 import { stripTypes } from './source.ts'
 import { releasePrograms, transform } from './transform.ts'
 import type { Analysis } from './analyze.ts'
-import type { Inputs } from './transform.ts'
+import type { Inputs } from './inputs.ts'
 
 export interface CompiledModule extends Pick<Analysis, 'code' | 'imports' | 'commonJsNames'> {
   /** A script has neither imports nor exports, so its format depends on how it is loaded. */
@@ -34,11 +34,18 @@ export function compile(file: string, source: string): CompiledModule {
   const cached = readCache(file) as (CompiledModule & { readonly digest: string }) | undefined
   if (cached?.digest === digest && (cached.inputsKey === undefined || areUnchanged(cached.inputsKey)))
     return cached
-  for (const listener of compilingListeners) listener(true)
-  try {
+  return whileCompiling(() => {
     const compiled = stripped(file, source) ?? transformed(file, source)
     writeCache(file, { ...compiled, digest })
     return compiled
+  })
+}
+
+/** Runs work that may use the compiler, so that its time does not count as a stall of the thread. */
+export function whileCompiling<T>(work: () => T): T {
+  for (const listener of compilingListeners) listener(true)
+  try {
+    return work()
   } finally {
     for (const listener of compilingListeners) listener(false)
   }
@@ -92,7 +99,7 @@ function store(inputs: Inputs): string {
   const key = digestOf(JSON.stringify(inputs))
   if (checkedInputs.get(key) !== true) {
     writeCache(key, inputs)
-    for (const file of Object.keys(inputs)) noteConsulted(file)
+    noteInputs(inputs)
     checkedInputs.set(key, true)
   }
   return key
@@ -100,9 +107,9 @@ function store(inputs: Inputs): string {
 
 function areUnchanged(key: string): boolean {
   if (!checkedInputs.has(key)) {
-    const inputs = Object.entries((readCache(key) ?? {}) as Inputs)
-    for (const [file] of inputs) noteConsulted(file)
-    checkedInputs.set(key, inputs.length > 0 && inputs.every(([file, stamp]) => fileStamp(file) === stamp))
+    const inputs = readCache(key) as Inputs | undefined
+    noteInputs(inputs ?? {})
+    checkedInputs.set(key, inputs !== undefined && areCurrent(inputs))
   }
   return checkedInputs.get(key) === true
 }

@@ -5,6 +5,7 @@ import type * as AcornWalk from 'acorn-walk'
 import type * as CommonJsLexer from 'cjs-module-lexer'
 import type * as ModuleLexer from 'es-module-lexer'
 import type * as GetTsconfig from 'get-tsconfig'
+import type * as Json5 from 'json5'
 import type * as TypeScript from 'typescript-api'
 
 interface Libraries {
@@ -13,6 +14,7 @@ interface Libraries {
   'cjs-module-lexer': typeof CommonJsLexer
   'es-module-lexer': typeof ModuleLexer
   'get-tsconfig': typeof GetTsconfig
+  json5: typeof Json5
   /** TypeScript 6, whose compiler is JavaScript and so runs inside a hook on every system. */
   'typescript-api': typeof TypeScript
 }

@@ -11,6 +11,7 @@ import { lex } from './outline.ts'
 import {
   definesClassFields,
   expectsCompiler,
+  inheritProject,
   packageTypeOf,
   projectOf,
   warnOfUnknownFields,
@@ -83,7 +84,9 @@ function withoutDeclaredFields(file: string, code: string): string {
 function commonJsExports(file: string, code: string, seen = new Set([file])): string[] {
   const { exports = [], stars = [] } = lex(code) ?? {}
   const inherited = stars.flatMap((star) => {
-    const target = findSource(star, file) ?? module.createRequire(file).resolve(star)
+    const ownSource = findSource(star, file)
+    if (ownSource !== undefined) inheritProject(ownSource, file)
+    const target = ownSource ?? module.createRequire(file).resolve(star)
     if (seen.has(target) || !/\.[cm]?[jt]sx?$/.test(target)) return []
     const source = readSource(target)
     return commonJsExports(

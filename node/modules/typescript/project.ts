@@ -29,12 +29,26 @@ const reportedProblems = new Set<string>()
 const packageTypes = new Map<string, 'module' | 'other'>()
 const byFolder = new Map<string, Project>()
 const byConfigFile = new Map<string, Project>()
+/** For a source file, the configuration file of the module that first imported it. */
+const importerConfigs = new Map<string, string>()
 
-/** Uses the nearest tsconfig.json, or the project that it refers to for this file, as in Vite's templates. */
+/**
+ * Uses the nearest tsconfig.json, or the project that it refers to for this file, as in Vite's templates. If none of
+ * them includes the file, it belongs to the project that imports it, as it does for tsc.
+ */
 export function projectOf(file: string): Project {
   const nearest = nearestProject(dirname(file))
-  if (nearest.references.length === 0 || nearest.includes(file)) return nearest
-  return nearest.references.map(projectAt).find((project) => project.includes(file)) ?? nearest
+  if (nearest.problem !== undefined || nearest.includes(file)) return nearest
+  const referenced = nearest.references.map(projectAt).find((project) => project.includes(file))
+  const importerConfig = importerConfigs.get(file)
+  return referenced ?? (importerConfig === undefined ? nearest : projectAt(importerConfig))
+}
+
+/** Gives a file the settings of its first importer, unless a project includes the file. */
+export function inheritProject(file: string, importer: string): void {
+  if (importerConfigs.has(file)) return
+  const { path } = projectOf(importer)
+  if (path !== undefined) importerConfigs.set(file, path)
 }
 
 /** Whether the file is written for a compiler or bundler, and not for Node.js itself. */
@@ -65,7 +79,11 @@ export function unknownSettings(file: string, syntax: string): Error {
 
 /** The value of `useDefineForClassFields`, whose default depends on the target. */
 export function definesClassFields(options: Project['options']): boolean {
-  return options.useDefineForClassFields ?? !/^es([356]|201\d|202[01])$/i.test(options.target ?? '')
+  return options.useDefineForClassFields ?? !lacksClassFields(options.target)
+}
+
+export function lacksClassFields(target: string | undefined): boolean {
+  return /^es([356]|201\d|202[01])$/i.test(target ?? '')
 }
 
 /** Without its settings, a deployed class may behave differently than it did in development. Warns once per project. */
@@ -129,6 +147,9 @@ function readProject(path: string): Project {
   const fileCache = new Map<string, string>()
   try {
     const config = parseTsconfig(path, fileCache)
+    for (const [file, text] of filesIn(fileCache)) checkSyntax(file, text)
+    const { target } = config.compilerOptions ?? {}
+    if (target && !/^es(\d+|next)$/i.test(target)) throw new Error(`"${target}" is not a valid target`)
     const matchFile = createFilesMatcher({ path, config }, process.platform === 'linux')
     const options = { ...earlierDefaults(dirname(path)), ...config.compilerOptions }
     // The library records under a symbol which of the extended files has set `paths`.
@@ -146,10 +167,26 @@ function readProject(path: string): Project {
   } catch (error) {
     return { ...unconfigured, path, problem: `${path} cannot be read: ${describeThrown(error).message}` }
   } finally {
-    // Only the keys of the library's cache tell which files it has read for `extends`.
-    for (const key of fileCache.keys()) {
-      const [, file] = /^readFileSync:(.+):utf8$/.exec(key) ?? []
-      if (file !== undefined && resolve(file) !== path) noteConsulted(resolve(file))
-    }
+    for (const [file] of filesIn(fileCache)) if (file !== path) noteConsulted(file)
+  }
+}
+
+/** Only the keys of the library's cache tell which files it has read for `extends`. */
+function* filesIn(fileCache: ReadonlyMap<string, string>): Generator<[file: string, text: string]> {
+  for (const [key, text] of fileCache) {
+    const [, file] = /^readFileSync:(.+):utf8$/.exec(key) ?? []
+    if (file !== undefined) yield [resolve(file), text]
+  }
+}
+
+/** The library skips what it does not understand, such as the markers of a merge conflict. */
+function checkSyntax(file: string, text: string): void {
+  if (text.includes('\0')) throw new Error(`the encoding of ${file} is not UTF-8`)
+  try {
+    // The brackets allow a file that has only comments.
+    library('json5').parse(`[${text}\n]`)
+  } catch (error) {
+    const { lineNumber } = error as { readonly lineNumber: number }
+    throw new Error(`there is a syntax error at ${file}:${lineNumber}`, { cause: error })
   }
 }

@@ -7,7 +7,7 @@ import { compile } from './compile.ts'
 import { compiledModules, nativeModules } from './module-kinds.ts'
 import { nativeGraph } from './native-graph.ts'
 import { isLoadedByOtherLoader, isRequire } from './other-loaders.ts'
-import { emitsCommonJs, expectsCompiler, projectOf } from './project.ts'
+import { emitsCommonJs, expectsCompiler, inheritProject, projectOf } from './project.ts'
 import { findSource, resolveLikeTypeScript } from './resolve.ts'
 import { isProjectFile, isTypeScript, readSource } from './source.ts'
 import type { ResolveFnOutput, ResolveHookSync } from 'node:module'
@@ -70,10 +70,19 @@ function markCompiled(url: string): void {
 function resolveInProject(specifier: string, parentUrl: string, resolve: NodeResolve): ResolveFnOutput {
   if (specifier.startsWith(unusedPrefix))
     return resolveUnused(specifier.slice(unusedPrefix.length), parentUrl, resolve)
-  const source = compiledModules.has(parentUrl) ? findSource(specifier, fileURLToPath(parentUrl)) : undefined
-  return source === undefined
-    ? resolveLikeTypeScript(specifier, parentUrl, resolve)
-    : resolve(pathToFileURL(source).href)
+  if (!compiledModules.has(parentUrl)) return resolveLikeTypeScript(specifier, parentUrl, resolve)
+  const importer = fileURLToPath(parentUrl)
+  const source = findSource(specifier, importer)
+  const resolved =
+    source === undefined
+      ? resolveLikeTypeScript(specifier, parentUrl, resolve)
+      : resolve(pathToFileURL(source).href)
+  if (isTypeScript(resolved.url) && !compiledModules.has(resolved.url)) {
+    const file = fileURLToPath(resolved.url)
+    // A package that is imported by its name keeps its own settings, if it has any.
+    if (source !== undefined || projectOf(file).path === undefined) inheritProject(file, importer)
+  }
+  return resolved
 }
 
 /**
@@ -111,6 +120,12 @@ function adapterFor(target: ResolveFnOutput, names: ImportedNames, parentUrl: st
   const { url, format } = target
   const all = [...names.required, ...names.doubtful, ...names.members]
   const isJson = format === 'json'
+  // The compiler does not read the types of Node.js, so it keeps a re-export of one of them.
+  if (
+    url.startsWith('node:') &&
+    names.doubtful.some((name) => !(name in (process.getBuiltinModule(url) ?? {})))
+  )
+    return propertyAdapter({ url, isJson }, names, false)
   if (all.length === 0 || !url.startsWith('file:') || !(isJson || isCommonJs(target))) return undefined
   const unwrapsDefault =
     !isJson &&

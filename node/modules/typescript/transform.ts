@@ -5,14 +5,13 @@
 import { dirname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { fileStamp } from './cache.ts'
+import { addFolder } from './inputs.ts'
 import { library } from './libraries.ts'
-import { definesClassFields, emitsCommonJs, unknownSettings } from './project.ts'
+import { definesClassFields, emitsCommonJs, lacksClassFields, unknownSettings } from './project.ts'
 import { reexportedSpecifiers, syntaxNeedsOf } from './syntax-needs.ts'
 import type * as TypeScript from 'typescript-api'
+import type { Inputs } from './inputs.ts'
 import type { Project } from './project.ts'
-
-/** The stamps of the other files that the compiler has read, by path. */
-export type Inputs = Record<string, string>
 
 export interface Transformed {
   /** Has an inline source map. */
@@ -52,6 +51,33 @@ export function transform(file: string, source: string, project: Project): Trans
     ? wholeProject(parsed, project, options)
     : singleFile(parsed, options)
   return { code: emit(program, file), isCommonJs, inputs }
+}
+
+/** The file with the code of an import, as the compiler resolves it. */
+export function resolveWithCompiler(
+  specifier: string,
+  importer: string,
+  project: Project,
+): string | undefined {
+  const ts = library('typescript-api')
+  const { outDir, rootDir } = project.options
+  const options = {
+    ...optionsFor(project, false),
+    ...ts.convertCompilerOptionsFromJson({ outDir, rootDir }, dirname(project.path ?? '.')).options,
+    configFilePath: project.path,
+    noDtsResolution: true,
+  }
+  const mode = emitsCommonJs(importer) ? ts.ModuleKind.CommonJS : ts.ModuleKind.ESNext
+  const { resolvedModule } = ts.resolveModuleName(
+    specifier,
+    importer,
+    options,
+    ts.sys,
+    undefined,
+    undefined,
+    mode,
+  )
+  return resolvedModule && resolve(resolvedModule.resolvedFileName)
 }
 
 function emit(program: TypeScript.Program, file: string): string {
@@ -107,6 +133,7 @@ function wholeProject(
           ts.sys,
           dirname(path),
         ).fileNames
+  for (const file of [path ?? root.fileName, ...included]) addFolder(inputs, dirname(file))
   const compilation = { program: ts.createProgram([root.fileName, ...included], options, host), inputs }
   wholeProjects.set(key, compilation)
   return compilation
@@ -139,11 +166,13 @@ function optionsFor(
 ): TypeScript.CompilerOptions {
   // Unlike `commonjs`, the `node` formats keep `import()`.
   const commonJs = /^node/i.test(options.module ?? '') ? 'nodenext' : 'commonjs'
+  // For these targets, tsc defines the fields in the constructor, where they can read parameter properties.
+  const emulatesFields = definesClassFields(options) && lacksClassFields(options.target)
   const json = {
     ...Object.fromEntries(Object.entries(options).filter(([name]) => relevantOption.test(name))),
     module: isCommonJs ? commonJs : 'preserve',
     // `esnext` would keep standard decorators, which Node.js cannot run.
-    target: 'es2024',
+    target: emulatesFields ? 'es2021' : 'es2024',
     useDefineForClassFields: definesClassFields(options),
     jsx: options.jsx === 'react' ? 'react' : 'react-jsx',
     lib: ['esnext'],

@@ -88,3 +88,14 @@ test.each([
   })
   expect(() => valueOf('troupe', project.folder, 'main.ts')).toThrow(message)
 })
+
+test('compiles decorator metadata again when a declaration file is added', () => {
+  using project = scratchProject({
+    'tsconfig.json': { compilerOptions: decorators },
+    'main.ts': `export let value; Reflect.metadata = (_, type) => { value = type.name }
+      class A { @(() => {}) id: Id }`,
+  })
+  expect(valueOf('troupe', project.folder, 'main.ts')).toBe('Object')
+  project.write({ 'types/id.d.ts': 'type Id = string' })
+  expect(valueOf('troupe', project.folder, 'main.ts')).toBe('String')
+})

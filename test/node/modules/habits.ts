@@ -9,6 +9,51 @@ const compiledDefault = { 'node_modules/old/index.js': 'exports.__esModule = tru
 const commonJs = { 'package.json': { type: 'commonjs' } }
 
 export const habits: Record<string, ProjectFiles> = {
+  'a folder whose main names the output': {
+    'main.ts': from('./a'),
+    'a/package.json': { main: 'b.js' },
+    'a/b.ts': seven,
+  },
+  'a package without main': { 'main.ts': from('lib'), 'node_modules/lib/index.ts': seven },
+  'a path inside a package, from CommonJS': {
+    ...commonJs,
+    ...settings({ module: 'commonjs' }),
+    'main.ts': from('lib/src/a'),
+    'node_modules/lib/src/a.ts': seven,
+  },
+  'subpath imports that name an old build': {
+    'package.json': { type: 'module', imports: { '#a': './dist/a.js' } },
+    ...settings({ rootDir: 'src', outDir: 'dist' }),
+    'main.ts': from('./src/b'),
+    'src/b.ts': "export { seven } from '#a'",
+    'src/a.ts': seven,
+    'dist/a.js': 'export const seven = 6',
+  },
+  'a shared file outside the folder of tsconfig.json': {
+    'main.ts': from('./server/a'),
+    'server/tsconfig.json': { compilerOptions: { target: 'es2020' } },
+    'server/a.ts': "export * from '../shared/b'",
+    'shared/b.ts': 'class A { n = 7 }; class B extends A { n!: number }; export const seven = new B().n',
+  },
+  'a file that a referenced project imports but does not include': {
+    'tsconfig.json': { files: [], references: [{ path: './server.json' }] },
+    'server.json': { files: ['main.ts'], compilerOptions: { paths: { '@/*': ['./*'] } } },
+    'main.ts': from('@/a'),
+    'a.ts': "export * from '@/b'",
+    'b.ts': seven,
+  },
+  'a defined field that reads a parameter property': {
+    ...settings({ target: 'es2020', useDefineForClassFields: true }),
+    'main.ts':
+      'class A { b = this.a + 1; constructor(public a: number) {} }; export const value = new A(6).b',
+  },
+  'a type of Node.js that is exported again': {
+    'main.ts': "export { Readable, ReadableOptions } from 'stream'; export const value = 7",
+  },
+  'JSON that is imported in both ways': {
+    'main.ts': "import a from './a.json'; export const value = a.b + (await import('./a.json')).c",
+    'a.json': { b: 3, c: 4 },
+  },
   'no extension': { 'main.ts': from('./a.service'), 'a.service.ts': seven },
   'a default interface that is exported again': {
     'main.ts': "export { default as Shape, seven as value } from './a'",

@@ -95,6 +95,19 @@ test.each<[ProjectFiles, RegExp]>([
     { 'main.ts': '@a class A {}', 'tsconfig.json': { extends: './gone.json' } },
     /tsconfig\.json cannot be read.*gone/,
   ],
+  [
+    { 'main.ts': '@a class A {}', 'tsconfig.json': '{\n<<<<<<< HEAD\n}' },
+    /syntax error at .*tsconfig\.json:2/,
+  ],
+  [{ 'main.ts': '@a class A {}', 'tsconfig.json': '{\0}\0' }, /not UTF-8/],
+  [
+    { 'main.ts': '@a class A {}', 'tsconfig.json': { compilerOptions: { target: '2020' } } },
+    /not a valid target/,
+  ],
+  [
+    { 'main.ts': "import './a.cts'; export let value", 'a.cts': "import './gone'" },
+    /gone' imported from .*a\.cts/,
+  ],
 ])('reports the mistake in %j', async (files, message) => {
   using project = projectWith(files)
   await expect(project.values()).rejects.toThrow(message)
@@ -184,4 +197,36 @@ test('a worker that compiles a module for a handler has not stalled', async () =
     place: { thread: 1 },
   })
   expect(await ref.ask('value', undefined, { timeoutMs: 60_000 })).toBe(7)
+})
+
+test('a worker reports the files that dev must watch, and shares the cache after a change of V8 flags', () => {
+  const own = (path: string) => JSON.stringify(import.meta.resolve(`../../../${path}`))
+  using project = projectWith({
+    'app.ts': `import { defineActor } from 'troupe'
+      import { readCache } from ${own('node/modules/typescript/cache.ts')}
+      export const lazy = defineActor('lazy', { on: { read: (_, key) => import('./late').then(() => readCache(key)) } })`,
+    'late/index.ts': 'export {}',
+    'main.mjs': `import { setFlagsFromString } from 'node:v8'
+      import { startNode } from ${own('index.ts')}
+      import { onImportedFile } from ${own('node/modules/imported-files.ts')}
+      import { writeCache } from ${own('node/modules/typescript/cache.ts')}
+      writeCache(import.meta.url, 'shared entry')
+      setFlagsFromString('--expose-gc')
+      const reported = new Promise((resolve) => onImportedFile((path) => {
+        if (path.startsWith(import.meta.dirname)) console.log(path)
+        if (/late.index/.test(path)) resolve()
+      }))
+      const node = await startNode({ threads: 1, load: ['app.ts'] })
+      const ref = await node.spawn(node.definitions.get('lazy'), { name: 'a', place: { thread: 1 } })
+      console.log(await ref.ask('read', import.meta.url, { timeoutMs: 30_000 }))
+      await reported
+      await node.stop()`,
+  })
+  const output = execFileSync(process.execPath, ['main.mjs'], {
+    cwd: project.folder,
+    encoding: 'utf8',
+    timeout: 60_000,
+  })
+  expect(output).toContain('shared entry')
+  for (const file of ['late.ts', 'late/index.ts']) expect(output).toContain(join(project.folder, file))
 })
