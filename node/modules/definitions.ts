@@ -235,7 +235,7 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
     })
   }
   const { name, message: fullMessage } = describeThrown(error)
-  const message = fullMessage.replace(/\nRequire stack:\n- (.*)[^]*/, ' imported from $1')
+  const message = fullMessage.replace(/\\nRequire stack:\\n- (.*?)(\\n- .*)?$/, ' imported from $1')
   // Imported lazily: it is rarely needed and would slow every thread's startup.
   const { placeOf } = await import('./load-place.ts')
   const place = await placeOf(error, url)

@@ -42,7 +42,7 @@ export function writeCache(key: string, value: unknown): void {
 
 /**
  * Makes new workers use this thread's entries. Node.js names its cache folder after the flags of V8, which a service
- * changes while it starts, so a worker would otherwise get another folder and compile every file again.
+ * changes after its start, so a later worker would otherwise get another folder and compile every file again.
  */
 export function shareCacheWithWorkers(): void {
   const folder = cacheFolder()
