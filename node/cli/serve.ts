@@ -53,7 +53,6 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   if (typeof nodeCount === 'number')
     return serveNodes(nodeCount, { ...flags, json: isJson }, settings, signal)
   const options = { ...serviceOptionsOf(settings, env), ...appConfig }
-  limitHeapGrowth()
   // A parent with an IPC channel owns this process; see local-process.ts.
   const stopRequested = Promise.race([signal.aborted || once(signal, 'abort'), once(process, 'disconnect')])
   const waiting = setTimeout(() => {
@@ -72,6 +71,8 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   process.send?.('up')
   // A service that is killed would otherwise never write it.
   flushCompileCache()
+  // This comes after the start, because V8 rejects all cached code once one of its flags has changed.
+  limitHeapGrowth()
   for (;;) {
     const failure = await serviceFailure(service, stopRequested)
     if (failure === undefined) break
