@@ -252,7 +252,7 @@ async function loadFault(file: string, url: string, error: unknown): Promise<Fau
 }
 
 function importHint(message: string): string | undefined {
-  if (message.includes('depend on compiler settings'))
+  if (message.includes('.json cannot be read'))
     return 'Check that tsconfig.json and the files that it extends are deployed, and are valid.'
   if (/export named|Named export/.test(message))
     return 'Check the name. If it is a type, use "import type" or "export type".'
