@@ -2,6 +2,7 @@
 // stays excluded both when it is renamed and when it is dropped and created again. The ids of a table's partitions
 // count as its own, so a partition stays excluded when it is detached.
 import { Fault } from 'troupe'
+import type { Layout } from './evolution.ts'
 import type { SourceTable, TableIdentity } from './source-tables.ts'
 
 export interface Exclusion {
@@ -133,6 +134,62 @@ export class Exclusions {
         (column === undefined || columns.some((each) => each.name === column.name)),
     )
     return found && `it may be a detached partition with the data of the excluded "${nameOf(found)}"`
+  }
+
+  /**
+   * Like `problemOfNewTable`, for a table that may have been created under an excluded name and then renamed. PostgreSQL
+   * records no former name, so this suspects every renamed table that was created while such a name may have been free.
+   * @param isFirstStart the tables are those among which the user has chosen, unless an excluded one is gone already
+   */
+  problemOfRenamedTable(
+    table: SourceTable,
+    all: readonly SourceTable[],
+    isFirstStart: boolean,
+  ): string | undefined {
+    if (!table.mayBeRenamed || this.#included.includes(table.name)) return undefined
+    const has = (name: string): boolean => table.columns.some((column) => column.name === name)
+    const found = this.all.find(({ table: excluded, column }) => {
+      if (excluded === undefined || excluded.id === table.id) return false
+      const holder = all.find(({ name }) => name === excluded.name)
+      if (holder !== undefined && holder.id < table.id && holder.ages.named > table.ages.created) return false
+      const original = all.find((each) => [each, ...each.partitions].some(({ id }) => id === excluded.id))
+      // The successor of a dropped table may have any columns.
+      if (original === undefined) return column === undefined || has(column.name) || table.hidden.length === 0
+      if (isFirstStart) return false
+      // The original was only moved aside, so its successor is known by having one of its columns besides the key.
+      if (column !== undefined) return has(column.name)
+      return original.columns.some(
+        ({ name }) =>
+          has(name) && (!original.key.includes(name) || original.key.length === original.columns.length),
+      )
+    })
+    return (
+      found &&
+      `it may have been created as "${found.table?.name}" and renamed, and so have the data of the excluded "${nameOf(found)}"`
+    )
+  }
+
+  /** Like `problemOfRenamedTable`, for a column that has appeared while an excluded one was dropped. */
+  problemOfNewColumn(
+    { id, name, columns, hidden }: SourceTable,
+    before: Layout | undefined,
+  ): string | undefined {
+    if (before === undefined) return undefined
+    const isNew = ({ number }: { number: number }): boolean => number > before.width
+    const added = columns.find(
+      (column) => isNew(column) && !this.#included.includes(`${name}.${column.name}`),
+    )
+    if (added === undefined) return undefined
+    const dropped = this.all.filter(
+      ({ table, column }) =>
+        table?.id === id &&
+        before.names.some(([, number]) => number === column?.number) &&
+        !hidden.some(({ number }) => number === column?.number),
+    )
+    const [first] = dropped
+    const count = new Set(dropped.map(({ column }) => column?.number)).size
+    if (first === undefined || hidden.filter(isNew).length >= count) return undefined
+    return `its new column "${name}.${added.name}" may be the excluded "${nameOf(first)}", recreated and renamed`
   }
 
   #add(exclusion: Exclusion): void {

@@ -212,10 +212,7 @@ export class Replica {
     if (snapshot === undefined) await this.#collectCopies()
     const marker = await mark(source.client)
     const walPosition = await source.walPosition()
-    this.#tables = await source.publishedTables(
-      this.#state.tables,
-      ({ id }) => this.#state.tables.length > 0 && !(id in this.#holders),
-    )
+    this.#tables = await source.publishedTables(this.#state.tables, ({ id }) => !(id in this.#holders))
     if (JSON.stringify(source.exclusions.all) !== JSON.stringify(this.#state.excluded ?? []))
       await this.#save(undefined, [])
     await this.#followNames()

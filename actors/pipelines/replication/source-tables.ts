@@ -83,9 +83,16 @@ export interface SourceTable extends TableIdentity {
   readonly heir: string | null
   /** The partitioned tables from which it may have been detached. See `mayBeDetachedFrom`. */
   readonly possibleParents: readonly Pick<TableIdentity, 'id' | 'name'>[]
+  /** It has changed its name, schema or owner, which the catalog does not tell apart. */
+  readonly mayBeRenamed: boolean
+  /** The transactions since it was created, and since it last may have been renamed. */
+  readonly ages: { readonly created: number; readonly named: number }
 }
 
-interface Found extends Pick<SourceTable, 'id' | 'name' | 'columns' | 'key' | 'width' | 'identity' | 'heir'> {
+interface Found extends Pick<
+  SourceTable,
+  'id' | 'name' | 'columns' | 'key' | 'width' | 'identity' | 'heir' | 'mayBeRenamed' | 'ages'
+> {
   readonly isPartitioned: boolean
   readonly isReadable: boolean
   readonly looksDetached: boolean | null
@@ -122,6 +129,7 @@ function labelsOf(table: string): string {
 }
 
 const attributes = 'pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped'
+/** A table's row type is renamed with the table, while the row of its dependency stays as it was created. */
 const select = `SELECT c.oid AS id, relname AS name, relkind = 'p' AS "isPartitioned",
     (SELECT r.oid FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid WHERE prrelid = c.oid AND pubname = $2) AS membership,
     relnatts AS width, relreplident AS identity, has_table_privilege(c.oid, 'SELECT') IS NOT FALSE AS "isReadable",
@@ -141,8 +149,11 @@ const select = `SELECT c.oid AS id, relname AS name, relkind = 'p' AS "isPartiti
         SELECT id, modifier FROM chain ORDER BY depth DESC LIMIT 1) base) AS columns,
     ARRAY(SELECT attname::text FROM pg_constraint, unnest(conkey) WITH ORDINALITY AS k (number, place), pg_attribute
       WHERE conrelid = c.oid AND contype = 'p' AND attrelid = c.oid AND attnum = number ORDER BY place) AS key,
+    NOT (row_type.xmin = creation.xmin AND row_type.cmin = creation.cmin) AS "mayBeRenamed",
+    json_build_object('created', age(creation.xmin), 'named', age(row_type.xmin)) AS ages,
     tree.parts, ${labelsOf('c.oid')} AS labels
-  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, LATERAL (
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_type row_type ON row_type.oid = c.reltype
+    LEFT JOIN pg_depend creation ON classid = 'pg_type'::regclass AND objid = c.reltype AND refobjid = c.oid AND deptype = 'i', LATERAL (
     WITH RECURSIVE tree (id, attached) AS (SELECT c.oid, NULL::text UNION ALL
       SELECT inhrelid, pg_inherits.xmin::text FROM pg_inherits JOIN tree ON inhparent = id WHERE c.relkind = 'p')
     SELECT array_agg(id) AS ids, json_agg(json_build_object('id', id::int8, 'attached', attached, 'file', part.relfilenode::int8,

@@ -11,6 +11,7 @@ import { checkExclusion, Exclusions } from './exclusions.ts'
 import type { Client } from 'pg'
 import type { Session } from '../connectors/postgres/session.ts'
 import type { SourceTable } from './source-tables.ts'
+import type { CopiedTable } from './target.ts'
 
 export interface SourceOptions {
   readonly url: string
@@ -191,15 +192,24 @@ export class Source implements AsyncDisposable {
     )
   }
 
-  async #tables(isNew: (table: SourceTable) => boolean): Promise<SourceTable[]> {
+  async #tables(
+    known: readonly CopiedTable[],
+    isNew: (table: SourceTable) => boolean,
+  ): Promise<SourceTable[]> {
     const { needsColumns, warn } = this.#options
     const tables = []
     const { exclusions } = this
-    for (const table of (await this.#describe(this.client)).filter((each) => !exclusions.matchTable(each))) {
+    const all = await this.#describe(this.client)
+    const isFirstStart = known.length === 0
+    const layouts = new Map(known.map(({ layout }) => [layout?.id, layout]))
+    const problemOfNew = (table: SourceTable): string | undefined =>
+      (isFirstStart ? undefined : exclusions.problemOfNewTable(table)) ??
+      exclusions.problemOfRenamedTable(table, all, isFirstStart)
+    for (const table of all.filter((each) => !exclusions.matchTable(each))) {
       const { name, from, columns, problem } = table
       const revealed =
         exclusions.problemOfPartitions(table) ??
-        (isNew(table) ? exclusions.problemOfNewTable(table) : undefined)
+        (isNew(table) ? problemOfNew(table) : exclusions.problemOfNewColumn(table, layouts.get(table.id)))
       if (revealed !== undefined)
         tables.push({
           ...table,
@@ -226,13 +236,13 @@ export class Source implements AsyncDisposable {
   /**
    * The current tables, after the publication has been made to hold exactly the streamed ones. An administrator's
    * publication selects the tables instead, and a `known` table that has left it has a problem.
-   * @param isNew whether the table has appeared since the replica's first start, and was never seen as a partition
+   * @param isNew whether the replica has never had the table, also not as a partition
    */
   async publishedTables(
-    known: readonly { name: string }[],
+    known: readonly CopiedTable[],
     isNew: (table: SourceTable) => boolean,
   ): Promise<SourceTable[]> {
-    const tables = await this.#tables(isNew)
+    const tables = await this.#tables(known, isNew)
     if (this.publication !== undefined)
       return tables.filter(({ name, isPublished }) => isPublished || known.some((each) => each.name === name))
     const { rows: surplus } = await this.client.query<{ name: string }>(

@@ -89,6 +89,34 @@ describe.skipIf(postgresBin() === undefined)('a replica', () => {
     expect(await sql(securedTables)).toEqual([{ names: 'a a1' }])
   })
 
+  test('holds back an excluded table or column that may have been recreated and renamed', async () => {
+    const { sql, follow } = await pair('recreated')
+    const renamed = (name: string, next: string) => `${create(name)} ALTER TABLE ${name} RENAME TO ${next};`
+    await follow(create('a') + create('b') + create('c'), { exclude: ['a', 'b.secret', 'c.secret'] })
+    // Each excluded name has had its table all along.
+    expect(await follow(renamed('x', 'x2'))).toBe(1)
+    await expect(follow(`DROP TABLE a; ${renamed('a', 'a2')} ${create('a')} ${create('y')}`)).rejects.toThrow(
+      'the excluded "a"',
+    )
+    await expect(follow('')).rejects.toThrow('the excluded "a"')
+    await follow('', { exclude: ['a2'] })
+    await expect(follow(`ALTER TABLE b RENAME TO b1; ${renamed('b', 'b2')}`)).rejects.toThrow(
+      'the excluded "b.secret"',
+    )
+    await follow('', { exclude: ['b2.secret'] })
+    await expect(
+      follow(
+        `ALTER TABLE c DROP secret; ALTER TABLE c ADD secret text DEFAULT 's'; ALTER TABLE c RENAME secret TO other`,
+      ),
+    ).rejects.toThrow('the excluded "c.secret"')
+    const revealed = `SELECT string_agg(table_name, ' ' ORDER BY table_name) AS names FROM information_schema.columns
+      WHERE table_schema = 'public' AND column_name IN ('secret', 'other')`
+    expect(await sql(revealed)).toEqual([{ names: 'x2 y' }])
+    await follow(renamed('z', 'z2'), { include: ['c.other', 'z2'] })
+    await follow('')
+    expect(await sql(revealed)).toEqual([{ names: 'c x2 y z2' }])
+  })
+
   test('moves row security with the rows, or pauses a table that has other policies', async () => {
     const { sql, follow } = await pair('holders')
     await follow(partitioned('a') + emptyParent('b') + emptyParent('c') + create('x') + create('y'))
