@@ -1,6 +1,7 @@
 // One attempt of a task in a real run: it fetches the inputs, does the work and stores the results.
 import { randomUUID } from 'node:crypto'
 import { Fault } from 'troupe'
+import { changeColumn, scan } from '../data/columns.ts'
 import { Workspace } from '../data/workspace.ts'
 import { openBatch } from '../storage/artifact-store.ts'
 import { resolveEndpoint, withDriver } from './endpoint.ts'
@@ -43,6 +44,8 @@ export interface TaskJob {
 export interface Outcome {
   output?: Batch | undefined
   rejected?: Batch | undefined
+  /** The rows that a source has read, or that a sink has written even if its rejected rows then fail it. */
+  transferred?: number | undefined
   checkpoint?: Checkpoint | undefined
   warnings?: readonly string[] | undefined
   fault?: FaultRecord | undefined
@@ -96,7 +99,11 @@ export async function runAttempt(
     })
     const rejected = await workspace.rejectedRows()
     outcome.rejected = await keep(rejected)
+    // The output of a sink is its input, which includes the rows that it has rejected.
+    if (task.write !== undefined)
+      outcome.transferred = (await rowCount(workspace, result.table)) - (rejected?.rows ?? 0)
     await checkRejected(task, workspace, rejected, result.toleratesRejected)
+    if (task.read !== undefined) outcome.transferred = await rowCount(workspace, result.table)
     outcome.output = await keep(result.table)
     outcome.checkpoint = result.checkpoint
     if (workspace.warnings.length > 0) outcome.warnings = workspace.warnings
@@ -108,6 +115,16 @@ export async function runAttempt(
     ).toJSON()
   }
   return outcome
+}
+
+/** The marker that begins a snapshot is not one of its rows. */
+async function rowCount(workspace: Workspace, table: Table | undefined): Promise<number> {
+  if (table?.columns.some(({ isCaptured }) => isCaptured === true) !== true) return table?.rows ?? 0
+  return Number(
+    await workspace.value(
+      `SELECT count(*) FROM ${scan(table)} WHERE ${changeColumn} IS DISTINCT FROM 'truncate'`,
+    ),
+  )
 }
 
 /** Confirms a position to a source or, without a position, frees what the source keeps for the task. */

@@ -124,6 +124,7 @@ export function schedule(pipeline: Pipeline, tasks: Tasks, isCancelled: boolean,
         endedMs: undefined,
         fault: undefined,
         rejected: undefined,
+        transferred: undefined,
       }
       changes[name] = { ...task, ...cleared, status: 'running', attempt: task.attempt + 1, startedMs: nowMs }
     }
@@ -176,13 +177,10 @@ export function resultOf(
   const entries = Object.entries(tasks)
   const rowsOf = (kind: 'read' | 'write'): number =>
     entries.reduce(
-      (sum, [name, { output }]) => sum + (pipeline.tasks[name]?.[kind] ? (output?.rows ?? 0) : 0),
+      (sum, [name, { output, transferred }]) =>
+        sum + (pipeline.tasks[name]?.[kind] ? (transferred ?? output?.rows ?? 0) : 0),
       0,
     )
-  // The output of a sink is its input, which includes the rows that it has rejected.
-  const refused = entries
-    .filter(([name, { output }]) => pipeline.tasks[name]?.write !== undefined && output !== undefined)
-    .reduce((sum, [, { rejected }]) => sum + (rejected?.rows ?? 0), 0)
   const isSuccess = entries.every(([, { status }]) => status === 'succeeded')
   const [name, failed] = entries.find(([, { status }]) => status === 'failed') ?? []
   const unsuccessful = isCancelled ? 'cancelled' : 'failed'
@@ -190,7 +188,7 @@ export function resultOf(
     number,
     status: isSuccess ? 'succeeded' : unsuccessful,
     rowsRead: rowsOf('read'),
-    rowsWritten: rowsOf('write') - refused,
+    rowsWritten: rowsOf('write'),
     rowsRejected: entries.reduce((sum, [, { rejected }]) => sum + (rejected?.rows ?? 0), 0),
     warnings: entries
       .flatMap(([task, { warnings = [] }]) => warnings.map((warning) => `${task}: ${warning}`))

@@ -67,14 +67,15 @@ test('sends each row once, and rejects the rows that accepts refuses', async () 
   await using service = await serveInProcess({ apps: [app] })
   const local = project({ 'in.csv': 'line,id,amount\n1,a,2\n2,a,2\n3,b,-1\n4,,1\n' })
   const write = { ...endpointOf(service), message: 'add', entityKey: 'id' }
-  for (const _ of [1, 2]) {
+  for (const rejectedMax of [0, 2]) {
     const run = await local.run({
       tasks: {
         a: { read: { path: 'in.csv' } },
-        b: { inputs: ['a'], rejectedMax: 2, write: { ...write, idempotencyKey: ['line'] } },
+        b: { inputs: ['a'], rejectedMax, write: { ...write, idempotencyKey: ['line'] } },
       },
     })
     expect(JSON.stringify(run)).toContain('2 rows were rejected')
+    expect(run).toMatchObject({ status: rejectedMax === 0 ? 'failed' : 'succeeded', rowsWritten: 2 })
     await local.write(write, [{ id: 'c', amount: 1 }], { loadId: 'same' })
   }
   expect((await local.read(endpointOf(service))).rows.slice(1)).toMatchObject([
@@ -122,7 +123,7 @@ test('follows fields that change their type, and refuses to continue a lost tabl
   const sync = (read = {}) => local.run(pipelineOf(read))
   await set('a', { age: 3, tags: [1] })
   expect(JSON.stringify((await validatePipeline(pipelineOf({}, 'age'))).issues)).toContain('key: [_key]')
-  await sync()
+  expect(await sync()).toMatchObject({ rowsRead: 1, rowsWritten: 1 })
   await set('a', { age: 'three' })
   await set('b', { tags: '12' })
   await sync()
