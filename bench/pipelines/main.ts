@@ -1,6 +1,6 @@
 // Pipelines against bare DuckDB, COPY, a bare replication client, Temporal and Airflow, and the accuracy of PII detection.
 import { cursorRun } from './cursor.ts'
-import { entityRuns } from './entities.ts'
+import { entityRuns, entitySink } from './entities.ts'
 import { toParquet } from './files.ts'
 import { taskOverhead } from './overhead.ts'
 import { piiAccuracy } from './pii.ts'
@@ -21,6 +21,7 @@ export const workloads: Workloads = {
   dialects: csvDialects,
   cursor: cursorRun,
   entities: entityRuns,
+  sink: entitySink,
   load: postgresLoad,
   cdc: changeCapture,
   overhead: taskOverhead,
