@@ -141,7 +141,7 @@ export const commands: readonly CliCommand[] = [
     summary: 'Print the rows of a data file as a pipeline reads them.',
     examples: ['pipeline preview orders.csv --format jsonl'],
     parameters: {
-      file: param.text('CSV, JSON, JSON Lines, Parquet, XLSX or SQLite file'),
+      file: param.text('CSV, JSON, JSON Lines, Parquet, XLSX, SQLite or DuckDB file'),
       format: param.option(
         param.choice('output format; default table', ['table', 'jsonl', 'json', 'csv'] as const),
       ),

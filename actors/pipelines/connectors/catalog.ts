@@ -100,6 +100,11 @@ const tableSink: Options = {
     summary: 'for upsert, the column whose highest value wins; default the cursor',
     scope: 'write',
   },
+  convert: {
+    type: 'list',
+    summary: 'the columns that may change their type although their values then lose their written form',
+    scope: 'write',
+  },
 }
 
 export const hasLoadRule = ({ options }: Connector): boolean => options['scope'] === tableSink['scope']
@@ -247,7 +252,7 @@ const builtIn: readonly Connector[] = [
       ...tableSink,
       parent,
     },
-    load: async () => (await import('./clickhouse.ts')).clickhouse,
+    load: async () => (await import('./clickhouse/driver.ts')).clickhouse,
   },
   {
     name: 's3',

@@ -20,9 +20,11 @@ export interface SinkOptions {
   readonly parent?: readonly string[] | undefined
   readonly scope?: Readonly<Record<string, string | number | boolean>> | undefined
   readonly version?: string | undefined
+  /** The columns whose type may change even if their values cannot stay as they were written. */
+  readonly convert?: readonly string[] | undefined
 }
 
-export interface LoadPlan extends Pick<SinkOptions, 'scope'> {
+export interface LoadPlan extends Pick<SinkOptions, 'scope' | 'convert'> {
   /** The rows replace all others in the scope. */
   readonly clears: boolean
   /** A stored row with a higher value stays. */
@@ -42,8 +44,8 @@ export interface LoadPlan extends Pick<SinkOptions, 'scope'> {
 export const loadsTable = '_troupe_loads'
 
 export async function planLoad(workspace: Workspace, table: Table, options: SinkOptions): Promise<LoadPlan> {
-  const { parent, key = [], version, scope = {} } = options
-  if (parent === undefined) return planRows(workspace, table, options)
+  const { parent, key = [], version, scope = {}, convert } = options
+  if (parent === undefined) return { ...(await planRows(workspace, table, options)), convert }
   const own = key.filter((name) => !parent.includes(name) && !Object.hasOwn(scope, name))
   if (own.length === 0 || parent.some((name) => !key.includes(name)))
     throw new Fault(
@@ -72,7 +74,8 @@ export async function planLoad(workspace: Workspace, table: Table, options: Sink
     )
   // Such values may be the parent's, or those of an only child that lacks its key.
   const others = table.columns.filter(
-    ({ name }) => ![...key, version, changeColumn, ...Object.keys(scope)].includes(name),
+    ({ name }) =>
+      ![...key, version, changeColumn, ...Object.keys(scope)].includes(name) && !name.startsWith('_parent_'),
   )
   const filled = others.map(
     ({ name }) => `if(${quoteName(name)} IS NULL, NULL, ${quoteText(quoteName(name))})`,
@@ -81,21 +84,26 @@ export async function planLoad(workspace: Workspace, table: Table, options: Sink
     `SELECT any_value(coalesce(${[...filled, 'NULL'].join(', ')})) FROM ${latest} WHERE NOT (${isKept.join(' OR ')})`,
   )
   if (dropped !== null)
-    workspace.warn(
-      `A row without ${nameList(own)} stands for a parent without children, so its ${dropped} is not written`,
+    throw new Fault(
+      'key-invalid',
+      `Cannot upsert: a row without ${nameList(own)} stands for a parent without children, but has a value for ${dropped}`,
+      {
+        hint: `If it is a child, choose a key that every child has. If the value is the parent's, select it as if(item IS NULL, NULL, ${dropped}).`,
+      },
     )
   const children = await workspace.table(`FROM ${latest} WHERE ${isKept.join(' OR ')}`)
   const repeated = await workspace.value(`SELECT concat_ws(', ', ${nameList(key)})
-    FROM (SELECT DISTINCT * FROM ${scan(children)}) GROUP BY ${nameList(key)} HAVING count(*) > 1 LIMIT 1`)
+    FROM ${scan(children)} GROUP BY ${nameList(key)} HAVING count(*) > 1 LIMIT 1`)
   if (repeated !== null)
-    throw new Fault('key-invalid', `Cannot upsert: different child rows have the key ${repeated}`, {
-      hint: 'Add their position in the list to the key. If a run can deliver a parent twice, set version.',
+    throw new Fault('key-invalid', `Cannot upsert: several child rows have the key ${repeated}`, {
+      hint: 'Add their position in the list to the key. If a run can deliver a parent twice, use SELECT DISTINCT and set version.',
     })
   const rows = await workspace.table(
     `SELECT DISTINCT ${nameList(version ? [...parent, version] : parent)} FROM ${latest}`,
   )
   return {
     ...(await planRows(workspace, withDeclarations(children, table.columns), options)),
+    convert,
     parents: { key: parent, rows },
   }
 }
@@ -103,7 +111,7 @@ export async function planLoad(workspace: Workspace, table: Table, options: Sink
 async function planRows(
   workspace: Workspace,
   table: Table,
-  { mode, key = [], parent, scope, version: versionName }: SinkOptions,
+  { mode, key = [], scope, version: versionName }: SinkOptions,
 ): Promise<LoadPlan> {
   if (mode !== 'upsert') return { clears: mode === 'replace', scope, key: [], rows: table }
   for (const name of key) requireColumn(table.columns, name)
@@ -128,11 +136,7 @@ async function planRows(
     )
   }
   const version = versionName === undefined ? undefined : requireColumn(table.columns, versionName)
-  if (repeats !== '0' && parent !== undefined)
-    workspace.warn(
-      `${repeats} child rows repeat the key ${nameList(key)} and are not written; to keep them, add their position in the list to the key`,
-    )
-  else if (repeats !== '0')
+  if (repeats !== '0')
     workspace.log(
       `${repeats} rows repeat a key; the ${version ? 'highest version' : 'last row'} of each key is written`,
     )

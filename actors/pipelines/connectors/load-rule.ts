@@ -85,8 +85,12 @@ export async function ruleOf(
   // Children that an HTTP source requests for each parent are always current.
   const isUnnested = given.parent?.some((name) => !name.startsWith('_parent_')) === true
   if (version === undefined && cursor !== undefined && isUnnested && hasVersions)
-    workspace.warn(
-      `Select ${quoteName(cursor)} too, or an outdated copy of a parent can replace or join its current child rows`,
+    throw new Fault(
+      'option-invalid',
+      'The child rows have no version, so an outdated copy of a parent could replace or join the current ones',
+      {
+        hint: `Select the parent's ${quoteName(cursor)} too. If it has another name here, give that as version.`,
+      },
     )
   if (version !== undefined) requireColumn(table.columns, version)
   return [table, { ...options, scope, key: [...key], version: key.has(version ?? '') ? undefined : version }]

@@ -5,21 +5,19 @@ import { dirname } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { setImmediate, setTimeout } from 'node:timers/promises'
 import { Fault } from 'troupe'
-import { familyOf, fitsNumber, instantType, isInteger, nameList, quoteName, scan } from '../data/columns.ts'
+import { familyOf, fitsNumber, instantType, isInteger, nameList, quoteName } from '../data/columns.ts'
 import { encodeValue } from '../data/records.ts'
 import { typeColumns } from '../data/typing.ts'
 import { cascadeRefused, conflictClause, checkNewTable, loadsTable, planLoad } from './load-plan.ts'
 import { claimScope, hasStaleParent, inScope, isStale, reportStale } from './load-rule.ts'
 import { project } from './projection.ts'
 import { valueInvalid } from './value-fit.ts'
-import { inferredComment, isValue } from './inferred-columns.ts'
-import { prepareColumns } from './untyped-columns.ts'
+import { prepareTarget } from './sqlite-columns.ts'
 import type { SQLInputValue } from 'node:sqlite'
 import type { ColumnPlan } from '../data/column-profile.ts'
 import type { Column, Table, TypeFamily } from '../data/columns.ts'
-import type { Workspace } from '../data/workspace.ts'
 import type { Cursor, Driver, TableSchema } from './connector.ts'
-import type { LoadPlan, SinkOptions } from './load-plan.ts'
+import type { SinkOptions } from './load-plan.ts'
 
 type ColumnInfo = { name: string; type: string; notnull: number; pk: number }
 type ForeignKeyInfo = { id: number; table: string; from: string; to: string | null }
@@ -81,7 +79,13 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     }
     if (options.mode === 'upsert' && columnsOf(database, options.table).length === 0)
       await checkNewTable(workspace, table)
-    await prepareTarget(workspace, database, options.table, plan)
+    const loaded = await prepareTarget(
+      workspace,
+      database,
+      options.table,
+      columnsOf(database, options.table),
+      plan,
+    )
     const targets = columnsOf(database, options.table)
     async function runForRows(sql: string, rows: Table): Promise<number> {
       let count = 0
@@ -124,7 +128,7 @@ export const sqlite: Driver<SinkOptions & { readonly path: string }> = {
     const insert = `INSERT INTO ${target} AS stored (${nameList(plan.rows.columns)}) ${row}`
     const written = await runForRows(
       `${insert} ${conflictClause(plan, isStale(plan, 'upsert', comparable))}`,
-      plan.rows,
+      loaded,
     )
     reportStale(workspace, plan, plan.rows.rows - written)
     await execWhenFree(database, 'COMMIT', workspace.signal)
@@ -279,82 +283,6 @@ function cursorFilter(cursor: Cursor | undefined, columns: readonly Column[]): [
   const isNumeric =
     isInteger(cursor.column.type) && /INT/i.test(findColumn(columns, cursor.column.name)?.type ?? '')
   return isNumeric ? [`WHERE ${name} >= ? OR ${name} IS NULL`, BigInt(cursor.value)] : ['']
-}
-
-/** SQLite has no comments on columns, so the marks are rows among the loads. */
-function prepareTarget(
-  workspace: Workspace,
-  database: DatabaseSync,
-  table: string,
-  plan: LoadPlan,
-): Promise<void> {
-  const existing = columnsOf(database, table)
-  const markOf = (name: string, comment?: string): string =>
-    `${comment === inferredComment ? 'inferred' : 'untyped'} ${nameList([table, name]).toLowerCase()}`
-  const marks = database.prepare(`SELECT 1 FROM ${loadsTable} WHERE id = ?`)
-  return prepareColumns(workspace, plan, {
-    existing: existing.map(({ name }) => name),
-    marked: existing
-      .filter(({ name, type }) => type === 'TEXT' && marks.get(markOf(name)))
-      .map(({ name }) => name),
-    inferred: new Map(
-      existing
-        .filter(({ name }) => marks.get(markOf(name, inferredComment)))
-        .map(({ name, type }) => [name, type]),
-    ),
-    typeOf: (column) => sqliteType(workspace, plan.rows, column),
-    hasValue: (name, ignored) =>
-      database
-        .prepare(`SELECT 1 FROM ${quoteName(table)} WHERE ${isValue(quoteName(name), ignored)}`)
-        .get() !== undefined,
-    retype: (column) => convert(column, 'NULL'),
-    converter: {
-      number: (value) => `troupe_digits(${value})`,
-      time: (value, minutes) =>
-        `datetime(substr(${value}, 1, 19), '${minutes} minutes') || '.' || substr(rtrim(substr(${value}, 21), 'Z') || '000000', 1, 6)`,
-      convert,
-    },
-    prepare: createColumns,
-    mark: (name, comment) =>
-      database.prepare(`INSERT OR IGNORE INTO ${loadsTable} (id) VALUES (?)`).run(markOf(name, comment)),
-  })
-
-  async function convert(column: Column, text: string): Promise<void> {
-    const [alter, name] = [`ALTER TABLE ${quoteName(table)}`, quoteName(column.name)]
-    const type = await sqliteType(workspace, plan.rows, column)
-    if (type === findColumn(existing, column.name)?.type) return
-    // SQLite's own cast keeps only 15 digits.
-    database.function('troupe_digits', { useBigIntArguments: true }, (value) =>
-      value === null ? null : String(value),
-    )
-    database.exec(`${alter} ADD _troupe_typed ${type};
-      UPDATE ${quoteName(table)} SET _troupe_typed = ${text} WHERE ${name} IS NOT NULL;
-      ${alter} DROP ${name}; ${alter} RENAME _troupe_typed TO ${name}`)
-  }
-
-  async function createColumns(): Promise<void> {
-    const added = []
-    for (const column of plan.rows.columns) {
-      if (findColumn(existing, column.name) !== undefined) continue
-      added.push(`${quoteName(column.name)} ${await sqliteType(workspace, plan.rows, column)}`)
-    }
-    if (existing.length > 0) {
-      for (const column of added) database.exec(`ALTER TABLE ${quoteName(table)} ADD COLUMN ${column}`)
-      return
-    }
-    if (plan.key.length > 0) added.push(`PRIMARY KEY (${nameList(plan.key)})`)
-    database.exec(`CREATE TABLE ${quoteName(table)} (${added.join(', ')})`)
-  }
-}
-
-async function sqliteType(workspace: Workspace, table: Table, { name, type }: Column): Promise<string> {
-  if (familyOf(type) === 'text' || familyOf(type) === 'json') return 'TEXT'
-  if (type === instantType) return 'TIMESTAMPTZ'
-  if (!/^(DECIMAL|UBIGINT)/.test(type)) return isInteger(type) ? 'INTEGER' : type
-  // SQLite keeps 15 digits of a decimal, unless TEXT is part of the type's name.
-  const digits = `regexp_replace(${quoteName(name)}::VARCHAR, '^-|\\.(\\d*?)0*$', '\\1', 'g')`
-  const length = Number(await workspace.value(`SELECT max(length(${digits})) FROM ${scan(table)}`))
-  return length > 15 ? type.replace(/^\w+/, 'DECIMAL_TEXT') : type
 }
 
 const isExact = (text: string): boolean =>

@@ -1,6 +1,15 @@
 // Finds the values that a database would round, wrap or shorten without an error.
 import { Fault } from 'troupe'
-import { familyOf, isInteger, quoteName, quoteText, scaleOf, scan, toText } from '../data/columns.ts'
+import {
+  digitsOf,
+  familyOf,
+  isInteger,
+  quoteName,
+  quoteText,
+  scaleOf,
+  scan,
+  toText,
+} from '../data/columns.ts'
 import type { Column, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 
@@ -35,8 +44,6 @@ function placesOf(text: string): string {
   const exponent = `coalesce(TRY_CAST(regexp_extract(${text}, '[eE]([-+]?\\d+)$', 1) AS INTEGER), 0)`
   return `length(rtrim(regexp_extract(${text}, '\\.(\\d*)', 1), '0')) - ${exponent}`
 }
-
-const digitsOf = (text: string): string => `trim(regexp_replace(${text}, '[eE][-+]?\\d+$|\\D', '', 'g'), '0')`
 
 const datePart = /^\s*\d+-\d+-\d/
 const offsetPart = /:[\d.]+ ?[-+][0:]*[1-9][\d:]*\s*$/

@@ -4,7 +4,7 @@ import { familyOf, fitsNumber, quoteName, scaleOf } from './columns.ts'
 import { DecimalSpelling } from './decimal-spelling.ts'
 import { notations } from './notations.ts'
 import { nullWords } from '../../shared/text/notations.ts'
-import type { TypeFamily } from './columns.ts'
+import type { NumberRange, TypeFamily } from './columns.ts'
 import type { Notation } from './notations.ts'
 
 /** What a source knows about a column before its values are examined. */
@@ -22,6 +22,10 @@ export interface ColumnPlan {
   readonly startsWithText?: boolean | undefined
   /** A value that the type must fit too. */
   readonly example?: string | undefined
+  /** Numbers that the type must fit too. */
+  readonly numbers?: NumberRange | undefined
+  /** A field has a number that a double might round, so a sample cannot decide its type. */
+  readonly hasExactNumber?: boolean | undefined
 }
 
 export interface Conventions {
@@ -55,6 +59,25 @@ export class ColumnProfile {
       if (this.#allows(notation, conventions)) this.#matches.set(notation, 0)
     }
     this.add(plan.example ?? null)
+    if (plan.numbers !== undefined) this.#addNumbers(plan.numbers)
+  }
+
+  #addNumbers({ wholeDigits, scale, hasExponent, fitsDouble, fitsBigint }: NumberRange): void {
+    if (hasExponent) this.add('1e+0')
+    this.#digits['.'] = { whole: wholeDigits, scale }
+    this.#fitsDouble = fitsDouble
+    this.#fitsBigint = fitsBigint
+  }
+
+  get numbers(): NumberRange {
+    const { whole: wholeDigits, scale } = this.#digits['.']
+    const hasExponent = this.#best()[0]?.type === 'DOUBLE'
+    return { wholeDigits, scale, hasExponent, fitsDouble: this.#fitsDouble, fitsBigint: this.#fitsBigint }
+  }
+
+  /** One of the values, as it was written. */
+  get example(): string {
+    return this.#firstValues.at(-1) ?? ''
   }
 
   /** Whether further values can change the result. */

@@ -34,8 +34,17 @@ export interface InferredField {
    * if their text cannot be restored from the typed values.
    */
   readonly spelling?: string | undefined
-  /** Set in the run that changes the kind. */
-  readonly former?: InferredField | undefined
+  readonly numbers?: NumberRange | undefined
+}
+
+/** All that the type of a column of numbers depends on. */
+export interface NumberRange {
+  readonly wholeDigits: number
+  readonly scale: number
+  /** Or a value is not finite. */
+  readonly hasExponent: boolean
+  readonly fitsDouble: boolean
+  readonly fitsBigint: boolean
 }
 
 export interface PostgresEnum {
@@ -129,6 +138,10 @@ export function toText({ name, type, trimsZeros, keepsPoint }: Column): string {
 export function withoutTrailingZeros(text: string): string {
   return `regexp_replace(${text}, '\\.0*$|(\\.\\d*[1-9])0+$', '\\1')`
 }
+
+/** SQL for the significant digits of a number's text. */
+export const digitsOf = (text: string): string =>
+  `trim(regexp_replace(${text}, '[eE][-+]?\\d+$|\\D', '', 'g'), '0')`
 
 /** The inverse of `toText`. */
 export function fromText(value: string, type: string): string {

@@ -1,8 +1,8 @@
 // What a source of records remembers about its fields, so that a run gives each field the type that one load of all
 // records so far would give it. When that type changes, sinks convert their earlier values: see inferred-columns.ts.
-import { nullWords } from '../../shared/text/notations.ts'
-import { quoteText } from './columns.ts'
-import type { ColumnPlan } from './column-profile.ts'
+import { isTime, plainSpelling, spellingOf, writtenText } from './field-spelling.ts'
+import { isBlank } from './notations.ts'
+import type { ColumnPlan, ColumnProfile } from './column-profile.ts'
 import type { Column, FieldKind, InferredField, TypeFamily } from './columns.ts'
 import type { Workspace } from './workspace.ts'
 
@@ -29,76 +29,87 @@ export function kindOfType(type: string): FieldKind {
   return kindsOfTypes.find(([pattern]) => pattern.test(type))?.[1] ?? 'text'
 }
 
-/** The groups are the date with the time of day, and the zone. */
-export const timeSpelling: RegExp =
-  /^(0000-00-00(?:[T ]00:00(?::00(?:\.0{1,9})?)?)?)( ?(?:Z|UTC|[-+][\d:]+))?$/
-
 export class FieldHistory {
-  /** By name in lower case. */
-  readonly #stored: ReadonlyMap<string, InferredField>
-  readonly #current: Map<string, InferredField>
+  /** The fields that have had a value, by the name of their column. */
+  readonly #fields = new Map<string, { type: string; inferred: InferredField }>()
 
   constructor(known: readonly Column[]) {
-    this.#current = new Map()
-    for (const { name, inferred } of known)
-      if (inferred)
-        this.#current.set(name.toLowerCase(), { kind: inferred.kind, spelling: inferred.spelling })
-    this.#stored = new Map(this.#current)
+    for (const { name, type, inferred } of known) if (inferred) this.#fields.set(name, { type, inferred })
   }
 
   /** Extends the plan for some values by what the earlier values of its field imply. */
   planOf(plan: ColumnPlan): ColumnPlan {
     const { name, type, families } = plan
-    const kind = this.#current.get(name.toLowerCase())?.kind
-    if (!hasValues(plan)) return plan
+    const known = this.#fields.get(name)
+    if (!hasValues(plan)) return { ...plan, fallback: known?.type }
+    const { kind, numbers } = known?.inferred ?? {}
     const text = { name, type: 'VARCHAR' }
     if (families === undefined) return kind === undefined || kind === kindOfType(type ?? '') ? plan : text
     // Otherwise a later number would turn the stored text "1.50" into 1.5.
     if (kind === undefined || kind === 'blank')
       return plan.startsWithText ? { ...plan, families: ['time'] } : plan
     const [family, example] = examples[kind] ?? []
-    return family === undefined ? text : { ...plan, families: [...families, family], example }
+    return family === undefined ? text : { ...plan, families: [...families, family], example, numbers }
   }
 
-  /** Records a column that was typed from the text `source` of `relation`. */
+  /** Records the columns that were typed from the text columns `c0`, `c1`, and so on of `relation`. */
   async add(
     workspace: Workspace,
-    plan: ColumnPlan,
-    type: string,
-    { relation, source, isBlank }: { relation: string; source: string; isBlank: boolean },
+    relation: string,
+    profiles: readonly ColumnProfile[],
+    columns: readonly Column[],
   ): Promise<void> {
-    if (!hasValues(plan)) return
-    const before = this.#current.get(plan.name.toLowerCase())
-    const aggregate = (sql: string): Promise<string | null> =>
-      workspace.value(`SELECT ${sql} FROM ${relation}`)
-    const holds = async (condition: string): Promise<boolean> =>
-      (await aggregate(`bool_and(${condition})`)) !== 'false'
-    let kind = kindOfType(type)
-    let spelling: string | undefined = 'plain'
-    if (kind === 'text') {
-      if (isBlank && (await holds(`${source} IN (${nullWords.map(quoteText).join(', ')})`))) kind = 'blank'
-    } else if (examples[kind]?.[0] === 'time') {
-      const zone = `regexp_extract(${source}, ':[\\d.]+( ?[-+][\\d:]+)$', 1)`
-      const pattern = `translate(left(${source}, length(${source}) - length(${zone})), '123456789', '000000000') || ${zone}`
-      const only = await aggregate(`if(min(${pattern}) = max(${pattern}), min(${pattern}), NULL)`)
-      spelling = timeSpelling.exec(only ?? '')?.[0]
-    } else if (type === 'DOUBLE' || plan.families?.includes('time')) {
-      // A double may have had an exponent, and strings among the values may have any form.
-      const isPlain = await holds(`regexp_full_match(${source}, 'true|false|-?\\d+(\\.\\d*[1-9])?')`)
-      if (!isPlain) spelling = undefined
+    const checks = []
+    for (const [index, profile] of profiles.entries()) {
+      const { plan } = profile
+      if (!hasValues(plan)) continue
+      const type = columns[index]?.type ?? 'VARCHAR'
+      const inferred = fieldOf(profile, type, this.#fields.get(plan.name)?.inferred)
+      const field = { type, inferred }
+      this.#fields.set(plan.name, field)
+      // Any other value has its text from JavaScript, which DuckDB prints alike.
+      const hasOwnText =
+        plan.families?.includes('time') === true ||
+        plan.hasExactNumber === true ||
+        inferred.numbers?.hasExponent === true
+      if (inferred.kind === 'blank')
+        checks.push({ field, condition: isBlank(`c${index}`), otherwise: textField })
+      else if (hasOwnText && inferred.kind !== 'text' && inferred.spelling !== undefined) {
+        const restored = writtenText(
+          isTime(inferred.kind) ? `c${index}` : `TRY_CAST(c${index} AS ${type})::VARCHAR`,
+          inferred,
+        )
+        const condition = `(${restored}) IS NOT DISTINCT FROM c${index}`
+        checks.push({ field, condition, otherwise: { ...inferred, spelling: undefined } })
+      }
     }
-    const isUniform = before === undefined || (before.kind === kind && before.spelling === spelling)
-    this.#current.set(plan.name.toLowerCase(), { kind, spelling: isUniform ? spelling : undefined })
+    if (checks.length === 0) return
+    const list = checks.map(({ condition }) => `bool_and(${condition})`)
+    const [results = []] = await workspace.query(`SELECT ${list.join(', ')} FROM ${relation}`)
+    for (const [index, { field, otherwise }] of checks.entries())
+      if (results[index] === 'false') field.inferred = otherwise
   }
 
   /** The column with what sinks and the next run need to know about its field. */
   describe(column: Column): Column {
-    const [stored, current] = [this.#stored, this.#current].map((all) => all.get(column.name.toLowerCase()))
-    if (current === undefined) return column
-    // Combining several files can change the type once more.
-    const kind = current.kind === 'blank' ? 'blank' : kindOfType(column.type)
-    return { ...column, inferred: { ...current, kind, former: stored?.kind === kind ? undefined : stored } }
+    const inferred = this.#fields.get(column.name)?.inferred
+    if (inferred === undefined || column.type === 'BLOB') return column
+    const kind = kindOfType(column.type)
+    if (kind === (inferred.kind === 'blank' ? 'text' : inferred.kind)) return { ...column, inferred }
+    // A declaration, or combining several files, has changed the type once more.
+    return { ...column, inferred: kind === 'text' ? textField : { kind } }
   }
+}
+
+const textField: InferredField = { kind: 'text', spelling: plainSpelling }
+
+/** What a field is according to a sample of its values. */
+function fieldOf(profile: ColumnProfile, type: string, before: InferredField | undefined): InferredField {
+  const kind = kindOfType(type)
+  if (kind === 'text') return profile.isOpen && profile.isEmpty ? { kind: 'blank' } : textField
+  const numbers = kind === 'number' ? profile.numbers : undefined
+  if (before === undefined) return { kind, spelling: spellingOf(kind, profile.example), numbers }
+  return { kind, spelling: before.kind === kind ? before.spelling : undefined, numbers }
 }
 
 function hasValues({ type, families }: ColumnPlan): boolean {

@@ -1,5 +1,5 @@
 // Adds to each notation the SQL that converts its values.
-import { notations as patterns } from '../../shared/text/notations.ts'
+import { notations as patterns, nullWords } from '../../shared/text/notations.ts'
 import { instantType, quoteText } from './columns.ts'
 import type { Notation as Pattern } from '../../shared/text/notations.ts'
 
@@ -22,4 +22,14 @@ function normalize({ type, formats, isLocal, decimal }: Pattern, value: string):
   if (type === 'DOUBLE') return `replace(${value}, ',', '.')`
   return `(if(regexp_matches(${value}, '[-−(]'), '-', '') ||
     replace(regexp_replace(${value}, '[^0-9${decimal}]', '', 'g'), ',', '.'))`
+}
+
+export function trimmed(source: string): string {
+  return `trim(${source}, ' \t\r\n\u00A0\u202F\u3000')`
+}
+
+/** DuckDB would turn `IN` into a join, which it evaluates for every row. */
+export function isBlank(source: string, words: readonly string[] = nullWords): string {
+  const pattern = quoteText(words.join('|').replaceAll('\\', '\\\\'))
+  return `(${source} IS NULL OR regexp_full_match(${trimmed(source)}, ${pattern}))`
 }

@@ -17,6 +17,7 @@ interface Field {
   readonly families: Set<TypeFamily>
   /** See `ColumnPlan`. */
   startsWithText?: boolean
+  hasExactNumber?: boolean
 }
 
 export class RecordWriter {
@@ -63,8 +64,9 @@ export class RecordWriter {
         )
       }
       column.families.add(family)
-      if (column.startsWithText === undefined && !nullWords.includes(text))
+      if (column.startsWithText === undefined && !nullWords.includes(text.trim()))
         column.startsWithText = family === 'text'
+      if (family === 'number' && typeof value !== 'number') column.hasExactNumber = true
       row[column.index] = text
     }
     this.#spool.add(row)
@@ -88,38 +90,21 @@ export class RecordWriter {
 
   /** @param origin the columns that the records were made from, whose numbers and bytes may be strings */
   finish(options: TypingOptions = {}, origin: readonly Column[] = []): Promise<Table> {
-    if (this.rows === 0) for (const { name } of options.previous ?? []) this.#column(name)
-    for (const name of Object.keys(options.types ?? {})) if (name !== '*') this.#column(name)
-    if (this.#columns.size === 0) this.#column(placeholderColumn)
-    const { previous = [] } = options
-    const wanted = Array.from(
-      this.#columns.keys(),
-      (key, index) => this.#knownName(key, previous) || `column${index + 1}`,
-    )
-    // Of two fields that differ only in case, the known one keeps its name.
-    const known = new Set(previous.map(({ name }) => name))
-    const order = [...wanted.entries()].toSorted(
-      ([, a], [, b]) => Number(known.has(b)) - Number(known.has(a)),
-    )
-    const names = new Map(
-      uniqueNames(order.map(([, name]) => name)).map((name, place) => [order[place]?.[0], name]),
-    )
-    const plans = Array.from(this.#columns, ([key, { index, families, startsWithText }]) => ({
-      ...planOf(names.get(index) ?? key, [...families], origin.find(({ name }) => name === key)?.type),
-      startsWithText,
-    }))
+    const fields = [...this.#columns.keys()]
+    const named = options.fieldNames?.assign(fields) ?? uniqueNames(fields)
+    const expected = [
+      ...(this.rows === 0 ? (options.previous ?? []).map(({ name }) => name) : []),
+      ...Object.keys(options.types ?? {}).filter((name) => name !== '*'),
+    ]
+    const names = uniqueNames([...new Set([...named, ...expected])])
+    const plans = Array.from(names.length === 0 ? [placeholderColumn] : names, (name, index) => {
+      const key = fields[index]
+      const field = key === undefined ? undefined : this.#columns.get(key)
+      const { families = [], startsWithText, hasExactNumber } = field ?? {}
+      const fallback = origin.find((column) => column.name === (key ?? name))?.type
+      return { ...planOf(name, [...families], fallback), startsWithText, hasExactNumber }
+    })
     return typeColumns(this.#workspace, this.#spool.relation(plans.length), plans, options)
-  }
-
-  /** A field `ID` that became `ID_2` beside `id` keeps that column, also in a run that lacks `id` or has it later. */
-  #knownName(key: string, previous: readonly Column[]): string {
-    const numbered = previous.find(
-      ({ name }) => name.startsWith(key) && /^_\d+$/.test(name.slice(key.length)) && !this.#columns.has(name),
-    )
-    if (numbered === undefined) return key
-    return previous.some(({ name }) => name !== key && name.toLowerCase() === key.toLowerCase())
-      ? numbered.name
-      : key
   }
 
   #column(name: string): Field {

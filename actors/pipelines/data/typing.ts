@@ -12,11 +12,13 @@ import {
   requireColumn,
   scaleOf,
 } from './columns.ts'
+import { isBlank, trimmed } from './notations.ts'
 import { nullWords } from '../../shared/text/notations.ts'
 import type { ColumnPlan, Conventions } from './column-profile.ts'
 import type { Column, Table } from './columns.ts'
 import type { DecimalSpelling } from './decimal-spelling.ts'
 import type { FieldHistory } from './field-history.ts'
+import type { FieldNames } from './field-names.ts'
 import type { Notation } from './notations.ts'
 import type { Workspace } from './workspace.ts'
 
@@ -31,6 +33,8 @@ export interface TypingOptions extends Conventions {
   readonly textColumns?: readonly string[] | undefined
   /** Set if the rows join those of earlier runs. It receives the inferred types. */
   readonly history?: Pick<FieldHistory, 'add' | 'planOf'> | undefined
+  /** Set if fields must keep their columns from run to run. */
+  readonly fieldNames?: Pick<FieldNames, 'assign'> | undefined
 }
 
 /** The types that a definition may name. */
@@ -76,10 +80,8 @@ export async function typeColumns(
   })
 
   const table = await convert(workspace, relation, profiles, options)
-  for (const [index, profile] of profiles.entries()) {
-    const values = { relation, source: `c${index}`, isBlank: profile.isOpen && profile.isEmpty }
-    if (profile.declared === undefined)
-      await options.history?.add(workspace, profile.plan, table.columns[index]?.type ?? '', values)
+  await options.history?.add(workspace, relation, profiles, table.columns)
+  for (const profile of profiles) {
     for (const warning of profile.warnings) workspace.warn(`${quoteName(profile.plan.name)} ${warning}`)
   }
   return table
@@ -92,22 +94,31 @@ async function convert(
   options: TypingOptions,
 ): Promise<Table> {
   await examine(workspace, `${relation} LIMIT ${sampleRows}`, profiles)
+  const rest = `${relation} OFFSET ${sampleRows}`
+  await examine(workspace, rest, profiles, needsAllValues)
   try {
     return await convertOrFail(workspace, relation, conversionsOf(profiles, options))
   } catch (error) {
     if (!Fault.is(error) || !(error.code === 'value-ambiguous' || error.message.includes(misfitMarker)))
       throw error
   }
-  await examine(workspace, `${relation} OFFSET ${sampleRows}`, profiles)
+  await examine(workspace, rest, profiles, (profile) => !needsAllValues(profile))
   return convertOrReject(workspace, relation, conversionsOf(profiles, options))
+}
+
+/** The conversion would not notice a long number in a field of doubles, nor a value after many words for null. */
+function needsAllValues({ plan, isEmpty }: ColumnProfile): boolean {
+  const { hasExactNumber = false, families = [] } = plan
+  return hasExactNumber || (families.includes('time') && (isEmpty || families.includes('number')))
 }
 
 async function examine(
   workspace: Workspace,
   from: string,
   profiles: readonly ColumnProfile[],
+  isWanted: (profile: ColumnProfile) => boolean = () => true,
 ): Promise<void> {
-  const open = profiles.filter((profile) => profile.isOpen)
+  const open = profiles.filter((profile) => profile.isOpen && isWanted(profile))
   if (open.length === 0) return
   const list = open.map((profile) => `c${profiles.indexOf(profile)}`)
   for await (const chunk of workspace.stream(`SELECT ${list.join(', ')} FROM ${from}`)) {
@@ -252,14 +263,4 @@ function exactCast(text: string, type: string): string {
   const cast = `TRY_CAST(${text} AS ${type})`
   if (familyOf(type) !== 'number' || !(isInteger(type) || type.startsWith('DECIMAL'))) return cast
   return `if(regexp_matches(${text}, '\\.\\d{${scaleOf(type)}}0*[1-9]|[eE]-'), NULL, ${cast})`
-}
-
-function trimmed(source: string): string {
-  return `trim(${source}, ' \t\r\n\u00A0\u202F\u3000')`
-}
-
-/** DuckDB would turn `IN` into a join, which it evaluates for every row. */
-function isBlank(source: string, words = nullWords): string {
-  const pattern = quoteText(words.join('|').replaceAll('\\', '\\\\'))
-  return `(${source} IS NULL OR regexp_full_match(${trimmed(source)}, ${pattern}))`
 }

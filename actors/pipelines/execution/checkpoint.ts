@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto'
 import { Fault } from 'troupe'
 import type { Column } from '../data/columns.ts'
+import type { NamedField } from '../data/field-names.ts'
 import type { Pipeline } from '../definition/pipeline.ts'
 import type { CursorState } from './cursor.ts'
 import type { Resolved } from './endpoint.ts'
@@ -34,6 +35,8 @@ export interface Checkpoint extends Progress {
   readonly columns?: readonly Column[] | undefined
   /** Those of the columns that have had no value yet. Earlier releases did not record this. */
   readonly untyped?: readonly string[] | undefined
+  /** The column of each field of records. Earlier releases did not record this. */
+  readonly fields?: readonly NamedField[] | undefined
   /** The data to which the progress applies. Checkpoints of the first format have none, and match by `source`. */
   readonly scope?: string
   /** The progress in other data that the task has read, by scope. */

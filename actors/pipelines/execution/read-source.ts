@@ -2,6 +2,7 @@
 import { Fault } from 'troupe'
 import { familyOf, quoteName, scan, withDeclarations } from '../data/columns.ts'
 import { FieldHistory } from '../data/field-history.ts'
+import { FieldNames } from '../data/field-names.ts'
 import { hasUnknownColumns } from '../data/records.ts'
 import { scopeOf, sourceOf, splitProgress } from './checkpoint.ts'
 import { applyCursor, fetchCandidates } from './cursor.ts'
@@ -48,7 +49,7 @@ export async function readSource(
   const textColumns = known
     .filter((column) => column.type === 'VARCHAR' && isTyped(column) && column.inferred?.kind !== 'blank')
     .map(({ name }) => name)
-  const history = historyOf(resolved, request, known)
+  const { history, fieldNames } = memoryOf(resolved, request, known)
   async function read(
     part: Pick<ReadContext, 'cursor' | 'columns'>,
     limit: number | undefined,
@@ -56,7 +57,7 @@ export async function readSource(
     const context = {
       ...request,
       ...part,
-      typing: { types, previous, textColumns, history },
+      typing: { types, previous, textColumns, history, fieldNames },
       position: progress?.position,
       limit,
     }
@@ -89,6 +90,7 @@ export async function readSource(
     position,
     origin,
     replaces,
+    fields: fieldNames?.all,
     targets: targets ?? progress?.targets,
   }
   if (hasUnknownColumns(all)) return { table: all, checkpoint: { ...next, columns: previous } }
@@ -119,16 +121,18 @@ export async function readSource(
   return { table: { ...table, columns }, checkpoint: { ...next, ...state, columns, untyped } }
 }
 
-/** Entities need no history, because they are read again when a field changes its type. */
-function historyOf(
+/** What a source of records remembers if its rows join those of earlier runs. */
+function memoryOf(
   resolved: Resolved,
-  { isAccumulated }: SourceRequest,
+  { isAccumulated, checkpoint }: SourceRequest,
   known: readonly Column[],
-): FieldHistory | undefined {
-  if (isAccumulated !== true || !hasOptionalFields(resolved) || resolved.connector.name === 'entities')
-    return undefined
-  const declared = Object.keys(resolved.options['types'] ?? {})
-  return new FieldHistory(known.filter(({ name }) => !declared.includes(name) && !declared.includes('*')))
+): { history?: FieldHistory; fieldNames?: FieldNames } {
+  if (isAccumulated !== true || !hasOptionalFields(resolved)) return {}
+  const fieldNames = new FieldNames(checkpoint?.fields ?? [], known)
+  // Entities are read again when a field changes its type.
+  return resolved.connector.name === 'entities'
+    ? { fieldNames }
+    : { fieldNames, history: new FieldHistory(known) }
 }
 
 /** Where the source continues, after any edits of the pipeline. `previous` are the columns of its last run. */

@@ -120,20 +120,14 @@ async function readRecords(
     ? !/^\[|^\{$/.test(first) || (first.endsWith(']') && second?.startsWith('[') === true)
     : /^\{.*\}$/s.test(first) && second?.startsWith('{') === true
   if (hasLines && encoding === undefined) {
-    const { relation, plans = [] } = (await regularLines(file, head, workspace.signal)) ?? {}
+    const { relation, plans = [] } =
+      (await regularLines(file, head, workspace.signal, options.fieldNames)) ?? {}
     // The slower reader adds a declared column that the file lacks, and rejects a line that is not JSON.
     const isDeclared = Object.keys(options.types ?? {}).every(
       (name) => name === '*' || plans.some((plan) => plan.name === name),
     )
-    // It also knows the columns of fields that differ only in case.
-    const hasTwin = plans.some((plan) =>
-      options.previous?.some(
-        ({ name }) => name !== plan.name && name.toLowerCase() === plan.name.toLowerCase(),
-      ),
-    )
     try {
-      if (relation !== undefined && isDeclared && !hasTwin)
-        return await typeColumns(workspace, relation, plans, options)
+      if (relation !== undefined && isDeclared) return await typeColumns(workspace, relation, plans, options)
     } catch (error) {
       if (!Fault.is(error) || error.code !== 'sql-failed') throw error
     }

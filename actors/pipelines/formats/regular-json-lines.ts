@@ -6,6 +6,7 @@ import { planOf } from '../data/records.ts'
 import { rowBytesMax } from '../data/spool.ts'
 import type { ColumnPlan } from '../data/column-profile.ts'
 import type { TypeFamily } from '../data/columns.ts'
+import type { TypingOptions } from '../data/typing.ts'
 
 /** By `typeof`. Numbers have at most 15 digits, which a double keeps, and DuckDB prints without an exponent. */
 const kinds: Readonly<Record<string, { family: TypeFamily; pattern: string }>> = {
@@ -19,6 +20,7 @@ export async function regularLines(
   file: string,
   sample: readonly string[],
   signal: AbortSignal,
+  fieldNames?: TypingOptions['fieldNames'],
 ): Promise<{ relation: string; plans: ColumnPlan[] } | undefined> {
   const fields = fieldsOf(sample)
   // DuckDB would expand wildcards in the path.
@@ -48,7 +50,7 @@ export async function regularLines(
   }
   if (rest !== '' && !matches(`${rest}\n`)) return undefined
 
-  const names = uniqueNames([...fields.keys()])
+  const names = fieldNames?.assign([...fields.keys()]) ?? uniqueNames([...fields.keys()])
   // DuckDB prints a double that is a whole number with `.0`.
   const list = [...fields.values()].map((kind, index) =>
     kind === 'number'

@@ -47,7 +47,10 @@ export async function printPreview(
 }
 
 async function withTable(source: Endpoint): Promise<Endpoint> {
-  if (source['table'] !== undefined || (source.connector ?? connectorOfPath(source['path'])) !== 'sqlite')
+  if (
+    source['table'] !== undefined ||
+    !['sqlite', 'duckdb'].includes(source.connector ?? connectorOfPath(source['path']))
+  )
     return source
   const tables = await describeSource(source)
   if (tables.length === 1) return tables[0]?.read ?? source

@@ -17,6 +17,7 @@ export async function needsLevel5(
   return (
     /^(entities|duckdb)$|\.(duckdb|ddb)$/i.test(connector ?? String(endpoint['path'])) ||
     'parent' in endpoint ||
+    'convert' in endpoint ||
     'body' in endpoint ||
     Object.values(endpoint['search'] ?? {}).some(Array.isArray) ||
     (read !== undefined && inputs.length > 0)

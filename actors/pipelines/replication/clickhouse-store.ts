@@ -1,14 +1,7 @@
 // A replica in ClickHouse. Each table is a view of the current rows of a ReplacingMergeTree, which stores deletes as rows.
 import { randomUUID } from 'node:crypto'
-import {
-  clickhouse,
-  clickHouseType,
-  identifier,
-  literal,
-  readRows,
-  Session,
-  unfitColumns,
-} from '../connectors/clickhouse.ts'
+import { clickhouse, clickHouseType, readRows, unfitColumns } from '../connectors/clickhouse/driver.ts'
+import { identifier, literal, Session } from '../connectors/clickhouse/session.ts'
 import { changeColumn, scan } from '../data/columns.ts'
 import { ownPrefix } from './source-tables.ts'
 import type { Table } from '../data/columns.ts'

@@ -82,7 +82,14 @@ function unchangedColumns(tree: SelectNode, inputs: ReadonlyMap<string, Table>):
   const { from_table: from, select_list: list = [] } = tree
   if (from?.type !== 'BASE_TABLE' || tree.cte_map?.map.length !== 0) return []
   const [, input] = [...inputs].find(([name]) => isSame(from.table_name, name)) ?? []
-  return (input?.columns ?? []).filter(
+  // A field of records is the same field under another name.
+  const renamed = list.flatMap(({ alias, column_names: path }) => {
+    const column = input?.columns.find(({ name }) => isSame(path?.at(-1), name))
+    return alias === '' || column?.inferred === undefined
+      ? []
+      : { name: alias, type: column.type, inferred: column.inferred }
+  })
+  const unchanged = (input?.columns ?? []).filter(
     ({ name }) =>
       !list.some(({ alias }) => isSame(alias, name)) &&
       list.some((item) =>
@@ -92,4 +99,5 @@ function unchangedColumns(tree: SelectNode, inputs: ReadonlyMap<string, Table>):
           : item.alias === '' && isSame(item.column_names?.at(-1), name),
       ),
   )
+  return [...unchanged, ...renamed]
 }

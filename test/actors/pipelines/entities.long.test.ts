@@ -120,7 +120,7 @@ test("the ticket shop's table equals its export after writes, erasures, a releas
   expect(await sync()).toHaveLength(8)
 })
 
-test.for(['postgres', 'clickhouse'] as const)(
+test.for(['postgres', 'clickhouse', 'mysql'] as const)(
   'follows a field through several types in %s',
   async (connector, { skip }) => {
     await using server = await servers[connector]()

@@ -36,7 +36,13 @@ export function project(files: Record<string, string | Uint8Array> = {}) {
     environment,
     async read(
       source: Endpoint,
-      options: { checkpoint?: any; limit?: number; drift?: any; isUpserted?: boolean } = {},
+      options: {
+        checkpoint?: any
+        limit?: number
+        drift?: any
+        isUpserted?: boolean
+        isAccumulated?: boolean
+      } = {},
     ) {
       const logs: string[] = []
       await using workspace = new Workspace({ log: (line) => logs.push(line) })

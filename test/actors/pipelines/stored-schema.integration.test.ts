@@ -1,5 +1,6 @@
 // Increments keep one schema, child rows follow their parents, and HTTP sources make the requests that APIs need.
 import { DuckDBInstance } from '@duckdb/node-api'
+import { describeSource } from 'troupe/pipelines'
 import { expect, test } from 'vitest'
 import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { expectSameInIncrements } from './increments.ts'
@@ -26,6 +27,8 @@ test.for(['w.db', 'w.duckdb', 'postgres'])(
       ]),
     )
     await expect(write([1, 'pen', 1], [1, 'pen', 2])).rejects.toMatchObject({ code: 'key-invalid' })
+    await expect(write([1, 'pen'], [1, 'pen'])).rejects.toMatchObject({ code: 'key-invalid' })
+    await expect(write([1, null, 5])).rejects.toMatchObject({ code: 'key-invalid' })
     await expect(write([1, 'pen'], [1, null, 5])).rejects.toMatchObject({ code: 'key-invalid' })
     await local.write(
       { ...table, mode: 'upsert', key: ['id', 'sku'], parent: ['id'], version: 'fee' },
@@ -41,18 +44,55 @@ test.for(['w.db', 'w.duckdb', 'postgres'])(
 )
 
 test('generated records give the same values however they are divided', () =>
-  expectSameInIncrements([{ path: 'w.duckdb' }], Number(process.env.TEST_SEED ?? 2)))
+  expectSameInIncrements({ path: 'w.duckdb' }, Number(process.env.TEST_SEED ?? 2), 30))
 
-test('refuses to turn times into text if their offsets are no longer known', async () => {
+test('changes no stored value until the sink allows it, and then continues the refused run', async () => {
   const local = project()
-  async function load(...values: string[]) {
-    local.put('in.json', JSON.stringify(values.map((at) => ({ at }))))
-    const write = { path: 'w.db', table: 't', mode: 'append' }
-    const run = await local.run({ tasks: { a: { read: { path: 'in.json' } }, b: { inputs: ['a'], write } } })
-    return run.tasks[1]!.fault?.code
+  async function load(records: object[], more = {}) {
+    local.put('in.json', JSON.stringify(records))
+    const run = await local.run({
+      tasks: {
+        a: { read: { path: 'in.json', cursor: 'id' } },
+        b: { inputs: ['a'], sql: 'SELECT due, price AS fee FROM a' },
+        c: { inputs: ['b'], write: { path: 'w.db', table: 't', mode: 'append', ...more } },
+      },
+    })
+    return run.fault?.hint
   }
-  expect(await load('2025-01-01T10:00:00+01:00', '2025-07-01T10:00:00+02:00')).toBeUndefined()
-  expect(await load('soon')).toBe('value-invalid')
+  await load([
+    { id: 1, due: '2025-01-01T10:00:00+01:00', price: 'N/A' },
+    { id: 2, due: '2025-07-01T10:00:00+02:00' },
+  ])
+  expect(await load([{ id: 3, due: 'soon', price: 5 }])).toContain('convert: ["due", "fee"]')
+  expect(local.sql('w.db', 'SELECT fee FROM t')).toEqual([{ fee: 'N/A' }, { fee: null }])
+  expect(await load([], { convert: ['due', 'fee'] })).toBeUndefined()
+  expect(local.sql('w.db', 'SELECT * FROM t')).toEqual([
+    { due: '2025-01-01T09:00:00Z', fee: null },
+    { due: '2025-07-01T08:00:00Z', fee: null },
+    { due: 'soon', fee: 5 },
+  ])
+})
+
+test('sources that share a table keep the text of each other', async () => {
+  const records = [
+    { a: 'soon', b: 1e-7, c: 'x' },
+    { a: '2025-01-01T10:00+02:00', b: true, c: false },
+  ]
+  const local = project()
+  for (const [index, record] of records.entries()) {
+    local.put(`${index}.json`, JSON.stringify([record]))
+    const write = { path: 'w.db', table: 't', mode: 'append' }
+    await local.run({ tasks: { a: { read: { path: `${index}.json` } }, b: { inputs: ['a'], write } } })
+  }
+  expect(local.sql('w.db', 'SELECT * FROM t')).toEqual([
+    { a: 'soon', b: '1e-7', c: 'x' },
+    { a: '2025-01-01T10:00+02:00', b: 'true', c: 'false' },
+  ])
+})
+
+test('keeps the digits of a long number that follows many doubles', async () => {
+  const local = project({ 'in.jsonl': `${'{"n":1e-7}\n'.repeat(3000)}{"n":9007199254740993}` })
+  expect((await local.read({ path: 'in.jsonl' })).rows.at(-1)).toEqual({ n: '9007199254740993' })
 })
 
 test('a known field stays, with its text as written', async () => {
@@ -130,12 +170,16 @@ test('an empty listing removes the children of its parent', async () => {
 
 test('fields that differ only in case keep their columns', async () => {
   const local = project({ 'in.json': '[{"id":1,"ID":2}]' })
-  const { checkpoint } = await local.read({ path: 'in.json' })
+  const { checkpoint } = await local.read({ path: 'in.json' }, { isAccumulated: true })
   local.put('in.json', '[{"ID":3}]')
-  expect((await local.read({ path: 'in.json' }, { checkpoint })).rows).toEqual([{ id: null, ID_2: 3 }])
+  expect((await local.read({ path: 'in.json' }, { checkpoint, isAccumulated: true })).rows).toEqual([
+    { id: null, ID_2: 3 },
+  ])
   local.put('in.json', '[{"ID":4,"id":5}]')
   const onlyId = { ...checkpoint, columns: checkpoint.columns!.slice(0, 1) }
-  expect((await local.read({ path: 'in.json' }, { checkpoint: onlyId })).rows).toEqual([{ id: 5, ID_2: 4 }])
+  expect((await local.read({ path: 'in.json' }, { checkpoint: onlyId, isAccumulated: true })).rows).toEqual([
+    { id: 5, ID_2: 4 },
+  ])
 })
 
 test('reads the DuckDB types that Parquet lacks, and names a file that it cannot open', async () => {
@@ -143,12 +187,17 @@ test('reads the DuckDB types that Parquet lacks, and names a file that it cannot
   const instance = await DuckDBInstance.create(local.path('in.duckdb'))
   const connection = await instance.connect()
   await connection.run(
-    'CREATE TABLE t AS SELECT INTERVAL 4 MICROSECONDS AS i, [9007199254740993::HUGEINT] AS h',
+    `CREATE TABLE t AS SELECT INTERVAL 4 MICROSECONDS AS i, [9007199254740993::HUGEINT] AS h, ${2n ** 127n - 1n} AS n;
+     CREATE TABLE u (id INT PRIMARY KEY)`,
   )
   connection.closeSync()
   instance.closeSync()
   expect((await local.read({ path: 'in.duckdb', table: 't' })).rows).toEqual([
-    { i: '00:00:00.000004', h: ['9007199254740993'] },
+    { i: '00:00:00.000004', h: ['9007199254740993'], n: String(2n ** 127n - 1n) },
+  ])
+  expect(await describeSource({ path: local.path('in.duckdb') })).toMatchObject([
+    { name: 't' },
+    { name: 'u', primaryKey: ['id'] },
   ])
   await expect(local.read({ path: 'bad.duckdb', table: 't' })).rejects.toMatchObject({
     code: 'connector-failed',

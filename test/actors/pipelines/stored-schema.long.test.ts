@@ -34,13 +34,25 @@ test.for(['clickhouse', 'mysql'] as const)(
   },
 )
 
-test('generated records give the same values in three databases when each is an increment', async ({
-  skip,
-}) => {
-  await using server = await servers.postgres()
+test('ClickHouse stores a double exactly', async ({ skip }) => {
+  await using server = await servers.clickhouse()
   skip(server === undefined)
-  await expectSameInIncrements(
-    [{ connector: 'postgres', ...server!.connection }, { path: 'w.duckdb' }, { path: 'w.db' }],
-    1,
-  )
+  const local = project()
+  const table = { connector: 'clickhouse', ...server!.connection, table: 'doubles' }
+  const rows = [1.118, 0, null, 1e-7].map((value) => ({ value }))
+  await local.write({ ...table, mode: 'append' }, rows)
+  expect((await local.read(table)).rows).toEqual(rows)
 })
+
+test.for(['duckdb', 'sqlite', 'postgres', 'mysql', 'clickhouse'] as const)(
+  'generated records give the same values in %s however they are divided',
+  async (connector, { skip }) => {
+    const isFile = connector === 'duckdb' || connector === 'sqlite'
+    await using server = isFile ? undefined : await servers[connector]()
+    skip(!isFile && server === undefined)
+    const target = { connector, ...(server?.connection ?? { path: `w.${connector}` }) }
+    const first = Number(process.env.TEST_SEED ?? 1)
+    for (let run = 0; run < Number(process.env.TEST_RUNS ?? 3); run++)
+      await expectSameInIncrements(target, first + run, 50)
+  },
+)

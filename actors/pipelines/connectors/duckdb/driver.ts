@@ -9,18 +9,16 @@ import {
   scaleOf,
   scan,
   toText,
-  withoutTrailingZeros,
 } from '../../data/columns.ts'
 import { typeColumns } from '../../data/typing.ts'
 import { Workspace } from '../../data/workspace.ts'
 import { loadsTable, matchColumns, planLoad } from '../load-plan.ts'
 import { claimScope, comparableIn, hasStaleParent, inScope, isStale, reportStale } from '../load-rule.ts'
-import { inferredComment, isValue } from '../inferred-columns.ts'
-import { prepareColumns, untypedComment } from '../untyped-columns.ts'
+import { prepareColumns } from '../prepare-columns.ts'
 import { valueInvalid } from '../value-fit.ts'
 import { attach } from './file.ts'
 import type { Column, Table } from '../../data/columns.ts'
-import type { Driver } from '../connector.ts'
+import type { Driver, TableSchema } from '../connector.ts'
 import type { LoadPlan, SinkOptions } from '../load-plan.ts'
 
 type DuckDbOptions = SinkOptions & { readonly path: string; readonly schema?: string }
@@ -37,10 +35,16 @@ export const duckdb: Driver<DuckDbOptions> = {
     // A view in the file could otherwise read any other file.
     await own.confine([])
     // Parquet would drop the microseconds of an interval, and the offset of a time.
-    const list = (await own.describe(`FROM ${nameOf(options)}`)).map(
-      ({ name, type }, index) =>
-        `#${index + 1}${/^(INTERVAL|TIME WITH TIME ZONE)$/.test(type) ? '::VARCHAR' : ''} AS ${quoteName(name)}`,
-    )
+    const list = []
+    for (const [index, { name, type }] of (await own.describe(`FROM ${nameOf(options)}`)).entries()) {
+      const value = `#${index + 1}`
+      const tooLong = `SELECT 1 FROM ${nameOf(options)} WHERE length(ltrim(${value}::VARCHAR, '-')) > 38 LIMIT 1`
+      const isTooLong = /^U?HUGEINT$/.test(type) && (await own.value(tooLong)) !== null
+      if (isTooLong)
+        workspace.warn(`${quoteName(name)} is read as text, because it has a number of 39 digits`)
+      const isText = isTooLong || /^(INTERVAL|TIME WITH TIME ZONE)$/.test(type)
+      list.push(`${value}${isText ? '::VARCHAR' : ''} AS ${quoteName(name)}`)
+    }
     const table = await own.table(
       `SELECT ${list.join(', ')} FROM ${nameOf(options)} ${limit === undefined ? '' : `LIMIT ${limit}`}`,
     )
@@ -63,43 +67,15 @@ export const duckdb: Driver<DuckDbOptions> = {
     const existing = await columnsOf(own, options)
     const names = existing.map(({ name }) => name)
     const plan = await planLoad(workspace, ...(await matchColumns(workspace, input, options, names)))
-    const { rows, key, deletes, parents } = plan
-    await own.confine([rows, deletes ?? rows, parents?.rows ?? rows])
+    const { key, deletes, parents } = plan
+    await own.confine([plan.rows, deletes ?? [], parents?.rows ?? []].flat())
     await own.query(`CREATE SCHEMA IF NOT EXISTS file.${quoteName(options.schema ?? 'main')};
       CREATE TABLE IF NOT EXISTS ${loads} (id VARCHAR PRIMARY KEY, loaded_at TIMESTAMPTZ DEFAULT now())`)
     if ((await own.value(`INSERT OR IGNORE INTO ${loads} (id) VALUES (${quoteText(loadId)})`)) === '0') {
       workspace.log('An earlier attempt has already written these rows')
       return
     }
-    const convert = ({ name, type }: Column, text: string): Promise<unknown> =>
-      own.query(`ALTER TABLE ${target} ALTER ${quoteName(name)} TYPE ${type} USING (${text})::${type}`)
-    await prepareColumns(workspace, plan, {
-      existing: names,
-      marked: existing
-        .filter(({ type, comment }) => type === 'VARCHAR' && comment === untypedComment)
-        .map(({ name }) => name),
-      inferred: new Map(
-        existing.filter(({ comment }) => comment === inferredComment).map(({ name, type }) => [name, type]),
-      ),
-      typeOf: ({ type }) => type,
-      hasValue: async (name, ignored) =>
-        (await own.value(`SELECT 1 FROM ${target} WHERE ${isValue(quoteName(name), ignored)} LIMIT 1`)) !==
-        null,
-      retype: (column) => convert(column, 'NULL'),
-      converter: {
-        // DuckDB prints an exponent from 1e-5 on, and JavaScript from 1e-7 on.
-        number: (value) =>
-          withoutTrailingZeros(
-            `if(regexp_matches(${value}::VARCHAR, 'e-0[56]'), TRY_CAST(${value}::VARCHAR AS DECIMAL(38,24))::VARCHAR, ${value}::VARCHAR)`,
-          ),
-        time: (value, minutes) =>
-          `strftime(make_timestamp(epoch_us(${value}) + ${minutes * 60e6}), '%Y-%m-%d %H:%M:%S.%f')`,
-        convert,
-      },
-      prepare: () => createColumns(own, options, plan),
-      mark: (name, comment) =>
-        own.query(`COMMENT ON COLUMN ${target}.${quoteName(name)} IS ${quoteText(comment)}`),
-    })
+    const rows = await prepareTarget(own, options, plan)
     const owned = `${target} AS stored WHERE ${inScope(plan)}`
     await claimScope(plan, { table: options.table.toLowerCase(), owned, loads }, (sql) => own.query(sql))
     // Comparing a number with a stored text would cast the text, and so match 7 with 007.
@@ -127,6 +103,33 @@ export const duckdb: Driver<DuckDbOptions> = {
       reportStale(workspace, plan, rows.rows - Number(written))
     }
     await own.query('COMMIT')
+    for (const warning of own.warnings) workspace.warn(warning)
+  },
+
+  async tables({ path, schema = 'main' }, signal) {
+    await using own = new Workspace({ signal })
+    await using _ = await attach(own, path, 'read')
+    await own.confine([])
+    const inSchema = `database_name = 'file' AND lower(schema_name) = lower(${quoteText(schema)})`
+    const columns =
+      await own.query(`SELECT table_name, column_name, data_type, is_nullable FROM duckdb_columns()
+      WHERE ${inSchema} AND NOT starts_with(table_name, '_troupe_') ORDER BY table_name, column_index`)
+    const constraints =
+      await own.query(`SELECT table_name, to_json({columns: constraint_column_names, "table": referenced_table,
+        "references": referenced_column_names}), constraint_type FROM duckdb_constraints() WHERE ${inSchema}`)
+    const keysOf = (table: string, kind: string): TableSchema['foreignKeys'] =>
+      constraints
+        .filter((row) => row[0] === table && row[2] === kind)
+        .map(([, key]) => JSON.parse(key ?? '') as TableSchema['foreignKeys'][number])
+    return Array.from(
+      Map.groupBy(columns as [string, string, string, string][], ([table]) => table),
+      ([table, rows]) => ({
+        name: table,
+        columns: rows.map(([, name, type, nullable]) => ({ name, type, isNullable: nullable === 'true' })),
+        primaryKey: keysOf(table, 'PRIMARY KEY')[0]?.columns ?? [],
+        foreignKeys: keysOf(table, 'FOREIGN KEY'),
+      }),
+    )
   },
 }
 
@@ -147,6 +150,28 @@ async function columnsOf(
     type: type ?? '',
     comment: comment ?? '',
   }))
+}
+
+async function prepareTarget(workspace: Workspace, options: DuckDbOptions, plan: LoadPlan): Promise<Table> {
+  const target = nameOf(options)
+  const filled = (name: string): string => `FROM ${target} WHERE ${quoteName(name)} IS NOT NULL`
+  const alter = ({ name, type }: Column, text: string): string =>
+    `ALTER TABLE ${target} ALTER ${quoteName(name)} TYPE ${type} USING (${text})::${type};`
+  const comment = ([name, text]: [string, string]): string =>
+    `COMMENT ON COLUMN ${target}.${quoteName(name)} IS ${quoteText(text)};`
+  return prepareColumns(workspace, plan, {
+    existing: await columnsOf(workspace, options),
+    typeOf: ({ type }) => type,
+    hasValue: async (name) => (await workspace.value(`SELECT 1 ${filled(name)} LIMIT 1`)) !== null,
+    printedValues: (name) => `(SELECT DISTINCT ${quoteName(name)}::VARCHAR AS c0 ${filled(name)})`,
+    retype: (column) => workspace.query(alter(column, 'NULL')),
+    convert: (column, conversion, mark) =>
+      workspace.query(
+        alter(column, conversion.sql(`${quoteName(column.name)}::VARCHAR`)) + comment([column.name, mark]),
+      ),
+    prepare: (rows) => createColumns(workspace, options, { ...plan, rows }),
+    mark: (comments) => workspace.query(Array.from(comments, comment).join('')),
+  })
 }
 
 /** Creates the table, adds and widens columns, and refuses a value that a column would change. */

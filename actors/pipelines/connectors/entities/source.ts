@@ -76,13 +76,17 @@ export async function readStates(
       writer.add({ ...Object.fromEntries(cells), [keyColumn]: key, [changeColumn]: change })
     }
   }
+  const names = typing.fieldNames?.assign([...kinds.keys()]) ?? [...kinds.keys()]
+  const kindsOfColumns = new Map(Array.from(kinds, ([, kind], index) => [names[index] ?? '', kind]))
   // A state has dates of its own, so a string stays text even if it looks like a date.
-  const texts = [...kinds.keys()].filter((name) => kinds.get(name) === 'text')
+  const texts = [...kindsOfColumns.keys()].filter((name) => kindsOfColumns.get(name) === 'text')
   const table = await writer.finish({ ...typing, textColumns: [keyColumn, changeColumn, ...texts] })
   const columns = Array.from(table.columns, (column) => {
     if (column.name === keyColumn) return { ...column, isKey: true }
     if (column.name === changeColumn) return { ...column, isIncrement: !isSnapshot }
-    return kinds.has(column.name) ? { ...column, inferred: { kind: kindOfType(column.type) } } : column
+    return kindsOfColumns.has(column.name)
+      ? { ...column, inferred: { kind: kindOfType(column.type) } }
+      : column
   })
   return {
     table: asCaptured({ ...table, columns }, `entities ${type}`),

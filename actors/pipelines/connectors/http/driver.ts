@@ -71,7 +71,6 @@ function addChildless(
     return workspace.warn(
       `The listing of ${JSON.stringify(parent)} is empty, but its stored rows stay, because not every sink of this source has a parent`,
     )
-  writer.declare(typing.previous.map(({ name }) => name))
   writer.add(parent)
 }
 

@@ -42,7 +42,7 @@ function typeOf(field: Field, column: MySqlColumn | undefined): string {
       : 'VARCHAR'
   }
   if (code === 8 && isUnsigned) return 'UBIGINT'
-  if (code === 12 && column?.comment === instantComment) return instantType
+  if (code === 12 && column?.comment.split('; Troupe: ')[0] === instantComment) return instantType
   if (field.extendedFormat === 'json') return 'JSON'
   return types[code] ?? (field.characterSet === binaryCharacterSet ? 'BLOB' : 'VARCHAR')
 }

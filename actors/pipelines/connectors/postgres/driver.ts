@@ -1,18 +1,14 @@
 // Reads and writes PostgreSQL tables with COPY.
-import { createReadStream } from 'node:fs'
-import { rm } from 'node:fs/promises'
-import { pipeline } from 'node:stream/promises'
-import { familyOf, nameList, quoteName, quoteText, scan } from '../../data/columns.ts'
-import { loadLibrary } from '../../data/libraries.ts'
+import { familyOf, nameList, quoteName, quoteText } from '../../data/columns.ts'
 import { conflictClause, loadsTable, matchColumns, planLoad } from '../load-plan.ts'
 import { claimScope, hasStaleParent, inScope, isStale, reportStale } from '../load-rule.ts'
 import { project } from '../projection.ts'
+import { copyIn } from './copy-in.ts'
 import { connect, copyOut, tableName, withSchema } from './session.ts'
 import { checkNoCascade, columnTypes, prepareTarget, withEnums } from './target.ts'
-import { keepScales, planOf, plansOf, toPostgresText, typeRows } from './values.ts'
+import { keepScales, planOf, plansOf, typeRows } from './values.ts'
 import type { Client } from 'pg'
 import type { Column, Table } from '../../data/columns.ts'
-import type { Workspace } from '../../data/workspace.ts'
 import type { Driver, TableSchema } from '../connector.ts'
 import type { SinkOptions } from '../load-plan.ts'
 import type { PostgresOptions } from './session.ts'
@@ -64,14 +60,14 @@ export const postgres: Driver<
       await client.query(`SELECT pg_advisory_xact_lock(hashtext(${quoteText(loads)}));
         CREATE TABLE IF NOT EXISTS ${loads} (id text PRIMARY KEY, loaded_at timestamptz DEFAULT now())`)
     }
-    const rows = await withEnums(client, options, plan.rows)
+    const declared = await withEnums(client, options, plan.rows)
     await client.query(`BEGIN; SELECT pg_advisory_xact_lock(hashtext(${quoteText(target)}))`)
     const claim = await client.query(`INSERT INTO ${loads} (id) VALUES ($1) ON CONFLICT DO NOTHING`, [loadId])
     if (claim.rowCount === 0) {
       workspace.log('An earlier attempt has already written these rows')
       return
     }
-    await prepareTarget(workspace, client, target, { ...plan, rows })
+    const rows = await prepareTarget(workspace, client, target, { ...plan, rows: declared })
     async function stage(name: string, staged: Table): Promise<void> {
       await client.query(
         `CREATE TEMP TABLE ${name} ON COMMIT DROP AS SELECT ${nameList(staged.columns)} FROM ${target} LIMIT 0`,
@@ -97,9 +93,9 @@ export const postgres: Driver<
       await client.query(`DELETE FROM ${owned} AND EXISTS (
         SELECT FROM troupe_deletes excluded WHERE ${same} AND NOT ${isStale(plan, 'delete', comparable)})`)
     }
-    if (plan.key.length === 0) await copyIn(workspace, client, target, plan.rows)
+    if (plan.key.length === 0) await copyIn(workspace, client, target, rows)
     else {
-      await stage('troupe_rows', plan.rows)
+      await stage('troupe_rows', rows)
       if (plan.parents !== undefined) {
         await stage('troupe_parents', plan.parents.rows)
         const isChild = plan.parents.key.map(
@@ -166,34 +162,4 @@ export async function tablesOf(client: Client, schema = 'public', only?: string)
     primaryKey,
     foreignKeys,
   }))
-}
-
-/** One Parquet row group. */
-const sliceRows = 122_880
-
-async function copyIn(workspace: Workspace, client: Client, target: string, table: Table): Promise<void> {
-  const { default: copy } = await loadLibrary('pg-copy-streams', () => import('pg-copy-streams'))
-  // Unquoted, a lone `\.` would end the data.
-  const quoting = table.columns.length === 1 ? ', FORCE_QUOTE *' : ''
-  async function send(file: string): Promise<void> {
-    const stream = client.query(
-      copy.from(`COPY ${target} (${nameList(table.columns)}) FROM STDIN (FORMAT csv)`),
-    )
-    await pipeline(createReadStream(file, { highWaterMark: 1024 * 1024 }), stream)
-    await rm(file)
-  }
-  // DuckDB formats the next slice while PostgreSQL loads the previous one.
-  let sending = Promise.resolve()
-  for (let start = 0; start < table.rows; start += sliceRows) {
-    const file = workspace.file('csv')
-    const formatting =
-      workspace.query(`COPY (SELECT ${table.columns.map(toPostgresText).join(', ')} FROM ${scan(table)}
-      WHERE file_row_number BETWEEN ${start} AND ${start + sliceRows - 1})
-      TO ${quoteText(file)} (FORMAT csv, HEADER false${quoting})`)
-    // Both must have ended before an error closes the workspace.
-    await Promise.allSettled([sending, formatting])
-    await Promise.all([sending, formatting])
-    sending = send(file)
-  }
-  await sending
 }

@@ -1,15 +1,16 @@
 // Prepares the table of a PostgreSQL sink: creates it, adds and widens columns, and refuses values that do not fit.
-import { familyOf, isInteger, nameList, quoteName, scan, toText } from '../../data/columns.ts'
+import { familyOf, isInteger, nameList, quoteName, quoteText, scan, toText } from '../../data/columns.ts'
 import { cascadeRefused } from '../load-plan.ts'
 import { firstMisfit, integerCapacity, valueInvalid } from '../value-fit.ts'
 import { ensureEnum, enumType } from './enums.ts'
-import { tableName } from './session.ts'
-import { inferredComment, isValue } from '../inferred-columns.ts'
-import { prepareColumns, untypedComment } from '../untyped-columns.ts'
+import { copyIn } from './copy-in.ts'
+import { copyOut, tableName } from './session.ts'
+import { prepareColumns } from '../prepare-columns.ts'
 import { withoutDependents } from '../../replication/postgres-dependents.ts'
 import type { Client } from 'pg'
 import type { Column, Table } from '../../data/columns.ts'
 import type { Workspace } from '../../data/workspace.ts'
+import type { StoredColumn } from '../inferred-columns.ts'
 import type { LoadPlan } from '../load-plan.ts'
 import type { Capacity } from '../value-fit.ts'
 import type { PostgresOptions } from './session.ts'
@@ -58,37 +59,55 @@ export async function prepareTarget(
   client: Client,
   target: string,
   plan: LoadPlan,
-): Promise<void> {
-  const { rows } = await client.query<{ name: string; type: string; comment: string | null }>(
-    `SELECT attname AS name, format_type(atttypid, NULL) AS type, col_description(attrelid, attnum) AS comment FROM pg_attribute
+): Promise<Table> {
+  const { rows: stored } = await client.query<StoredColumn>(
+    `SELECT coalesce(given, attname::text) AS name, format_type(atttypid, NULL) AS type, coalesce(col_description(attrelid, attnum), '') AS comment
+     FROM pg_attribute LEFT JOIN unnest($2::text[]) AS given ON given::name = attname
      WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped`,
-    [target],
+    [target, plan.rows.columns.map(({ name }) => name)],
   )
-  const convert = (column: Column, text: string): Promise<void> =>
+  const filled = (name: string): string => `FROM ${target} WHERE ${quoteName(name)} IS NOT NULL`
+  const comment = ([name, text]: [string, string]): string =>
+    `COMMENT ON COLUMN ${target}.${quoteName(name)} IS ${quoteText(text)};`
+  const alter = (column: Column, text: string): Promise<void> =>
     withoutDependents(client, target, [column.name], async () => {
-      const [name, type] = [quoteName(column.name), newTypeOf(column)]
-      await client.query(`ALTER TABLE ${target} ALTER ${name} TYPE ${type} USING (${text})::${type};
-        COMMENT ON COLUMN ${target}.${name} IS NULL`)
+      const type = newTypeOf(column)
+      await client.query(
+        `ALTER TABLE ${target} ALTER ${quoteName(column.name)} TYPE ${type} USING (${text})::${type}`,
+      )
     })
-  await prepareColumns(workspace, plan, {
-    existing: rows.map(({ name }) => name),
-    marked: rows.filter(({ comment }) => comment === untypedComment).map(({ name }) => name),
-    inferred: new Map(
-      rows.filter(({ comment }) => comment === inferredComment).map(({ name, type }) => [name, type]),
-    ),
+  /** ALTER changes every row, so no row may be hidden from a check, or be written after it. */
+  async function onAllRows<T>(read: () => Promise<T>): Promise<T> {
+    await client.query(`LOCK ${target} IN EXCLUSIVE MODE; SET LOCAL row_security = off`)
+    const result = await read()
+    await client.query('RESET row_security')
+    return result
+  }
+  return prepareColumns(workspace, plan, {
+    existing: stored,
+    normalizesJson: true,
     typeOf: newTypeOf,
-    hasValue: async (name, ignored) =>
-      (await client.query(`SELECT FROM ${target} WHERE ${isValue(quoteName(name), ignored)} LIMIT 1`))
-        .rowCount === 1,
-    retype: (column) => convert(column, 'NULL'),
-    converter: {
-      number: (value) => `regexp_replace(${value}::text::numeric::text, '[.]0*$|([.][0-9]*[1-9])0+$', '\\1')`,
-      time: (value, minutes) =>
-        `to_char(${value}::timestamp + interval '${minutes} minutes', 'YYYY-MM-DD HH24:MI:SS.US')`,
-      convert,
+    hasValue: async (name) =>
+      (await onAllRows(() => client.query(`SELECT ${filled(name)} LIMIT 1`))).rowCount === 1,
+    printedValues: (name) =>
+      onAllRows(() =>
+        copyOut(workspace, client, `SELECT DISTINCT ${quoteName(name)}::text ${filled(name)}`, 1),
+      ),
+    retype: (column) => alter(column, 'NULL'),
+    async convert(column, { replacements }, mark) {
+      await client.query('CREATE TEMP TABLE troupe_texts (printed text, converted text)')
+      await copyIn(workspace, client, 'troupe_texts', replacements)
+      // USING allows no subquery, and an UPDATE would fire the table's triggers.
+      await client.query(`CREATE INDEX ON troupe_texts USING hash (printed); ANALYZE troupe_texts;
+        CREATE FUNCTION pg_temp.troupe_text(text) RETURNS text LANGUAGE sql STABLE STRICT
+          AS 'SELECT coalesce((SELECT converted FROM troupe_texts WHERE printed = $1), $1)'`)
+      await alter(column, `pg_temp.troupe_text(${quoteName(column.name)}::text)`)
+      await client.query(
+        `DROP FUNCTION pg_temp.troupe_text(text); DROP TABLE troupe_texts; ${comment([column.name, mark])}`,
+      )
     },
-    prepare: () => createColumns(workspace, client, target, plan),
-    mark: (name, comment) => client.query(`COMMENT ON COLUMN ${target}.${quoteName(name)} IS '${comment}'`),
+    prepare: (rows) => createColumns(workspace, client, target, { ...plan, rows }),
+    mark: (comments) => client.query(Array.from(comments, comment).join('')),
   })
 }
 

@@ -1,7 +1,5 @@
 // Reads and writes ClickHouse tables over HTTP, as tab-separated text so that numbers stay exact.
-import { hash, randomUUID } from 'node:crypto'
-import { Readable } from 'node:stream'
-import { setTimeout } from 'node:timers/promises'
+import { randomUUID } from 'node:crypto'
 import { Fault } from 'troupe'
 import {
   changeColumn,
@@ -12,117 +10,23 @@ import {
   scaleOf,
   scan,
   withDeclarations,
-} from '../data/columns.ts'
-import { loadLibrary } from '../data/libraries.ts'
-import { typeColumns } from '../data/typing.ts'
-import { matchColumns, planLoad } from './load-plan.ts'
-import { inScope, reportStale, withoutStale } from './load-rule.ts'
-import { project } from './projection.ts'
-import { resolveTable } from './table-name.ts'
-import { firstMisfit, integerCapacity, scaleNeeded, valueInvalid } from './value-fit.ts'
-import { planChildren } from './clickhouse-children.ts'
-import { inferredComment, isValue } from './inferred-columns.ts'
-import { prepareColumns, untypedComment } from './untyped-columns.ts'
-import type { ClickHouseClient } from '@clickhouse/client'
-import type { Column, Table, TextRow } from '../data/columns.ts'
-import type { Workspace } from '../data/workspace.ts'
-import type { Driver, ReadContext, ReadResult, WriteContext } from './connector.ts'
-import type { LoadPlan, SinkOptions } from './load-plan.ts'
-import type { TableName } from './table-name.ts'
-import type { Capacity } from './value-fit.ts'
-
-interface ClickHouseOptions extends SinkOptions {
-  readonly url: string
-  readonly database?: string
-  readonly username?: string
-  readonly password?: string
-  readonly query?: string
-}
-
-const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '\n': '\\n', '\r': '\\r' }
-const unescapes: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', b: '\b', f: '\f', 0: '\0' }
-export const identifier = (name: string): string => `\`${name.replaceAll(/[\\`]/g, '\\$&')}\``
-export const literal = (text: string): string => `'${text.replaceAll(/['\\]/g, '\\$&')}'`
-const encode = (text: string | null): string =>
-  text?.replaceAll(/[\\\t\n\r]/g, (each) => escapes[each] ?? each) ?? '\\N'
-const decode = (text: string): string | null =>
-  text === '\\N' ? null : text.replaceAll(/\\(.)/g, (_, each: string) => unescapes[each] ?? each)
-
-const quoted = ({ schema, table }: TableName): string =>
-  (schema === undefined ? [table] : [schema, table]).map(identifier).join('.')
-
-export class Session implements AsyncDisposable {
-  readonly client: ClickHouseClient
-  readonly #signal: AbortSignal
-
-  constructor(client: ClickHouseClient, signal: AbortSignal) {
-    this.client = client
-    this.#signal = signal
-  }
-
-  static async open(
-    options: Omit<ClickHouseOptions, keyof SinkOptions>,
-    signal: AbortSignal,
-  ): Promise<Session> {
-    const library = await loadLibrary('@clickhouse/client', () => import('@clickhouse/client'))
-    const { url, database = 'default', username = 'default', password = '' } = options
-    const log = { level: library.ClickHouseLogLevel.OFF }
-    return new Session(
-      library.createClient({ url, database, username, password, log, request_timeout: 3_600_000 }),
-      signal,
-    )
-  }
-
-  async *select(query: string): AsyncGenerator<TextRow> {
-    const result = await this.client.query({ query, format: 'TabSeparated', abort_signal: this.#signal })
-    for await (const rows of result.stream()) {
-      for (const { text } of rows) {
-        // Older servers append an error to a response that has already begun.
-        if (/^Code: \d+[.,] .*DB::Exception/.test(text)) throw new Error(text)
-        yield text.split('\t').map(decode)
-      }
-    }
-  }
-
-  async value(query: string): Promise<string> {
-    return (await Array.fromAsync(this.select(query)))[0]?.[0] ?? ''
-  }
-
-  /** With ClickHouse types. */
-  async describe(source: string): Promise<Column[]> {
-    const rows = await Array.fromAsync(this.select(`DESCRIBE TABLE ${source}`))
-    return rows.map(([name, type]) => ({ name: name ?? '', type: type ?? '' }))
-  }
-
-  async isModern(): Promise<boolean> {
-    return parseInt(await this.value('SELECT version()'), 10) >= 23
-  }
-
-  async exists(name: string): Promise<boolean> {
-    return (await this.value(`EXISTS TABLE ${name}`)) === '1'
-  }
-
-  /** The quoted form of a table's name, which may include its database. */
-  async resolve(text: string): Promise<string> {
-    return quoted(await resolveTable(text, (name) => this.exists(quoted(name))))
-  }
-
-  async run(query: string): Promise<void> {
-    await this.client.command({ query, abort_signal: this.#signal })
-  }
-
-  /** Waits until the mutation has removed the rows. */
-  async delete(table: string, condition: string): Promise<void> {
-    const hasRows = async (): Promise<boolean> =>
-      (await this.value(`SELECT 1 FROM ${table} WHERE ${condition} LIMIT 1`)) === '1'
-    if (await hasRows()) await this.run(`ALTER TABLE ${table} DELETE WHERE ${condition}`)
-    while (await hasRows()) await setTimeout(100, undefined, { signal: this.#signal })
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.client.close()
-  }
-}
+} from '../../data/columns.ts'
+import { typeColumns } from '../../data/typing.ts'
+import { matchColumns, planLoad } from '../load-plan.ts'
+import { inScope, reportStale, withoutStale } from '../load-rule.ts'
+import { project } from '../projection.ts'
+import { firstMisfit, integerCapacity, scaleNeeded, valueInvalid } from '../value-fit.ts'
+import { planChildren } from './children.ts'
+import { convertColumn } from './conversion.ts'
+import { insert } from './insert.ts'
+import { identifier, literal, Session } from './session.ts'
+import { prepareColumns } from '../prepare-columns.ts'
+import type { Column, Table } from '../../data/columns.ts'
+import type { Workspace } from '../../data/workspace.ts'
+import type { Driver, ReadContext, ReadResult } from '../connector.ts'
+import type { LoadPlan } from '../load-plan.ts'
+import type { ClickHouseOptions } from './session.ts'
+import type { Capacity } from '../value-fit.ts'
 
 export const clickhouse: Driver<ClickHouseOptions> = {
   async read(options, context) {
@@ -157,30 +61,7 @@ export const clickhouse: Driver<ClickHouseOptions> = {
           )
         : upserts
     const isModern = await session.isModern()
-    const described =
-      existing.length === 0 ? [] : await Array.fromAsync(session.select(`DESCRIBE TABLE ${target}`))
-    await prepareColumns(
-      workspace,
-      { ...plan, rows },
-      {
-        existing: existing.map(({ name }) => name),
-        marked: described.filter((row) => row.includes(untypedComment)).map(([name]) => name ?? ''),
-        inferred: new Map(
-          described
-            .filter((row) => row.includes(inferredComment))
-            .map(([name, type]) => [name ?? '', type ?? '']),
-        ),
-        typeOf: (column) => clickHouseType(column, isModern),
-        hasValue: async (name, ignored) =>
-          (await session.value(
-            `SELECT 1 FROM ${target} WHERE ${isValue(identifier(name), ignored, literal)} LIMIT 1`,
-          )) === '1',
-        retype: ({ name }) => session.run(`ALTER TABLE ${target} DROP COLUMN ${identifier(name)}`),
-        prepare: () => createColumns(workspace, session, target, { rows, key }, isModern),
-        mark: (name, comment) =>
-          session.run(`ALTER TABLE ${target} COMMENT COLUMN ${identifier(name)} ${literal(comment)}`),
-      },
-    )
+    rows = await prepareTarget(session, target, { ...plan, rows }, workspace, isModern)
     if (version !== undefined && rows.rows > 0 && plan.parents === undefined) {
       const versions = `(SELECT ${[...key, version.name].map(identifier).join(', ')} FROM ${target} FINAL)`
       const { table: stored } = await readRows(session, versions, { workspace, typing: {} })
@@ -325,6 +206,52 @@ export async function unfitColumns(workspace: Workspace, session: Session, table
   return names
 }
 
+async function prepareTarget(
+  session: Session,
+  target: string,
+  plan: LoadPlan,
+  workspace: Workspace,
+  isModern: boolean,
+): Promise<Table> {
+  const described = (await session.exists(target))
+    ? await Array.fromAsync(session.select(`DESCRIBE TABLE ${target}`))
+    : []
+  const filled = (name: string): string => `FROM ${target} WHERE ${identifier(name)} IS NOT NULL`
+  const typeOf = (column: Column): string => clickHouseType(column, isModern)
+  return prepareColumns(workspace, plan, {
+    existing: described.map(([name, type, , , comment]) => ({
+      name: name ?? '',
+      type: type ?? '',
+      comment: comment ?? '',
+    })),
+    typeOf,
+    hasValue: async (name) => (await session.value(`SELECT 1 ${filled(name)} LIMIT 1`)) === '1',
+    async printedValues(name) {
+      const spool = workspace.spool()
+      for await (const row of session.select(`SELECT DISTINCT ${identifier(name)} ${filled(name)}`))
+        spool.add(row)
+      return spool.relation(1)
+    },
+    retype: ({ name }) => session.run(`ALTER TABLE ${target} DROP COLUMN ${identifier(name)}`),
+    convert: (column, { replacements }, mark) =>
+      convertColumn(
+        session,
+        target,
+        { name: column.name, type: typeOf(column), mark },
+        replacements,
+        workspace,
+      ),
+    prepare: (rows) => createColumns(workspace, session, target, { ...plan, rows }, isModern),
+    mark(comments) {
+      const list = Array.from(
+        comments,
+        ([name, text]) => `COMMENT COLUMN ${identifier(name)} ${literal(text)}`,
+      )
+      return session.run(`ALTER TABLE ${target} ${list.join(', ')}`)
+    },
+  })
+}
+
 async function createColumns(
   workspace: Workspace,
   session: Session,
@@ -366,7 +293,9 @@ async function createColumns(
     const misfit = await firstMisfit(workspace, table, column, capacityOf(type))
     if (misfit !== null) {
       const wider =
-        found === undefined || key.includes(column.name)
+        found === undefined ||
+        key.includes(column.name) ||
+        (scaleOf(column.type) === 0 && column.inferred === undefined)
           ? undefined
           : widened(type, await scaleNeeded(workspace, table, column))
       if (wider === undefined || !(await canWiden(wider, column)))
@@ -387,10 +316,11 @@ async function createColumns(
   }
 }
 
-/** Only the number types that a first batch gets are widened, for more decimal places. */
+/** Only the number types that a first batch gets are widened, for more digits. */
 function widened(type: string, scale: number): string | undefined {
   const isWidenable = /^Nullable\((Int64|Decimal\(38, ?\d+\))\)$/.test(type)
-  return isWidenable && scale <= 38 && scale > scaleOf(engineType(type)) ? `Decimal(38, ${scale})` : undefined
+  const isWider = type.includes('Int64') || scale > scaleOf(engineType(type))
+  return isWidenable && scale <= 38 && isWider ? `Decimal(38, ${scale})` : undefined
 }
 
 const until = (day: string): string => `${day} 23:59:59.999999`
@@ -415,30 +345,4 @@ function capacityOf(declared: string): Capacity | undefined {
     },
   }
   return capacities[name]
-}
-
-async function insert(
-  session: Session,
-  target: string,
-  table: Table,
-  context: WriteContext,
-  isModern: boolean,
-): Promise<void> {
-  if (table.rows === 0) return
-  async function* lines(): AsyncGenerator<string> {
-    for await (const chunk of context.workspace.textRows(table)) {
-      yield chunk.map((row) => `${row.map(encode).join('\t')}\n`).join('')
-    }
-  }
-  await session.client.insert({
-    table: target,
-    columns: table.columns.map(({ name }) => identifier(name)) as [string, ...string[]],
-    format: 'TabSeparated',
-    values: Readable.from(lines(), { objectMode: false }),
-    abort_signal: context.workspace.signal,
-    clickhouse_settings: {
-      date_time_input_format: 'best_effort',
-      ...(isModern && { insert_deduplication_token: hash('sha256', context.loadId) }),
-    },
-  })
 }

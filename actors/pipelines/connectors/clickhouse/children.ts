@@ -1,9 +1,9 @@
 // Works out the effect of `parent` in DuckDB, because a ClickHouse mutation cannot join the loaded rows.
-import { isInteger, requireColumn, scan, withDeclarations } from '../data/columns.ts'
-import { comparableIn, isStale, reportStale } from './load-rule.ts'
-import type { Table } from '../data/columns.ts'
-import type { Workspace } from '../data/workspace.ts'
-import type { LoadPlan } from './load-plan.ts'
+import { isInteger, requireColumn, scan, withDeclarations } from '../../data/columns.ts'
+import { comparableIn, isStale, reportStale } from '../load-rule.ts'
+import type { Table } from '../../data/columns.ts'
+import type { Workspace } from '../../data/workspace.ts'
+import type { LoadPlan } from '../load-plan.ts'
 
 /**
  * Returns the rows whose parent is not outdated, and the ids of the stored rows that their parents no longer have.
