@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { defineApp, defineEntity, startService } from 'troupe'
-import { median, runTasks, scale, scratch, timeMs } from './support.ts'
+import { cpuMs, median, runTasks, scale, scratch, timeMs } from './support.ts'
 import type { RunView } from 'troupe/pipelines'
 import type { Report } from '../standalone.ts'
 
@@ -52,28 +52,41 @@ export async function entityRuns(report: Report): Promise<void> {
   async function change(from: number, to: number): Promise<void> {
     let next = from
     async function send(): Promise<void> {
-      while (next < to) await service.node.entity(order, `a${next++}`).ask('add', { amount: 1 })
+      while (next < to)
+        await service.node.entity(order, `a${next++}`).ask('add', { amount: 1 }, { timeoutMs: 120_000 })
     }
     await Promise.all(Array.from({ length: 512 }, send))
   }
-  const copy = (): Promise<RunView> =>
-    runTasks(folder.path, {
+  const copy = (project: string): Promise<RunView> =>
+    runTasks(project, {
       a: { read: { connector: 'entities', url: service.url, token: service.token, type: 'order' } },
       b: { inputs: ['a'], write: { path: 'w.duckdb', table: 't', mode: 'upsert', key: ['_key'] } },
     })
   let created = 0
   for (const count of [1e5, 1e6].map((size) => Math.round(size * scale))) {
+    using project = scratch()
     const peer = `${count} entities`
-    const from = created
-    report({ peer, metric: 'creating them', value: await timeMs(() => change(from, count)), unit: 'ms' })
+    const startMs = cpuMs()
+    await change(created, count)
     created = count
-    report({ peer, metric: 'a run that copies them', value: await timeMs(copy), unit: 'ms' })
+    const createdMs = cpuMs()
+    report({ peer, metric: 'CPU of creating them', value: createdMs - startMs, unit: 'ms' })
+    await copy(project.path)
+    const copiedMs = cpuMs()
+    report({ peer, metric: 'CPU of copying them', value: copiedMs - createdMs, unit: 'ms' })
     const times = []
     for (let run = 0; run < runs; run++) {
       await change(100 * run, 100 * (run + 1))
-      times.push(await timeMs(async () => assert.equal((await copy()).rowsWritten, 100)))
+      times.push(await timeMs(async () => assert.equal((await copy(project.path)).rowsWritten, 100)))
     }
     const range = [Math.min(...times), Math.max(...times)] as const
     report({ peer, metric: 'a run after 100 changes', value: median(times), unit: 'ms', runs, range })
+    report({
+      peer,
+      metric: 'CPU of 100 changes and a run',
+      value: (cpuMs() - copiedMs) / runs,
+      unit: 'ms',
+      runs,
+    })
   }
 }

@@ -59,7 +59,7 @@ export function inProcess(peer: string, size: string, file: string, args: readon
   }))
 }
 
-const cpuMs = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1000
+export const cpuMs = (): number => (process.cpuUsage().user + process.cpuUsage().system) / 1000
 
 export async function printUsage(action: () => Promise<unknown>): Promise<void> {
   const startUpMs = cpuMs()
