@@ -61,6 +61,8 @@ export interface ReadContext extends ConnectorContext {
 export interface WriteContext extends ConnectorContext {
   /** The same for every attempt of one task in one run, so that a sink can ignore a repeated write. */
   readonly loadId: string
+  /** A sink without transactions reports its progress, so that a failed run can say how many rows it has written. */
+  readonly onWritten?: (rows: number) => void
 }
 
 export interface ReadResult {

@@ -80,8 +80,9 @@ export async function planLoad(workspace: Workspace, table: Table, options: Sink
   const filled = others.map(
     ({ name }) => `if(${quoteName(name)} IS NULL, NULL, ${quoteText(quoteName(name))})`,
   )
+  const isRow = hasChanges(table) ? `${changeColumn} IS DISTINCT FROM 'delete'` : 'true'
   const dropped = await workspace.value(
-    `SELECT any_value(coalesce(${[...filled, 'NULL'].join(', ')})) FROM ${latest} WHERE NOT (${isKept.join(' OR ')})`,
+    `SELECT any_value(coalesce(${[...filled, 'NULL'].join(', ')})) FROM ${latest} WHERE ${isRow} AND NOT (${isKept.join(' OR ')})`,
   )
   if (dropped !== null)
     throw new Fault(

@@ -54,10 +54,11 @@ export async function prepareColumns(workspace: Workspace, load: Load, target: C
     if (stored === 'discard') await target.retype(column)
     if (typeof stored === 'object') await target.convert(column, stored, mark ?? '')
     else if (mark !== undefined && mark !== before?.comment) marks.set(column.name, mark)
-    if (stored !== undefined && before?.comment !== untypedComment)
-      workspace.warn(
-        `The column ${quoteName(column.name)} was changed from ${before?.type} to ${await target.typeOf(column)}`,
-      )
+    if (stored === undefined || before?.comment === untypedComment) continue
+    // A database may store several kinds of values as text.
+    const type = await target.typeOf(column)
+    const change = type === before?.type ? `to hold ${column.type} values` : `from ${before?.type} to ${type}`
+    workspace.warn(`The column ${quoteName(column.name)} was changed ${change}`)
   }
   const rows = await withLoadedValues(workspace, load.rows, changes)
   await target.prepare(rows)

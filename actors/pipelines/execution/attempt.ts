@@ -44,7 +44,7 @@ export interface TaskJob {
 export interface Outcome {
   output?: Batch | undefined
   rejected?: Batch | undefined
-  /** The rows that a source has read, or that a sink has written even if its rejected rows then fail it. */
+  /** The rows that a source has read, or that a sink has written even if it has then failed. */
   transferred?: number | undefined
   checkpoint?: Checkpoint | undefined
   warnings?: readonly string[] | undefined
@@ -96,6 +96,7 @@ export async function runAttempt(
       store,
       inputs,
       loadId,
+      onWritten: (rows) => void (outcome.transferred = (outcome.transferred ?? 0) + rows),
     })
     const rejected = await workspace.rejectedRows()
     outcome.rejected = await keep(rejected)

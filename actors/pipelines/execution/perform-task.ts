@@ -169,7 +169,7 @@ export async function checkRejected(
     const remedy =
       task.write?.['entityKey'] === undefined || task.write['idempotencyKey'] !== undefined
         ? 'Correct the data, or set rejectedMax on the task.'
-        : 'The other rows were sent, and a new run would send them again. Set rejectedMax and use "pipeline rerun", and then load only the corrected rows.'
+        : 'The other rows were sent, so this run keeps its input. Set rejectedMax to let it finish, and then load only the corrected rows.'
     throw new Fault('rows-rejected', message, {
       hint: `See them with "pipeline rows --rejected". ${remedy}`,
     })

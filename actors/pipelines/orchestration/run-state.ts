@@ -56,7 +56,7 @@ export interface RunResult {
   /** The first warnings of the tasks, each after the name of its task. */
   readonly warnings?: readonly string[]
   readonly fault: FaultRecord | undefined
-  /** A sink may have rows that the checkpoints do not cover yet. */
+  /** A sink may have rows that the checkpoints do not cover yet, or that a new run would repeat. */
   readonly isPartlyLoaded: boolean
   readonly checkpoints: Readonly<Record<string, Checkpoint>>
 }
@@ -72,6 +72,14 @@ function hasLoaded(pipeline: Pipeline, tasks: Tasks): boolean {
   return Object.entries(tasks).some(
     ([name, { attempt }]) => attempt > 0 && pipeline.tasks[name]?.write !== undefined,
   )
+}
+
+/** Without `idempotencyKey`, an entity recognizes a row only if the same run sends it again. */
+function hasSentRows(pipeline: Pipeline, tasks: Tasks): boolean {
+  return Object.entries(tasks).some(([name, { attempt, transferred }]) => {
+    const { entityKey, idempotencyKey } = pipeline.tasks[name]?.write ?? {}
+    return entityKey !== undefined && idempotencyKey === undefined && attempt > 0 && transferred !== 0
+  })
 }
 
 /**
@@ -95,6 +103,7 @@ export function initialTasks(job: RunJob, earlier: RunJob | undefined, old: Task
             failures: 0,
             interruptions: 0,
             logs: before?.logs ?? [],
+            transferred: spec.write === undefined ? undefined : before?.transferred,
           }
   }
   return tasks
@@ -124,7 +133,6 @@ export function schedule(pipeline: Pipeline, tasks: Tasks, isCancelled: boolean,
         endedMs: undefined,
         fault: undefined,
         rejected: undefined,
-        transferred: undefined,
       }
       changes[name] = { ...task, ...cleared, status: 'running', attempt: task.attempt + 1, startedMs: nowMs }
     }
@@ -198,7 +206,8 @@ export function resultOf(
       message: `${name}: ${failed.fault.message}`,
       hint: failed.fault.hint,
     },
-    isPartlyLoaded: !isSuccess && incremental.length > 0 && hasLoaded(pipeline, tasks),
+    isPartlyLoaded:
+      !isSuccess && ((incremental.length > 0 && hasLoaded(pipeline, tasks)) || hasSentRows(pipeline, tasks)),
     checkpoints: Object.fromEntries(
       entries.flatMap(([task, { checkpoint }]) => (isSuccess && checkpoint ? [[task, checkpoint]] : [])),
     ),

@@ -87,6 +87,18 @@ test('sends each row once, and rejects the rows that accepts refuses', async () 
   })
 })
 
+test('does not repeat the sent rows when a file is corrected after a failed run', async () => {
+  await using service = await serveInProcess({ apps: [app] })
+  const local = project({ 'in.csv': 'id,amount\na,1\na,-2\n' })
+  const write = { ...endpointOf(service), message: 'add', entityKey: 'id' }
+  const run = (rejectedMax: number) =>
+    local.run({ tasks: { a: { read: { path: 'in.csv' } }, b: { inputs: ['a'], rejectedMax, write } } })
+  expect(await run(0)).toMatchObject({ status: 'failed', rowsWritten: 1 })
+  local.put('in.csv', 'id,amount\na,1\na,2\n')
+  expect(await run(1)).toMatchObject({ status: 'succeeded', number: 1, rowsRejected: 1 })
+  expect((await local.read(endpointOf(service))).rows[1]).toMatchObject({ total: 1 })
+})
+
 test('refuses to continue a load whose sent rows have moved, and does not send NaN as null', async () => {
   await using service = await serveInProcess({ apps: [app] })
   const local = project()

@@ -77,6 +77,7 @@ export async function sendRows(
         error.code === 'key-reused' ? 'This row was already sent with other values or types' : error.message
       return reject(`${error.code}: ${reason}`)
     }
+    context.onWritten?.(1)
     await recordOrder?.()
   }
 
