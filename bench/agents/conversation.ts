@@ -26,7 +26,8 @@ function bytesIn(folder: string): number {
     )
 }
 
-export async function conversation(report: Report): Promise<void> {
+/** @param sleeps whether the entity is passivated after every third turn */
+export async function conversation(report: Report, sleeps: boolean = false): Promise<void> {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-'))
   await using provider = await startScriptedProvider(({ messages }) =>
     messages.at(-1)?.role === 'tool' ? 'It is on its way. '.repeat(25) : { tool: 'track', input: {} },
@@ -49,6 +50,8 @@ export async function conversation(report: Report): Promise<void> {
         run = await agent.ask('status', id)
         if (run?.fault) throw new Error(run.fault.message)
       }
+      if (sleeps && turn % 3 === 0)
+        await node.entityManager.residents.passivateMatching((path) => path === agent.path)
     }
   }
   for (let middle = 100; middle <= 1_000; middle += windowTurns) {

@@ -13,6 +13,7 @@ const runMsMax = 40 * 60_000
 
 export const workloads: Workloads = {
   conversation,
+  sleeping: (report) => conversation(report, true),
   async generation(report) {
     const {
       TROUPE_BENCH_MODEL_URL: url,
