@@ -14,3 +14,11 @@ test('does not report truncation as a change', () => {
 test('compares maps by key', () => {
   expect(stateChanges(map({ ada: 1, bob: 2 }), map({ bob: 2 }))).toEqual(['owed."ada": 1 → none'])
 })
+
+test('gives the amount of a change only if it is exact', () => {
+  expect(stateChanges([1018, 1, 0.1], [378, 3, 0.3])).toEqual([
+    '0: 1018 → 378 (-640)',
+    '1: 1 → 3 (+2)',
+    '2: 0.1 → 0.3',
+  ])
+})

@@ -1,5 +1,7 @@
 // A durable actor's changes, each with its time, message, caller and difference.
+import { useState } from 'react'
 import {
+  Button,
   Card,
   Empty,
   ErrorNotice,
@@ -26,6 +28,7 @@ const pageRecords = 20
 /** Records of timers and transactions lie between those that change the state, so the one before a page may be far back. */
 const earlierRecords = 60
 const changesShown = 4
+const eventColumn = { title: 'Event', cell: ({ event }: ReplayStep): string => event ?? 'state saved' }
 
 export function History({ actor }: { actor: string }): ReactNode {
   const query = useCommand<JournalActor[]>('inspector journal', { glob: actor }, { refreshMs: 5_000 })
@@ -41,7 +44,12 @@ export function History({ actor }: { actor: string }): ReactNode {
 function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNode {
   const [wanted, select] = useUrlState('at')
   const at = Math.max(firstSeq, Math.min(lastSeq, Math.trunc(Number(wanted)) || lastSeq))
-  const to = useThrottled(lastSeq - Math.floor((lastSeq - at) / pageRecords) * pageRecords, 200)
+  // Pages are counted from a fixed record while one is selected, so that new writes do not shift them.
+  const [baseSeq, setBaseSeq] = useState(lastSeq)
+  if (wanted === '' && baseSeq !== lastSeq) setBaseSeq(lastSeq)
+  const pageEnd = Math.min(lastSeq, baseSeq - Math.floor((baseSeq - at) / pageRecords) * pageRecords)
+  const pageStart = Math.max(firstSeq, pageEnd - pageRecords + 1)
+  const to = useThrottled(pageEnd, 200)
   const from = Math.max(firstSeq, to - pageRecords - earlierRecords)
   const {
     data: records = [],
@@ -68,6 +76,20 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
         value={at}
         onChange={select}
       />
+      <div className="row">
+        <Button disabled={pageStart === firstSeq} onClick={() => select(String(pageStart - 1))}>
+          Older
+        </Button>
+        <Button
+          disabled={pageEnd === lastSeq}
+          onClick={() => select(pageEnd + pageRecords < lastSeq ? String(pageEnd + pageRecords) : '')}
+        >
+          Newer
+        </Button>
+        <span className="muted">
+          Showing records {pageStart} to {pageEnd}, except those that did not change the state.
+        </span>
+      </div>
       <ErrorNotice error={error} />
       {isLoading ? (
         <Loading />
@@ -99,7 +121,7 @@ function Records({ path: actor, firstSeq, seq: lastSeq }: JournalActor): ReactNo
                       caller && <CallerLink caller={caller} />
                     ),
                 },
-                { title: 'Event', cell: ({ event }) => event ?? 'state saved' },
+                ...(rows.some(({ event }) => event) ? [eventColumn] : []),
                 {
                   title: 'Difference',
                   cell: ({ before, state }) => <Difference before={before} state={state} />,

@@ -36,7 +36,7 @@ export function LogEntries({ entries }: { entries: readonly LogEntry[] }): React
         label="Log entries"
         rows={rows}
         rowKey={({ key }) => key}
-        empty="No entry is kept"
+        empty="No recent log entry matches"
         columns={[
           { title: 'Time', cell: ({ time }) => <time>{formatTime(time)}</time> },
           { title: 'Level', cell: ({ level }) => <Badge tone={tones[level]}>{level}</Badge> },

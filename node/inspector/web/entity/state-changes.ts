@@ -10,12 +10,22 @@ export function stateChanges(before: unknown, after: unknown, path: string = '')
   if (isPlaceholder(before) || isPlaceholder(after)) return []
   const [old, now] = [fieldsOf(before), fieldsOf(after)]
   if (old === undefined || now === undefined || old.kind !== now.kind)
-    return before === after ? [] : [`${path || 'state'}: ${textOf(before)} → ${textOf(after)}`]
+    return before === after
+      ? []
+      : [`${path || 'state'}: ${textOf(before)} → ${textOf(after)}${amountOf(before, after)}`]
   return [...new Set([...old.values.keys(), ...now.values.keys()])]
     .filter((key) => [old, now].every(({ values, isComplete }) => isComplete || values.has(key)))
     .flatMap((key) =>
       stateChanges(old.values.get(key), now.values.get(key), path === '' ? key : `${path}.${key}`),
     )
+}
+
+/** Only for integers: subtracting fractions would show rounding errors. */
+function amountOf(before: unknown, after: unknown): string {
+  if (typeof before !== 'number' || typeof after !== 'number') return ''
+  const amount = after - before
+  if (![before, after, amount].every(Number.isSafeInteger)) return ''
+  return ` (${amount > 0 ? '+' : ''}${amount})`
 }
 
 interface Fields {

@@ -25,7 +25,7 @@ import type { Info } from '../../../commands/inspect/info.ts'
 import type { Moved } from '../../../commands/placement/move-result.ts'
 import type { ReactNode } from 'react'
 
-export function ActorActions({ info: { path: actor, status, journal } }: { info: Info }): ReactNode {
+export function ActorActions({ info: { path: actor, status, journal, entity } }: { info: Info }): ReactNode {
   const [isMoving, setMoving] = useState(false)
   const isSuspended = status === 'suspended'
   return (
@@ -44,16 +44,30 @@ export function ActorActions({ info: { path: actor, status, journal } }: { info:
       <Button primary requires="operate" onClick={() => setMoving(true)}>
         Move
       </Button>
-      {isMoving && <MoveDialog actor={actor} onClose={() => setMoving(false)} />}
+      {isMoving && <MoveDialog actor={actor} isEntity={Boolean(entity)} onClose={() => setMoving(false)} />}
     </>
   )
 }
 
-function MoveDialog({ actor, onClose }: { actor: string; onClose: () => void }): ReactNode {
+function MoveDialog({
+  actor,
+  isEntity,
+  onClose,
+}: {
+  actor: string
+  isEntity: boolean
+  onClose: () => void
+}): ReactNode {
   const cluster = useFeed<ClusterView>('inspector cluster')
   const place = useCommand<ActorStatistics>('inspector actor', { actor })
   const form = (current: ActorStatistics, view: ClusterView): ReactNode => {
-    const options = destinations(current, view)
+    const options = destinations(current, view, isEntity)
+    if (isEntity && options.length === 0)
+      return (
+        <Notice>
+          An entity runs on the node that has its shard. To move it, drain that node under Cluster.
+        </Notice>
+      )
     if (options.length === 0) return <Notice>There is no other node or thread to move to.</Notice>
     const move = async ({ to }: { to: string }): Promise<void> => {
       const moved = await call<Moved>('move', { actor: current.root, to })
@@ -83,11 +97,12 @@ function MoveDialog({ actor, onClose }: { actor: string; onClose: () => void }):
 function destinations(
   { node, thread }: ActorStatistics,
   { nodes }: ClusterView,
+  isEntity: boolean,
 ): { value: string; label: string }[] {
   const threads = nodes.find(({ name }) => name === node)?.statistics?.threads ?? []
   return [
     ...nodes
-      .filter(({ name, status }) => name !== node && status === 'up')
+      .filter(({ name, status }) => !isEntity && name !== node && status === 'up')
       .map(({ name }) => ({ value: name, label: `Node ${name}` })),
     ...threads
       .filter(({ slot }) => slot !== thread)
@@ -96,7 +111,7 @@ function destinations(
 }
 
 export function SendMessage({ info }: { info: Info }): ReactNode {
-  const [result, setResult] = useState<AskResult>()
+  const [result, setResult] = useState<AskResult & { sent: string }>()
   const [message = '', setMessage] = useState(info.messages[0])
   const { data: schema = {} } = useCommand<Schema>(
     'inspector schema',
@@ -109,7 +124,7 @@ export function SendMessage({ info }: { info: Info }): ReactNode {
       message,
       payload: payloadOf(schema, values),
     })
-    if (mode === 'ask') setResult(response)
+    if (mode === 'ask') setResult({ ...response, sent: message })
     else toast(`Sent ${message}`)
   }
   return (
@@ -128,7 +143,7 @@ export function SendMessage({ info }: { info: Info }): ReactNode {
         </div>
         <PayloadFields schema={schema} />
       </Form>
-      {result && (
+      {result?.sent === message && (
         <>
           <span className="muted" role="status">
             Replied in {formatDuration(result.tookMs)}

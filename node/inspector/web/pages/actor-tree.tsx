@@ -94,7 +94,9 @@ export function ActorTree({
       <Card flush>
         {!data && !error && <Loading />}
         {data?.total === 0 && (
-          <Empty title="No actors found">Change the filters, or spawn an actor from the console.</Empty>
+          <Empty title="No actors found">
+            Only actors in memory are listed here. Look for stored ones under Entities or Runs.
+          </Empty>
         )}
         <div
           ref={scroller}

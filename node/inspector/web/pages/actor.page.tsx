@@ -2,6 +2,7 @@
 import { ActorActions, SendMessage } from './actor-actions.tsx'
 import {
   ActorLink,
+  Badge,
   Card,
   Code,
   ErrorNotice,
@@ -49,7 +50,7 @@ export default function Actor(): ReactNode {
     <Page
       key={actor}
       title={readablePath(actor) || 'Actor'}
-      description={why && <Summary why={why} />}
+      description={why && <Summary why={why} isEntity={Boolean(info.data?.entity)} />}
       actions={info.data && info.data.status !== 'passivated' && <ActorActions info={info.data} />}
     >
       <Loaded query={{ data: why, error: error ?? (why ? undefined : info.error) }}>
@@ -72,11 +73,15 @@ export default function Actor(): ReactNode {
   )
 }
 
-function Summary({ why }: { why: Why }): ReactNode {
+function Summary({ why, isEntity }: { why: Why; isEntity: boolean }): ReactNode {
   const { node, can } = useSession()
   return (
     <Row>
-      <StatusBadge status={why.status} />
+      {isEntity && why.status === 'running' ? (
+        <Badge tone="good">in memory</Badge>
+      ) : (
+        <StatusBadge status={why.status} />
+      )}
       <span>
         {why.definition} v{why.version} on {why.node ?? node}
         {why.status !== 'passivated' && `, thread ${why.thread ?? 0}`}

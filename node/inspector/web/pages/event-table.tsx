@@ -11,6 +11,11 @@ type Entry = Pick<TimelineEntry, 'at' | 'kind' | 'path' | 'text'> & {
   readonly node?: string
 }
 
+const explanations: Readonly<Record<string, string>> = {
+  'node-frozen': 'its lease expired, so its actors are paused',
+  'node-thawed': 'it has a lease, so its actors may run',
+}
+
 function toneOf({ kind }: Entry): Tone {
   if (/failed|lost|killed|escalated|frozen|expelled|council-stopped/.test(kind)) return 'bad'
   if (/started|recovered|joined|thawed|resumed/.test(kind)) return 'good'
@@ -91,7 +96,7 @@ export function EventTable({
         { title: 'Time', cell: ({ at }) => <time title={at}>{formatTime(at)}</time> },
         { title: 'Event', cell: kindCell },
         ...(hasSubjects ? subjectColumns : []),
-        { title: 'Detail', cell: ({ text }) => text },
+        { title: 'Detail', cell: ({ kind, text }) => text || explanations[kind] },
       ]}
     />
   )

@@ -106,7 +106,11 @@ export default function Latency(): ReactNode {
                 columns={columnsOf({ range, internals })}
               />
             </Card>
-            <Card title="Slowest operations since the nodes started" flush>
+            <Card
+              title="Slowest operations since the nodes started"
+              actions={<small className="muted">Percentiles are estimated from histogram buckets</small>}
+              flush
+            >
               <Table
                 label="Slowest operations"
                 rows={view.slowest}
@@ -126,7 +130,7 @@ export default function Latency(): ReactNode {
                 label="Failures by operation"
                 rows={view.failures}
                 rowKey={({ subject, operation, code }) => `${subject} ${operation} ${code}`}
-                empty="No operation has failed"
+                empty={definition ? `No operation of ${definition} has failed` : 'No operation has failed'}
                 columns={[
                   { title: 'Operation', cell: ({ subject, operation }) => `${subject} ${operation}` },
                   { title: 'Fault', cell: ({ code }) => code },

@@ -39,6 +39,7 @@ export default function Logs(): ReactNode {
     line: useFilter('line'),
   }
   const input = Object.fromEntries(Object.entries(filters).map(([name, { value }]) => [name, value]))
+  const isFiltered = Object.values(input).some((value) => value !== undefined)
   const query = useCommand<LogView>('inspector logs', input, { refreshMs: 3_000 })
   return (
     <Page title="Logs" description="Recent errors and log entries of all nodes">
@@ -60,12 +61,23 @@ export default function Logs(): ReactNode {
                 The logs of {incomplete.join(', ')} are missing: there was no response.
               </Notice>
             )}
-            <Card flush title="Errors by line">
+            <Card
+              flush
+              title="Errors by line"
+              actions={
+                isFiltered &&
+                groups.length > 0 && (
+                  <small className="muted">
+                    Each row covers all errors of its line, including those outside the filters
+                  </small>
+                )
+              }
+            >
               <Table
                 label="Errors by line"
                 rows={groups}
                 rowKey={({ folder = '', line }) => folder + line}
-                empty="No code has thrown"
+                empty={isFiltered ? 'No error matches the filters' : 'No errors are recorded'}
                 columns={[
                   {
                     title: 'Line',

@@ -145,7 +145,7 @@ function Results({ type }: { type: string }): ReactNode {
           name="where"
           size={48}
           defaultValue={where}
-          placeholder='{"total":{"gte":100}}'
+          placeholder={JSON.stringify({ [fields[0] ?? 'field']: { gte: 100 } })}
         />
       </Form>
       <Loaded query={query}>

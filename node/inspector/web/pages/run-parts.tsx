@@ -29,21 +29,21 @@ const actions = [
     name: 'retry',
     label: 'Retry',
     statuses: ['failed', 'failing', 'paused'],
-    effect: 'The failed step runs again',
+    effect: 'The failed step runs again in',
   },
-  { name: 'resume', label: 'Resume', statuses: ['paused'], effect: 'Steps start again' },
+  { name: 'resume', label: 'Resume', statuses: ['paused'], effect: 'Steps start again in' },
   {
     name: 'pause',
     label: 'Pause',
     statuses: active.filter((one) => one !== 'paused'),
-    effect: 'No more steps start',
+    effect: 'No more steps start in',
   },
-  { name: 'cancel', label: 'Cancel', statuses: active, effect: 'Completed steps are compensated' },
+  { name: 'cancel', label: 'Cancel', statuses: active, effect: 'Completed steps are compensated in' },
   {
     name: 'delete',
     label: 'Delete',
     statuses: ['completed', 'failed', 'cancelled'],
-    effect: 'The history is deleted',
+    effect: 'This permanently deletes the input, steps and result of',
   },
 ]
 
@@ -68,7 +68,7 @@ export function RunActions({
         key={name}
         requires="operate"
         danger={name === 'cancel' || name === 'delete'}
-        confirm={`${effect} in ${count === undefined ? 'this run' : plural(count, 'run')}.`}
+        confirm={`${effect} ${count === undefined ? 'this run' : plural(count, 'run')}.`}
         onClick={() => act(name)}
       >
         {count === undefined ? label : `${label} all`}

@@ -1,4 +1,5 @@
 // One workflow run: its steps on a time axis, its values and errors, and its actions.
+import { useState } from 'react'
 import {
   ActorLink,
   Link,
@@ -23,15 +24,17 @@ import { readablePath } from '../../../commands/api/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
 import { LogsOf } from '../entity/log-entries.tsx'
 import { CallerLink } from '../entity/caller-link.tsx'
+import type { Query } from '../data/queries.ts'
 import type { ReactNode } from 'react'
 import type { RunDetails, StepDetails } from '../../../workflows/types.ts'
 
 /** A run may have thousands. */
 const stepsShown = 200
+const endedStatuses: ReadonlySet<string> = new Set(['completed', 'failed', 'cancelled'])
 
 export default function Run(): ReactNode {
   const [path] = useUrlState('path')
-  const query = useCommand<RunDetails>('workflow show', { run: path }, { refreshMs: 1_000 })
+  const query = useRun(path)
   const status = query.data && shownStatus(query.data)
   return (
     <Page
@@ -45,9 +48,20 @@ export default function Run(): ReactNode {
   )
 }
 
+/** Each read is a message to the run and counts as the app's load, so an ended or unknown run is read seldom. */
+function useRun(path: string): Query<RunDetails> {
+  const [refreshMs, setRefreshMs] = useState(1_000)
+  const query = useCommand<RunDetails>('workflow show', { run: path }, { refreshMs })
+  const { data, error } = query
+  const isUnknown = error !== undefined && 'code' in error && error.code === 'workflow-unknown'
+  const wantedMs = isUnknown || endedStatuses.has(data?.status ?? '') ? 30_000 : 1_000
+  if (wantedMs !== refreshMs) setRefreshMs(wantedMs)
+  return query
+}
+
 function Details({ path, run }: { path: string; run: RunDetails }): ReactNode {
   const { fault, steps, startedMs, endedMs, signals } = run
-  const isActive = !['completed', 'failed', 'cancelled'].includes(run.status)
+  const isActive = !endedStatuses.has(run.status)
   const shown = steps.slice(-stepsShown)
   const axis = { fromMs: shown[0]?.startedMs ?? startedMs ?? 0, toMs: endedMs ?? Date.now() }
   const stack = fault?.details?.['stack']
@@ -58,7 +72,9 @@ function Details({ path, run }: { path: string; run: RunDetails }): ReactNode {
       {fault && (
         <Notice tone={run.status === 'cancelled' ? 'neutral' : 'bad'}>
           <div>{fault.message}</div>
-          <div>{fault.hint}</div>
+          <div>
+            {fault.hint} <code>{fault.code}</code>
+          </div>
           {Array.isArray(stack) && <pre>{stack.join('\n')}</pre>}
         </Notice>
       )}

@@ -1,5 +1,4 @@
 // Workflow runs by status, with actions on all that match.
-import { entityPath } from '../../../../runtime/entity-key.ts'
 import {
   Card,
   Field,
@@ -16,6 +15,8 @@ import { Pager, useCursors } from './pager.tsx'
 import { plural } from '../data/format.ts'
 import { readablePath } from '../../../commands/api/readable-path.ts'
 import { RunActions, RunStatus, toneOf } from './run-parts.tsx'
+import { useThrottled } from '../data/throttle.ts'
+import type { EntityList } from '../../entities.ts'
 import type { Listing, RunCounts, RunLine } from '../../../commands/workflows/list.ts'
 import type { ReactNode } from 'react'
 
@@ -93,11 +94,11 @@ export default function Runs(): ReactNode {
         <Field label="Find by key" value={key} onChange={setKey} />
       </div>
       {key !== '' && (
-        <Card title="With this key">
+        <Card title={`Keys that start with “${key}”`}>
           {types
             .filter((one) => one.type === (type ?? one.type))
             .map((one) => (
-              <RunByKey key={one.type} type={one.type} runKey={key} />
+              <RunsByKey key={one.type} type={one.type} text={key} />
             ))}
         </Card>
       )}
@@ -140,27 +141,26 @@ export default function Runs(): ReactNode {
   )
 }
 
-function RunByKey({ type, runKey }: { readonly type: string; readonly runKey: string }): ReactNode {
-  const path = runKey.startsWith(`${type}/`) ? runKey : pathOf(type, runKey)
-  const { data, error } = useCommand<Pick<RunLine, 'status'>>('workflow show', { run: path })
-  if (data === undefined || error !== undefined)
-    return (
-      <p className="muted">
-        {type}: {error?.message ?? '…'}
-      </p>
-    )
+/** Searches the stored keys, because asking a run that does not exist would activate it and count as a failure. */
+function RunsByKey({ type, text }: { readonly type: string; readonly text: string }): ReactNode {
+  const key = text.startsWith(`${type}/`) ? readablePath(text).slice(type.length + 1) : text
+  const prefix = useThrottled(key, 200) || undefined
+  const query = useCommand<EntityList>('inspector entities', { type, prefix })
   return (
-    <p>
-      <a href={href('run', { path })}>{readablePath(path)}</a> <RunStatus status={data.status} />
-    </p>
+    <Loaded query={query}>
+      {({ rows, next }) => (
+        <div className="row">
+          {rows.map(({ path }) => (
+            <a key={path} href={href('run', { path })}>
+              {readablePath(path)}
+            </a>
+          ))}
+          {next !== null && <span className="muted">Type more of the key to see other runs.</span>}
+          {next === null && rows.length === 0 && (
+            <span className="muted">No run of {type} has such a key.</span>
+          )}
+        </div>
+      )}
+    </Loaded>
   )
-}
-
-/** The node says what is wrong with a key that has no path. */
-function pathOf(name: string, key: string): string {
-  try {
-    return entityPath({ name }, key)
-  } catch {
-    return `${name}/${key}`
-  }
 }
