@@ -5,6 +5,7 @@ import { commandNamed } from './names.ts'
 import { system } from './access.ts'
 import { validateInput } from './validate-input.ts'
 import { withSender } from './actors/sender.ts'
+import { withEncodedKey } from './actors/plain-key.ts'
 import type { CommandNode } from './context.ts'
 import type { Access, AccessRequest, Caller } from './access.ts'
 import type { Command } from './define.ts'
@@ -70,7 +71,11 @@ export class CommandRunner {
 
   /** @throws {Fault} `auth-required` `access-denied` */
   authorize(command: BoundCommand, given: object, caller: Caller): Promise<void> {
-    return this.#access.authorize(caller, accessRequest(command, given))
+    return this.#access.authorize(caller, accessRequest(command, this.#withPath(command, given)))
+  }
+
+  #withPath({ name }: BoundCommand, given: object): object {
+    return this.#added.has(name) ? given : withEncodedKey(this.#node, given)
   }
 
   /** Checks a command's input without running it. @throws {Fault} `command-unknown`, and those of `inputOf` */
@@ -123,6 +128,7 @@ export class CommandRunner {
     options: CallOptions,
   ): Promise<{ run(): unknown; audit(fault: Fault | undefined): void }> {
     const { caller = system, signal = new AbortController().signal, progress = () => {} } = options
+    given = this.#withPath(command, given)
     const request = accessRequest(command, given)
     await this.#access.authorize(caller, request)
     const input = await validateInput(command, given)

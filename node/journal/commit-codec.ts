@@ -136,7 +136,7 @@ function checkReadable(row: readonly unknown[], attempt: string): void {
     parseCommit(row)
   } catch (error) {
     throw new Fault('payload-unencodable', `Cannot ${attempt}: ${describeThrown(error).message}`, {
-      hint: 'Pass names and keys as strings, and times as numbers of milliseconds.',
+      hint: 'Store plain data, with strings as names and keys, and numbers as times.',
     })
   }
 }

@@ -461,6 +461,6 @@ export function checkEncodable(host: Host, attempt: string, payload: unknown): v
 
 function nameInvalid(path: string): Fault {
   return new Fault('message-unknown', `Cannot send to "${path}": the name of the message is not a string`, {
-    hint: 'Pass the name first, and then the payload.',
+    hint: 'Pass the name of one of its messages, which "info" lists.',
   })
 }

@@ -8,6 +8,10 @@ import { fromExactJson } from '../../../transports/codec/exact-json.ts'
 import { lookupRef } from '../../../runtime/messaging/ref.ts'
 import { plain } from '../../plain.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
+import { readStored } from '../dispatch/stored-entity.ts'
+import { runDetails, runFields } from '../../workflows/summary.ts'
+import { workflowUnknown } from '../../workflows/faults.ts'
+import type { History } from '../../workflows/history.ts'
 import type { Command } from '../define.ts'
 import type { CommandNode, MainContext } from '../context.ts'
 import type { Parameters } from '../parameters.ts'
@@ -41,7 +45,7 @@ export const workflowShow: Command<{ readonly run: string }, RunDetails & { read
     examples: ['workflow show order/o17'],
     view: async () => (await import('../views/workflows/run.ts')).workflowShow,
     async run({ run }, { node }) {
-      const details = (await ask(node, run, 'details', undefined)) as RunDetails
+      const details = await detailsOf(node, run)
       const signals = details.signals.map((signal) => ({ ...signal, payload: plain(signal.payload) }))
       const steps = details.steps.map((step) => ({ ...step, result: plain(step.result) }))
       return {
@@ -197,12 +201,28 @@ function checked(run: string, message: string, reply: unknown): unknown {
   )
 }
 
+/** Reads the records where it can, because a message would activate the run and count as the app's traffic. */
+async function detailsOf(node: CommandNode, run: string): Promise<RunDetails> {
+  const target = runPath(node, run)
+  const isReadable =
+    node.runtime.host.durability !== undefined && node.entityManager.register.find(target) !== undefined
+  // During a release, the run's owner may be the only node that can read it.
+  const stored = isReadable ? await readStored(node, target).catch(() => null) : null
+  if (stored === null) return (await ask(node, run, 'details', undefined)) as RunDetails
+  const history = stored?.state as History | undefined
+  if (history === undefined || runFields(history) === undefined) throw workflowUnknown(target)
+  return runDetails(history)
+}
+
 async function ask(node: CommandNode, run: string, message: string, payload: unknown): Promise<unknown> {
+  return await lookupRef(node.runtime.host, runPath(node, run)).ask(message, payload, askOptions)
+}
+
+function runPath(node: CommandNode, run: string): string {
   const [type = '', ...key] = run.split('/')
   workflowTypes(node, type)
   const isEncoded = node.entityManager.register.find(run) !== undefined
-  const target = isEncoded ? run : entityPath({ name: type }, key.join('/'))
-  return await lookupRef(node.runtime.host, target).ask(message, payload, askOptions)
+  return isEncoded ? run : entityPath({ name: type }, key.join('/'))
 }
 
 function valueOf(given: unknown): unknown {

@@ -11,6 +11,7 @@ import { envelopeOf, renderResult, StreamRenderer, viewOf } from './renderer.ts'
 import { tokensOf } from '../parser/tokens.ts'
 import { invariant } from '../../../runtime/invariant.ts'
 import { runOnNode } from '../../commands/dispatch/execute.ts'
+import { withEncodedKey } from '../../commands/actors/plain-key.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Completion } from '../parser/completion.ts'
 import type { Disk, DurableDisk } from '../../../runtime/contracts/disk.ts'
@@ -190,7 +191,10 @@ export class Console implements Shell {
     const run = (given: unknown, context: CommandContext): unknown =>
       command.runsIn === 'console'
         ? command.run(given, { ...context, shell: this } as never)
-        : runOnNode(this.node, command, given, { ...context, disk: this.#durableDisk })
+        : runOnNode(this.node, command, withEncodedKey(this.node, given), {
+            ...context,
+            disk: this.#durableDisk,
+          })
     const call = { name: command.name, view, input, run }
     if (command.answers === 'once') {
       await this.#confirm(call, signal)

@@ -48,7 +48,7 @@ export default function Run(): ReactNode {
   )
 }
 
-/** Each read is a message to the run and counts as the app's load, so an ended or unknown run is read seldom. */
+/** Each read replays the run's records, so an ended or unknown run is read seldom. */
 function useRun(path: string): Query<RunDetails> {
   const [refreshMs, setRefreshMs] = useState(1_000)
   const query = useCommand<RunDetails>('workflow show', { run: path }, { refreshMs })
