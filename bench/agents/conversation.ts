@@ -51,7 +51,7 @@ export async function conversation(report: Report, sleeps: boolean = false): Pro
         if (run?.fault) throw new Error(run.fault.message)
       }
       if (sleeps && turn % 3 === 0)
-        await node.entityManager.residents.passivateMatching((path) => path === agent.path)
+        await node.entityManager.activations.passivateMatching((path) => path === agent.path)
     }
   }
   for (let middle = 100; middle <= 1_000; middle += windowTurns) {

@@ -10,7 +10,7 @@ test('a run is shown without being activated, and so is the lack of one', async 
   await node.advance(60_000)
   const shown = await node.apps.call('workflow show', { run: 'order/a' })
   await expect(node.apps.call('workflow show', { run: 'order/typo' })).rejects.toThrow('never started')
-  expect(node.entityManager.residents.count).toBe(0)
+  expect(node.entityManager.activations.count).toBe(0)
   expect(shown).toEqual({ path: 'order/a', ...(await node.entity(order, 'a').ask('details')) })
 })
 

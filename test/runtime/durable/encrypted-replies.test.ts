@@ -67,7 +67,10 @@ test('if the secret cannot be stored, neither is the change, and earlier changes
   journal.append = (record, done) =>
     record.id.endsWith('$brief')
       ? queueMicrotask(() => done(full))
-      : append(record, (fault) => pause(node.clock, 100).then(() => done(fault)))
+      : append(record, async (fault) => {
+          await pause(node.clock, 100)
+          done(fault)
+        })
   const outcomes = Promise.allSettled([node.entity(desk, 'a').ask('visit'), visit(node, 'second')])
   await node.advance(3_000)
   expect(await outcomes).toMatchObject([{ value: reply(1) }, { reason: { code: 'journal-full' } }])
