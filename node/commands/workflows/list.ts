@@ -44,6 +44,8 @@ export interface Listing<L> {
   readonly total: number
   /** For `after`; null on the last page. */
   readonly next: string | null
+  /** The node has no definition of this kind, so it cannot tell which stored entities belong in the list. */
+  readonly hasNoDefinitions?: true
 }
 
 export type RunCounts = { readonly type: string; readonly failing: number } & Readonly<
@@ -74,7 +76,7 @@ export const workflowLs: Command<RunFilter & Paging, Listing<RunLine>> = defineC
     const { step, limit, after } = input
     const [where, types] = [whereOf(input, node.runtime.host.clock.wall()), workflowTypes(node, input.type)]
     const query = { where, orderBy: 'startedAt', descending: true }
-    if (step === undefined) return await listAcross<RunLine>(node, types, query, input)
+    if (step === undefined || types.length === 0) return await listAcross<RunLine>(node, types, query, input)
     const lines: RunLine[] = []
     let next: string | null | undefined = after
     while (next !== null && lines.length < limit) {
@@ -127,6 +129,7 @@ async function listAcross<L>(
   { limit, after }: Paging,
 ): Promise<Listing<L>> {
   const cursors = parseCursors(after)
+  if (types.length === 0) return { lines: [], total: 0, next: null, hasNoDefinitions: true }
   const read = (type: string, rows: number) =>
     node.queries.query(type, { ...query, count: true, limit: rows, after: cursors.get(type) })
   const pages = await Promise.all(

@@ -49,6 +49,17 @@ test('a command in a project says when it runs on an empty node', async () => {
   expect((await folder.run('workflow ls')).err).toMatch(/empty node.*--config troupe.yaml/)
 })
 
+test.each(['workflow ls', 'workflow ls --step pay', 'schedule ls'])(
+  '"%s" without the app does not claim that the data has none',
+  async (line) => {
+    using folder = scratch()
+    expect(await folder.run(`${line} --data .`)).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/is registered.*--app/),
+    })
+  },
+)
+
 test('a change creates a journal, which can then be read, unlike another folder', async () => {
   using folder = scratch()
   expect(await folder.run('--journal kept spawn counter c')).toMatchObject({ code: 0 })

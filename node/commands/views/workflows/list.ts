@@ -5,9 +5,11 @@ import type { Column } from '../../format/columns.ts'
 import type { Listing, RunCounts, RunLine, ScheduleLine } from '../../workflows/list.ts'
 import type { View } from '../../format/view.ts'
 
-function listing<L>(columns: readonly Column<L>[], nothing: string): View<Listing<L>> {
+function listing<L>(columns: readonly Column<L>[], kind: string, nothing: string): View<Listing<L>> {
   return {
-    print({ lines, total, next }, style) {
+    print({ lines, total, next, hasNoDefinitions }, style) {
+      if (hasNoDefinitions)
+        return `No ${kind} is registered. If your app has one, load it with --app or --config.`
       if (lines.length === 0) return style.paint('faint', nothing)
       const more =
         next === null ? [] : [style.paint('faint', `${total} in all; continue with --after ${next}`)]
@@ -28,6 +30,7 @@ export const workflowLs: View<Listing<RunLine>> = listing<RunLine>(
     },
     { title: 'PROBLEM', field: 'problem' },
   ],
+  'workflow',
   'No run matches.',
 )
 
@@ -42,6 +45,7 @@ export const scheduleLs: View<Listing<ScheduleLine>> = listing<ScheduleLine>(
     { title: 'FAILURES', field: 'failures', align: 'right' },
     { title: 'LAST ERROR', field: 'lastError' },
   ],
+  'cron job',
   'Nothing is scheduled.',
 )
 
