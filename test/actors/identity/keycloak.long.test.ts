@@ -41,17 +41,19 @@ test.skipIf(bin === undefined || !hasChromium)(
       expect(response.status).toBe(200)
       return ((await response.json()) as any).access_token as string
     }
-    const administer = async (path: string, body: object = {}) => {
+    const administer = async (method: string, path: string, body?: object) => {
       const headers = {
         authorization: `Bearer ${await tokenOf('master', 'admin-cli', 'admin')}`,
         'content-type': 'application/json',
       }
       const response = await fetch(`${keycloak}/admin/realms${path}`, {
-        method: 'POST',
+        method,
         headers,
-        body: JSON.stringify(body),
+        ...(body && { body: JSON.stringify(body) }),
       })
-      expect(response.ok, await response.text()).toBe(true)
+      const text = await response.text()
+      expect(response.ok, text).toBe(true)
+      return text === '' ? undefined : JSON.parse(text)
     }
     const identity = {
       oidcIssuer: `${keycloak}/realms/shop`,
@@ -64,7 +66,7 @@ test.skipIf(bin === undefined || !hasChromium)(
     await using service = await serveInProcess({ config: { identity } })
     const client = { secret: 's3cret', directAccessGrantsEnabled: true, frontchannelLogout: false }
     const id = crypto.randomUUID()
-    await administer('', {
+    await administer('POST', '', {
       realm: 'shop',
       enabled: true,
       roles: { realm: [{ name: 'platform' }] },
@@ -110,17 +112,33 @@ test.skipIf(bin === undefined || !hasChromium)(
       { name: `oidc:${id}`, profile: { name: 'Test Operator' } },
     ])
 
-    await using ui = await openInspector({ url: service.url })
-    const { page } = ui
-    await page.getByText('Use single sign-on').click()
-    await page.locator('#username').fill('operator')
-    await page.locator('#password').fill('pw')
-    await page.locator('#kc-login').click()
-    await page.getByText('Test Operator', { exact: true }).waitFor()
-    const session = async () =>
-      (await page.request.get(`${service.url}/api/v1/session`, { headers: { origin: service.url } })).text()
-    expect(await session()).toContain(id)
-    await administer(`/shop/users/${id}/logout`)
-    await expect.poll(session, { timeout: 30_000 }).not.toContain(id)
+    const sessions = async (): Promise<string[]> =>
+      (await administer('GET', `/shop/users/${id}/sessions`)).map((session) => session.id)
+    await using browsers = new AsyncDisposableStack()
+    const signIn = async () => {
+      const earlier = await sessions()
+      const { page } = browsers.use(await openInspector({ url: service.url }))
+      await page.getByText('Use single sign-on').click()
+      await page.locator('#username').fill('operator')
+      await page.locator('#password').fill('pw')
+      await page.locator('#kc-login').click()
+      await page.getByText('Test Operator', { exact: true }).waitFor()
+      const session = async () =>
+        (await page.request.get(`${service.url}/api/v1/session`, { headers: { origin: service.url } })).text()
+      expect(await session()).toContain(id)
+      return { session, sid: (await sessions()).find((sid) => !earlier.includes(sid)) }
+    }
+    const [first, ...others] = [await signIn(), await signIn(), await signIn()]
+    await administer('DELETE', `/shop/sessions/${first.sid}`)
+    await expect.poll(first.session, { timeout: 30_000 }).not.toContain(id)
+    for (const { session } of others) expect(await session()).toContain(id)
+
+    // When Keycloak ends all of a user's sessions, it sends one logout token. With this option on, that token names
+    // an arbitrary one of them, so the guide turns it off.
+    const [stored] = await administer('GET', '/shop/clients?clientId=troupe')
+    stored.attributes['backchannel.logout.session.required'] = 'false'
+    await administer('PUT', `/shop/clients/${stored.id}`, stored)
+    await administer('POST', `/shop/users/${id}/logout`)
+    for (const { session } of others) await expect.poll(session, { timeout: 30_000 }).not.toContain(id)
   },
 )
