@@ -226,6 +226,8 @@ test('a worker reports the files that dev must watch, and shares the cache after
     cwd: project.folder,
     encoding: 'utf8',
     timeout: 60_000,
+    // Vitest turns the cache off while it measures coverage.
+    env: { ...process.env, NODE_DISABLE_COMPILE_CACHE: undefined },
   })
   expect(output).toContain('shared entry')
   for (const file of ['late.ts', 'late/index.ts']) expect(output).toContain(join(project.folder, file))
