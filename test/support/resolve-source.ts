@@ -9,6 +9,8 @@ import type { ResolveHookSync } from 'node:module'
 const root = new URL('../../', import.meta.url).href
 const source = /^(actors|node|runtime|scenarios|supervisors|transports)\//
 const library = /^((index|troupe)\.ts$|(actors|node|runtime|supervisors|transports)\/)/
+/** A scenario that runs from the source gives this module to its nodes, which may run from the build. */
+const nodeEntry = 'scenarios/chaos/app/node-entry.ts'
 
 const pathOf = (url: string): string => (url.startsWith(root) ? url.slice(root.length) : '')
 
@@ -22,7 +24,7 @@ const toSource: ResolveHookSync = (specifier, context, nextResolve) => {
 const toBuild: ResolveHookSync = (specifier, context, nextResolve) => {
   const resolved = nextResolve(specifier, context)
   const path = pathOf(resolved.url)
-  if (!library.test(path)) return resolved
+  if (!library.test(path) && path !== nodeEntry) return resolved
   const url = `${root}dist/${path.replace(/\.ts$/, '.js')}`
   // The source would be a second copy of the runtime, whose classes the first does not recognize.
   if (!existsSync(new URL(url)))
