@@ -134,10 +134,11 @@ export class ReplicaProgress {
     if (this.#isLive && append.seq <= this.#sent && !this.#deps.client.isFull) this.#send(append)
   }
 
-  /** Discards the known progress. */
+  /** Discards the known progress. Acknowledgements in flight no longer count, so waiters need a new opening. */
   reset(): void {
     this.#owner = this.#sent = this.ackedSeq = 0
     this.#isLive = this.#isFirstPending = false
+    if (this.#waiting.length > 0) this.#scheduleCatchUp()
   }
 
   /** Whether acknowledgements from that opening are still valid. */
