@@ -19,9 +19,9 @@ import type { Attachment } from '../model.ts'
 import type { FileProblem, Listing } from '../files/listing.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Graph } from '../store/graph.ts'
-import type { PendingChange } from './mass-change.ts'
+import type { MassChange, PendingChange } from './mass-change.ts'
 import type { FolderParts } from './reader.ts'
-import type { FoundFile } from './survey.ts'
+import type { FoundFile, PausedFiles } from './survey.ts'
 import type { SyncedFile } from './synced-files.ts'
 
 /** How long a file of a linked folder must be unchanged before it is read. */
@@ -89,8 +89,10 @@ export class FolderSync {
   /** By signature: large files, and those of a pass that did not commit, so that they are hashed once. */
   readonly #measured = new Map<string, Attachment>()
   #paused: { cause: string; changes: readonly PendingChange[] | undefined } | undefined
-  /** When a pause for a choice began, and the files that may have come from a backup. */
-  #suspected: { readonly sinceMs: number; readonly files: Set<string> } | undefined
+  /** When a pause for a choice began, the files that may have come from a backup, and the other files. */
+  #suspected:
+    | { readonly sinceMs: number; readonly files: Set<string>; readonly others: PausedFiles }
+    | undefined
   #timer: { handle: NodeJS.Timeout; atMs: number } | undefined
   #hasFailed = false
   #waitedPasses = 0
@@ -256,7 +258,8 @@ export class FolderSync {
     )
     if (savingMs !== undefined && mayBeRename && this.#waitedPasses++ < groupingPasses)
       return this.#scanAgainIn(graphFolderQuietMsMin)
-    let survey = new Survey(this.#parts, files, missing, false)
+    const pausedFiles = this.#suspected?.others
+    let survey = new Survey(this.#parts, files, missing, { isRestored: false, pausedFiles })
     const missingMs = choice === undefined ? this.#timeUntilDeleted([...survey.gone], mustScan) : 0
     const mass = findMassChange(this.#parts, survey, {
       isReplaced,
@@ -266,12 +269,12 @@ export class FolderSync {
     const copyMs = this.#timeUntilCopied(survey, isReplaced, savingMs, gapMs)
     if (copyMs > 0) return this.#scanAgainIn(copyMs)
     if (mass !== undefined && choice === undefined)
-      return missingMs > 0 ? this.#scanAgainIn(missingMs) : this.#pause(mass.cause, mass.changes)
+      return missingMs > 0 ? this.#scanAgainIn(missingMs) : this.#pauseForChoice(mass, survey)
     // A file that is being saved was not counted, so the cause of a pause may only seem to be gone.
     if (this.#paused?.changes !== undefined && choice === undefined && savingMs !== undefined)
       return this.#scanAgainIn(savingMs)
     if (mass?.mayBeBackup === true && choice !== 'accept')
-      survey = new Survey(this.#parts, files, missing, true)
+      survey = new Survey(this.#parts, files, missing, { isRestored: true, pausedFiles })
     for (const found of files)
       if (this.#suspected?.files.has(found.file) === false && found.info.mtimeMs >= this.#suspected.sinceMs)
         survey.editedSince.add(found)
@@ -419,15 +422,27 @@ export class FolderSync {
     this.#hasFailed = false
   }
 
+  #pauseForChoice({ cause, changes }: MassChange, survey: Survey): undefined {
+    this.#suspected ??= {
+      sinceMs: Date.now(),
+      files: new Set(changes.map(({ file }) => file)),
+      others: new Map(),
+    }
+    const { files, others } = this.#suspected
+    for (const { file, change } of changes) if (change !== 'edit') files.add(file)
+    for (const [{ file, info }, record] of survey.previous) {
+      const origin = originOf(info)
+      if (origin !== undefined && !files.has(file)) others.set(origin, record.file)
+    }
+    return this.#pause(cause, changes)
+  }
+
   #pause(reason: string, changes?: readonly PendingChange[]): undefined {
     if (reason !== this.#paused?.cause && !this.#stopped.signal.aborted)
       this.#warn(
         `The linked folder ${this.#parts.disk.root} is paused: ${reason}. See "graph folder status".`,
       )
     this.#paused = { cause: reason, changes }
-    if (changes !== undefined)
-      this.#suspected ??= { sinceMs: Date.now(), files: new Set(changes.map(({ file }) => file)) }
-    for (const { file, change } of changes ?? []) if (change !== 'edit') this.#suspected?.files.add(file)
     this.#changed.add('.')
     return undefined
   }

@@ -27,6 +27,12 @@ export interface FoundFile extends Attachment {
   readonly stamp: string | undefined
 }
 
+/**
+ * By origin, the recorded paths of files that were seen during a pause. A restore gives files new origins, which are
+ * not recorded until the pause ends, so only this shows a rename in the meantime.
+ */
+export type PausedFiles = Map<string | undefined, string>
+
 export function findVersion(
   documents: DocumentIndex,
   document: string,
@@ -66,13 +72,13 @@ export class Survey {
     parts: FolderParts,
     found: readonly FoundFile[],
     missing: readonly SyncedFile[],
-    isRestored: boolean,
+    { isRestored, pausedFiles }: { isRestored: boolean; pausedFiles: PausedFiles | undefined },
   ) {
     const { synced } = parts
     this.#parts = parts
     this.added = new Set(found)
     this.gone = new Set([...missing, ...found.flatMap(({ file }) => synced.byFile.get(file) ?? [])])
-    this.#pair((each) => [this.#renamedFrom(each)])
+    this.#pair((each) => [this.#renamedFrom(each, pausedFiles)])
     this.isRestored = isRestored
     for (const each of this.added) this.#classify(each)
     this.#pair((each) => [this.#unchanged(each)])
@@ -112,15 +118,16 @@ export class Survey {
   }
 
   /** The file system shows a rename, also if another file has the old name by now. */
-  #renamedFrom({ file, info }: FoundFile): SyncedFile | undefined {
+  #renamedFrom({ file, info }: FoundFile, pausedFiles: PausedFiles | undefined): SyncedFile | undefined {
     const { synced, disk } = this.#parts
-    const old = synced.byOrigin.get(originOf(info))
+    const origin = originOf(info)
+    const old = synced.byOrigin.get(origin) ?? synced.byFile.get(pausedFiles?.get(origin) ?? '')
     if (old === undefined || old.file === file) return undefined
     const successor = disk.stat(old.file)
     // Editors rename a file to make a backup of it, and a hard link has the same origin.
     const isRenamed =
       successor === undefined ||
-      (originOf(successor) !== old.origin && posix.extname(file) === posix.extname(old.file))
+      (originOf(successor) !== origin && posix.extname(file) === posix.extname(old.file))
     // `sed -i'old_*'` keeps the extension, but the text goes on under the old name.
     const isBackup =
       successor !== undefined &&

@@ -46,6 +46,30 @@ test.skipIf(!hasTools).each(['accept', 'restore'] as const)(
   },
 )
 
+test.each(['accept', 'restore'] as const)(
+  'a note that is renamed during a pause keeps its edits when its name is reused, after %s',
+  async (choice) => {
+    const meeting = (title: string) => `${title}\n\nAgenda\n\nDecisions\n`
+    const { a, left, right, converge } = await linkedPair({ 'old.md': 'Old\n', 'meeting.md': meeting('May') })
+    const backup = folderWith(filesIn(left))
+    write(left, 'old.md', 'Newer\n')
+    await converge()
+    fs.rmSync(left, { recursive: true })
+    fs.cpSync(backup, left, { recursive: true })
+    expect((await a.folder.sync()).pending).toEqual([{ file: 'old.md', change: 'revert' }])
+
+    edit(right, 'meeting.md', 'Decisions\n', 'Decisions\nHire\n')
+    move(left, 'meeting.md', 'may.md')
+    write(left, 'meeting.md', meeting('June'))
+    await a.folder.sync(choice)
+    expect(await converge()).toEqual({
+      'old.md': choice === 'accept' ? 'Old\n' : 'Newer\n',
+      'may.md': `${meeting('May')}Hire\n`,
+      'meeting.md': meeting('June'),
+    })
+  },
+)
+
 test('new notes with one name merge if one is empty or both began alike', async () => {
   const { a, b, left, right, converge } = await linkedPair({})
   const written = notes(6, 'Written')
