@@ -1,4 +1,5 @@
 // One Troupe process: owns the definitions and the runtime, and exposes the public node API.
+import { behaviourOf } from '../runtime/compatibility.ts'
 import { transactOn } from '../runtime/durable/transaction/transact.ts'
 import { NodeCompatibility } from './node-compatibility.ts'
 import { anyInput, rpcMethod } from './rpc/rpc-table.ts'
@@ -33,6 +34,7 @@ import { readStandalonePlace, StandaloneChildren, StandaloneSingletons } from '.
 import { nodeAccessOf } from '../runtime/work/node-access.ts'
 import { ownerOf } from './projections/committed-records.ts'
 import { brokenRetryMs } from './patterns/code-id.ts'
+import type { Behaviour } from '../runtime/compatibility.ts'
 import type { liveServerOf } from './live/live-server.ts'
 import type { NodeAdmin } from './commands/api/node-admin.ts'
 import type {
@@ -281,6 +283,11 @@ export class Node implements AsyncDisposable {
   /** Which stored formats the node may write. It is the previous release's level until `cluster finalize`. */
   get formatLevel(): number {
     return this.runtime.host.formatLevel()
+  }
+
+  /** The defaults that the option `compatibility` selects. In a cluster they can change while the node runs. */
+  get behaviour(): Behaviour {
+    return behaviourOf(this.runtime.host)
   }
 
   /** Named sets of actors, with or without a cluster. */

@@ -1,39 +1,54 @@
-// The behaviours in which releases 0.2.0 and 0.3.0 contradict each other. docs/operations/upgrade.md has the same table.
+// The defaults in which releases contradict each other. docs/operations/upgrade.md describes the same table.
 
-/** `0.2` selects the behaviour of release 0.2.0 where later releases contradict it. */
-export type Compatibility = '0.2' | 'current'
+/** The release whose defaults apply. `current` means `0.4`, also in later releases. */
+export type Compatibility = '0.2' | '0.3' | '0.4' | 'current' | '0.5'
 
-export interface Behaviour {
-  /** Whether any error of a workflow step means that the step had no effect. Otherwise only a refusal does. */
-  readonly stepErrorIsRefusal: boolean
-  /** Whether a run whose function returns completes although a step with a compensation has an unknown outcome. */
-  readonly completesWithUncertainStep: boolean
-  /** Whether a second `flow.child` with the same key and input gets the first child's result, or `child-conflict`. */
-  readonly sharesRepeatedChild: boolean
-  /** Whether a query without `allowIncomplete` fails if an entity cannot be indexed, or leaves the entity out. */
-  readonly failsIncompleteQuery: boolean
-}
+/** Oldest first. */
+export const compatibilities: readonly Compatibility[] = ['0.2', '0.3', '0.4', 'current', '0.5']
 
-/** This table records past differences. A new change of behaviour must be opt-in instead. */
-const behaviours: Readonly<Record<Compatibility, Behaviour>> = {
-  '0.2': {
-    stepErrorIsRefusal: true,
-    completesWithUncertainStep: true,
-    sharesRepeatedChild: true,
-    failsIncompleteQuery: true,
-  },
-  current: {
-    stepErrorIsRefusal: false,
-    completesWithUncertainStep: false,
-    sharesRepeatedChild: false,
-    failsIncompleteQuery: false,
-  },
-}
+/** A behaviour applies `until` a value or `since` a value, including that value. A changed default needs a new row. */
+const table = {
+  /** Any error of a workflow step means that the step had no effect. Otherwise only a refusal does. */
+  stepErrorIsRefusal: { until: '0.2' },
+  /** A run whose function returns completes although a step with a compensation has an unknown outcome. */
+  completesWithUncertainStep: { until: '0.2' },
+  /** A second `flow.child` with the same key and input gets the first child's result instead of `child-conflict`. */
+  sharesRepeatedChild: { until: '0.2' },
+  /** A query without `allowIncomplete` fails if an entity cannot be indexed, instead of leaving the entity out. */
+  failsIncompleteQuery: { until: '0.2' },
 
+  /** An app's fault is an outage only with `details.isTransient`, and not because of how its code ends. */
+  appsDeclareOutages: { since: '0.5' },
+} as const
+
+/** Which of the defaults that depend on `compatibility` apply. */
+export type Behaviour = { readonly [Name in keyof typeof table]: boolean }
+
+type Span = { readonly until: Compatibility } | { readonly since: Compatibility }
+
+const behaviours = Object.fromEntries(compatibilities.map((value) => [value, behaviourWith(value)]))
+
+/** The value can change while a node runs, so call this at each use. Actor families read `self.node.behaviour`. */
 export function behaviourOf(host: { compatibility(): Compatibility }): Behaviour {
-  return behaviours[host.compatibility()]
+  return behaviours[host.compatibility()] as Behaviour
 }
 
 export function isCompatibility(value: unknown): value is Compatibility {
-  return typeof value === 'string' && Object.hasOwn(behaviours, value)
+  return compatibilities.includes(value as Compatibility)
+}
+
+/** The spelling that is stored and compared. Release 0.4.0 knows its own value only as `current`. */
+export function canonicalCompatibility(value: Compatibility): Compatibility {
+  return value === '0.4' ? 'current' : value
+}
+
+function behaviourWith(value: Compatibility): Behaviour {
+  const applies = (span: Span): boolean =>
+    'until' in span ? rankOf(value) <= rankOf(span.until) : rankOf(value) >= rankOf(span.since)
+  const entries = Object.entries(table).map(([name, span]) => [name, applies(span)])
+  return Object.freeze(Object.fromEntries(entries) as Behaviour)
+}
+
+function rankOf(value: Compatibility): number {
+  return compatibilities.indexOf(canonicalCompatibility(value))
 }

@@ -1,5 +1,5 @@
 // Reads the compatibility that the operator has chosen for this process.
-import { isCompatibility } from '../../runtime/compatibility.ts'
+import { canonicalCompatibility, isCompatibility } from '../../runtime/compatibility.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
@@ -11,9 +11,9 @@ import type { Compatibility } from '../../runtime/compatibility.ts'
 export function chosenCompatibility(option: string | undefined): Compatibility | undefined {
   const value = option ?? process.env['TROUPE_COMPATIBILITY']?.trim() ?? ''
   if (value === '') return undefined
-  if (isCompatibility(value)) return value
+  if (isCompatibility(value)) return canonicalCompatibility(value)
   const shown = escapeText(JSON.stringify(value), 40)
   throw new Fault('argument-invalid', `Cannot start a node: the compatibility ${shown} is unknown`, {
-    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2" or "current".',
+    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4" or "0.5".',
   })
 }

@@ -1,4 +1,5 @@
 // The settings of `troupe serve`. One table defines the flags, the variables and the keys of the file.
+import { compatibilities } from '../../runtime/compatibility.ts'
 import * as param from '../commands/param.ts'
 import { clusterFrom, nodeNameFrom } from './cluster-input.ts'
 import { program } from './program.ts'
@@ -47,10 +48,10 @@ export const settingTable = {
     param.choice('default TROUPE_LOG, or info', ['debug', 'info', 'warn', 'error', 'silent']),
   ),
   compatibility: param.option(
-    param.choice('"0.2" keeps the behaviour of release 0.2.0; default as stored with the data', [
-      '0.2',
-      'current',
-    ]),
+    param.choice(
+      'the release whose defaults apply; default as stored with the data, or 0.4',
+      compatibilities,
+    ),
   ),
   strict: param.flag('freeze payloads and check that they are serializable'),
   noStrict: param.flag('override --strict'),

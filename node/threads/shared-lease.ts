@@ -1,4 +1,5 @@
 // The node's lease expiry in shared memory. The main thread writes it; workers check it before each turn.
+import { compatibilities } from '../../runtime/compatibility.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Runnable, Scheduler } from '../../runtime/scheduling/scheduler.ts'
@@ -50,11 +51,12 @@ export class SharedLease {
   }
 
   get compatibility(): Compatibility {
-    return Atomics.load(this.words, compatibility) === 1 ? '0.2' : 'current'
+    // The word is 0 until the main thread has set it.
+    return compatibilities[Atomics.load(this.words, compatibility) - 1] ?? 'current'
   }
 
   set compatibility(value: Compatibility) {
-    Atomics.store(this.words, compatibility, value === '0.2' ? 1 : 0)
+    Atomics.store(this.words, compatibility, compatibilities.indexOf(value) + 1)
   }
 
   /** @param nowMs by the main thread's clock */

@@ -1,4 +1,5 @@
 // Implements `self.node` as requests to the node's main thread.
+import { behaviourOf } from '../compatibility.ts'
 import { transactOn } from '../durable/transaction/transact.ts'
 import { contextMessage } from '../context.ts'
 import { compiled } from '../definition.ts'
@@ -6,6 +7,7 @@ import { invariant } from '../invariant.ts'
 import { withoutMessageContext } from '../lifecycle/hook.ts'
 import { gateOf } from '../durable/gate-of.ts'
 import { Fault } from '../fault.ts'
+import type { Behaviour } from '../compatibility.ts'
 import type { MoveDestination } from '../handler-api.ts'
 import type { Log, NodeAccess, Ref } from '../actor.ts'
 import type { Cell, Host } from '../cell.ts'
@@ -53,6 +55,9 @@ function createAccess(host: Host): NodeAccess {
   const call = (request: NodeRequest): Promise<unknown> => callNode(host, request)
   return {
     name: host.name,
+    get behaviour(): Behaviour {
+      return behaviourOf(host)
+    },
     get formatLevel(): number {
       return host.formatLevel()
     },

@@ -40,7 +40,9 @@ export const clusterFinalize: Command<Readonly<Record<string, never>>, Finalized
     if (previousLevel < newestFormatLevel) {
       await checkReleases(cluster, members)
       // Until now the level may have implied the compatibility.
-      if (clusterCompatibility(cluster.facts) === '0.2') await proposals.order(setCompatibility('0.2'))
+      const compatibility = clusterCompatibility(cluster.facts)
+      if (compatibility !== clusterCompatibility(cluster.facts, 'current'))
+        await proposals.order(setCompatibility(compatibility))
       await proposals.order({ type: 'finalize', level: newestFormatLevel, lastMember })
     }
     // Also when the level has risen already, since an earlier attempt may have been interrupted here.

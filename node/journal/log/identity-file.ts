@@ -11,8 +11,8 @@ import type { LogIdentity } from './segment-header.ts'
 const identityBytesMax = 65_536
 const name = 'identity.json'
 const firstFormat = 1
-/** Formats 2 and 3 are the same files, with records of format levels 4 and 5. Earlier releases refuse them. */
-const newestFormat = 3
+/** Formats 2 to 4 are the same files, with records of format levels 4 to 6. Earlier releases refuse them. */
+const newestFormat = 4
 
 /**
  * Checks that the folder belongs to this node, and creates the file for a new journal.
@@ -51,7 +51,7 @@ export async function raiseFormat(
 export async function readCompatibility(disk: DurableDisk, folder: string): Promise<Compatibility> {
   const { format, compatibility } = await readFields(disk, folder)
   if (isCompatibility(compatibility)) return compatibility
-  return format === firstFormat ? '0.2' : 'current'
+  return format === firstFormat ? '0.2' : '0.3'
 }
 
 async function readFields(disk: DurableDisk, folder: string): Promise<Readonly<Record<string, unknown>>> {

@@ -74,7 +74,8 @@ export function initialStoreState(facts: ClusterFacts | undefined, ofLoneNode?: 
   const state = new ClusterState()
   const { homes, settings } = state.ledger
   const compatibility = facts === undefined ? ofLoneNode : clusterCompatibility(facts)
-  if (compatibility === '0.2') settings.set(setCompatibility(compatibility).key, compatibility)
+  if (compatibility !== undefined && compatibility !== 'current')
+    settings.set(setCompatibility(compatibility).key, compatibility)
   for (const home of facts?.homes() ?? []) {
     if (home.onLoss === 'stop') continue
     const epoch = homes.nextEpoch()
