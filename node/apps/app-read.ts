@@ -7,6 +7,9 @@ import { json, number, option, text } from '../commands/parameters.ts'
 import { liveHubOf } from '../live/live-hub.ts'
 import { planQuery, queryInvalid } from '../queries/query-plan.ts'
 import { defineCommand } from './app-command.ts'
+import { copyData } from '../../runtime/durable/state/copy-data.ts'
+import { isCloneError } from '../live/lazy-copy.ts'
+import type { Loans } from '../live/replica-pool.ts'
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
 import type { Definition, Indexed } from '../../runtime/actor.ts'
 import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
@@ -78,9 +81,16 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
         new Fault('handler-read-only', `Cannot send a message: "${spec.name}" is a read`, {
           hint: 'Use its query and get, or defineCommand.',
         })
+      const loans: Loans = []
       try {
+        const result = await run(given as Input, readContext(spec.name, context, loans))
+        // The result may contain parts of a lazy copy.
+        return loans.length === 0 ? result : copyData(result)
+      } catch (error) {
+        if (loans.length === 0 || !isCloneError(error)) throw error
         return await run(given as Input, readContext(spec.name, context))
       } finally {
+        for (const end of loans) end()
         errand.refuse = undefined
       }
     },
@@ -91,6 +101,7 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
 function readContext(
   name: string,
   { node, caller, watched }: AppCommandContext & { readonly watched?: WatchedCall },
+  loans?: Loans,
 ): ReadContext {
   const used = { calls: 0, rows: 0 }
   const count = (calls: number, rows: number): void => {
@@ -127,7 +138,7 @@ function readContext(
       count(1, 0)
       node.entities(definition)
       watched?.dependencies.entity(path)
-      return (await liveHubOf(node).stateOf({ definition: compiled(definition), key, path })) as never
+      return (await liveHubOf(node).stateOf({ definition: compiled(definition), key, path }, loans)) as never
     },
   }
 }

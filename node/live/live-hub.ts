@@ -10,6 +10,8 @@ import { SharedValue } from './shared-value.ts'
 import { StateReplica } from './state-replica.ts'
 import { Dependencies } from './dependencies.ts'
 import { countedView } from './counted-view.ts'
+import { ReplicaPool } from './replica-pool.ts'
+import type { Loans } from './replica-pool.ts'
 import type { ChangeSources } from './dependencies.ts'
 import type { LazyQueries } from '../queries/lazy-queries.ts'
 import type { LiveQuery } from './query-waker.ts'
@@ -59,6 +61,7 @@ export class LiveHub implements ChangeSources {
   readonly #node: HubNode
   readonly #monitor: ChangeMonitor
   readonly #records: RecordClient
+  readonly #replicas: ReplicaPool
   readonly #wakers = new Map<string, QueryWaker>()
   readonly #entries = new Map<string, Entry>()
 
@@ -66,11 +69,12 @@ export class LiveHub implements ChangeSources {
     this.#node = node
     this.#monitor = new ChangeMonitor(node)
     this.#records = new RecordClient(node, this.#monitor)
+    this.#replicas = new ReplicaPool(this.#monitor.clock, (entity) => this.#replicaOf(entity))
   }
 
   /** What an entity has committed, without activating it. */
   read(entity: LiveEntity): Promise<CommittedState> {
-    return new StateReplica(entity, this.#records, durabilityOf(this.#node).codec).read()
+    return this.#replicaOf(entity).read()
   }
 
   /** @throws {Fault} `journal-missing` */
@@ -82,7 +86,7 @@ export class LiveHub implements ChangeSources {
       (changed) => this.#monitor.listen(path, changed),
       watcher,
       () => {
-        const replica = new StateReplica(entity, this.#records, durabilityOf(this.#node).codec)
+        const replica = this.#replicaOf(entity)
         return {
           async read() {
             const { version, state } = await replica.read()
@@ -100,8 +104,12 @@ export class LiveHub implements ChangeSources {
     )
   }
 
-  /** An entity's committed state, without activating it. Undefined if it has stored none. */
-  async stateOf(entity: LiveEntity): Promise<unknown> {
+  /**
+   * An entity's committed state, without activating it. Undefined if it has stored none.
+   * @param loans allows a lazy copy of a large state; see `ReplicaPool`
+   */
+  async stateOf(entity: LiveEntity, loans?: Loans): Promise<unknown> {
+    if (loans !== undefined) return await this.#replicas.borrow(entity, loans)
     const { state, hasData } = await this.read(entity)
     return hasData ? state : undefined
   }
@@ -164,6 +172,10 @@ export class LiveHub implements ChangeSources {
   events(request: FeedRequest): AsyncGenerator<FeedEvent> {
     const { codec } = durabilityOf(this.#node)
     return readEvents({ monitor: this.#monitor, records: this.#records, codec }, request)
+  }
+
+  #replicaOf(entity: LiveEntity): StateReplica {
+    return new StateReplica(entity, this.#records, durabilityOf(this.#node).codec)
   }
 
   #watch(name: string, listen: Listen, watcher: Watcher, open: () => Source): Watch {

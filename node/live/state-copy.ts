@@ -1,9 +1,10 @@
 // Keeps a view from changing the state that other viewers and later events use.
+import { isCloneError, lazyCopy } from './lazy-copy.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
 
 /**
  * Returns a function that calls `view` on a frozen copy of `state`, which all viewers share. A view that writes to
- * its argument, as `sort` does, is called again with a copy of its own.
+ * its argument, as `sort` does, is called again with a copy of its own. Use the results before `state` changes.
  */
 export function isolatedView<V>(
   view: (state: unknown, viewer: V) => unknown,
@@ -13,9 +14,9 @@ export function isolatedView<V>(
   let writes = false
   return (viewer) => {
     try {
-      if (!writes) return view((shared ??= copyData(state, { isFrozen: true })), viewer)
+      if (!writes) return view((shared ??= lazyCopy(state, { isFrozen: true })), viewer)
     } catch (error) {
-      if (!(error instanceof TypeError)) throw error
+      if (!(error instanceof TypeError || isCloneError(error))) throw error
       writes = true
     }
     return view(copyData(state), viewer)

@@ -22,10 +22,13 @@ export interface CommittedState {
 }
 
 export class StateReplica {
+  /** Of the records that the state was built from. */
+  bytes = 0
   readonly #entity: LiveEntity
   readonly #records: RecordClient
   readonly #codec: CommitCodec
   #replay: Replay | undefined
+  #lastAtMs = 0
 
   constructor(entity: LiveEntity, records: RecordClient, codec: CommitCodec) {
     this.#entity = entity
@@ -60,6 +63,15 @@ export class StateReplica {
     }
   }
 
+  /** Compares the last `read` with the stored records. After an erasure, they may have the same numbers but later times. */
+  async compare(): Promise<'current' | 'behind' | 'replaced'> {
+    const [seq, atMs] = [this.#replay?.seq ?? 0, this.#lastAtMs]
+    const { lastSeq, records } = await this.#records.read({ path: this.#entity.path, from: seq })
+    const [last] = records
+    if (last?.seq !== seq || last.atMs > atMs || last.body.byteLength === 0) return 'replaced'
+    return lastSeq === seq ? 'current' : 'behind'
+  }
+
   /** Records that are written meanwhile wait for the next read. @returns false if the owner has fewer than expected */
   async #readFrom(start: number | 'snapshot', take: (record: StoredRecord) => void): Promise<boolean> {
     let seq = start === 'snapshot' ? 0 : start - 1
@@ -68,7 +80,11 @@ export class StateReplica {
       const { lastSeq, records } = await this.#records.read({ path: this.#entity.path, from })
       endSeq ??= lastSeq
       if (lastSeq < seq) return false
-      for (const record of records) take(record)
+      for (const record of records) {
+        this.bytes = record.body.byteLength + (record.kind === 'commit' ? this.bytes : 0)
+        this.#lastAtMs = record.atMs
+        take(record)
+      }
       seq = records.at(-1)?.seq ?? seq
       if (seq >= endSeq || records.length === 0) return seq >= endSeq
     }

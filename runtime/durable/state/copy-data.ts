@@ -74,15 +74,18 @@ function deepCopy(root: object, options: CopyOptions): unknown {
     copies.set(value, made)
     if (ArrayBuffer.isView(made)) return made
     fill(made, value, copy)
-    if (!isFrozen) return made
-    const isCollection = made instanceof Map || made instanceof Set
-    return isCollection ? Object.defineProperties(made, collectionWriters) : Object.freeze(made)
+    return isFrozen ? freezeCopy(made) : made
   }
   return copy(root)
 }
 
+export function freezeCopy(made: object): object {
+  const isCollection = made instanceof Map || made instanceof Set
+  return isCollection ? Object.defineProperties(made, collectionWriters) : Object.freeze(made)
+}
+
 /** The copy without its members; undefined if the value is not data. */
-function shellOf(value: object): object | undefined {
+export function shellOf(value: object): object | undefined {
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype === Object.prototype) return { ...value }
   if (prototype === Array.prototype) return []
@@ -96,7 +99,7 @@ function shellOf(value: object): object | undefined {
   return isTypedArray ? Uint8Array.prototype.slice.call(value) : undefined
 }
 
-function fill(made: object, value: object, copy: (member: unknown) => unknown): void {
+export function fill(made: object, value: object, copy: (member: unknown) => unknown): void {
   if (Array.isArray(made)) for (const item of value as unknown[]) made.push(copy(item))
   else if (made instanceof Set) for (const item of value as Set<unknown>) made.add(copy(item))
   else if (made instanceof Map)
