@@ -16,7 +16,8 @@ const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /** The path of an entity. @throws {Fault} `name-invalid` */
 export function entityPath({ name }: { readonly name: string }, key: unknown): string {
-  if (typeof key !== 'string') throw invalidKey(name, `the key is of type ${typeof key}, not string`)
+  if (typeof key !== 'string')
+    throw invalidKey(name, `the key is of type ${typeof key}, not string`, key === undefined)
   if (!key.isWellFormed()) throw invalidKey(name, `"${escapeText(key, 60)}" has an unpaired surrogate`)
   const path = `${name}/${key.length > pathBytesMax ? key : encodeKey(key)}`
   if (path.length <= pathBytesMax) return path
@@ -45,8 +46,9 @@ function encodeKey(key: string): string {
   return compactPrefix + toBase64(encoder.encode(key), 'base64url')
 }
 
-function invalidKey(definition: string, problem: string): Fault {
+function invalidKey(definition: string, problem: string, isMistake = false): Fault {
   return new Fault('name-invalid', `Cannot address an entity of "${definition}": ${problem}`, {
     hint: 'Use a Unicode string of up to 330 UTF-8 bytes, and hash longer keys.',
+    details: isMistake ? { isMistake } : undefined,
   })
 }

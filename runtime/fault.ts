@@ -1,129 +1,34 @@
-// Expected failures with a stable code, a message and a hint. They serialize across threads and nodes.
-import { faultDetails } from './fault-details.ts'
-import { describeCauses, describeThrown, installHint } from './thrown.ts'
-import type { FaultDetails } from './fault-details.ts'
-import type { Thrown } from './thrown.ts'
+// The `Fault` that Troupe's own code imports. It makes instances of the public class, but accepts only the codes of the
+// fault table, and records that Troupe made them. An app's fault with the same code is therefore not mistaken for one.
+import { Fault } from './faults/fault-class.ts'
+import { markAsTroupes } from './faults/fault-source.ts'
+import type { FaultOptions } from './faults/fault-class.ts'
+import type { FaultCode } from './faults/fault-table.ts'
 
-/** `unknown` means that the operation may have taken effect. */
-export type FaultOutcome = 'known' | 'unknown'
+export type { FaultOptions, FaultOutcome, FaultRecord } from './faults/fault-class.ts'
+export type { FaultCode } from './faults/fault-table.ts'
 
-export interface FaultOptions {
-  /** One imperative sentence: what to do about it. */
-  readonly hint: string
-  /** Structured context. Values other than plain data become placeholders. */
-  readonly details?: Readonly<Record<string, unknown>> | undefined
-  /** The underlying thrown value, which may be undefined. */
-  readonly cause?: unknown
-  /** Default `known`. */
-  readonly outcome?: FaultOutcome | undefined
+interface DeclaredFaultClass extends Pick<typeof Fault, 'is' | 'from' | 'prototype'> {
+  new (code: FaultCode, message: string, options?: Partial<FaultOptions>): Fault
+  wrap(error: unknown, code: FaultCode, attempted: string, details?: FaultOptions['details']): Fault
 }
 
-/** A serialized fault. Only the name and message of its cause are included. */
-export interface FaultRecord {
-  readonly code: string
-  readonly message: string
-  readonly hint: string
-  readonly details?: FaultDetails
-  /** Left out if known. */
-  readonly outcome?: FaultOutcome
-  readonly cause?: Thrown
+/** A subclass would have another prototype, so its faults would not equal their copies from other threads. */
+function construct(...args: ConstructorParameters<typeof Fault>): Fault {
+  return markAsTroupes(Reflect.construct(Fault, args, new.target) as Fault)
 }
 
-/**
- * An expected failure. When a handler throws one, the local or remote caller receives its code, message and hint.
- * @example
- * throw new Fault('account-overdrawn', `Cannot withdraw ${amount}: the balance is ${balance}`, {
- *   hint: 'Deposit first, or withdraw less.',
- *   details: { amount, balance },
- * })
- */
-export class Fault extends Error {
-  static {
-    Fault.prototype.name = 'Fault'
-  }
-
-  // A brand check, unlike `instanceof`, does not run proxy traps.
-  readonly #isFault = true
-  /** Names the kind of failure, as `noun-state`; stable, meant for programs. */
-  readonly code: string
-  readonly hint: string
-  readonly details: FaultDetails | undefined
-  readonly outcome: FaultOutcome
-
-  /**
-   * @param code the noun and the state it is in: `mailbox-full`
-   * @param message what was attempted, a colon, how things stood with values and units
-   */
-  constructor(code: string, message: string, options: Partial<FaultOptions> = {}) {
-    super(message, 'cause' in options ? { cause: options.cause } : undefined)
-    this.code = code
-    this.hint = options.hint ?? ''
-    this.details = options.details === undefined ? undefined : faultDetails(options.details)
-    this.outcome = options.outcome ?? 'known'
-  }
-
-  /** Whether the value is a fault; never throws, whatever it is. */
-  static is(this: void, value: unknown): value is Fault {
-    return typeof value === 'object' && value !== null && #isFault in value && value.#isFault
-  }
-
-  /** Rebuilds a fault from its record, with a cause of the same name and message. */
-  static from(record: FaultRecord): Fault {
-    const { code, message, hint, details, outcome, cause } = record
-    return withoutStack(
-      () =>
-        new Fault(code, message, {
-          hint,
-          details,
-          outcome,
-          ...(cause === undefined ? {} : { cause: causeError(cause) }),
-        }),
-    )
-  }
-
-  /**
-   * Wraps a thrown value in a fault without a stack; a fault is returned unchanged. Never throws.
-   * @param attempted the first half of the message: `Cannot start "bank/ada"`
-   */
-  static wrap(error: unknown, code: string, attempted: string, details?: FaultOptions['details']): Fault {
-    if (Fault.is(error)) return error
-    const { name, message } = describeThrown(error)
-    const thrown = message === '' ? name : `${name}: ${message}`
-    return withoutStack(
-      () =>
-        new Fault(code, `${attempted}: it threw ${thrown}${describeCauses(error)}`, {
-          hint: installHint(error) ?? 'Fix the code that threw the cause, or make it throw a Fault.',
-          cause: error,
-          details,
-        }),
-    )
-  }
-
-  toJSON(): FaultRecord {
-    return {
-      code: this.code,
-      message: this.message,
-      hint: this.hint,
-      ...(this.details === undefined ? {} : { details: this.details }),
-      ...(this.outcome === 'known' ? {} : { outcome: this.outcome }),
-      ...(Object.hasOwn(this, 'cause') ? { cause: describeThrown(this.cause) } : {}),
-    }
-  }
+function wrap(...args: Parameters<typeof Fault.wrap>): Fault {
+  const [error] = args
+  return Fault.is(error) ? error : markAsTroupes(Fault.wrap(...args))
 }
 
-function causeError(cause: Thrown): Error {
-  const error = new Error(cause.message)
-  Object.defineProperty(error, 'name', { value: cause.name, configurable: true, writable: true })
-  return cause.code === undefined ? error : Object.assign(error, { code: cause.code })
-}
+const DeclaredFault = Object.assign(construct, {
+  prototype: Fault.prototype,
+  is: Fault.is,
+  from: Fault.from,
+  wrap,
+}) as unknown as DeclaredFaultClass
+type DeclaredFault = Fault
 
-/** The stack of a wrapped or rebuilt fault is useless, and capturing it dominates the cost. */
-function withoutStack(make: () => Fault): Fault {
-  const framesMax = Error.stackTraceLimit
-  try {
-    Error.stackTraceLimit = 0
-    return make()
-  } finally {
-    Error.stackTraceLimit = framesMax
-  }
-}
+export { DeclaredFault as Fault }

@@ -1,4 +1,5 @@
-// Generates the fault reference from the places where the source creates a Fault.
+// Generates the fault reference from the fault table, with an example from a place that creates each fault.
+import { declaredKindOf, declaredStatusOf } from '../runtime/faults/declaration.ts'
 import { areaOf, areaTables, tableCell } from './areas.ts'
 import { literalOf } from './source-tree.ts'
 import { TextValues, childrenOf } from './text-values.ts'
@@ -26,12 +27,20 @@ export function faultReference(files: readonly SourceFile[]): string {
       const message =
         site?.message ?? own.map((one) => one.message).find(hasWords) ?? "The cause's own message"
       const hint = site?.hint ?? own.map((one) => one.hint).find(hasWords) ?? ''
-      return [[area, `| \`${code}\` | ${tableCell(message)} | ${tableCell(hint)} |`] as const]
+      return [
+        [
+          area,
+          `| \`${code}\` | ${declaredKindOf({ code })} | ${declaredStatusOf({ code })} | ${tableCell(message)} | ${tableCell(hint)} |`,
+        ] as const,
+      ]
     })
   return [
     'A fault has a stable `code`, a `message` with the values involved, a `hint`, and an `outcome`: `known`, or `unknown` if the operation may have',
     'taken effect. Match on the code, because messages and hints may change. `…` stands for a value.',
-    ...areaTables(rows, ['Code', 'Example message', 'What to do']),
+    '',
+    'The [kind](../build/errors.md) decides what becomes of stored work. A single fault can differ from its row: `details.isTransient` or an unknown',
+    'outcome can make it an outage, `details.status` sets its HTTP status, and overload is always 503.',
+    ...areaTables(rows, ['Code', 'Kind', 'HTTP', 'Example message', 'What to do']),
   ].join('\n')
 }
 

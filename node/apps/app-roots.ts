@@ -1,5 +1,6 @@
 // Starts an app's singletons and per-node actors, and keeps them running.
 import { Fault } from '../../runtime/fault.ts'
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { readClusterPlace } from '../cluster/roots/cluster-place.ts'
 import type { Exit } from '../../runtime/lifecycle/exit.ts'
@@ -71,7 +72,7 @@ async function spawnWithRetry(root: Root, context: AppContext): Promise<void> {
     try {
       return await (isDisplaced(root, node) ? restore(root, context) : spawn(node, root))
     } catch (error) {
-      const isPermanent = !Fault.is(error) || /^start-failed$|-(invalid|missing)$/.test(error.code)
+      const isPermanent = !Fault.is(error) || hasTrait(error, 'unstartable')
       if (isPermanent || node.cluster === undefined || clock.now() > deadlineMs) throw error
       if (!(await sleep(context, retryDelayMs))) throw error
     }

@@ -311,7 +311,7 @@ export class Apps {
         ...command,
         run: (input, call) =>
           runAsCaller(call, command.answers === 'stream', () =>
-            runCounted(this.#node.runtime.host.operations, command, input, {
+            runCounted(this.#node.runtime.host, command, input, {
               ...call,
               app: context,
               node: this.#node,

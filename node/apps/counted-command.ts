@@ -1,19 +1,23 @@
 // Counts the outcome of each call of an app's command.
 import { Fault } from '../../runtime/fault.ts'
-import type { Operation, OperationMeter } from '../../runtime/diagnostics/operations.ts'
+import { classifyAppFault } from '../../runtime/faults/look-alikes.ts'
+import type { Host } from '../../runtime/cell.ts'
+import type { Operation } from '../../runtime/diagnostics/operations.ts'
 import type { AppCommand, AppCommandContext } from './app-command.ts'
 
 export async function runCounted(
-  meter: OperationMeter,
+  host: Host,
   command: AppCommand,
   input: unknown,
   context: AppCommandContext,
 ): Promise<unknown> {
+  const meter = host.operations
   const isStream = command.answers === 'stream'
   const operation = meter.beginCommand(command.name, !isStream)
   if (context.caller.kind !== 'system' && !command.name.startsWith('inspector '))
     meter.load?.note(undefined, { caller: context.caller.id })
   const fail = (error: unknown): never => {
+    classifyAppFault(error, host, host.name)
     // A shared read that turns out to need its caller ends with this code, and runs again for each watcher.
     const isRepeated = 'watched' in context && Fault.is(error) && error.code === 'access-lost'
     if (!context.signal.aborted && !isRepeated)

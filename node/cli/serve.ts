@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { flushCompileCache } from 'node:module'
 import { Fault } from '../../runtime/fault.ts'
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { logOf } from '../apps/apps.ts'
 import { program } from '../service/program.ts'
 import { envelope } from '../commands/format/envelope.ts'
@@ -101,12 +102,9 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   return 0
 }
 
-const settingsFaults =
-  /^(argument|config|option|tls|passphrase|cluster-secret|definition)-|-invalid$|^(app-unknown|file-unloadable|file-empty|trust-missing|key-exposed|file-unreadable|line-too-long)$/
-
 /** 2 if the settings or the code must change, so that a supervisor stops restarting; otherwise 1. */
 export function startExitCode(error: unknown): number {
-  return Fault.is(error) && settingsFaults.test(error.code) ? 2 : 1
+  return Fault.is(error) && hasTrait(error, 'settings') ? 2 : 1
 }
 
 function announcement(

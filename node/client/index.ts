@@ -1,5 +1,5 @@
 // `troupe/client`: the WebSocket client for browsers and Node.js.
-export { Fault } from '../../runtime/fault.ts'
+export { Fault } from '../../runtime/faults/fault-class.ts'
 export { chatTransport } from './chat-transport.ts'
 export { connect } from './connect.ts'
 export type { TypedClient } from './app-types.ts'

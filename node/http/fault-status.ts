@@ -1,26 +1,6 @@
 // Maps errors to faults, and fault codes to HTTP statuses.
-import { isClusterOutage } from '../../runtime/messaging/outage.ts'
 import { Fault } from '../../runtime/fault.ts'
-
-/** The first match wins. */
-const statuses: readonly (readonly [RegExp, number])[] = [
-  [/^(option|message)-unknown$/, 400],
-  [/^(auth|credentials)-/, 401],
-  [/-(denied|forbidden)$/, 403],
-  [/-unknown$/, 404],
-  [/-(taken|conflict|exists)$|^(cluster|journal)-missing$|^reply-lost$/, 409],
-  [/-too-large$/, 413],
-  [/^journal-full$/, 507],
-  [/-(limited|full)$/, 429],
-  // The request was delivered, and the actor failed on it.
-  [/^(handler|start)-failed$|^key-reused$/, 422],
-  [/^(command|request|journal|disk|index|view)-failed$|-damaged$/, 500],
-  [
-    /-(unavailable|unreachable|lost|unsettled|draining|busy|fenced|silent|cooling|expelled)$|^(index-incomplete|shard-moved)$/,
-    503,
-  ],
-  [/^(ask|offer)-expired$/, 504],
-]
+import { declaredStatusOf } from '../../runtime/faults/declaration.ts'
 
 export function statusOf(fault: Fault): number {
   const { code, details } = fault
@@ -31,7 +11,7 @@ export function statusOf(fault: Fault): number {
     (code === 'transaction-aborted' && details?.['isTransient'] === true)
   )
     return 503
-  return statuses.find(([pattern]) => pattern.test(code))?.[1] ?? (isClusterOutage(fault) ? 503 : 400)
+  return declaredStatusOf(fault)
 }
 
 export function faultHeaders(fault: Fault): (readonly [name: string, value: string])[] {

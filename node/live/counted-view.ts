@@ -1,6 +1,7 @@
 // Counts the outcome of each call of an entity's view.
 import { logFailure } from '../../runtime/diagnostics/log-failure.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { asRefusal } from '../../runtime/faults/look-alikes.ts'
 import type { Host } from '../../runtime/cell.ts'
 
 export function countedView<V>(
@@ -24,7 +25,7 @@ export function countedView<V>(
         isLogged = true
         logFailure(host, { path }, fault, undefined)
       }
-      throw error
+      throw asRefusal(error)
     }
   }
 }

@@ -11,6 +11,7 @@ import type {
   JournalRecord,
   WakeTime,
 } from '../../runtime/contracts/journal.ts'
+import type { FaultCode } from '../../runtime/fault.ts'
 
 type Done = (fault: Fault | undefined) => void
 type Take = (records: readonly JournalRecord[]) => void
@@ -134,7 +135,7 @@ export class MirroredJournal implements Journal {
 function mayBeReplicated(id: string, cause: Fault): Fault {
   if (cause.outcome === 'unknown') return cause
   return new Fault(
-    cause.code,
+    cause.code as FaultCode,
     `Cannot append to "${id}": the disk failed, but a replica may have the record`,
     {
       hint: 'Check the disk, and recover the actor to find out what was stored.',

@@ -1,9 +1,10 @@
 // Durable cron: an entity per schedule, driven by one durable timer.
+import { isBug } from '../../runtime/faults/app-faults.ts'
 import { checkRetry, retryDelayMs } from './retry.ts'
 import { cronInvalid, nextCronTime } from './cron-time.ts'
 import { defineActor } from '../../runtime/definition.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { isBug, reportsBug } from '../../runtime/durable/failure-kind.ts'
+import { reportsBug } from '../../runtime/durable/failure-kind.ts'
 import { stuckFaultOf } from '../../runtime/durable/reliable/stuck-work.ts'
 import { localRef } from '../../runtime/messaging/ref.ts'
 import { brokenRetryMs, codeIdOf } from './code-id.ts'

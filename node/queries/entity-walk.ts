@@ -3,6 +3,7 @@ import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { storesConversions } from '../../runtime/durable/state/stored-state.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { formatLevels, requireFormatLevel } from '../../runtime/format-level.ts'
 import { retryOn } from '../../runtime/messaging/retry.ts'
 import { entityKeyOf, headPage, headsAt, readEntity, storedEntity } from '../journal/walk.ts'
@@ -178,7 +179,7 @@ async function walked(
       ? [{ ...listed, seq: replay.seq, needsConversion, ...(withStates && { state: replay.state }) }]
       : []
   } catch (error) {
-    if (Fault.is(error) && /^(store-|journal-(?!damaged)|disk-)/.test(error.code)) throw error
+    if (Fault.is(error) && hasTrait(error, 'storage')) throw error
     return [{ ...listed, fault: Fault.wrap(error, 'start-failed', `Cannot read "${path}"`).toJSON() }]
   }
 }

@@ -4,6 +4,7 @@ import { isKeyStream } from '../../runtime/durable/keys/key-archive.ts'
 import { payloadDigest } from '../../runtime/durable/keys/digest.ts'
 import { commitOf, journalSource, Replay } from '../../runtime/durable/state/replay.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { unwrapped } from '../../runtime/messaging/call-message.ts'
 import { loadedApps } from '../apps/app.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../journal/walk.ts'
@@ -147,7 +148,7 @@ class ReleaseCheck {
       if (replay.conversion !== 'none' && definition.keepsState)
         store.codec.encode({ replies: [['', replay.state]] }, 'store the converted state')
     } catch (error) {
-      if (Fault.is(error) && /^(store-|disk-|journal-closed)/.test(error.code)) throw error
+      if (Fault.is(error) && hasTrait(error, 'storage')) throw error
       found.entities++
       return add(loadProblem(error))
     }

@@ -1,5 +1,6 @@
 // Moves a run forward as far as it can go: replays its function, advances its steps, and compensates after a failure.
 import { behaviourOf } from '../../runtime/compatibility.ts'
+import { classifyAppFault } from '../../runtime/faults/look-alikes.ts'
 import { childDueMs } from './child.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
@@ -252,6 +253,7 @@ export class RunDriver {
     const { log } = this
     if ('result' in outcome) log.record('ended', { status: 'completed', result: log.copy(outcome.result) })
     else {
+      classifyAppFault(outcome.error, localRef(this.#self.ref).host, this.#self.path)
       const fault = Fault.wrap(
         outcome.error,
         'workflow-failed',

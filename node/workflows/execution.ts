@@ -265,5 +265,8 @@ function checkStep({ kind, name, run, options, anyOf = [name] }: Omit<StepReques
   // A wait until a date is computed again in a replay, when that date may have passed.
   if (typeof timeoutMs === 'number' && (timeoutMs >= 0 || kind !== 'step') && timeoutMs <= durableDelayMsMax)
     return
-  throw workflowInvalid(`the time of "${name}" is ${String(timeoutMs)}, not 0 to ${durableDelayMsMax} ms`)
+  throw workflowInvalid(
+    `the time of "${name}" is ${String(timeoutMs)}, not 0 to ${durableDelayMsMax} ms`,
+    timeoutMs === undefined || Number.isNaN(timeoutMs),
+  )
 }

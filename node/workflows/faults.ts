@@ -1,8 +1,9 @@
 // The limits and faults of workflows, and which errors are bugs in their code.
 import { Fault } from '../../runtime/fault.ts'
+import { isBug } from '../../runtime/faults/app-faults.ts'
+import { sourceOf } from '../../runtime/faults/fault-source.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { stackHead, thrownLine } from '../../runtime/diagnostics/stack-head.ts'
-import { isBug } from '../../runtime/durable/failure-kind.ts'
 import type { WorkflowStep } from './types.ts'
 
 /** Steps, sleeps and waits of one workflow run, and also its stored signals. */
@@ -15,9 +16,11 @@ export function checkWorkflowName(subject: string, name: unknown): void {
   throw workflowInvalid(`${subject} is not a string of 1 to ${workflowNameMax} characters`)
 }
 
-export function workflowInvalid(problem: string): Fault {
+/** @param isMistake whether only a bug gives this argument, so that the run pauses instead of failing */
+export function workflowInvalid(problem: string, isMistake = false): Fault {
   return new Fault('workflow-invalid', `Cannot run the workflow: ${problem}`, {
     hint: 'See docs/build/workflows.md for the arguments and their limits.',
+    details: isMistake ? { isMistake } : undefined,
   })
 }
 
@@ -111,10 +114,8 @@ export function runActive(path: string): Fault {
 /** Includes the wrong arguments of `flow` that only a mistake gives, such as an undefined key or a delay of NaN. */
 export function isBugInBody(error: unknown): boolean {
   if (!Fault.is(error)) return isBug(error)
-  return (
-    /^(name|workflow)-invalid$/.test(error.code) &&
-    /^Cannot .* is (of type undefined|undefined|NaN), not /.test(error.message)
-  )
+  const isOfArgument = error.code === 'name-invalid' || error.code === 'workflow-invalid'
+  return isOfArgument && sourceOf(error) === 'troupe' && error.details?.['isMistake'] === true
 }
 
 export function askMoved(path: string, name: string): Fault {

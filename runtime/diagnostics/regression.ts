@@ -1,4 +1,5 @@
 // Decides whether operations fail more often than before. Healing and canaries share this test.
+import { hasTrait } from '../faults/declaration.ts'
 import type { Tally } from './accounting.ts'
 
 /** Minimum failures above the baseline's prediction; fewer may be noise. */
@@ -8,17 +9,9 @@ const toleratedFailureRate = 0.01
 /** Maximum factor by which the failure rate may grow or the success rate may shrink. */
 const rateGrowthMax = 2
 
-const errorCodes = [
-  /^(handler|start|actor|task|step|command|request|journal|disk|index|view|workflow)-failed$/,
-  /-(unavailable|unreachable|down|timeout|lost|damaged|unhosted|unencodable)$/,
-  /^(ask|offer|work)-expired$|^(mailbox|wire|entities|work|journal|senders|stash)-full$/,
-  /^(workflow-(broken|diverged)|step-(uncertain|unrecorded)|stream-interrupted|restarts-exhausted)$/,
-  /^(ask-cycle|actor-killed|circuit-open|entity-cooling|handler-abandoned|message-poisoned|\(other\))$/,
-]
-
 /** Whether a fault says that the service did not work. Any other is a refusal, which can be a correct answer. */
 export function isErrorCode(code: string): boolean {
-  return errorCodes.some((pattern) => pattern.test(code))
+  return code === '(other)' || hasTrait({ code }, 'error')
 }
 
 /**

@@ -1,7 +1,6 @@
 // Faults that arise after a message has taken effect. A caller must not take them for refusals.
 import { Fault } from '../fault.ts'
-
-const lastingCodes = /^(journal-full|record-too-large|payload-(unencodable|too-large))$/
+import { hasTrait } from '../faults/declaration.ts'
 
 /** The handler has completed, but its reply cannot be delivered. */
 export function unsentReply(error: unknown, attempted: string = 'Cannot send a reply'): Fault {
@@ -15,13 +14,13 @@ export function afterStoredWrites(
   error: unknown,
 ): unknown {
   if (!cell.hasStored || !Fault.is(error) || error.outcome === 'unknown') return error
-  return error.code.startsWith('journal-') || lastingCodes.test(error.code)
+  return hasTrait(error, 'journal') || hasTrait(error, 'unwritable')
     ? withUnknownOutcome(error, `${error.message}; the earlier writes of "${cell.path}" are stored`)
     : error
 }
 
 function withUnknownOutcome(fault: Fault, message: string): Fault {
   // An unknown outcome alone would make callers retry.
-  const details = { ...fault.details, ...(lastingCodes.test(fault.code) && { isTransient: false }) }
+  const details = { ...fault.details, ...(hasTrait(fault, 'unwritable') && { isTransient: false }) }
   return Fault.from({ ...fault.toJSON(), message, details, outcome: 'unknown' })
 }

@@ -1,5 +1,6 @@
 // Runs one actor turn: signals first, then messages, each to completion.
 import { lockedName } from '../durable/transaction/protocol.ts'
+import { classifyAppFault } from '../faults/look-alikes.ts'
 import { reopenResources, runIdleCallback } from '../lifecycle/start.ts'
 import {
   blocked,
@@ -274,6 +275,7 @@ function runsAhead(cell: Cell, envelope: Envelope, result: unknown): boolean {
 
 /** A handler completes only when its writes are durable. */
 async function settled(cell: Cell, envelope: Envelope, outcome: Outcome): Promise<unknown> {
+  if ('error' in outcome) classifyAppFault(outcome.error, cell.host, cell.path)
   const receipt = envelope.origin?.receipt
   if (receipt !== undefined) return await receipt.complete(outcome)
   const hasFailed = 'error' in outcome
@@ -316,6 +318,7 @@ function applyHandlerFlags(cell: Cell, envelope: Envelope): boolean {
 /** Reports a handler's exception to the caller and the supervisor. */
 function failed(cell: Cell, envelope: Envelope, error: unknown): void {
   const { host } = cell
+  classifyAppFault(error, host, cell.path)
   cell.flags &= ~stashing
   host.latencies?.end(cell, 'failed')
   host.operations.load?.note(cell, envelope.call?.metadata)

@@ -1,6 +1,7 @@
 // Runs read-only handlers, which do not hold the actor and may overlap any other handler.
 import { traced } from '../cell-flags.ts'
 import { handlerFault } from '../durable/failure-kind.ts'
+import { classifyAppFault } from '../faults/look-alikes.ts'
 import { runHook } from '../lifecycle/hook.ts'
 import { drop, sendReply } from '../messaging/router.ts'
 import { isThenable, whenSettled } from '../thenable.ts'
@@ -82,6 +83,7 @@ function complete(cell: Cell, envelope: Envelope, outcome: Outcome, sinceMs: num
     if (origin !== undefined) sendReply(cell, envelope, origin, outcome.reply)
     return
   }
+  classifyAppFault(outcome.error, cell.host, cell.path)
   const fault = handlerFault(outcome.error, name, cell.path)
   undoDeferral(cell, envelope)
   cell.extras.faults++

@@ -12,6 +12,7 @@ import { TakenMessage } from './taken-message.ts'
 import { isControl } from '../../runtime/messaging/call-message.ts'
 import type { AnyProtocol, Protocol, Ref } from '../../runtime/actor.ts'
 import type { Cell } from '../../runtime/cell.ts'
+import type { FaultCode } from '../../runtime/fault.ts'
 import type { Exit, ExitCause } from '../../runtime/lifecycle/exit.ts'
 import type { ManualClock } from './manual-clock.ts'
 import type { ProbeMessage } from './taken-message.ts'
@@ -179,7 +180,7 @@ export class Probe<P extends Protocol = AnyProtocol> {
     return this.#downs.splice(index, 1)[0]?.exit
   }
 
-  #fault(code: string, message: string): Fault {
+  #fault(code: FaultCode, message: string): Fault {
     const waiting = this.#cell.mailbox.peek(seenMax)
     const dead = this.#cell.host.deadLetters.list().slice(-seenMax)
     return new Fault(code, message, {

@@ -1,4 +1,5 @@
 // Restores the original value from a tag and its encoded value.
+import { isRecordedKind } from '../../runtime/faults/fault-source.ts'
 import type { Thrown } from '../../runtime/thrown.ts'
 import { setOwn } from '../../runtime/own-property.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -106,7 +107,7 @@ function listOf(value: unknown): readonly unknown[] {
 }
 
 function faultRecord(value: unknown): FaultRecord {
-  const { code, message, hint, outcome, details, cause } = recordOf(value)
+  const { code, message, hint, outcome, details, cause, kind } = recordOf(value)
   if (typeof code !== 'string' || typeof message !== 'string' || typeof hint !== 'string') {
     throw new Error('a fault must have a code, a message and a hint')
   }
@@ -115,6 +116,7 @@ function faultRecord(value: unknown): FaultRecord {
     message,
     hint,
     ...(outcome === 'unknown' ? { outcome } : {}),
+    ...(isRecordedKind(kind) ? { kind } : {}),
     // Fault.from accepts any record as details.
     ...(details === undefined ? {} : { details: recordOf(details) as NonNullable<FaultRecord['details']> }),
     ...(cause === undefined ? {} : { cause: thrownOf(recordOf(cause)) }),

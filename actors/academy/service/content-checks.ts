@@ -50,8 +50,3 @@ export async function checkedEntity(
   }
   return spec
 }
-
-/** Whether trying again could succeed, because the content is not at fault. */
-export function isOutage(error: unknown): boolean {
-  return Fault.is(error) && /^(ask|actor|node|thread|academy|service)-/.test(error.code)
-}

@@ -4,11 +4,12 @@ import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join, sep } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { Fault, isOutage } from 'troupe'
 import { clean, fail, messageOf } from '../text.ts'
 import { entityId, putEntity, removeEntity } from '../world/entities.ts'
 import { entityFileBytesMax, invalidEntity } from '../world/entity-schema.ts'
 import { entityTypes } from '../world/records.ts'
-import { checkedEntity, checkedLesson, isOutage } from './content-checks.ts'
+import { checkedEntity, checkedLesson } from './content-checks.ts'
 import type { Node } from 'troupe'
 import type { EntityFile } from '../world/records.ts'
 import type { World } from '../world/world.ts'
@@ -119,7 +120,8 @@ async function applyFile(
       world.files.put({ ...row, warnings })
     })
   } catch (fault) {
-    if (isOutage(fault)) throw fault
+    // The content is not at fault, so another try can succeed.
+    if ((Fault.is(fault) && fault.code === 'academy-unavailable') || isOutage(fault)) throw fault
     const message = messageOf(fault)
     const problem = clean(message.startsWith(path) ? message : `${path}: ${message}`)
     await world.database.transact(() => world.files.put({ ...row, problem }))

@@ -145,7 +145,11 @@ export class Service {
       return await peers.call(host.name, 'request', request)
     } catch (error) {
       if (!Fault.is(error) || !outageCodes.has(error.code)) throw error
-      throw new Fault('service-unavailable', error.message, { hint: error.hint, cause: error })
+      throw new Fault('service-unavailable', error.message, {
+        hint: error.hint,
+        cause: error,
+        details: { isTransient: true },
+      })
     }
   }
 

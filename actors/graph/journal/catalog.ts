@@ -66,6 +66,7 @@ export class Catalog {
         'Cannot claim a device of the graph: other nodes kept claiming',
         {
           hint: 'Start the node again.',
+          details: { isTransient: true },
         },
       )
     }, whileRestoring(this.#context))

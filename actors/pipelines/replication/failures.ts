@@ -6,7 +6,7 @@ import type { Client } from 'pg'
 
 export const codeOf = (error: unknown): string => String((error as { code?: unknown }).code)
 
-export const isOutage = (error: unknown): boolean =>
+export const isConnectionError = (error: unknown): boolean =>
   /^(08|57P0|53300|E[A-Z_]+$)/.test(codeOf(error)) ||
   (!/^[\dP][\dA-Z]{4}$/.test(codeOf(error)) &&
     /connection (terminated|ended|error)|socket|timeout|set lock on file/i.test(messageOf(error)))
@@ -49,7 +49,7 @@ export const alteredFailure = (table: string): TableFailure =>
 
 export function forTable<T>(table: string, remedy: TableFailure['remedy'], work: Promise<T>): Promise<T> {
   return work.catch((error: unknown) => {
-    throw isOutage(error) || /^(40P01|55P03)$/.test(codeOf(error))
+    throw isConnectionError(error) || /^(40P01|55P03)$/.test(codeOf(error))
       ? error
       : new TableFailure(table, remedy, error)
   })

@@ -15,7 +15,7 @@ import { clickHouseStore } from './clickhouse-store.ts'
 import { duckdbStore, parquetStore } from './file-stores.ts'
 import { postgresTarget } from './postgres-target.ts'
 import { statusIntervalMs } from './background.ts'
-import { faultOf, isOutage } from './failures.ts'
+import { faultOf, isConnectionError } from './failures.ts'
 import { Replica } from './replica.ts'
 import { holdersOf } from './row-holders.ts'
 import { Source } from './source.ts'
@@ -303,7 +303,7 @@ export async function runReplica(options: Supervised): Promise<ReplicaSummary> {
       const fault = faultOf(error)
       options.supervisor?.onFault(fault)
       const isLocked = messageOf(error).includes('set lock on file')
-      const waits = !once && isOutage(error)
+      const waits = !once && isConnectionError(error)
       const hasStarted = summary.slot !== '' || isLocked
       // The source can change between two statements, so other errors get some attempts too.
       if (

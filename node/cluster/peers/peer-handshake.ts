@@ -4,6 +4,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { versions } from '../../../transports/session/packet.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../runtime/contracts/transport.ts'
+import type { FaultCode } from '../../../runtime/fault.ts'
 
 export const peerHelloBytesMax = 2_048
 /** Timeout for the peer's hello. */
@@ -40,7 +41,7 @@ export function isHelloPrefix(bytes: Uint8Array): boolean {
 export function initiateHandshake(stream: PeerStream, own: PeerHello, clock: Clock): Promise<PeerHello> {
   return new Promise((resolve, reject) => {
     let bytes = new Uint8Array(0)
-    const fail = (code: string, how: string): void => {
+    const fail = (code: FaultCode, how: string): void => {
       late.cancel()
       const fault = new Fault(
         code,

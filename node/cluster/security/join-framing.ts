@@ -3,6 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { ReceiveBuffer } from '../peers/receive-buffer.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { PeerStream } from '../../../runtime/contracts/transport.ts'
+import type { FaultCode } from '../../../runtime/fault.ts'
 
 export const joinFrameBytesMax = 65_536
 /** Response timeout. */
@@ -38,7 +39,7 @@ export function sendJoinRequest(
 ): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const buffer = new ReceiveBuffer()
-    const fail = (code: string, how: string): void => {
+    const fail = (code: FaultCode, how: string): void => {
       late.cancel()
       const fault = new Fault(code, `Cannot ask the node at ${stream.address}: ${how}`, {
         hint: "Retry, and check that node's log.",

@@ -3,6 +3,8 @@
 // Callers share a result only as long as the read has never looked at its caller. A shared run is given no caller at
 // all, so nothing of one user can reach another. If it asks for one, each of its watchers gets a run of its own.
 import { Fault } from '../../../runtime/fault.ts'
+import { hasTrait } from '../../../runtime/faults/declaration.ts'
+import { asRefusal } from '../../../runtime/faults/look-alikes.ts'
 import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { liveHubOf } from '../../live/live-hub.ts'
 import { asObject, checkDepth } from '../json.ts'
@@ -44,8 +46,7 @@ export async function acceptRead(
   const computed = (isShared: boolean): Computed => ({
     name: JSON.stringify([command.name, input, isShared || caller]),
     // A refusal, such as for a member who was removed, must take the last value off the page.
-    isFinal: (fault) =>
-      !/^(live-unavailable|index-(incomplete|failed))$/.test(fault.code) && !isOutage(fault),
+    isFinal: (fault) => !hasTrait(fault, 'lagging') && !isOutage(fault),
     async compute(dependencies) {
       const usesCaller = (): void => {
         personalReads.add(command)
@@ -63,7 +64,7 @@ export async function acceptRead(
       // The read may have caught the fault.
       if (isShared && personalReads.has(command)) throw isPersonal
       if (outcome.status === 'rejected')
-        throw Fault.wrap(outcome.reason, 'command-failed', `Cannot run "${command.name}"`)
+        throw Fault.wrap(asRefusal(outcome.reason), 'command-failed', `Cannot run "${command.name}"`)
       return outcome.value
     },
   })

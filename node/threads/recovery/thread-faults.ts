@@ -2,6 +2,7 @@
 import { Fault } from '../../../runtime/fault.ts'
 import { describeThrown } from '../../../runtime/thrown.ts'
 import { stackHead } from '../../../runtime/diagnostics/stack-head.ts'
+import type { FaultCode } from '../../../runtime/fault.ts'
 
 /** An uncaught exception or unhandled rejection. */
 export function crashedFault(thread: number, thrown: unknown): Fault {
@@ -44,7 +45,7 @@ export function terminatedFault(thread: number): Fault {
 export function blamedOn(fault: Fault, actor: string | undefined): Fault {
   if (actor === undefined) return fault
   const { code, message, hint, details, cause } = fault
-  return new Fault(code, `${message}, while running "${actor}"`, {
+  return new Fault(code as FaultCode, `${message}, while running "${actor}"`, {
     hint,
     details: { ...details, actor },
     ...(cause !== undefined && { cause }),

@@ -1,10 +1,13 @@
 // Decides what follows a failed attempt of a step: a retry, a pause of the run, or the step's failure.
-import { isBug, reportsBug } from '../../../runtime/durable/failure-kind.ts'
+import { reportsBug } from '../../../runtime/durable/failure-kind.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { isBug } from '../../../runtime/faults/app-faults.ts'
+import { setSource, sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { isClusterOutage, isOutage } from '../../../runtime/messaging/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
 import { receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
 import type { Behaviour } from '../../../runtime/compatibility.ts'
+import type { FaultCode } from '../../../runtime/fault.ts'
 import type { StepRecord } from '../history.ts'
 import type { StepRequest } from './step-request.ts'
 
@@ -120,12 +123,9 @@ export function stepFault(error: unknown, name: string): Fault {
   return Fault.wrap(error, 'step-failed', `Cannot finish the step "${name}"`)
 }
 
-function inDoubt({ code, message, hint, details, cause }: Fault): Fault {
+function inDoubt(fault: Fault): Fault {
+  const { code, message, hint, details, cause } = fault
   // An unknown outcome alone would make the run's callers take it for an outage.
-  return new Fault(code, message, {
-    hint,
-    cause,
-    details: { ...details, isTransient: false },
-    outcome: 'unknown',
-  })
+  const options = { hint, cause, details: { ...details, isTransient: false }, outcome: 'unknown' } as const
+  return setSource(new Fault(code as FaultCode, message, options), sourceOf(fault))
 }

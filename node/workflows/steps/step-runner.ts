@@ -4,6 +4,7 @@
 // happened. Its result waits in memory until the driver records it. A step that the history shows as running, and that
 // has no attempt here, was interrupted by a crash or a move, or waits for its child.
 import { behaviourOf } from '../../../runtime/compatibility.ts'
+import { classifyAppFault } from '../../../runtime/faults/look-alikes.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { stepTransact } from './step-transact.ts'
 import { hasCompensation } from './step-request.ts'
@@ -363,6 +364,7 @@ export class StepRunner {
         attempt.report?.()
         return value
       } catch (error) {
+        classifyAppFault(error, localRef(this.#self.ref).host, this.#self.path)
         const failure = thrownBy(attempt, error, behaviour)
         // A declared refusal is an answer, and an attempt that was told to stop has not failed.
         if (!stopped.aborted && !controller.signal.aborted)

@@ -1,4 +1,5 @@
 // Handles an ask once per idempotency key, and answers retries with the stored result.
+import { hasTrait } from '../../faults/declaration.ts'
 import { stepName } from '../transaction/protocol.ts'
 import { copyData } from '../state/copy-data.ts'
 import { archivingRows, keepKeysMs, keyId, lookUpKey } from './key-lookup.ts'
@@ -281,7 +282,8 @@ class IdempotentAsk implements Origin, Receipt {
 
   /** Expected failures are stored like replies, unless a retry may succeed. */
   #isAnswer(error: unknown): boolean {
-    if (Fault.is(error) && (/^(journal-|handler-failed$)/.test(error.code) || isOutage(error))) return false
+    if (Fault.is(error) && (hasTrait(error, 'journal') || error.code === 'handler-failed' || isOutage(error)))
+      return false
     return this.#cell.host.supervision.directive(this.#cell, error) === 'resume'
   }
 

@@ -1,10 +1,12 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
-import { failureKind, handlerFault, isBug, reportsBug } from '../failure-kind.ts'
+import { isBug } from '../../faults/app-faults.ts'
+import { hasTrait } from '../../faults/declaration.ts'
+import { failureKind, handlerFault, reportsBug } from '../failure-kind.ts'
 import { stuckFaultOf } from './stuck-work.ts'
 import { Fault } from '../../fault.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
-import type { FailureKind } from '../failure-kind.ts'
 import type { Cell } from '../../cell.ts'
+import type { FaultKind } from '../../faults/fault-table.ts'
 import type { Receipt, Origin, Outcome } from '../../messaging/envelope.ts'
 import type { Directive } from '../../supervision.ts'
 import type { DurableContext, Staged } from '../durable-context.ts'
@@ -174,7 +176,7 @@ export class DeliveryReceipt implements Origin, Receipt {
     const kind = this.#kindOf(error, directive)
     if (kind === 'refusal') return { type: 'refused' }
     const fault = handlerFault(error, this.#mark.name, path)
-    if (fault.code.startsWith('journal-')) return { type: 'retried' }
+    if (hasTrait(fault, 'journal')) return { type: 'retried' }
     if (kind === 'outage')
       return this.#mark.retriesOutages || isOverload(fault)
         ? { type: 'retried', outage: fault }
@@ -188,7 +190,7 @@ export class DeliveryReceipt implements Origin, Receipt {
     return { type: isLastTry ? 'poisoned' : 'retried' }
   }
 
-  #kindOf(error: unknown, directive: Directive): FailureKind {
+  #kindOf(error: unknown, directive: Directive): FaultKind {
     const { definition, behaviour } = this.#cell
     const { name } = this.#mark
     // A behaviour that lacks a message of its definition declines it on purpose.

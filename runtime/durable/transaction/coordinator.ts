@@ -2,6 +2,7 @@
 import { outOfContext, withErrand } from '../../context.ts'
 import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
+import { classifyAppFault } from '../../faults/look-alikes.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
 import { checkPayload } from '../../messaging/ref.ts'
 import { retryOn } from '../../messaging/retry.ts'
@@ -236,14 +237,15 @@ export class Coordinator {
   /** @returns what to throw */
   async #abort(error: unknown): Promise<unknown> {
     const [decider, ...others] = this.#refs
+    classifyAppFault(error, this.#host, decider.path)
     // An entity drops a request for its lock as unwanted if that has expired in its mailbox.
-    const isOutage = Fault.is(error) && (mayRetry(error) || error.code === 'message-unwanted')
+    const mayPass = Fault.is(error) && (mayRetry(error) || error.code === 'message-unwanted')
     for (const ref of others) if (this.#requested.has(ref)) this.#tell(ref, { type: 'abort' })
     // A workflow acts on a refusal for good, so an attempt that a lost node has left behind must not succeed later.
-    if (this.#request.once?.isLasting === true && this.#isOver && Fault.is(error) && !isOutage)
+    if (this.#request.once?.isLasting === true && this.#isOver && Fault.is(error) && !mayPass)
       await this.#ask(decider, { type: 'abort', refusal: error })
     else this.#tell(decider, { type: 'abort' })
-    if (!isOutage || error.code === 'transaction-aborted') return error
+    if (!mayPass || error.code === 'transaction-aborted') return error
     // Until the decider has looked up the key, an earlier attempt may have taken effect.
     const isKeyUnchecked = this.#request.once !== undefined && this.#requested.size === 1 && !this.#isOver
     return isKeyUnchecked

@@ -4,6 +4,7 @@
 // change is stored, and only the decider's verdict ends it. If its lock yields to a move or a stop, the entity takes a
 // new lock, which starts as `prepared`, before it handles anything else.
 import { closed, paused, stashing } from '../../cell-flags.ts'
+import { classifyAppFault } from '../../faults/look-alikes.ts'
 import { CallEnvelope, Envelope } from '../../messaging/envelope.ts'
 import { deadLetterFault } from '../../messaging/router.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
@@ -193,6 +194,7 @@ export class Lock {
       operation.end()
       return copy
     } catch (error) {
+      classifyAppFault(error, cell.host, cell.path)
       const fault = handlerFault(error, name, cell.path)
       operation.end(fault)
       if (fault !== error && !this.#isOver) logFailure(cell.host, cell, fault, envelope.call?.metadata)

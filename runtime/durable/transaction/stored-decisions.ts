@@ -1,5 +1,6 @@
 // Reads the unfinished decisions of an entity from its records, without starting it.
 import { Fault } from '../../fault.ts'
+import { hasTrait } from '../../faults/declaration.ts'
 import { DeliveryState } from '../delivery-state.ts'
 import { commitOf } from '../state/replay.ts'
 import { decidedTimer } from './protocol.ts'
@@ -24,7 +25,7 @@ export async function storedDecisions(
     }
   } catch (error) {
     // Erasing is the remedy for records that nobody can read.
-    if (!Fault.is(error) || !/-(damaged|malformed)$/.test(error.code)) throw error
+    if (!Fault.is(error) || !hasTrait(error, 'unreadable')) throw error
   }
   return [...deliveryState.timers.values()].filter(({ name }) => name === decidedTimer)
 }

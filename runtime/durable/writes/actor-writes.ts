@@ -1,5 +1,6 @@
 // The writes of `defineActor`: each `persist` or `save` is a record, and events are applied once they are durable.
 import { Fault } from '../../fault.ts'
+import { hasTrait } from '../../faults/declaration.ts'
 import { formerPeers } from '../delivery-state.ts'
 import { isInHandler } from '../handler-check.ts'
 import { KeyArchive, onlyLasting } from '../keys/key-archive.ts'
@@ -195,7 +196,7 @@ export class ActorWrites implements WriteMode {
   async #discardUnsaved(fault: Fault, hasFailed: boolean): Promise<void> {
     const { log } = this
     const isUnhandled = hasFailed || this.#unobservedFault !== undefined
-    if (isUnhandled && fault.code.startsWith('journal-')) log.fail(fault)
+    if (isUnhandled && hasTrait(fault, 'journal')) log.fail(fault)
     if (log.fatalFault !== undefined) return
     try {
       const replay = await this.stored.reread()
