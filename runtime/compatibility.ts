@@ -19,6 +19,8 @@ const table = {
 
   /** An app's fault is an outage only with `details.isTransient`, and not because of how its code ends. */
   appsDeclareOutages: { since: '0.5' },
+  /** A node that is silent, but does not refuse connections, is removed after 3.5 s instead of 2.8 s. */
+  toleratesLongerSilence: { since: '0.5' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

@@ -13,6 +13,8 @@ export const newestFormatLevel = 6
 export const formatLevels = {
   // Cluster
   finalizeCommand: 4,
+  growingLeases: 6,
+  sickNodeDrain: 6,
 
   // Backup
   backupPassphraseChange: 5,

@@ -1,9 +1,10 @@
 // Reacts to cluster state changes: updates links, routes and the address book, and starts takeovers.
-import { leaseBoundMs, leaseTimingDefault } from '../../runtime/cluster/failure/timing.ts'
+import { leaseMsDefault } from '../../runtime/cluster/failure/timing.ts'
+import { mayOutlast } from '../../runtime/cluster/state/decision.ts'
 import { leaseMsOf } from '../../runtime/cluster/state/member.ts'
 import type { AddressBook } from './discovery/address-book.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
-import type { MemberEnd } from '../../runtime/cluster/state/decision.ts'
+import type { StaleLeases } from './membership/stale-leases.ts'
 import type { MemberLinks } from './peers/member-links.ts'
 import type { ClusterChange, HomeCause } from '../../runtime/cluster/state/change.ts'
 import type { ClusterResolver } from './roots/cluster-resolver.ts'
@@ -23,6 +24,7 @@ export interface ChangeHandlersDeps {
   readonly links: MemberLinks
   readonly resolver: ClusterResolver
   readonly takeovers: Takeovers
+  readonly staleLeases: StaleLeases
   readonly shards: ShardHandoff
   readonly routes: RouteInvalidation
   readonly peers: Peers
@@ -55,24 +57,6 @@ export class ChangeHandlers {
     )
   }
 
-  /** Until this time, a replaced or revoked process may still hold a lease. */
-  #staleLeaseUntilMs = -Infinity
-
-  /**
-   * A removed member's lease has expired, and a leaving member stops its actors first. A replaced or revoked member
-   * may keep running until its last lease expires.
-   */
-  #ended(member: Member, end: MemberEnd): void {
-    if (end === 'left' || end === 'removed') return
-    const { clock, resolver: guide } = this.#deps
-    const untilMs = clock.now() + boundMsOf(leaseMsOf(member))
-    if (untilMs <= this.#staleLeaseUntilMs) return
-    this.#staleLeaseUntilMs = untilMs
-    clock.alarm(untilMs, () => {
-      if (this.#staleLeaseUntilMs === untilMs) guide.release()
-    })
-  }
-
   #changed(change: ClusterChange): void {
     const { resolver: guide, peers, shards } = this.#deps
     switch (change.type) {
@@ -91,7 +75,7 @@ export class ChangeHandlers {
       case 'shard-changed':
         if (change.to === this.#deps.member()) {
           this.#deps.links.requireIndex(this.#deps.directory.index)
-          if (change.from === 0 && this.#deps.clock.now() < this.#staleLeaseUntilMs) guide.hold(change.shard)
+          if (change.from === 0 && this.#deps.staleLeases.mayBeValid) guide.hold(change.shard)
         }
         if (change.from === 0) this.#deps.routes.shardMoved(change.shard)
         guide.changed()
@@ -124,7 +108,7 @@ export class ChangeHandlers {
     const { links: bindings, directory, note } = this.#deps
     const { member } = change
     if (change.type === 'member-ended') {
-      this.#ended(member, change.end)
+      if (mayOutlast(change.end)) this.#deps.staleLeases.add([member.number], leaseMsOf(member))
       const isOwn = member.number === this.#deps.member()
       // After a graceful leave this node has no actors, but stays connected while peers still need it.
       if (isOwn && change.end !== 'left') this.#deps.expelled()
@@ -151,20 +135,31 @@ export class ChangeHandlers {
 
   /** Resyncs everything after a snapshot skipped changes. */
   #resync(): void {
-    const { links: bindings, directory, takeovers, expelled } = this.#deps
+    const { links: bindings, directory, expelled } = this.#deps
     const own = this.#deps.member()
-    // How the previous owners ended is unknown, so wait out their leases.
-    const leasesMs = Array.from(directory.facts.members(), leaseMsOf)
-    const notBeforeMs = this.#deps.clock.now() + boundMsOf(Math.max(leaseTimingDefault.leaseMs, ...leasesMs))
     if (own !== 0 && directory.facts.member(own) === undefined) expelled()
     bindings.requireIndex(directory.index)
     bindings.sync()
-    if (own !== 0)
-      for (const { top: rootPath, isSettled } of directory.facts.homesOf(own))
-        if (!isSettled) takeovers.add(rootPath, notBeforeMs)
+    if (own !== 0) this.#resyncRoots(own)
     this.#deps.shards.changed()
     this.#deps.routes.invalidateAll()
     this.#membersChanged()
+  }
+
+  /** When the previous owners ended is unknown, so wait out their leases. */
+  #resyncRoots(own: number): void {
+    const { facts } = this.#deps.directory
+    const unsettled = [...facts.homesOf(own)].filter(({ isSettled }) => !isSettled)
+    if (unsettled.length === 0) return
+    this.#deps.staleLeases.add(
+      facts.ended().flatMap(({ number, end }) => (mayOutlast(end) ? [number] : [])),
+      Math.max(leaseMsDefault, ...Array.from(facts.members(), leaseMsOf)),
+    )
+    for (const { top } of unsettled) this.#takeOver(top)
+  }
+
+  #takeOver(rootPath: string): void {
+    this.#deps.staleLeases.whenKnown((untilMs) => this.#deps.takeovers.add(rootPath, untilMs))
   }
 
   /** One command can change hundreds of replica sets. */
@@ -195,10 +190,9 @@ export class ChangeHandlers {
   }
 
   #gotHome(home: Home, cause: HomeCause): void {
-    const { links: bindings, directory, takeovers } = this.#deps
+    const { links: bindings, directory } = this.#deps
     bindings.requireIndex(directory.index)
-    if (cause === 'lost' || cause === 'found' || cause === 'taken')
-      takeovers.add(home.top, this.#staleLeaseUntilMs)
+    if (cause === 'lost' || cause === 'found' || cause === 'taken') this.#takeOver(home.top)
     else if (cause === 'claimed') this.#deps.claimed(home)
   }
 
@@ -212,8 +206,4 @@ export class ChangeHandlers {
     )
     book.save([...others.map(({ peer, name, addresses }) => ({ peer, name, addresses })), ...former])
   }
-}
-
-function boundMsOf(leaseMs: number): number {
-  return leaseBoundMs({ ...leaseTimingDefault, leaseMs })
 }

@@ -30,6 +30,7 @@ import type { ShardDowngradeDeps } from './roots/shard-downgrade.ts'
 import type { Command } from '../../runtime/cluster/commands/command.ts'
 import { ShardHandoff } from './roots/shard-handoff.ts'
 import { MemberLifecycle } from './membership/member-lifecycle.ts'
+import { StaleLeases } from './membership/stale-leases.ts'
 import { SelfCheck } from './membership/self-check.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { NodeHealth } from './membership/member-lifecycle.ts'
@@ -54,6 +55,7 @@ export class Cluster {
   readonly #links: MemberLinks
   readonly #resolver: ClusterResolver
   readonly #claims: RootClaims
+  readonly #staleLeases: StaleLeases
   readonly #shards: ShardHandoff
   readonly #entityTypes: ClusterEntityTypes
   /** Cluster-wide named sets of actors. */
@@ -93,6 +95,11 @@ export class Cluster {
       member,
       isLeaving,
       awaitRecords: async (home) => await this.mirrors?.awaitRecords(home),
+    })
+    this.#staleLeases = new StaleLeases({
+      clock,
+      storeLease: () => (councilClient.isOpen ? councilClient.council.storeLease : undefined),
+      expired: () => this.#resolver.release(),
     })
     this.#entityTypes = this.#makeEntityTypes(deps)
     this.#resolver = new ClusterResolver({
@@ -144,6 +151,7 @@ export class Cluster {
       links: this.#links,
       resolver: this.#resolver,
       takeovers: this.#claims.takeovers,
+      staleLeases: this.#staleLeases,
       shards: this.#shards,
       routes: new RouteInvalidation({
         clock,

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Pool, TypeOverrides, types } from 'pg'
 import { Continuity } from './continuity.ts'
 import { databaseFault } from './database-faults.ts'
-import type { Client, PoolClient } from 'pg'
+import type { Client, PoolClient, QueryConfig } from 'pg'
 import type { Fault } from '../../runtime/fault.ts'
 import type { StoreAddress } from './store-options.ts'
 
@@ -11,6 +11,8 @@ import type { StoreAddress } from './store-options.ts'
 const lanes = {
   lease: { max: 1, query_timeout: 5_000 },
   council: { max: 1, query_timeout: 15_000 },
+  // A renewal counts only once the log is read, so that read must not queue behind the commits of proposals.
+  councilRead: { max: 1, query_timeout: 15_000 },
   // For untrusted nodes; opened on demand.
   proxiedLease: { max: 2, query_timeout: 5_000 },
   proxiedCouncil: { max: 1, query_timeout: 15_000 },
@@ -32,6 +34,8 @@ export interface QueryOptions {
   readonly lane?: Lane
   /** How long to retry during an outage; by default, until it ends. */
   readonly retryMs?: number
+  /** Raises the lane's timeout for this statement. */
+  readonly timeoutMsMin?: number
   /** Called when an attempt has failed and may or may not have committed. */
   readonly onRetry?: () => void
 }
@@ -47,6 +51,8 @@ export class Database {
   /** False while a node starts or stops, when it must not wait for the end of an outage. */
   isRetrying = false
   warn: (message: string) => void = () => {}
+  /** Called after each heartbeat with the journal's highest visible position. Lower positions may still commit. */
+  onLastPosition: (position: number) => void = () => {}
   readonly continuity: Continuity = new Continuity()
   /** Open connections, and whether each has passed the continuity check. */
   readonly #clients = new Map<PoolClient, boolean>()
@@ -61,11 +67,11 @@ export class Database {
 
   /** @throws {Fault} `store-unavailable` `store-denied` `store-invalid` `store-failed` `store-rolled-back` */
   async query<Row>(sql: string, values: unknown[] = [], options: QueryOptions = {}): Promise<Row[]> {
-    const { lane = 'read', retryMs = Infinity, onRetry } = options
+    const { lane = 'read', retryMs = Infinity, timeoutMsMin, onRetry } = options
     const deadlineMs = performance.now() + retryMs
     for (;;) {
       try {
-        return await this.#withClient(lane, (query) => query<Row>(sql, values))
+        return await this.#withClient(lane, (query) => query<Row>(sql, values), timeoutMsMin)
       } catch (error) {
         const fault = databaseFault(error, this.address)
         if (!this.isRetrying || fault === this.continuity.loss) throw fault
@@ -104,15 +110,17 @@ export class Database {
     await this.#closing
   }
 
-  async #withClient<T>(lane: Lane, run: (query: Query) => Promise<T>): Promise<T> {
+  async #withClient<T>(lane: Lane, run: (query: Query) => Promise<T>, timeoutMsMin = 0): Promise<T> {
     const client = await this.#pool(lane).connect()
+    const timeout = timeoutMsMin > lanes[lane].query_timeout && { query_timeout: timeoutMsMin }
+    const query: Query = (text, values = []) => this.#send(client, { text, values, ...timeout })
     let isHealthy = false
     try {
       if (this.#clients.get(client) !== true) {
-        await this.continuity.verify(this.schema, (sql, values) => this.#send(client, sql, values))
+        await this.continuity.verify(this.schema, query)
         this.#clients.set(client, true)
       }
-      const result = await run((sql, values) => this.#send(client, sql, values))
+      const result = await run(query)
       isHealthy = true
       return result
     } finally {
@@ -121,7 +129,7 @@ export class Database {
     }
   }
 
-  async #send<Row>(client: PoolClient, sql: string, values?: unknown[]): Promise<Row[]> {
+  async #send<Row>(client: PoolClient, statement: QueryConfig): Promise<Row[]> {
     if (this.continuity.loss !== undefined) throw this.continuity.loss
     // If its wait for a standby is cancelled, PostgreSQL reports success with only a warning.
     let isReplicated = true
@@ -130,7 +138,7 @@ export class Database {
     }
     client.on('notice', onNotice)
     try {
-      const { rows } = await client.query(sql, values)
+      const { rows } = await client.query(statement)
       if (!isReplicated) throw new Error('the synchronous standby did not confirm a commit')
       return rows as Row[]
     } catch (error) {

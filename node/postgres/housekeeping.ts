@@ -1,4 +1,5 @@
 // Deletes old council entries, leases and obsolete records. Any node may do this at any time.
+import { mayOutlast } from '../../runtime/cluster/state/decision.ts'
 import type { StateReplica } from '../cluster/consensus/state-replica.ts'
 import type { Database } from './database.ts'
 
@@ -21,7 +22,9 @@ export async function compactCouncil(
   )
   if (machine.index - last.index < entriesMin) return
   const { facts, index } = machine
-  const members = [facts.lastMember, [...facts.members()].map(({ number }) => number)]
+  // The successors of a revoked or superseded member read its lease to learn how long they must wait.
+  const kept = [...facts.members(), ...facts.ended().filter(({ end }) => mayOutlast(end))]
+  const members = [facts.lastMember, kept.map(({ number }) => number)]
   await database.query(
     `update ${schema}.council set snapshot_index = $1, snapshot = $2 where snapshot_index < $1 and last_index >= $1`,
     [index, machine.snapshot()],

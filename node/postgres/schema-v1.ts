@@ -1,7 +1,7 @@
 // Version 1 of the database schema. A released version never changes: add a migration in schema.ts.
 
 /** Plans are cached per connection, so one made for an empty table must not scan it once it is large. */
-const functionOptions = `language plpgsql set search_path from current set jit = off
+export const functionOptions = `language plpgsql set search_path from current set jit = off
   set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off
   set enable_hashjoin = off set enable_mergejoin = off`
 

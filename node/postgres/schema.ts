@@ -1,6 +1,7 @@
 // Checks the server, and creates or upgrades the schema.
 import { Fault } from '../../runtime/fault.ts'
 import { earlierMsDefault } from '../trust/authority.ts'
+import { renewalSchema } from './council/renewal-schema.ts'
 import { Database } from './database.ts'
 import { schemaV1 } from './schema-v1.ts'
 import { parseStoreUrl } from './store-options.ts'
@@ -19,6 +20,7 @@ export const migrations: readonly Migration[] = [
   // A published table without a primary key or replica identity rejects deletes.
   { sql: 'alter table obsolete replica identity full;' },
   { sql: `create index on records using gin (tags) with (fastupdate = off) where id like '%/keys$%';` },
+  { sql: renewalSchema },
 ]
 
 /** Applied migrations. Every build compares itself with the first table only. */

@@ -4,6 +4,7 @@ import { FailureCodec } from './failure-codec.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { FailureMonitor } from '../../../runtime/cluster/failure/failure-monitor.ts'
 import { leaseTimingDefault, tickEveryMs } from '../../../runtime/cluster/failure/timing.ts'
+import { toleratedSilenceMs } from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { leaseMsOf } from '../../../runtime/cluster/state/member.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -48,6 +49,7 @@ export class MonitorDriver {
       clock,
       random,
       timing: { ...leaseTimingDefault, leaseMs },
+      silenceMs: () => toleratedSilenceMs(deps.facts()),
       send: (to, message) => deps.send(to, this.#codec.encode(message)),
       onFrozen: () => {
         deps.leaseChanged()
@@ -122,16 +124,21 @@ export class MonitorDriver {
 
   #poll(): void {
     const { clock, council } = this.#deps
-    const renewedMs = council().storeLease?.renewedMs(this.#deps.member)
-    if (renewedMs !== undefined) {
-      if (renewedMs > -Infinity) this.failureMonitor.lease.confirmed(renewedMs)
+    const { storeLease } = council()
+    if (storeLease !== undefined) {
+      const { lease, opinions } = this.failureMonitor
+      const renewedMs = storeLease.renewedMs(this.#deps.member)
+      if (renewedMs > -Infinity) lease.confirmed(renewedMs, storeLease.grantedMs)
+      storeLease.setGone(
+        opinions.filter(({ evidence }) => evidence === 'refused').map(({ member }) => member),
+      )
       this.#deps.leaseChanged()
     } else if (council().role === 'leader') {
       if (this.#term === undefined) this.councilChanged()
       this.failureMonitor.confirmed(Math.min(council().contactMs, clock.now()))
       this.#deps.leaseChanged()
     }
-    const isPolling = renewedMs !== undefined || council().role === 'leader'
+    const isPolling = storeLease !== undefined || council().role === 'leader'
     this.#alarm?.cancel()
     this.#alarm = clock.alarm(nextTickMs(clock.now(), isPolling ? monitorPollMs : tickEveryMs), () =>
       this.#poll(),

@@ -39,8 +39,11 @@ export interface CouncilBackend {
   readPage(applied: number): Promise<LogPage>
   /** @returns undefined if the snapshot at that index has been replaced */
   readSnapshot(index: number, offset: number): Promise<SnapshotChunk | undefined>
-  /** Renews a member's lease, unless it is 0, and reports the watched ones. */
-  heartbeat(member: number, watched: readonly number[]): Promise<HeartbeatResult>
+  /**
+   * Renews a member's lease, unless it is 0, and reports the watched ones. An untrusted node watches no leases, and
+   * cannot change the duration of its own.
+   */
+  heartbeat(member: number, watched: readonly number[], leaseMs: number): Promise<HeartbeatResult>
   /** Ends a lease that has not been renewed since it was observed. Absent on untrusted nodes. */
   expire?(lease: ObservedLease, removal: Uint8Array): Promise<void>
   close?(): void

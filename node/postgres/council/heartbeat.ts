@@ -1,9 +1,12 @@
 // Renews this node's lease, follows the council log, and removes members whose leases have expired.
 import { encodeCommand } from '../../../runtime/cluster/commands/command-codec.ts'
+import { toleratedSilenceMs } from '../../../runtime/cluster/state/compatibility-setting.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { coalesce } from '../coalesce.ts'
 import { LeaseObserver } from './lease-observer.ts'
+import { grownLeaseMsMax, RenewalTimes } from './renewal-times.ts'
 import type { StoreLease } from '../../../runtime/cluster/council/council.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
@@ -26,10 +29,16 @@ export interface HeartbeatDeps {
 
 export class Heartbeat implements StoreLease {
   /** Runs a round now. Never rejects; `Database` logs failures. */
-  readonly beat: () => Promise<void> = coalesce(() => this.#round().catch(() => this.#observer.interrupted()))
+  readonly beat: () => Promise<void> = coalesce(() => this.#round().catch(() => this.#interrupted()))
   readonly #deps: HeartbeatDeps
   readonly #observer = new LeaseObserver()
-  #renewed = { member: 0, sentMs: -Infinity }
+  readonly #times = new RenewalTimes()
+  #renewed = { member: 0, sentMs: -Infinity, leaseMs: 0 }
+  /** The duration that the database is known to have; undefined after a renewal with an unknown outcome. */
+  #storedMs: number | undefined
+  /** Members whose processes are known to have ended. */
+  #gone: readonly number[] = []
+  #expiring: Promise<void> | undefined
   /** Watched in addition to the successors. */
   #unreachable: readonly number[] = []
   #alarm: Alarm | undefined
@@ -41,6 +50,32 @@ export class Heartbeat implements StoreLease {
 
   get durationMs(): number {
     return this.#deps.backend.leaseMs
+  }
+
+  get grantedMs(): number {
+    return this.#renewed.leaseMs
+  }
+
+  get commitMs(): number {
+    return this.#times.typicalMs
+  }
+
+  async longestMsOf(members: readonly number[]): Promise<number> {
+    const { backend, clock } = this.#deps
+    while (this.#isTrusted && !this.#isClosed) {
+      try {
+        const { others } = await backend.heartbeat(0, members, this.durationMs)
+        return Math.max(0, ...others.map(({ durationMs }) => durationMs))
+      } catch {
+        await pause(clock, heartbeatMs)
+      }
+    }
+    // An untrusted node takes over only from its own previous process, whose lease could not grow.
+    return this.#isTrusted ? Math.max(this.durationMs, grownLeaseMsMax) : this.durationMs
+  }
+
+  setGone(members: readonly number[]): void {
+    this.#gone = members
   }
 
   renewedMs(member: number): number {
@@ -61,10 +96,13 @@ export class Heartbeat implements StoreLease {
     const { clock, facts } = this.#deps
     const deadlineMs = clock.now() + this.durationMs + surveyMs
     const members = [...facts().members()]
+    this.setGone(members.filter((member) => member.name === name).map(({ number }) => number))
     const isKnown = (member: { number: number; name: string }): boolean =>
       facts().member(member.number) === undefined ||
       (member.name !== name && this.#observer.hasRenewed(member.number))
-    while (!members.every(isKnown) && clock.now() < deadlineMs) await pause(clock, heartbeatMs / 5)
+    const grownByMs = (): number => Math.max(0, this.#observer.longestLeaseMs - this.durationMs)
+    while (!members.every(isKnown) && clock.now() < deadlineMs + grownByMs())
+      await pause(clock, heartbeatMs / 5)
   }
 
   close(): void {
@@ -84,18 +122,45 @@ export class Heartbeat implements StoreLease {
     const { backend, clock, log } = this.#deps
     const member = this.#deps.member()
     const sentMs = clock.now()
-    const { isRenewed, lastIndex, others } = await backend.heartbeat(member, this.#watched(member))
-    const expired = this.#observer.observe(others, clock.now())
-    // The lease counts only once the log is applied, because the log may hold this member's removal.
+    const leaseMs = this.#nextLeaseMs(sentMs)
+    const { isRenewed, lastIndex, others } = await backend.heartbeat(member, this.#watched(member), leaseMs)
+    if (isRenewed) this.#times.record(sentMs, clock.now())
+    const expired = this.#observer.observe(others, clock.now(), (other) =>
+      this.#gone.includes(other) ? 0 : toleratedSilenceMs(this.#deps.facts()),
+    )
+    // The lease counts only once the log is applied, because the log may hold this member's removal. A successor reads
+    // the duration after that removal, so a longer duration needs a read of the log that began after its commit.
     const isAfterGap = sentMs - this.#renewed.sentMs > this.durationMs
-    if (lastIndex !== log.applied || isAfterGap) await log.catchUp()
-    if (isRenewed) this.#renewed = { member, sentMs }
-    for (const lease of expired) await this.#expire(lease, member)
-    if (expired.length > 0) await log.catchUp()
+    const hasGrown = member !== this.#renewed.member || leaseMs > (this.#storedMs ?? 0)
+    if (lastIndex !== log.applied || isAfterGap || hasGrown) await log.catchUp()
+    if (isRenewed) {
+      this.#renewed = { member, sentMs, leaseMs }
+      this.#storedMs = leaseMs
+    }
+    // A removal waits for the council's lock, which must not delay the next renewal.
+    if (expired.length > 0 && this.#expiring === undefined)
+      this.#expiring = this.#expireAll(expired, member).finally(() => (this.#expiring = undefined))
+  }
+
+  #interrupted(): void {
+    this.#storedMs = undefined
+    this.#observer.interrupted()
+  }
+
+  get #isTrusted(): boolean {
+    return this.#deps.backend.expire !== undefined
+  }
+
+  /** Observers count from the latest renewal, so it must cover what remains of the lease that this node relies on. */
+  #nextLeaseMs(nowMs: number): number {
+    if (!this.#isTrusted || this.#deps.facts().formatLevel < formatLevels.growingLeases)
+      return this.durationMs
+    const remainingMs = this.#renewed.leaseMs - (nowMs - this.#renewed.sentMs)
+    return Math.ceil(Math.max(this.durationMs, this.#times.neededLeaseMs, remainingMs))
   }
 
   #watched(member: number): number[] {
-    if (this.#deps.backend.expire === undefined) return []
+    if (!this.#isTrusted) return []
     const members = [...this.#deps.facts().members()]
     const untrusted = new Set(members.flatMap((one) => (isTrusted(one) ? [] : [one.number])))
     const successors = this.#observer.select(
@@ -103,7 +168,16 @@ export class Heartbeat implements StoreLease {
       member,
       untrusted,
     )
-    return [...new Set([...successors, ...this.#unreachable])]
+    return [...new Set([...successors, ...this.#unreachable, ...this.#gone])]
+  }
+
+  async #expireAll(leases: readonly ObservedLease[], by: number): Promise<void> {
+    try {
+      for (const lease of leases) await this.#expire(lease, by)
+      await this.#deps.log.catchUp()
+    } catch {
+      // `Database` logs the cause, and the next round finds the same leases.
+    }
   }
 
   async #expire(lease: ObservedLease, by: number): Promise<void> {

@@ -5,6 +5,8 @@ import { joinGraceMs, leaseBoundMs, leaseTimingDefault } from '../../../runtime/
 const watchedSuccessors = 8
 /** A longer round suggests a stall of the database, which delayed the other members' renewals too. */
 const countedRoundMs = 500
+/** The rest of a long round counts after this many further rounds, in which a live member would have renewed too. */
+const confirmingRounds = 4
 /** Several renewal intervals. */
 const renewingMs = 2_000
 /** Time for the other members to reconnect after an outage. */
@@ -20,6 +22,8 @@ export interface ObservedLease {
 interface Observation extends ObservedLease {
   /** A lower bound of the time since the last renewal was sent. */
   readonly silentMs: number
+  /** For each of the latest rounds, the time that `silentMs` does not include yet. */
+  readonly uncountedMs: readonly number[]
   readonly hasRenewed: boolean
 }
 
@@ -27,6 +31,10 @@ export class LeaseObserver {
   #observations = new Map<number, Observation>()
   #observedAtMs = 0
   #graceLeftMs = 0
+
+  get longestLeaseMs(): number {
+    return Math.max(0, ...this.#observations.values().map(({ durationMs }) => durationMs))
+  }
 
   /**
    * Chooses whom to watch: everyone before joining, or when all successors are silent.
@@ -40,22 +48,32 @@ export class LeaseObserver {
     return ring.slice(0, ring.indexOf(successors.at(-1) ?? 0) + 1)
   }
 
-  /** @param nowMs when the response arrived @returns the leases that have expired unless they were renewed since */
-  observe(leases: readonly ObservedLease[], nowMs: number): ObservedLease[] {
-    const elapsedMs = Math.min(nowMs - this.#observedAtMs, countedRoundMs)
+  /**
+   * @param nowMs when the response arrived
+   * @param toleratedMs how long a member may be silent, even if its lease is shorter
+   * @returns the leases that have expired unless they were renewed since
+   */
+  observe(
+    leases: readonly ObservedLease[],
+    nowMs: number,
+    toleratedMs: (member: number) => number = () => 0,
+  ): ObservedLease[] {
+    const roundMs = nowMs - this.#observedAtMs
     const previous = this.#observations
     this.#observedAtMs = nowMs
-    this.#graceLeftMs -= elapsedMs
+    this.#graceLeftMs -= Math.min(roundMs, countedRoundMs)
     this.#observations = new Map()
     for (const lease of leases) {
       const before = previous.get(lease.member)
       const observation =
         before?.renewals === lease.renewals
-          ? { ...before, silentMs: before.silentMs + elapsedMs }
-          : { ...lease, silentMs: 0, hasRenewed: before !== undefined }
+          ? afterSilentRound(before, roundMs)
+          : { ...lease, silentMs: 0, uncountedMs: [], hasRenewed: before !== undefined }
       this.#observations.set(lease.member, observation)
     }
-    return this.#graceLeftMs > 0 ? [] : [...this.#observations.values()].filter(isExpired)
+    if (this.#graceLeftMs > 0) return []
+    const expired = [...this.#observations.values()].filter(isExpired)
+    return expired.filter(({ member, silentMs }) => silentMs >= toleratedMs(member))
   }
 
   /** The database was unreachable, possibly for every member. */
@@ -74,6 +92,13 @@ export class LeaseObserver {
   hasRenewed(member: number): boolean {
     return this.#observations.get(member)?.hasRenewed === true
   }
+}
+
+function afterSilentRound(before: Observation, roundMs: number): Observation {
+  const countedMs = Math.min(roundMs, countedRoundMs)
+  const uncountedMs = [...before.uncountedMs, roundMs - countedMs]
+  const [confirmedMs = 0] = uncountedMs.splice(0, uncountedMs.length - confirmingRounds)
+  return { ...before, silentMs: before.silentMs + countedMs + confirmedMs, uncountedMs }
 }
 
 function isExpired({ renewals, durationMs, silentMs }: Observation): boolean {

@@ -5,6 +5,7 @@ import type { CouncilBackend, HeartbeatResult, LogEntry, LogPage, SnapshotChunk 
 import type { ObservedLease } from './lease-observer.ts'
 
 export interface SqlBackendOptions {
+  readonly proposalLane: Lane
   readonly logLane: Lane
   readonly leaseLane: Lane
   readonly pageEntries: number
@@ -12,7 +13,8 @@ export interface SqlBackendOptions {
 }
 
 const ownOptions: SqlBackendOptions = {
-  logLane: 'council',
+  proposalLane: 'council',
+  logLane: 'councilRead',
   leaseLane: 'lease',
   pageEntries: 256,
   snapshotChunkBytes: 4_194_304,
@@ -38,7 +40,7 @@ export class SqlBackend implements CouncilBackend {
 
   async propose(id: string, command: Uint8Array): Promise<number> {
     const sql = `select ${this.#database.schema}.propose($1, $2) as index`
-    const options = { lane: this.#options.logLane, retryMs: 0 }
+    const options = { lane: this.#options.proposalLane, retryMs: 0 }
     return (await this.#database.one<{ index: number }>(sql, [id, command], options)).index
   }
 
@@ -67,11 +69,25 @@ export class SqlBackend implements CouncilBackend {
     return row && { bytes: row.bytes, isLast: row.bytes.byteLength < snapshotChunkBytes }
   }
 
-  heartbeat(member: number, watched: readonly number[]): Promise<HeartbeatResult> {
-    return this.continuity.renew(member, () => this.renew(member, [member, ...watched]))
+  async heartbeat(
+    member: number,
+    watched: readonly number[],
+    leaseMs: number = this.leaseMs,
+  ): Promise<HeartbeatResult> {
+    const { lease } = this.continuity
+    const { lastPosition, ...result } = await this.continuity.renew(member, () =>
+      this.#database.one<HeartbeatResult & { readonly lastPosition: number }>(
+        `select * from ${this.#database.schema}.renew($1, $2, $3, $4)`,
+        [member, leaseMs, lease?.member === member ? lease.renewals : 0, [member, ...watched]],
+        // A long configured lease keeps the lane's timeout, which is what detects a silent failover.
+        { lane: this.#options.leaseLane, retryMs: 0, timeoutMsMin: leaseMs > this.leaseMs ? leaseMs : 0 },
+      ),
+    )
+    this.#database.onLastPosition(lastPosition)
+    return result
   }
 
-  /** @param leaseMs stored with a member's first renewal */
+  /** Renews the lease of an untrusted node, which never grows. @param leaseMs stored with the first renewal */
   renew(
     member: number,
     watched: readonly number[],
@@ -87,7 +103,7 @@ export class SqlBackend implements CouncilBackend {
   async expire({ member, renewals }: ObservedLease, removal: Uint8Array): Promise<void> {
     const sql = `select ${this.#database.schema}.expire($1, $2, $3)`
     await this.#database.query(sql, [member, renewals, removal], {
-      lane: this.#options.leaseLane,
+      lane: this.#options.proposalLane,
       retryMs: 0,
     })
   }

@@ -33,6 +33,7 @@ export class CouncilProxy {
   constructor(deps: CouncilProxyDeps) {
     this.#deps = deps
     this.#backend = new SqlBackend(deps.database, {
+      proposalLane: 'proxiedCouncil',
       logLane: 'proxiedCouncil',
       leaseLane: 'proxiedLease',
       pageEntries: 64,

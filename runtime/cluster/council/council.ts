@@ -50,7 +50,16 @@ export interface ProposeOptions {
 
 /** A lease that an external store grants. The store's council also removes members whose leases expire. */
 export interface StoreLease {
+  /** The configured duration. */
   readonly durationMs: number
+  /** The duration of the last successful renewal, which is longer while the store is slow. */
+  readonly grantedMs: number
+  /** How long the latest renewals took to commit. */
+  readonly commitMs: number
+  /** The longest that any of these ended members may still act, counted from the response. Never rejects. */
+  longestMsOf(members: readonly number[]): Promise<number>
+  /** Sets the members whose addresses refuse connections. They are removed as soon as their leases expire. */
+  setGone(members: readonly number[]): void
   /** Local send time of this node's last successful renewal as that member; -Infinity if there is none. */
   renewedMs(member: number): number
   /** Those of the members that were just seen to renew their leases. It watches them until the next call. */

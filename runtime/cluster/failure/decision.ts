@@ -39,6 +39,8 @@ export interface RemovalFacts {
   /** The longest stall of the leader's own event loop lately. */
   readonly lagMs: number
   readonly timing: LeaseTiming
+  /** Silence that a majority of observers must report before a removal. Default `silenceMsMin`. */
+  readonly silenceMs?: number | undefined
   readonly members: readonly MemberFacts[]
 }
 

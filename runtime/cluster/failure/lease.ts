@@ -29,7 +29,7 @@ interface Sent {
  */
 export class Lease {
   readonly #clock: Clock
-  readonly #leaseMs: number
+  #leaseMs: number
   readonly #options: LeaseOptions
   readonly #sent: Sent[] = []
   #base: Sent | undefined = undefined
@@ -83,13 +83,16 @@ export class Lease {
     this.#extend(sent)
   }
 
-  /** This node leads, and a quorum has answered a round that it began at that time of its own clock. */
-  confirmed(beganMs: number): void {
+  /**
+   * A store, or this leader's quorum, has answered a round that began at that time of this node's clock.
+   * @param leaseMs the duration that a store granted; it must not end before the previous lease
+   */
+  confirmed(beganMs: number, leaseMs?: number): void {
     this.#detectSleep()
     // The monotonic clock understates the age of a round that began before a sleep.
     if (beganMs < this.#resumedAtMs) return
     const ageMs = this.#clock.now() - beganMs
-    this.#extend({ sequence: 0, atMs: beganMs, wallMs: this.#clock.wall() - ageMs })
+    this.#extend({ sequence: 0, atMs: beganMs, wallMs: this.#clock.wall() - ageMs }, leaseMs)
   }
 
   close(): void {
@@ -107,9 +110,10 @@ export class Lease {
     this.#wallOffsetMs = wallOffsetMs
   }
 
-  #extend(base: Sent): void {
+  #extend(base: Sent, leaseMs: number = this.#leaseMs): void {
     if (this.#base !== undefined && base.atMs <= this.#base.atMs) return
     this.#base = base
+    this.#leaseMs = leaseMs
     if (!this.isValid) return
     this.#isAwaited = false
     this.#alarm ??= this.#clock.alarm(this.untilMs, () => this.#expired())

@@ -32,6 +32,7 @@ export interface RemovalCoordinatorOptions extends Leadership {
   readonly self: MemberNumber
   readonly clock: Clock
   readonly timing: LeaseTiming
+  readonly silenceMs?: (() => number) | undefined
   readonly grant: (member: MemberNumber, sequence: number) => void
 }
 
@@ -151,6 +152,7 @@ export class RemovalCoordinator {
       confirmedMs: this.#confirmedMs,
       grantsBeforeMs,
       lagMs: own.lagMs,
+      silenceMs: this.#options.silenceMs?.(),
       timing,
       members: this.#view.members.map((member) => ({
         ...member,

@@ -117,7 +117,7 @@ function removalReason(
   const suspecting = suspicions.filter(({ says, isActing }) => says === 'suspects' && isActing)
   const isAgreed = suspecting.length > observers.length / 2
   if (isAgreed && isGone(suspicions, suspecting, observers.length)) return 'gone'
-  const toleratedMs = toleratedSilenceMs(suspecting)
+  const toleratedMs = toleratedSilenceMs(facts, suspecting)
   const silent = suspecting.filter(({ silentMs }) => silentMs >= toleratedMs)
   if (silent.length > observers.length / 2) return 'silent'
   const own = factsOf(facts, subject)
@@ -142,9 +142,12 @@ function isGone(
 }
 
 /** Each flap extends the tolerated silence, because a removal costs more than waiting. */
-function toleratedSilenceMs(suspicions: readonly ObserverSuspicion[]): number {
+function toleratedSilenceMs(
+  { silenceMs = silenceMsMin }: RemovalFacts,
+  suspicions: readonly ObserverSuspicion[],
+): number {
   const flaps = Math.max(0, ...suspicions.map((suspicion) => suspicion.flaps))
-  return silenceMsMin + flapExtraMs * Math.min(flaps, flapsMax)
+  return silenceMs + flapExtraMs * Math.min(flaps, flapsMax)
 }
 
 /** One-way failure: the member's reports arrive, but it receives from neither the leader nor most peers. */

@@ -1,5 +1,6 @@
 // The cluster setting that holds the compatibility of nodes that do not choose their own.
-import { isCompatibility } from '../../compatibility.ts'
+import { expulsionSilenceMs } from '../failure/timing.ts'
+import { behaviourOf, isCompatibility } from '../../compatibility.ts'
 import type { Compatibility } from '../../compatibility.ts'
 import type { SetSetting } from '../commands/command.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
@@ -20,4 +21,12 @@ export function clusterCompatibility(facts: ClusterFacts, fallback?: Compatibili
 
 export function setCompatibility(value: Compatibility): SetSetting {
   return { type: 'set', key, value }
+}
+
+/** How long a member that may only be paused can be silent before it is removed. */
+export function toleratedSilenceMs(facts: ClusterFacts): number {
+  const { toleratesLongerSilence } = behaviourOf({
+    compatibility: () => clusterCompatibility(facts) ?? '0.4',
+  })
+  return toleratesLongerSilence ? expulsionSilenceMs.long : expulsionSilenceMs.brief
 }

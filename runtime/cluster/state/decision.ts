@@ -41,3 +41,11 @@ export interface Ended {
   readonly waiting: number
   readonly stopped: number
 }
+
+/**
+ * Whether a member's lease may outlast its membership. A removed member's lease has expired, and a leaving member
+ * stops its actors first. A superseded or revoked member may keep running until its last lease expires.
+ */
+export function mayOutlast(end: MemberEnd): boolean {
+  return end !== 'left' && end !== 'removed'
+}

@@ -23,6 +23,12 @@ export class DatabaseServer {
   /** Rises whenever all connections break. */
   generation = 0
   isUp = true
+  /** How much longer a statement takes if it writes. */
+  commitMs = 0
+  /** The `lease_ms` of nodes that start from now on. */
+  leaseMs: number = storeLeaseMsDefault
+  /** Names of the nodes that cannot reach the database. */
+  readonly cutOff: Set<string> = new Set()
 }
 
 export class DatabaseConnection implements StoreConnection {
@@ -44,7 +50,7 @@ export class DatabaseConnection implements StoreConnection {
     const { name, clock, peer, random } = this.#process
     const ids = random.fork('proposals')
     const newId = (): string => `${peer} ${ids.integer(2 ** 32)} ${ids.integer(2 ** 32)}`
-    const backend = councilBackend(this)
+    const backend = councilBackend(this, this.#server.leaseMs)
     return PostgresCouncil.start(name, { backend, clock, machine, peer, newId, receive: () => false })
   }
 
@@ -63,6 +69,12 @@ export class DatabaseConnection implements StoreConnection {
       this.#verifiedGeneration = generation
     }
     return await this.#roundTrip(generation, statement)
+  }
+
+  /** Delays a writing statement by the server's sync. Others see its changes only afterwards. */
+  async commit<T>(send: () => Promise<T>): Promise<T> {
+    if (this.#server.commitMs > 0) await pause(this.#process.clock, this.#server.commitMs)
+    return await send()
   }
 
   /** Retries until the outage ends, like `Database.query`. */
@@ -88,34 +100,38 @@ export class DatabaseConnection implements StoreConnection {
 
   async #travel(generation: number): Promise<void> {
     await pause(this.#process.clock, 1 + this.#process.random.integer(8))
-    if (!this.#server.isUp || this.#server.generation !== generation) throw new ConnectionLost()
+    const isReachable = this.#server.isUp && !this.#server.cutOff.has(this.#process.name)
+    if (!isReachable || this.#server.generation !== generation) throw new ConnectionLost()
   }
 }
 
 class ConnectionLost extends Error {}
 
-function councilBackend(connection: DatabaseConnection): CouncilBackend {
+function councilBackend(connection: DatabaseConnection, leaseMs: number): CouncilBackend {
   const { continuity } = connection
+  const write = <T>(statement: (model: DatabaseModel) => T): Promise<T> =>
+    connection.commit(() => connection.send(statement))
   return {
-    leaseMs: storeLeaseMsDefault,
+    leaseMs,
     isConnected: true,
     continuity,
-    propose: (id, command) => connection.send((model) => model.propose(id, command)),
+    propose: (id, command) => write((model) => model.propose(id, command)),
     readPage: (applied) => connection.send((model) => model.readPage(applied)),
     readSnapshot: () => Promise.resolve(undefined),
-    heartbeat: (member, watched) =>
+    heartbeat: (member, watched, durationMs) =>
       continuity.renew(member, () =>
-        connection.send((model) => model.heartbeat(member, storeLeaseMsDefault, [member, ...watched])),
+        write((model) => model.heartbeat(member, durationMs, [member, ...watched])),
       ),
-    expire: (lease, removal) => connection.send((model) => model.expire(lease, removal)),
+    expire: (lease, removal) => write((model) => model.expire(lease, removal)),
   }
 }
 
 function journalBackend(connection: DatabaseConnection): JournalBackend {
   return {
-    claim: (claims, unused) => connection.query((model) => model.claim(claims, unused)),
+    claim: (claims, unused) =>
+      connection.commit(() => connection.query((model) => model.claim(claims, unused))),
     async append(rows, onRetry) {
-      const result = await connection.query((model) => model.append(rows), onRetry)
+      const result = await connection.commit(() => connection.query((model) => model.append(rows), onRetry))
       const written = rows.actors.find(({ head }) => !result.rejected.includes(head.id))
       if (written !== undefined) connection.continuity.saw({ head: { ...written.head } })
       return result

@@ -55,12 +55,13 @@ export class DatabaseModel {
     return { lastIndex: this.log.length, snapshotIndex: 0, entries: this.log.slice(Math.max(0, applied - 1)) }
   }
 
+  /** The function `renew`. A simulated statement never runs late, so the duration needs no guard. */
   heartbeat(holder: number, durationMs: number, watched: readonly number[]): HeartbeatResult {
     const leaseOf = (member: number): Lease =>
       this.#leases.get(member) ?? { member, renewals: 0, durationMs, isExpired: false }
     const own = leaseOf(holder)
     const isRenewed = holder !== 0 && !own.isExpired
-    if (isRenewed) this.#leases.set(holder, { ...own, renewals: own.renewals + 1 })
+    if (isRenewed) this.#leases.set(holder, { ...own, durationMs, renewals: own.renewals + 1 })
     return { isRenewed, lastIndex: this.log.length, others: watched.map(leaseOf) }
   }
 

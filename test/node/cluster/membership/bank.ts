@@ -1,0 +1,72 @@
+// A simulated cluster with accounts, on either store, for tests of availability.
+import { refAt } from '../../../../runtime/messaging/ref.ts'
+import { DatabaseConnection, DatabaseServer } from '../../../../scenarios/sim/database/database-connection.ts'
+import { TestCluster } from '../../../../scenarios/testing/test-cluster.ts'
+
+export const stores = ['embedded', 'postgres']
+export const paths = Array.from({ length: 24 }, (_, key) => `account/k${key}`)
+const load = [new URL('../releases/v1.ts', import.meta.url).pathname]
+
+export class Bank extends TestCluster {
+  database
+  /** By path, the deposits that were sent and those that were acknowledged. */
+  counts = new Map(paths.map((path) => [path, { sent: 0, acknowledged: 0 }]))
+
+  constructor(store = 'embedded', seed = 1) {
+    const database = new DatabaseServer()
+    const connect = (process) => new DatabaseConnection(database, process)
+    super(store === 'embedded' ? { seed, journal: 'disk' } : { seed, store: connect })
+    this.database = database
+  }
+
+  async open(names = ['a', 'b', 'c'], optionsOf = (_name) => ({})) {
+    for (const name of names) {
+      const { node } = await this.start(name, { load, ...optionsOf(name) })
+      node.entities(node.definitions.get('account'))
+    }
+    await this.advance(3_000)
+    await this.deposit(names[0], 5_000)
+    return this.running
+  }
+
+  ask(name, path, message, timeoutMs = 1_000) {
+    return refAt(this.node(name).node.runtime.host, path).ask(message, 1, { timeoutMs })
+  }
+
+  /** Deposits into every account. Returns the share that succeeded in time. */
+  async deposit(name, timeoutMs = 1_000) {
+    const asks = [...this.counts].map(async ([path, count]) => {
+      count.sent++
+      await this.ask(name, path, 'deposit', timeoutMs)
+      count.acknowledged++
+    })
+    const results = await this.through(Promise.allSettled(asks))
+    return results.filter(({ status }) => status === 'fulfilled').length / paths.length
+  }
+
+  /** Keeps depositing. Returns the worst share of any round. */
+  async depositFor(name, ms) {
+    const shares = []
+    for (const untilMs = this.clock.now() + ms; this.clock.now() < untilMs; await this.advance(500))
+      shares.push(await this.deposit(name))
+    return Math.min(...shares)
+  }
+
+  /** The accounts that have lost or repeated a deposit. */
+  async wrongAccounts(name) {
+    const sums = await this.through(Promise.all(paths.map((path) => this.ask(name, path, 'sum'))))
+    return [...this.counts].filter(
+      ([, { sent, acknowledged }], at) => sums[at] < acknowledged || sums[at] > sent,
+    )
+  }
+
+  async pause(name, ms) {
+    this.freeze(name)
+    await this.advance(ms)
+    this.thaw(name)
+  }
+
+  get statuses() {
+    return this.running.map(({ cluster }) => cluster.health.status)
+  }
+}
