@@ -17,6 +17,8 @@ export interface ClientAttempt {
   /** An actor's path, or a topic. */
   readonly path: string
   readonly message?: { readonly action: 'ask' | 'tell'; readonly name: string; readonly payload: unknown }
+  /** Called if a rule consults the very entity that the attempt is about. */
+  readonly onSelfReference?: (() => void) | undefined
 }
 
 /** The rules that offer an operation to anybody. */
@@ -79,7 +81,13 @@ function allowingRules(
   const continueWith = (isAllowed: boolean): Rule[] | Promise<Rule[]> =>
     allowingRules(node, attempt, candidates.slice(1), isAllowed ? [...found, rule] : found)
   const answer =
-    rule.allows === undefined || asks(node, rule, { caller, operation, message: message?.name }, path)
+    rule.allows === undefined ||
+    asks(
+      node,
+      rule,
+      { caller, operation, message: message?.name, onSelfReference: attempt.onSelfReference },
+      path,
+    )
   return typeof answer === 'boolean' ? continueWith(answer) : answer.then(continueWith)
 }
 
@@ -182,10 +190,20 @@ function allRules({ apps }: AppNode): readonly Rule[] {
 function asks(
   node: AppNode,
   { allows }: Rule,
-  { caller, operation, message }: Omit<AccessAttempt, 'key' | 'entity'>,
+  {
+    caller,
+    operation,
+    message,
+    onSelfReference,
+  }: Omit<AccessAttempt, 'key' | 'entity'> & Pick<ClientAttempt, 'onSelfReference'>,
   path: string,
 ): boolean | Promise<boolean> {
-  const answer = allows?.({ caller, operation, message, entity: contextOf(node, caller).entity }, path)
+  const entity: AccessContext['entity'] = (definition, key) => {
+    const ref = node.entity(definition, key)
+    if (ref.path === path) onSelfReference?.()
+    return ref
+  }
+  const answer = allows?.({ caller, operation, message, entity }, path)
   return isThenable(answer)
     ? inTime(node.runtime.host.clock, accessRuleMsMax, answer).then(Boolean)
     : Boolean(answer)

@@ -33,9 +33,9 @@ export interface Receiver {
 interface Pending {
   text(): string
   readonly receiver: Receiver
-  /** A subscription is sent again after a reconnection. Other operations might take effect twice. */
+  /** A subscription is sent again after a reconnection or an outage. Other operations might take effect twice. */
   readonly isRenewed: boolean
-  /** It also continues after a passing fault. */
+  /** It is a watch or a feed, which is rebuilt for each attempt and belongs to one caller. */
   readonly isResumable: boolean
   /** The server has it, on the current socket. */
   isSent?: boolean
@@ -321,7 +321,7 @@ export class Connection {
       if (this.#pending.has(id)) pending.receiver.interrupted?.(cause)
     }
     pending.isSent = false
-    if (pending.isResumable && (passing.test(fault.code) || mayRetry(fault))) return resumeLater(fault)
+    if (pending.isRenewed && (passing.test(fault.code) || mayRetry(fault))) return resumeLater(fault)
     if (fault.code !== 'auth-required' || !pending.mayReauthenticate) return this.#take(id)?.fail(fault)
     const { cookieLogin } = this
     if (cookieLogin !== undefined && !pending.isRenewed && this.#caller === undefined) {
@@ -336,7 +336,7 @@ export class Connection {
       if (pending.token === this.#credentials.token) await this.#credentials.refresh(true)
     } catch (error) {
       const cause = Fault.wrap(error, 'token-unavailable', 'Cannot get a token')
-      return pending.isResumable ? resumeLater(cause) : this.#take(id)?.fail(cause)
+      return pending.isRenewed ? resumeLater(cause) : this.#take(id)?.fail(cause)
     }
     if (pending.token === this.#credentials.token) return this.#take(id)?.fail(fault)
     pending.mayReauthenticate = false

@@ -1,7 +1,7 @@
 // A value that the server keeps current: an entity's view, a query's result or a list of present clients.
 import { applyPatch, sharingDecoder } from './patch.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { presenceCharactersMax } from './protocol.ts'
+import { presenceCharactersMax, watchWindow } from './protocol.ts'
 import { toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClientStatus, Connection } from './connection.ts'
@@ -42,6 +42,7 @@ export class Live<T> {
   #isClosed = false
   #nextTry: Alarm | undefined
   #refusals = 0
+  #patches = 0
   /** Callers of `caughtUp` that the next snapshot answers, and those that came after it was requested. */
   readonly #answered: (() => void)[] = []
   readonly #later: (() => void)[] = []
@@ -49,7 +50,10 @@ export class Live<T> {
   /** @internal */
   constructor(connection: Connection, operation: () => Operation, decode: (json: unknown) => unknown) {
     this.#connection = connection
-    this.#operation = operation
+    this.#operation = () => {
+      this.#patches = 0
+      return { ...operation(), acks: true }
+    }
     this.#decode = sharingDecoder(decode)
     this.#start()
     connection.loginListeners.add(this.#start)
@@ -154,6 +158,8 @@ export class Live<T> {
     else if (frame.type === 'patch') {
       const answered = this.#answered.splice(0)
       this.#refusals = 0
+      const count = watchWindow / 2
+      if (++this.#patches % count === 0) this.#connection.send({ type: 'ack', id: this.#id, count })
       this.#json = applyPatch(this.#json, frame.patch)
       const value = this.#decode(this.#json) as T
       this.#set({ status: 'live', value, version: frame.version, error: undefined })

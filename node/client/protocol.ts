@@ -5,6 +5,8 @@ import type { Patch } from '../live/json-diff.ts'
 export const socketPath = '/api/v1/ws'
 /** Stream records that the server sends ahead of the client's acknowledgements. */
 export const streamWindow = 64
+/** Patches that the server sends ahead of the acknowledgements. After that it skips changes, and then sends a snapshot. */
+export const watchWindow = 32
 /** The server sends an empty frame this often. */
 export const heartbeatMs = 5_000
 /** Characters of JSON in the data of one present client. */
@@ -69,6 +71,8 @@ export type ClientFrame =
       readonly id: number
       /** The caller whom the client expects, or null if it does not know. Any other caller is refused. */
       readonly as?: string | null
+      /** The client acknowledges the patches of this watch. */
+      readonly acks?: boolean
     })
   | { readonly type: 'auth'; readonly token: string | undefined }
   | { readonly type: 'update'; readonly id: number; readonly value: unknown }

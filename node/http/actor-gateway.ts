@@ -10,7 +10,7 @@ import { topic } from '../patterns/topic.ts'
 import { encodeReply } from './value-codec.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Caller } from '../commands/access.ts'
-import type { Recheck } from './authenticator.ts'
+import type { Subject } from './live/delivery-guard.ts'
 import type { Node } from '../node.ts'
 import type { AcceptedMessage } from './client-message.ts'
 import type { JsonObject } from './json.ts'
@@ -84,18 +84,24 @@ export class ActorGateway {
     name: string,
     caller: Caller,
     listener: (message: unknown) => void,
-  ): Promise<AsyncDisposable & { readonly recheck: Recheck }> {
+    accepted: (subject: Subject) => void,
+  ): Promise<AsyncDisposable> {
+    let decidesAccess = false
+    const onSelfReference = (): void => void (decidesAccess = true)
     const check = (path: string, now: Caller): Promise<unknown> =>
-      decide(this.#node, { caller: now, operation: 'topic', path })
+      decide(this.#node, { caller: now, operation: 'topic', path, onSelfReference })
     const names = this.#topicNames(name)
     const checks = await Promise.allSettled(names.map((one) => check(one, caller)))
     const allowed = names.filter((_, index) => checks[index]?.status === 'fulfilled')
     if (allowed.length === 0) throw (checks[0] as PromiseRejectedResult).reason
+    accepted({
+      path: allowed.at(-1) ?? name,
+      decidesAccess,
+      recheck: (now) => Promise.all(allowed.map((one) => check(one, now))),
+    })
     await using listening = new AsyncDisposableStack()
     for (const one of allowed) listening.defer(await topic(one).listen(this.#node, listener))
-    return Object.assign(listening.move(), {
-      recheck: (now: Caller) => Promise.all(allowed.map((one) => check(one, now))),
-    })
+    return listening.move()
   }
 
   /** Returns whether the message is exposed to the caller. Any other is checked like the `ask` or `tell` command. */

@@ -134,6 +134,15 @@ export function readMessage(body: JsonObject): MessageRequest {
   }
 }
 
+/** The path of a message's receiver, however it is written. Empty if the message is invalid. */
+export function receiverOf({ actor, path = actor, key }: JsonObject): string {
+  try {
+    return actorPath(readName('path', path), key)
+  } catch {
+    return ''
+  }
+}
+
 /** An entity's key may be given separately, or unencoded as in `cart/josé`. @throws {Fault} `name-invalid` */
 function actorPath(path: string, key: unknown): string {
   if (isPath(path)) return key === undefined ? path : entityPath({ name: path }, key)

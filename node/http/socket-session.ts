@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { Fault } from '../../runtime/fault.ts'
 import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { renderOutput } from '../commands/description.ts'
-import { streamWindow } from '../client/protocol.ts'
-import { askAccepted, readName } from './client-message.ts'
+import { streamWindow, watchWindow } from '../client/protocol.ts'
+import { askAccepted, readName, receiverOf } from './client-message.ts'
 import { requestInvalid } from './fault-status.ts'
 import { asObject, checkDepth, parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
@@ -14,6 +14,8 @@ import { Reservation, ValueCounter, requestsFull, smallRequestBytes } from './re
 import { encodeReply, readCodec } from './value-codec.ts'
 import { Cancellation } from './cancellation.ts'
 import { isThenable } from '../../runtime/thenable.ts'
+import { DeliveryGuard } from './live/delivery-guard.ts'
+import type { Subject } from './live/delivery-guard.ts'
 import type { Recheck } from './authenticator.ts'
 import type { IncomingMessage } from 'node:http'
 import type { WebSocket } from 'ws'
@@ -41,9 +43,10 @@ interface OpenOperation {
   /** The caller whom the client expects. */
   readonly as: unknown
   readonly controller: Cancellation
-  /** Stream records that may be sent before the next acknowledgement. */
+  /** Stream records or patches that may be sent before the next acknowledgement. */
   credit: number
-  resume?: () => void
+  resume?: (() => void) | undefined
+  guard?: DeliveryGuard
   update?: (value: unknown) => void
   /** An update that arrived before the operation was ready for it. */
   early?: { readonly value: unknown }
@@ -65,8 +68,8 @@ export class SocketSession {
   #token: string | undefined
   /** At the last operation. A mount's login needs no token. */
   #wasAnonymous = true
-  /** Messages are accepted one at a time, so that they reach an actor in the order sent. */
-  #lastAccepted: Promise<unknown> = Promise.resolve()
+  /** By receiver. An actor's messages are accepted one at a time, so that they reach it in the order sent. */
+  readonly #lastAccepted = new Map<string, Promise<unknown>>()
 
   constructor(socket: WebSocket, request: IncomingMessage, context: HttpContext, onSlow: () => void) {
     this.#socket = socket
@@ -186,6 +189,7 @@ export class SocketSession {
       case 'presence':
       case 'events':
         operation.codec = 'exact'
+        if (type !== 'events') operation.credit = frame['acks'] === true ? watchWindow : Infinity
         return this.#serveLive(operation, type, asObject(input))
       default:
         throw requestInvalid('"type" is not a known frame type')
@@ -226,7 +230,7 @@ export class SocketSession {
   async #sendMessage(operation: OpenOperation, type: string, input: JsonObject): Promise<unknown> {
     const { gateway } = this.#context
     const { controller } = operation
-    const accepting = this.#lastAccepted.then(async () => {
+    const accepting = this.#inOrder(receiverOf(input), async () => {
       const caller = await this.#admit(operation)
       return {
         caller,
@@ -238,7 +242,6 @@ export class SocketSession {
         ),
       }
     })
-    this.#lastAccepted = accepting.catch(() => undefined)
     const { caller, message: accepted } = await accepting
     const message = Object.assign(accepted, { codec: operation.codec })
     if (type === 'tell') return await gateway.tell(message)
@@ -247,22 +250,34 @@ export class SocketSession {
     return await this.#sendStream(operation, caller, gateway.stream(message, controller.signal))
   }
 
+  #inOrder<T>(receiver: string, accept: () => Promise<T>): Promise<T> {
+    const accepting = this.#lastAccepted.get(receiver)?.then(accept) ?? accept()
+    const forget = (): void => {
+      if (this.#lastAccepted.get(receiver) === last) this.#lastAccepted.delete(receiver)
+    }
+    const last = accepting.then(forget, forget)
+    this.#lastAccepted.set(receiver, last)
+    return accepting
+  }
+
   /** A topic cannot be paused, so a client that falls behind is dropped by `send`. */
   async #subscribe(operation: OpenOperation, topic: string): Promise<void> {
     const { id, controller, codec } = operation
     const { gateway } = this.#context
     const ended = once(controller.signal, 'abort')
     const caller = await this.#admit(operation)
-    await using subscription = await gateway.subscribe(topic, caller, (message) => {
+    const listener = (message: unknown): void => {
       try {
-        if (!controller.signal.aborted)
-          this.send({ type: 'data', id, value: encodeReply(message, codec), codec })
+        const value = encodeReply(message, codec)
+        operation.guard?.pass(() => this.send({ type: 'data', id, value, codec }))
       } catch (error) {
         // Skipping the message would hide its loss from the client.
         controller.abort(error)
       }
-    })
-    operation.recheck = subscription.recheck
+    }
+    await using _ = await gateway.subscribe(topic, caller, listener, (subject) =>
+      this.#follow(operation, caller, subject),
+    )
     const unwatch = this.#watchAccess(operation, caller)
     this.send({ type: 'subscribed', id })
     await ended
@@ -280,10 +295,12 @@ export class SocketSession {
       caller,
       controller,
       send: (frame) => this.send(frame),
-      offer: (members, drained) => this.#offer(`{"id":${id},${members}}`, drained),
+      offer: (members, drained) => this.#offer(operation, `{"id":${id},${members}}`, drained),
       stream: (records) => this.#sendStream(operation, caller, records),
       redirect: () => this.#socket.close(1013, 'the node has no contact with its cluster'),
       recheck: (check) => void (operation.recheck = check),
+      follow: (subject) => this.#follow(operation, caller, subject),
+      confirmed: () => new Promise((resolve) => operation.guard?.pass(resolve)),
       onUpdate(listener) {
         operation.update = listener
         if (operation.early !== undefined) update(operation, operation.early.value)
@@ -292,9 +309,25 @@ export class SocketSession {
     await this.#context.live.serve(type, input, channel).finally(unwatch)
   }
 
-  #offer(text: string, drained: () => void): boolean {
+  #follow(operation: OpenOperation, caller: Caller, { decidesAccess, recheck }: Subject): void {
+    operation.recheck = recheck
+    operation.guard = new DeliveryGuard(operation.controller, () =>
+      decidesAccess ? recheck(caller) : undefined,
+    )
+  }
+
+  #offer(operation: OpenOperation, text: string, drained: () => void): boolean {
+    if (operation.credit < 1) {
+      operation.resume = () => {
+        operation.resume = undefined
+        drained()
+      }
+      return false
+    }
     if (this.#socket.bufferedAmount <= pauseBytes) {
-      this.#socket.send(text)
+      operation.credit--
+      if (operation.guard === undefined) this.#socket.send(text)
+      else operation.guard.pass(() => this.#socket.send(text))
       return true
     }
     if (this.#behind.size === 0) {

@@ -37,6 +37,8 @@ export interface FeedRequest {
   readonly signal: AbortSignal
   /** Receives the position that `after` stands for, before the first event. */
   started(position: string): void
+  /** Awaited between reading records and yielding their events. */
+  confirmed?(): Promise<void>
   /** Called before each retry of a read. */
   stalled(): void
 }
@@ -66,6 +68,7 @@ export async function* readEvents(deps: FeedDeps, request: FeedRequest): AsyncGe
       if (lastSeq < at.seq || (last !== undefined && last.atMs !== (at.atMs ?? last.atMs)))
         throw positionInvalid(entity.path, after, 'it is from another history, as after a restore')
       if (!isStarted) request.started(positionText({ ...at, atMs: at.atMs ?? last?.atMs }))
+      let isConfirmed = false
       let isJoined = last !== undefined
       for (const record of records) {
         const { seq, kind, atMs, body } = record
@@ -77,8 +80,13 @@ export async function* readEvents(deps: FeedDeps, request: FeedRequest): AsyncGe
           (isJoined || kind !== 'whole' || isForgetting(kind, commitOf(deps.codec, record)))
         if (!(record === last || (follows && (isJoined || at.index === Infinity))))
           throw eventsDeleted(entity.path, at.seq)
-        if (record !== last || at.index !== Infinity)
-          yield* eventsIn(deps.codec, request, record, record === last ? at.index : -1)
+        const isRead = record === last && at.index === Infinity
+        const events = isRead ? [] : eventsIn(deps.codec, request, record, record === last ? at.index : -1)
+        for (const event of events) {
+          if (!isConfirmed && request.confirmed) await unlessAborted(signal, request.confirmed())
+          isConfirmed = true
+          yield event
+        }
         at = { seq, index: Infinity, atMs }
         isJoined = true
       }

@@ -15,6 +15,7 @@ import { requestInvalid } from '../fault-status.ts'
 import { acceptQuery } from '../query-gateway.ts'
 import { decodePayload, encodeReply } from '../value-codec.ts'
 import { acceptRead } from './watched-read.ts'
+import type { Subject } from './delivery-guard.ts'
 import type { Recheck } from '../authenticator.ts'
 import type { Caller } from '../../commands/access.ts'
 import type { JsonObject } from '../json.ts'
@@ -40,6 +41,10 @@ export interface LiveChannel {
   redirect(): void
   /** Repeats the check periodically, and ends the operation if it throws. */
   recheck(check: Recheck): void
+  /** Like `recheck`, for an operation that delivers one entity's data. */
+  follow(subject: Subject): void
+  /** After `follow`: resolves if the client may get what has been read so far. Otherwise the operation ends. */
+  confirmed(): Promise<void>
   onUpdate(listener: (value: unknown) => void): void
 }
 
@@ -66,7 +71,7 @@ export class LiveGateway {
   /** The exact JSON of the first value that a watch would get. @throws {Fault} as `serve`, or the cause of an outage */
   async readView(caller: Caller, input: JsonObject): Promise<unknown> {
     this.#requireTrust()
-    const { entity } = await this.#accept('watch', input, { caller, recheck() {} })
+    const { entity } = await this.#accept('watch', input, { caller, follow() {} })
     const first = Promise.withResolvers<string>()
     const watch = this.#hub.watchView(entity, {
       viewer: this.#viewerOf(caller),
@@ -97,24 +102,27 @@ export class LiveGateway {
   async #accept(
     operation: 'watch' | 'events' | 'presence',
     input: JsonObject,
-    channel: Pick<LiveChannel, 'caller' | 'recheck'>,
+    channel: Pick<LiveChannel, 'caller' | 'follow'>,
   ): Promise<{ entity: LiveEntity; names: string[] }> {
     const [name, key] = [readName('type', input['type']), input['key'] as string]
     const path = entityPath({ name }, key)
     const { definition } = this.#node.entityManager.register.get(name) ?? {}
     const offered = rulesFor(this.#node, { caller: channel.caller, operation, path })
     if (definition === undefined || offered.length === 0) throw notExposed(operation, path)
+    let decidesAccess = false
+    const onSelfReference = (): void => void (decidesAccess = true)
     const authorize = async (caller: Caller): Promise<string[]> => {
-      const allowing = await decide(this.#node, { caller, operation, path })
+      const allowing = await decide(this.#node, { caller, operation, path, onSelfReference })
       return operation === 'events'
         ? (allowing.length > 0 ? allowing : offered).flatMap(({ events = [] }) => events)
         : []
     }
     const names = await authorize(channel.caller)
-    channel.recheck(async (caller) => {
+    const recheck: Recheck = async (caller) => {
       const now = await authorize(caller)
       if (!names.every((one) => now.includes(one))) throw accessChanged()
-    })
+    }
+    channel.follow({ path, decidesAccess, recheck })
     return { entity: { definition, key, path }, names }
   }
 
@@ -126,6 +134,7 @@ export class LiveGateway {
       after: input['after'] ?? 'start',
       signal: channel.controller.signal,
       started: (value) => channel.send({ type: 'subscribed', id: channel.id, value }),
+      confirmed: () => channel.confirmed(),
       stalled: () => this.#leaveIfCutOff(channel),
     })
     await channel.stream(encoded(events))

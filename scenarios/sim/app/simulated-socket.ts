@@ -75,7 +75,8 @@ export class SimulatedSocket extends EventEmitter {
   send(text: string): void {
     const frame = JSON.parse(text) as ClientFrame
     if (frame.type === 'cancel') this.operations.delete(frame.id)
-    else if ('id' in frame && !this.operations.has(frame.id)) this.operations.set(frame.id, { frame })
+    else if ('id' in frame && frame.type !== 'ack' && !this.operations.has(frame.id))
+      this.operations.set(frame.id, { frame })
     if (this.readyState === opened) this.#toServer('message', Buffer.from(text))
   }
 
