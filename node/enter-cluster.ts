@@ -46,6 +46,7 @@ export async function attachCluster(
     clock,
     random,
     journalUpkeep: node.journalUpkeep,
+    syncTimes: node.journalUpkeep?.syncTimes,
     journalProblem: () => node.journalUpkeep?.checkWrites?.(),
     openUntrusted: async (deps) =>
       await (await import('./postgres/untrusted/untrusted-cluster.ts')).openUntrustedCluster(deps),

@@ -23,6 +23,7 @@ export const findingKinds = [
   'event-loop-lag',
   'link-slow',
   'node-down',
+  'node-slow',
   'node-overload',
   'cluster-overload',
   'cluster-idle',

@@ -73,3 +73,12 @@ tests:
           - { labels: '{alertname="TroupeBackupRefused"}', value: 1 }
           - { labels: '{alertname="TroupeBackupDamaged"}', value: 1 }
           - { labels: '{alertname="TroupeJournalDamaged"}', value: 1 }
+  - name: a slow node is reported with its cause
+    interval: 1m
+    input_series:
+      - { series: 'troupe_cluster_slow{instance="a",cause="disk"}', values: '1x5' }
+      - { series: 'troupe_cluster_slow{instance="a",cause="pauses"}', values: '0x5' }
+    promql_expr_test:
+      - expr: count by (cause) (ALERTS{alertname="TroupeNodeSlow",alertstate="firing"})
+        eval_time: 4m
+        exp_samples: [{ labels: '{cause="disk"}', value: 1 }]

@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot serve because of its disk or network'
           description: 'Run "troupe doctor" for the cause. The node recovers by itself once that is repaired.'
+      - alert: TroupeNodeSlow
+        expr: troupe_cluster_slow == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} is slow because of its {{ $labels.cause }}'
+          description: 'Run "troupe doctor" for the measured times. A single slow node hands its work to the others.'
       - alert: TroupeOperationFailing
         expr: >
           sum by (job, subject, operation) (rate(troupe_operations_total{outcome="error"}[5m]))

@@ -6,6 +6,7 @@ import type { Definitions } from '../modules/definitions.ts'
 import type { DialTarget, NodeKind, PeerStream, Transport } from '../../runtime/contracts/transport.ts'
 import type { EntityManager } from '../entities/entity-manager.ts'
 import type { ThreadCoordinator } from '../threads/thread-coordinator.ts'
+import type { SyncTimes } from '../journal/sync-timer.ts'
 import type { Impairment } from '../journal/write-health.ts'
 import type { MeshOptions } from '../../transports/mesh/mesh-options.ts'
 import type { NodeUsage } from '../../runtime/contracts/usage.ts'
@@ -42,6 +43,9 @@ export interface ClusterDeps {
   readonly leaseMs?: number | undefined
   /** See `JournalMaintenance.checkWrites`. */
   readonly journalProblem?: (() => Impairment | undefined) | undefined
+  readonly syncTimes?: SyncTimes | undefined
+  /** The default of the label `host=NAME`. */
+  readonly machine?: string | undefined
   /** Whether the whole cluster was just restored, so that its journals must be merged instead of trusted or rejected. */
   readonly isRestored?: boolean | undefined
   /** Whether this node bootstraps the cluster on its first start. */

@@ -20,6 +20,7 @@ import { reportWhileJoining } from './recovery/quorum-wait.ts'
 import { TrustMaintenance } from './security/trust-maintenance.ts'
 import { SystemDisk } from '../platform/system/system-disk.ts'
 import { SystemDurableDisk } from '../platform/system/system-durable-disk.ts'
+import { machineName } from '../platform/system/machine-name.ts'
 import { systemUsage } from '../platform/system/system-usage.ts'
 import { Trust } from '../trust/trust.ts'
 import type { JournalMaintenance } from '../journal/maintenance/maintenance.ts'
@@ -38,7 +39,7 @@ const localAddresses: readonly string[] = ['/ip4/127.0.0.1/tcp/0']
 /** The dependencies that come from the node itself. */
 export type ClusterNodeDeps = Pick<
   ClusterDeps,
-  'name' | 'runtime' | 'coordinator' | 'definitions' | 'entityManager' | 'journalProblem'
+  'name' | 'runtime' | 'coordinator' | 'definitions' | 'entityManager' | 'journalProblem' | 'syncTimes'
 > & {
   readonly clock: Clock
   readonly random: Random
@@ -183,6 +184,7 @@ async function open(options: ClusterOptions, nodeDeps: ClusterNodeDeps, opened: 
     founds: leadsAlone,
     isRestored,
     usage: systemUsage,
+    machine: isTrusted(trust) ? machineName() : undefined,
     guest: (stream, request) =>
       isControlRequest(request)
         ? server.handle(stream, request)

@@ -31,6 +31,7 @@ import type { Command } from '../../runtime/cluster/commands/command.ts'
 import { ShardHandoff } from './roots/shard-handoff.ts'
 import { MemberLifecycle } from './membership/member-lifecycle.ts'
 import { StaleLeases } from './membership/stale-leases.ts'
+import { SelfDrain } from './membership/self-drain.ts'
 import { SelfCheck } from './membership/self-check.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { NodeHealth } from './membership/member-lifecycle.ts'
@@ -65,6 +66,8 @@ export class Cluster {
   readonly #lifecycle: MemberLifecycle
   readonly #threads: ThreadBridge
   readonly #voters: VoterManager
+  /** @internal */
+  readonly selfDrain: SelfDrain
   /** Migration of roots between nodes. @internal */
   readonly moves: NodeMoves
   #tick: Alarm | undefined = undefined
@@ -135,6 +138,7 @@ export class Cluster {
       rpcMethod('trusted', anyInput, () => this.refreshFormatLevel()),
     )
     this.#voters = new VoterManager({ clock, facts, council: () => councilClient.council })
+    this.selfDrain = new SelfDrain(this, deps)
     this.#watchChanges(deps)
     this.mirrors = openMirrors(this, {
       ...deps,
@@ -325,6 +329,7 @@ export class Cluster {
   /** @internal */
   async close(): Promise<void> {
     this.#lifecycle.close()
+    this.selfDrain.meter.close()
     this.#links.close()
     this.peerNetwork.stopDiscovery()
     this.#claims.close()
@@ -369,6 +374,7 @@ export class Cluster {
     this.#poll()
     await this.peerNetwork.unlessIncompatible(this.#lifecycle.join())
     this.#entityTypes.begin()
+    this.selfDrain.meter.start()
     startLoadReport(this, this.#deps, () => this.#lifecycle.hosts)
   }
 

@@ -11,6 +11,7 @@ import { WriteHealth } from './write-health.ts'
 import { repairLog } from './maintenance/log-repair.ts'
 import { PastStateExpiry } from './maintenance/past-state-expiry.ts'
 import { replacesState } from './past-state-policy.ts'
+import type { SyncTimes } from './sync-timer.ts'
 import type { Impairment } from './write-health.ts'
 import type {
   Append,
@@ -242,6 +243,10 @@ export class DiskJournal implements Journal, JournalMaintenance {
   async wakes(untilMs: number, countMax: number, after?: WakeTime): Promise<readonly WakeTime[]> {
     this.#checkOpen('read due wake times')
     return this.#reader.wakes(untilMs, countMax, after)
+  }
+
+  get syncTimes(): SyncTimes {
+    return this.#writeHealth.syncTimer
   }
 
   checkWrites(): Impairment | undefined {

@@ -1,6 +1,7 @@
 // Tells whether a journal's disk accepts writes. After a failed append, it tests the disk until a write succeeds.
 import { Fault } from '../../runtime/fault.ts'
 import { writeAll } from './log/write-all.ts'
+import { SyncTimer } from './sync-timer.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { DurableDisk } from '../../runtime/contracts/disk.ts'
 
@@ -27,6 +28,7 @@ export interface WriteHealthDeps {
 }
 
 export class WriteHealth {
+  readonly syncTimer: SyncTimer
   readonly #deps: WriteHealthDeps
   #pending = 0
   #settled = 0
@@ -38,15 +40,18 @@ export class WriteHealth {
 
   constructor(deps: WriteHealthDeps) {
     this.#deps = deps
+    this.syncTimer = new SyncTimer(deps)
   }
 
   appended(): void {
     this.#pending++
+    this.syncTimer.appended(this.#pending)
   }
 
   settled(fault: Fault | undefined): void {
     this.#pending--
     this.#settled++
+    this.syncTimer.settled()
     if (fault?.code === 'journal-full' || fault?.code === 'journal-failed') this.#isSuspect = true
   }
 
@@ -73,6 +78,7 @@ export class WriteHealth {
   }
 
   async close(): Promise<void> {
+    await this.syncTimer.close()
     await this.#probing
   }
 

@@ -76,6 +76,8 @@ export class ReplicaProgress {
   #sent = 0
   ackedSeq = 0
   #wanted = 0
+  /** Whether an attempt has failed since the peer last acknowledged a record. */
+  isRetrying = false
   /** Whether catch-up is complete, so that the next record can be sent from memory. */
   #isLive = false
   /** Whether the first record is in flight to a replica that was not opened. */
@@ -148,6 +150,7 @@ export class ReplicaProgress {
 
   /** All records after a rejected one fail too, so reopen the replica. */
   refused(): void {
+    this.isRetrying = true
     this.#deps.setFailing(this.id, this.#waiting.length > 0)
     this.#owner = 0
     this.#isFirstPending = false
@@ -156,7 +159,10 @@ export class ReplicaProgress {
 
   /** All records up to `seq` are durable on the peer. */
   acknowledge(seq: number): void {
-    if (seq > this.ackedSeq || seq >= this.#wanted) this.#deps.setFailing(this.id, false)
+    if (seq > this.ackedSeq || seq >= this.#wanted) {
+      this.isRetrying = false
+      this.#deps.setFailing(this.id, false)
+    }
     this.ackedSeq = seq
     if (this.#isFirstPending) this.#continueAfterFirst()
     while ((this.#waiting[0]?.seq ?? Infinity) <= seq) this.#waiting.shift()?.settle(undefined)
@@ -239,6 +245,7 @@ export class ReplicaProgress {
       this.#isCatchingUp = false
       if (!this.#isLive && this.#waiting.length > 0) this.refused()
     } catch (error) {
+      this.isRetrying = true
       this.#isCatchingUp = false
       this.#owner = 0
       if (Fault.is(error) && error.code === 'journal-damaged') this.#deps.damaged?.(this.id)

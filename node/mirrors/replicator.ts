@@ -90,6 +90,11 @@ export class Replicator {
     return this.#copies.get(id)?.ackedSeq ?? 0
   }
 
+  /** Whether the actor's copy only waits for its turn: no attempt has failed, and the peer has responded since then. */
+  isQueued(id: string, sinceMs: number): boolean {
+    return this.#copies.get(id)?.isRetrying !== true && this.client.stalledSinceMs > sinceMs
+  }
+
   /** Fails the actor's waiters that are bound to this peer. @returns false if there are none */
   abandon(id: string, fault: Fault): boolean {
     return this.#copies.get(id)?.abandon(fault) === true

@@ -5,6 +5,10 @@ import type { Replicator } from './replicator.ts'
 
 /** How long a transfer may make no progress, as on a full disk. A moving root may be paused meanwhile. */
 export const transferStallMsMax = 5_000
+/** How long a transfer may wait behind others while the peer keeps responding, as on a starved machine. */
+const queuedMsMax = 60_000
+/** A peer whose oldest request is younger counts as responding. */
+const respondingMs = 4_000
 /** Concurrent actor transfers of one bulk copy. Low enough that live writes do not queue behind it. */
 export const transfersAtOnceMax = 64
 
@@ -14,13 +18,19 @@ export const transfersAtOnceMax = 64
  */
 export async function transferRecords(replicator: Replicator, id: string, clock: Clock): Promise<void> {
   let kept = replicator.ackedSeqOf(id)
-  const scheduleCheck = (): Alarm =>
-    clock.alarm(clock.now() + transferStallMsMax, () => {
-      const now = replicator.ackedSeqOf(id)
-      const isStalled = now <= kept
-      kept = now
+  let progressMs = clock.now()
+  const scheduleCheck = (): Alarm => {
+    const dueMs = clock.now() + transferStallMsMax
+    return clock.alarm(dueMs, () => {
+      const acked = replicator.ackedSeqOf(id)
+      // Counted from `dueMs`, because a pause of this process must not count against the peer.
+      const isQueued = dueMs - progressMs < queuedMsMax && replicator.isQueued(id, dueMs - respondingMs)
+      const isStalled = acked <= kept && !isQueued
+      if (acked > kept) progressMs = clock.now()
+      kept = acked
       if (!isStalled || !replicator.abandon(id, refusing(id))) alarm = scheduleCheck()
     })
+  }
   let alarm = scheduleCheck()
   try {
     await replicator.catchUp(id)

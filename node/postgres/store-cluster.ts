@@ -6,6 +6,7 @@ import { refAt } from '../../runtime/messaging/ref.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { BodyCodec } from '../journal/commit-codec.ts'
 import { sharedJournalTransfer } from '../cluster/moves/journal-transfer.ts'
+import { machineName } from '../platform/system/machine-name.ts'
 import { systemUsage } from '../platform/system/system-usage.ts'
 import { handleJoinRequest } from '../cluster/security/join-endpoint.ts'
 import { JoinServer } from '../trust/join/join-server.ts'
@@ -79,6 +80,7 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
     seeds: [],
     founds: true,
     usage: systemUsage,
+    machine: machineName(),
     refused: () => [transport.refusals, joinServer?.refused ?? new Map()],
   })
   // Requests are accepted only once the revocations are known.

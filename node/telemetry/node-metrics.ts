@@ -142,7 +142,10 @@ function relayMetrics({ bytes, throttledBytes }: RelayStatistics): AppMetric[] {
   ]
 }
 
-function clusterMetrics(status: ClusterStatus, { peers, replicas, lease }: NodeStatistics): AppMetric[] {
+function clusterMetrics(
+  status: ClusterStatus,
+  { peers, replicas, lease, slowness, syncMs = 0 }: NodeStatistics,
+): AppMetric[] {
   const worst = (read: (replica: ReplicaStatistics) => number): number => Math.max(0, ...replicas.map(read))
   return [
     metric(
@@ -154,6 +157,16 @@ function clusterMetrics(status: ClusterStatus, { peers, replicas, lease }: NodeS
       'cluster_lease_pauses_total',
       'Times that actors paused because the lease expired.',
       lease?.pauses ?? 0,
+    ),
+    metric(
+      'cluster_sync_seconds',
+      'How long a recent write took to become durable on the disk or in PostgreSQL.',
+      syncMs / 1_000,
+    ),
+    metric(
+      'cluster_slow',
+      '1 while the node is slow for that cause.',
+      labelled('cause', { disk: 0, pauses: 0, database: 0, ...(slowness && { [slowness.cause]: 1 }) }),
     ),
     metric('cluster_leader', '1 if the node leads the council.', Number(status.leader === status.node)),
     metric('cluster_members', 'Members as this node sees them.', labelled('status', status.members)),

@@ -375,6 +375,7 @@ export class TestCluster implements AsyncDisposable {
       mirrors: options.mirrors,
       leaseMs: options.leaseMs,
       journalProblem: () => storage.checkWrites(),
+      syncTimes: storage.syncTimes,
       mesh: options.mesh,
       ...(options.usage === undefined ? {} : { usage: options.usage }),
       ...(options.failpoint === undefined ? {} : { failpoint: options.failpoint }),

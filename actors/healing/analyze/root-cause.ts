@@ -19,9 +19,9 @@ const precedence: readonly FindingKind[] = [
 const nodeCauses: Partial<Record<FindingKind, readonly FindingKind[]>> = {
   'heap-growth': ['leak', 'backlog', 'pool-overload'],
   'memory-pressure': ['leak', 'heap-growth'],
-  'event-loop-lag': ['cpu-hog', 'heap-growth'],
+  'event-loop-lag': ['cpu-hog', 'heap-growth', 'node-slow'],
   'node-overload': ['cpu-hog'],
-  'link-slow': ['event-loop-lag'],
+  'link-slow': ['event-loop-lag', 'node-slow'],
 }
 
 /** A confirmed symptom waits for its cause to be confirmed too, so that the wrong actor is not repaired first. */
@@ -57,6 +57,7 @@ function explanation(effect: Finding, cause: Finding): string | undefined {
   if (effect.dependsOn !== undefined && cause.severity !== 'info' && isUnder(cause.subject, effect.dependsOn))
     return `it depends on ${effect.dependsOn}`
   if (effect.node === cause.node && nodeCauses[effect.kind]?.includes(cause.kind) === true) return 'same node'
+  if (cause.kind === 'node-slow' && effect.kind === 'service-slow') return `${cause.subject} is slow`
   if (effect.usual !== undefined && effect.kind !== 'metric') return unusualService(effect, cause)
   if (effect.failures !== undefined && cause.failures === undefined)
     return failingActors(effect.subject, effect.failures, cause)

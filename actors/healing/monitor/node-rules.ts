@@ -27,6 +27,13 @@ export function nodeFindings(context: ActorContext): Finding[] {
       'unindexed',
       `Entities on ${node} cannot be indexed, so queries miss them (entities: ${unindexed}). The log has the errors`,
     )
+  if (sample.slowness !== undefined) {
+    const { cause, message, hint } = sample.slowness
+    add('node-slow', cause === 'pauses' ? 'lagMs' : 'syncMs', `${node} is slow: ${message}. ${hint}`, {
+      // All nodes share the database, so they share the incident.
+      subject: cause === 'database' ? 'database' : node,
+    })
+  }
   if (disk * 100 > config.diskPercent)
     add('disk-full', 'disk', `The disk of ${node} is ${percent(disk)} full`, { severity: 'critical' })
   if (memory * 100 > config.memoryPercent)

@@ -1,6 +1,6 @@
 // One reading of a node.
 import type { OperationReading } from '../finding.ts'
-import type { Hotspots, NodeLatencies, PoolStatus } from 'troupe'
+import type { Hotspots, NodeLatencies, NodeStatistics, PoolStatus } from 'troupe'
 import type { CheckResult } from './checks.ts'
 
 export interface Sample extends Hotspots {
@@ -13,6 +13,7 @@ export interface Sample extends Hotspots {
   /** Of the operations, by monitored definition or command. */
   readonly latencies?: NodeLatencies['definitions']
   readonly pools: ReadonlyMap<string, PoolStatus>
+  readonly slowness?: NodeStatistics['slowness']
   readonly checks: readonly CheckResult[]
   /** Slots of the worker threads. */
   readonly workers: readonly number[]

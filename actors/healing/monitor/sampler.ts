@@ -89,6 +89,7 @@ export class Sampler implements Disposable {
       latencies: latenciesOf(rows.filter(({ name }) => !isBackground.test(name))),
       exhausted,
       pools,
+      slowness: statistics.slowness,
       checks: [...this.#checks.values()],
       workers: statistics.threads.map(({ slot }) => slot).filter((slot) => slot > 0),
       silentThreads,
@@ -112,6 +113,7 @@ export class Sampler implements Disposable {
       messageRate: isComparable ? rate('handled') : Number.NaN,
       errorRate: isComparable ? rate('restarts') + rate('deadLetters') : Number.NaN,
     }
+    if (now.syncMs !== undefined) gauges['syncMs'] = now.syncMs
     for (const [peer, ms] of this.#links) gauges[`linkMs ${peer}`] = ms
     if (this.#clock.isSimulated) return gauges
     for (const { slot, heapBytes } of now.threads) gauges[`heapBytes ${slot}`] = heapBytes

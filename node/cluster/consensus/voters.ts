@@ -1,5 +1,6 @@
 // On the leader, keeps the voter set on live nodes, one configuration change at a time.
 import { nextVoterChange } from '../../../runtime/cluster/placement/next-voter-change.ts'
+import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { voterIdOf } from './voter-id.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -55,10 +56,13 @@ export class VoterManager {
 
   /** Uses voter ids, not member numbers. */
   #next(council: Council): VoterSetChange | undefined {
-    const members: VoterMember[] = [...this.#deps.facts().members()].map(({ peer, kind, status }) => ({
+    const facts = this.#deps.facts()
+    const members: VoterMember[] = [...facts.members()].map(({ number, peer, kind, status, labels }) => ({
       number: voterIdOf(peer),
       kind,
-      status,
+      // A sick node keeps its vote. Without it, a cluster of three would depend on a single voter.
+      status: status === 'draining' && number === sickMemberOf(facts) ? 'up' : status,
+      labels,
     }))
     const present = new Set(members.map(({ number }) => number))
     const nowMs = this.#deps.clock.now()
@@ -69,7 +73,7 @@ export class VoterManager {
       const sinceMs = this.#absentSinceMs.get(seat) ?? nowMs
       this.#absentSinceMs.set(seat, sinceMs)
       const isAwaited = nowMs - sinceMs < voteKeptMs && !this.#isGone(seat)
-      if (isAwaited) members.push({ number: seat, kind: 'trusted', status: 'up' })
+      if (isAwaited) members.push({ number: seat, kind: 'trusted', status: 'up', isAbsent: true })
     }
     return preserveQuorum(nextVoterChange(members, council.voters, council.leader), council.voters, present)
   }

@@ -5,6 +5,7 @@ import { decisionOf } from './removal-record.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { declaredVersion } from '../../../runtime/cluster/state/cluster-version.ts'
 import { joinGraceMs, leaseMsDefault, leaseMsMax } from '../../../runtime/cluster/failure/timing.ts'
+import { withHostLabel } from './host-label.ts'
 import { LeasePauses } from './lease-pauses.ts'
 import {
   journalless,
@@ -44,7 +45,16 @@ export interface NodeHealth {
 
 export interface MemberLifecycleDeps extends Pick<
   ClusterDeps,
-  'clock' | 'random' | 'name' | 'kind' | 'labels' | 'transport' | 'definitions' | 'runtime' | 'leaseMs'
+  | 'clock'
+  | 'random'
+  | 'name'
+  | 'kind'
+  | 'labels'
+  | 'transport'
+  | 'definitions'
+  | 'runtime'
+  | 'leaseMs'
+  | 'machine'
 > {
   readonly selfCheck: Pick<SelfCheck, 'beforeHosting' | 'whileHosting'>
   readonly councilClient: CouncilClient
@@ -370,7 +380,10 @@ export class MemberLifecycle {
         peer: transport.peer,
         name,
         kind,
-        labels: [...labels, ...(this.#hasJournal ? [] : [journalless]), ...leaseLabels(deps.leaseMs ?? 0)],
+        labels: withHostLabel(
+          [...labels, ...(this.#hasJournal ? [] : [journalless]), ...leaseLabels(deps.leaseMs ?? 0)],
+          deps.machine,
+        ),
         addresses: transport.addresses,
         hosts: this.hosts,
       }),

@@ -140,20 +140,23 @@ async function runDrain(cluster: DrainContext, clock: Clock, { owes, signal }: B
   // Blocks new placements and starts the shard handoff.
   await cluster.drain(cluster.member)
   for (let tries = 1; tries <= shutdownDrainTriesMax && !signal.aborted; tries++) {
-    const ends = drainNode(cluster, cluster.member, {
-      ...(await selectRoots(cluster)),
-      signal,
-      isUrgent: true,
-    })
-    let isAgain = false
-    for await (const { fault } of ends)
-      isAgain ||= fault !== undefined && fault.code !== 'definition-unhosted'
-    if (!isAgain) break
+    if (await moveFailoverRoots(cluster, { signal, isUrgent: true })) break
     await pause(clock, retryMs)
   }
   await until(() => cluster.facts.shards().every((shard) => writerOf(shard) !== cluster.member))
   await pause(clock, lingerMs)
   await until(() => !owes())
+}
+
+/** Moves this node's roots, except `wait` and `stop` roots. @returns false if another attempt could move more */
+export async function moveFailoverRoots(
+  cluster: DrainContext,
+  options: MoveAllOptions = {},
+): Promise<boolean> {
+  const ends = await Array.fromAsync(
+    drainNode(cluster, cluster.member, { ...(await selectRoots(cluster)), ...options }),
+  )
+  return ends.every(({ fault }) => fault === undefined || fault.code === 'definition-unhosted')
 }
 
 /** Resolves when the drain times out or no target remains. */

@@ -115,14 +115,25 @@ function clusterStatistics({
   runtime,
 }: CommandNode): Pick<
   NodeStatistics,
-  'isFrozen' | 'impairment' | 'lease' | 'view' | 'peers' | 'replicas' | 'receivedBytes'
+  | 'isFrozen'
+  | 'impairment'
+  | 'lease'
+  | 'slowness'
+  | 'syncMs'
+  | 'view'
+  | 'peers'
+  | 'replicas'
+  | 'receivedBytes'
 > {
   if (cluster === undefined) return { isFrozen: false, view: 0, peers: [], replicas: [] }
   const { fault } = cluster.health
+  const { slowness, meter } = cluster.selfDrain
   return {
     isFrozen: cluster.isFrozen,
     ...(fault && { impairment: { message: fault.message, hint: fault.hint } }),
     lease: cluster.leaseStatistics,
+    ...(slowness && { slowness }),
+    syncMs: meter.syncMs,
     view: cluster.facts.view,
     peers: [...cluster.facts.members()]
       .filter(({ number }) => number !== cluster.member && cluster.talk(number)?.line.isAttached === true)

@@ -67,6 +67,14 @@ export interface NodeStatistics extends MessageCounters {
   readonly impairment?: { readonly message: string; readonly hint: string }
   /** Absent without a cluster. */
   readonly lease?: LeaseStatistics
+  /** Why the node is slow, or has handed its work to the others. */
+  readonly slowness?: {
+    readonly cause: 'disk' | 'pauses' | 'database'
+    readonly message: string
+    readonly hint: string
+  }
+  /** How long a recent write took to become durable on the node's disk or in PostgreSQL. */
+  readonly syncMs?: number
   /** The membership view that the node has applied; 0 without a cluster. */
   readonly view: number
   /** The members that it is connected to. */

@@ -1,4 +1,5 @@
 // The journal's maintenance interface: sizes, verification, compaction and accepting loss.
+import type { SyncTimes } from '../sync-timer.ts'
 import type { Impairment } from '../write-health.ts'
 import type { CancelSignal } from '../../../runtime/contracts/cancel-signal.ts'
 
@@ -116,6 +117,8 @@ export interface JournalMaintenance {
   sizes(): JournalSizes
   /** Why appends cannot succeed at present. Call it periodically: each call may start a test of the disk. */
   checkWrites?(): Impairment | undefined
+  /** @internal */
+  readonly syncTimes?: SyncTimes
   /** Reads everything that is kept and compares log and index; changes nothing. @throws {Fault} `command-cancelled` `journal-failed` `journal-closed` */
   verify(options: MaintenanceOptions): Promise<VerifyReport>
   /** Drops what is not needed any more. @throws {Fault} `command-cancelled` `journal-failed` `journal-full` `journal-closed` */

@@ -3,6 +3,7 @@ import { newestFormatLevel } from '../../../runtime/format-level.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { defineCommand } from '../../apps/app-command.ts'
 import { findingsExitCode, findingsText } from './finding.ts'
+import { domainFindings } from './domain-checks.ts'
 import { lostWriteFindings } from './lost-writes.ts'
 import { preparedTransactions } from '../../commands/api/prepared-transactions.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
@@ -69,6 +70,7 @@ export const serviceCheck: AppCommand = defineCommand({
     return [
       ...findings,
       ...(await recoveryFindings(app.state as Recovery)),
+      ...domainFindings(members, cluster?.councilClient.council.voters ?? []),
       ...formatFindings(node.formatLevel),
       ...lostWriteFindings(cluster?.facts),
     ]
@@ -142,6 +144,8 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
     )
   else if (status === 'up') yield { check: 'node', level: 'ok', message: `${name} runs ${actors} actors` }
   else yield warning('node', `${name} is ${status}`, 'It takes no new actors; see "nodes".')
+  if (statistics.slowness !== undefined)
+    yield warning('speed', `${name} is slow: ${statistics.slowness.message}`, statistics.slowness.hint)
   for (const slot of silentThreads)
     yield problem(
       'threads',
@@ -177,12 +181,16 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
 function leaseFindings({ name, statistics }: NodeReport, usesStore: boolean): Finding[] {
   const { leaseMs, recentPauses = 0, longestPauseMs, recommendedMs } = statistics?.lease ?? {}
   if (recentPauses < thresholds.leasePauses) return []
+  const remedy =
+    statistics?.slowness === undefined
+      ? `Check its CPU and ${usesStore ? "PostgreSQL's commit times" : 'its network'}`
+      : 'Repair what makes it slow'
   const setting = usesStore ? `lease_ms=${recommendedMs} in the store URL` : `--lease ${recommendedMs}ms`
   return [
     warning(
       'lease',
       `${name} paused its actors ${recentPauses} times in the last hour, for up to ${longestPauseMs} ms beyond its lease of ${leaseMs} ms`,
-      `Give it more CPU, or set ${setting}, which delays its failover by as much.`,
+      `${remedy}, or set ${setting}, which delays its failover by as much.`,
     ),
   ]
 }

@@ -1,5 +1,8 @@
 // Command handlers for named leases and settings.
 import { entityNameIn } from '../state/entity-setting.ts'
+import { isOpen } from '../state/member.ts'
+import { isSickLease } from '../state/sick-member.ts'
+import { drain, up } from './member-handlers.ts'
 import { rebalanceShards } from './member-end.ts'
 import { memberUnknown, refused } from './result.ts'
 import { adoptImportedEntities } from './replica-handlers.ts'
@@ -14,12 +17,17 @@ export const settingsMax = 1_024
 
 export function takeLease(tables: StateTables, { name, member }: TakeLease): CommandResult {
   const { members, leases, homes } = tables
-  if (members.get(member) === undefined) return memberUnknown(member)
+  const taker = members.get(member)
+  if (taker === undefined) return memberUnknown(member)
   const held = leases.get(name)
   if (held?.member === member) return { type: 'leased', epoch: held.epoch }
   if (held !== undefined)
     return refused('lease-taken', `member ${held.member} has "${name}" since epoch ${held.epoch}`)
   if (leases.size >= leasesMax) return refused('leases-full', `${leases.size} of ${leasesMax} are taken`)
+  if (isSickLease(name, tables.formatLevel)) {
+    if (!isOpen(taker)) return refused('lease-taken', `"${name}" is only for trusted members that are up`)
+    drain(tables, { type: 'drain', number: member })
+  }
   const epoch = homes.nextEpoch()
   leases.set(name, { name, member, epoch })
   tables.emit({ type: 'lease-changed', name, from: 0, to: member, epoch })
@@ -31,6 +39,7 @@ export function endLease(tables: StateTables, { name, member, epoch }: EndLease)
   if (held?.member !== member || held.epoch !== epoch) return { type: 'counted', count: 0 }
   tables.leases.delete(name)
   tables.emit({ type: 'lease-changed', name, from: member, to: 0, epoch })
+  if (isSickLease(name, tables.formatLevel)) up(tables, { type: 'up', number: member })
   return { type: 'counted', count: 1 }
 }
 

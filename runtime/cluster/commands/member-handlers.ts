@@ -1,6 +1,7 @@
 // Command handlers for membership. Each validates before it mutates.
 import { endMember, assignWaitingRoots, rebalanceShards } from './member-end.ts'
 import { membersMax } from '../state/member.ts'
+import { isSickLease, sickLeaseName } from '../state/sick-member.ts'
 import { isFence, raiseClusterVersion } from '../state/cluster-version.ts'
 import { memberUnknown, refused } from './result.ts'
 import { migrateReplicas } from './replica-migration.ts'
@@ -148,12 +149,20 @@ function setStatus(tables: StateTables, number: number, status: MemberStatus): C
   const { members } = tables
   const before = members.get(number)
   if (before === undefined) return memberUnknown(number)
+  endSickLease(tables, number)
   if (before.status === status) return { type: 'done', view: members.view }
   const member: Member = { ...before, status }
   members.change(member, true)
   tables.emit({ type: 'member-changed', member, before, view: members.view })
   rebalanceShards(tables)
   return { type: 'done', view: members.view }
+}
+
+function endSickLease(tables: StateTables, number: number): void {
+  const lease = tables.leases.get(sickLeaseName)
+  if (lease?.member !== number || !isSickLease(lease.name, tables.formatLevel)) return
+  tables.leases.delete(lease.name)
+  tables.emit({ type: 'lease-changed', name: lease.name, from: number, to: 0, epoch: lease.epoch })
 }
 
 function joinRefusal(

@@ -1,5 +1,6 @@
 // Selects the mirrors that replicate a member's journal.
 import { isOpen, keepsJournal } from '../state/member.ts'
+import { domainKinds, domainOf } from './failure-domains.ts'
 import { textHash } from './text-hash.ts'
 import type { Member } from '../state/member.ts'
 
@@ -21,7 +22,7 @@ export interface MirrorRequest {
 }
 
 /**
- * Spreads the copies over the zones that members declare with a label `zone=NAME`. Within that rule:
+ * Spreads the copies over the members' zones, and then over their hosts. Within that rule:
  * keeps healthy mirrors, since a new one needs a full copy. Replacements preferably host the same definitions and
  * mirror the fewest members. Rendezvous hashing by name (Thaler and Ravishankar) breaks ties, so a restarted node
  * reuses its replicas.
@@ -38,13 +39,11 @@ export function nextMirrors(
   const ranked = fit.toSorted((a, b) => costOf(a) - costOf(b) || rendezvousHash(b) - rendezvousHash(a))
   const kept = of.mirrors.filter((number) => fit.some((one) => one.number === number) && !late.has(number))
   const added = ranked.map(({ number }) => number).filter((number) => !kept.includes(number))
-  const zones = new Set([zoneOf(of)])
   const candidates = [...kept, ...added]
-  const inNewZones = candidates.filter((number) => {
-    const zone = zoneOf(fit.find((one) => one.number === number))
-    return zone !== undefined && !late.has(number) && !zones.has(zone) && zones.add(zone)
-  })
-  const chosen = new Set(new Set([...inNewZones, ...candidates]).values().take(count))
+  const timely = candidates.flatMap((number) =>
+    fit.filter((one) => one.number === number && !late.has(number)),
+  )
+  const chosen = new Set(new Set([...inNewDomains(of, timely, count), ...candidates]).values().take(count))
   return candidates.filter((number) => chosen.has(number))
 
   function costOf({ number, hosts }: MirrorMember): number {
@@ -61,6 +60,17 @@ export function nextMirrors(
   }
 }
 
-function zoneOf(member: MirrorMember | undefined): string | undefined {
-  return member?.labels.find((label) => label.startsWith('zone='))
+/** Up to `count` candidates that each add a zone or a host to those that hold a copy. */
+function inNewDomains(primary: MirrorMember, candidates: readonly MirrorMember[], count: number): number[] {
+  const holders = [primary]
+  for (const kind of domainKinds) {
+    for (const candidate of candidates) {
+      const domain = domainOf(candidate, kind)
+      // A node of an older release has no host label, which is no reason to copy its data elsewhere.
+      const isNew =
+        domain === undefined ? kind === 'host' : holders.every((one) => domainOf(one, kind) !== domain)
+      if (isNew && holders.length <= count && !holders.includes(candidate)) holders.push(candidate)
+    }
+  }
+  return holders.slice(1).map(({ number }) => number)
 }

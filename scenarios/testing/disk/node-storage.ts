@@ -7,6 +7,7 @@ import { openJournal } from '../../../node/journal/open-journal.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Journal } from '../../../runtime/contracts/journal.ts'
 import type { JournalMaintenance } from '../../../node/journal/maintenance/maintenance.ts'
+import type { SyncTimes } from '../../../node/journal/sync-timer.ts'
 import type { Impairment } from '../../../node/journal/write-health.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 
@@ -62,6 +63,11 @@ export class NodeStorage {
   }
 
   /** For the journal of the current process. */
+  /** @internal */
+  get syncTimes(): SyncTimes | undefined {
+    return this.#opened?.syncTimes
+  }
+
   checkWrites(): Impairment | undefined {
     return this.#opened?.checkWrites?.()
   }

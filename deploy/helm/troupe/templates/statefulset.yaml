@@ -93,6 +93,9 @@ spec:
             - name: TROUPE_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            - name: TROUPE_MACHINE
+              valueFrom:
+                fieldRef: { fieldPath: spec.nodeName }
             - name: POD_IP
               valueFrom:
                 fieldRef: { fieldPath: status.podIP }

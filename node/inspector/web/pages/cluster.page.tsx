@@ -179,7 +179,12 @@ function Members({ nodes, lost, council }: ClusterView): ReactNode {
                   </small>
                 </>
               ) : (
-                <Badge tone={nodeState(node).tone}>{nodeState(node).text}</Badge>
+                <>
+                  <Badge tone={nodeState(node).tone}>{nodeState(node).text}</Badge>{' '}
+                  <small className="muted">
+                    {(node.statistics?.impairment ?? node.statistics?.slowness)?.message}
+                  </small>
+                </>
               ),
           },
           { title: 'Links', numeric: true, cell: ({ statistics }) => statistics?.peers.length },

@@ -29,6 +29,8 @@ export function nodeState({ status, statistics }: NodeReport): { text: string; t
   if (statistics === null) return { text: 'unreachable', tone: 'bad' }
   if (statistics.isFrozen) return { text: 'frozen', tone: 'bad' }
   if (statistics.silentThreads.length > 0) return { text: 'partly blocked', tone: 'warn' }
+  if (statistics.slowness !== undefined)
+    return { text: status === 'up' ? 'slow' : `slow and ${status}`, tone: 'warn' }
   return { text: status, tone: status === 'up' ? 'good' : 'warn' }
 }
 

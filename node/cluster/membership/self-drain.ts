@@ -1,0 +1,180 @@
+// A node that is much slower than its peers hands over its work, and takes work again once it has recovered.
+//
+// serving → drained: the node is slow, a majority reports that it is not, and the node gets the one sick-node lease.
+// drained → serving: there was no symptom for the probation, or too few other nodes remain.
+//
+// The phase is the lease itself, so it stays right after a proposal with an unknown outcome or an operator's command.
+import { definitionName } from '../../../runtime/cluster/placement/hosting.ts'
+import { isOpen, isTrusted, keepsJournal } from '../../../runtime/cluster/state/member.ts'
+import { sickLeaseName } from '../../../runtime/cluster/state/sick-member.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { anyInput, rpcMethod } from '../../rpc/rpc-table.ts'
+import { voterIdOf } from '../consensus/voter-id.ts'
+import { moveFailoverRoots } from '../moves/drain.ts'
+import { SlownessMeter, slowSyncMs } from './slowness.ts'
+import type { Member } from '../../../runtime/cluster/state/member.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { RpcMethod } from '../../rpc/rpc-table.ts'
+import type { ClusterDeps } from '../cluster-deps.ts'
+import type { Leases } from '../consensus/coordination.ts'
+import type { CouncilClient } from '../consensus/council-client.ts'
+import type { DrainContext } from '../moves/drain.ts'
+import type { Slowness, SpeedReport } from './slowness.ts'
+
+/** How long a drained node must have no symptom. It doubles with each relapse, up to `longest`. */
+const probationMs = { first: 60_000, longest: 960_000 }
+/** A drain that begins this soon after the previous one ended is a relapse. */
+const relapseWithinMs = 600_000
+/** How many times faster than this node's disk the disk of a healthy peer is. */
+const peerSpeedup = 5
+/** An owner and its mirror. */
+const remainingNodesNeeded = 2
+const reviewEveryMs = 1_000
+const reportTimeoutMs = 1_000
+const moveRootsEveryMs = 10_000
+
+export interface SelfDrainContext extends DrainContext {
+  readonly councilClient: CouncilClient
+  readonly leases: Leases
+  readonly peerRpc: { readonly extraMethods: Map<string, RpcMethod> }
+  call(member: number, method: string, input: unknown): Promise<unknown>
+  note(kind: 'node-recovered'): void
+}
+
+export class SelfDrain {
+  readonly meter: SlownessMeter
+  readonly #cluster: SelfDrainContext
+  readonly #clock: Clock
+  /** The latest drain. `seenMs` is when it was last seen in effect. */
+  #drain: { readonly epoch: number; readonly probationMs: number; seenMs: number } | undefined
+  #reason: Slowness | undefined
+  #isReviewing = false
+  #nextReviewMs = 0
+  #isMovingRoots = false
+  #nextMoveMs = 0
+
+  constructor(cluster: SelfDrainContext, { clock, syncTimes }: Pick<ClusterDeps, 'clock' | 'syncTimes'>) {
+    this.#cluster = cluster
+    this.#clock = clock
+    this.meter = new SlownessMeter({
+      clock,
+      syncTimes,
+      commitMs: () => cluster.councilClient.council.storeLease?.commitMs,
+      sampled: () => void this.#review(),
+    })
+    cluster.peerRpc.extraMethods.set(
+      'speed',
+      rpcMethod('trusted', anyInput, () => this.meter.report()),
+    )
+  }
+
+  /** During the probation, this is still the reason for the drain. */
+  get slowness(): Slowness | undefined {
+    return this.meter.slowness ?? (this.#leaseEpoch === undefined ? undefined : this.#reason)
+  }
+
+  get #leaseEpoch(): number | undefined {
+    const lease = this.#cluster.leases.get(sickLeaseName)
+    return lease?.member === this.#cluster.member ? lease.epoch : undefined
+  }
+
+  async #review(): Promise<void> {
+    if (this.#isReviewing || this.#clock.now() < this.#nextReviewMs) return
+    if (this.#cluster.facts.formatLevel < formatLevels.sickNodeDrain) return
+    const epoch = this.#leaseEpoch
+    const { slowness } = this.meter
+    // All nodes share the database, so no other node would be faster.
+    if (epoch === undefined && (slowness === undefined || slowness.cause === 'database')) return
+    this.#isReviewing = true
+    try {
+      if (epoch !== undefined) await this.#whileDrained(epoch)
+      else if (slowness !== undefined) await this.#drainIfPeersAreHealthy(slowness)
+    } catch {
+      // Another node has the lease, or the council is unavailable. The next review starts from the resulting state.
+    }
+    this.#isReviewing = false
+    this.#nextReviewMs = this.#clock.now() + reviewEveryMs
+  }
+
+  async #drainIfPeersAreHealthy(slowness: Slowness): Promise<void> {
+    const { facts, member, leases } = this.#cluster
+    const own = facts.member(member)
+    if (own === undefined || !isOpen(own) || leases.get(sickLeaseName) !== undefined) return
+    const successors = this.#successors()
+    if (successors.length < remainingNodesNeeded) return
+    const verdicts = await Promise.all(successors.map((peer) => this.#isHealthy(peer, slowness)))
+    const healthy = successors.filter((_, index) => verdicts[index])
+    if (2 * healthy.length <= [...facts.members()].filter(isTrusted).length) return
+    this.#reason = slowness
+    this.#yieldLeadership(healthy)
+    await this.#whileDrained(await leases.acquire(sickLeaseName))
+  }
+
+  async #whileDrained(epoch: number): Promise<void> {
+    const nowMs = this.#clock.now()
+    if (this.#drain?.epoch !== epoch) {
+      this.#drain = { epoch, probationMs: this.#nextProbationMs(), seenMs: nowMs }
+      this.#cluster.warn(
+        `Handing this node's work to the others: ${this.#reason?.message}. ${this.#reason?.hint}`,
+      )
+    }
+    this.#drain.seenMs = nowMs
+    const successors = this.#successors()
+    const isStillSlow = (this.meter.slowness?.cause ?? 'database') !== 'database'
+    const hasRecovered = !isStillSlow && nowMs - this.meter.lastSymptomMs >= this.#drain.probationMs
+    if (hasRecovered || successors.length < remainingNodesNeeded) {
+      await this.#cluster.leases.release(sickLeaseName, epoch)
+      if (hasRecovered) this.#cluster.note('node-recovered')
+      return
+    }
+    this.#yieldLeadership(successors)
+    void this.meter.probe()
+    void this.#moveRoots()
+  }
+
+  #nextProbationMs(): number {
+    const last = this.#drain
+    if (last === undefined || this.#clock.now() - last.seenMs > relapseWithinMs) return probationMs.first
+    return Math.min(probationMs.longest, 2 * last.probationMs)
+  }
+
+  /** The members that can take this node's work. None if it alone has some version of an entity type. */
+  #successors(): Member[] {
+    const { facts, member } = this.#cluster
+    const own = facts.member(member)
+    if (own === undefined) return []
+    const others = [...facts.members()].filter(
+      (one) => one !== own && isOpen(one) && (keepsJournal(one) || !keepsJournal(own)),
+    )
+    const entityTypes = own.hosts.filter((one) => facts.shardGroups.has(definitionName(one)))
+    return entityTypes.every((type) => others.some(({ hosts }) => hosts.includes(type))) ? others : []
+  }
+
+  async #isHealthy({ number }: Member, { cause }: Slowness): Promise<boolean> {
+    const asked = this.#cluster.call(number, 'speed', undefined) as Promise<SpeedReport>
+    const report = await within(
+      this.#clock,
+      { ms: reportTimeoutMs },
+      asked.catch(() => undefined),
+    )
+    if (report === expired || report === undefined) return false
+    if (report.pauses > 0 || report.syncMs > slowSyncMs) return false
+    return cause !== 'disk' || report.syncMs * peerSpeedup < this.meter.syncMs
+  }
+
+  #yieldLeadership(candidates: readonly Member[]): void {
+    const { council } = this.#cluster.councilClient
+    const voter = candidates.map(({ peer }) => voterIdOf(peer)).find((id) => council.voters.includes(id))
+    if (council.role === 'leader' && voter !== undefined) council.transfer(voter)
+  }
+
+  /** The shards move because the member drains. A root whose move fails keeps running here until the next attempt. */
+  async #moveRoots(): Promise<void> {
+    if (this.#isMovingRoots || this.#clock.now() < this.#nextMoveMs) return
+    this.#isMovingRoots = true
+    await moveFailoverRoots(this.#cluster).catch(() => undefined)
+    this.#isMovingRoots = false
+    this.#nextMoveMs = this.#clock.now() + moveRootsEveryMs
+  }
+}
