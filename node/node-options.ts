@@ -35,8 +35,9 @@ export interface NodeOptions {
    */
   readonly strict?: boolean
   /**
-   * The release whose defaults apply. The value is stored with the data. Default: `TROUPE_COMPATIBILITY`, or else the
-   * stored value, which starts as `0.2` for data of 0.2.0, as `0.3` for data of 0.3.0, and as `0.4` otherwise.
+   * The release whose defaults apply. The value is stored with the data. Default: `TROUPE_COMPATIBILITY`, or else what
+   * an app pins, or else the stored value, which starts as `0.2` for data of 0.2.0, as `0.3` for data of 0.3.0,
+   * and as `0.4` otherwise.
    */
   readonly compatibility?: Compatibility
   /** How long the replaced states of entities without events are kept, for `revert` and their history. Default: not kept. */

@@ -150,6 +150,7 @@ export class Node implements AsyncDisposable {
       clock: contracts.clock,
       durability: () => this.runtime.host.durability,
       cluster: () => this.#cluster,
+      behaviour: () => this.behaviour,
       warn: (message) =>
         this.runtime.host.events.emit('log', { path: this.name }, { level: 'warn', message }),
     })

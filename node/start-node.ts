@@ -19,7 +19,7 @@ import type { Threads } from '../runtime/contracts/threads.ts'
 /** The longest time for which past states are kept. */
 export const historyKeepMsMax = 315_360_000_000
 
-type Upgrade = () => Promise<void>
+type Upgrade = (decided: Compatibility) => Promise<void>
 
 /**
  * Starts a node.
@@ -70,7 +70,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
     for (const file of options.load ?? []) await node.definitions.load(file)
     await node.apps.prepare()
     // If the app does not load, the previous release of Troupe must still be able to run it.
-    await upgradeFolder?.()
+    await upgradeFolder?.(node.runtime.host.compatibility())
     await node.openThreads()
     if (options.cluster !== undefined) {
       const { enterCluster } = await import('./enter-cluster.ts')

@@ -17,7 +17,24 @@ const table = {
   /** A query without `allowIncomplete` fails if an entity cannot be indexed, instead of leaving the entity out. */
   failsIncompleteQuery: { until: '0.2' },
 
-  /** An app's fault is an outage only with `details.isTransient`, and not because of how its code ends. */
+  /** A reliable message, a durable timer or a cron occurrence that keeps failing is given up instead of being stuck. */
+  givesUpFailingWork: { until: '0.3' },
+  /** A workflow can catch the bug of a handler that it asks. A `URIError` or a wrong argument of `flow` fails the run. */
+  badInputFailsRun: { until: '0.3' },
+  /** A negative delay in a workflow fails with `workflow-invalid` instead of counting as zero. */
+  refusesNegativeDelay: { until: '0.3' },
+  /** `node.events` and `node.project` give nothing for a definition without events, instead of `filter-invalid`. */
+  acceptsEventlessFilter: { until: '0.3' },
+  /** An agent's context has at most 60 turns, and by default 60,000 characters. */
+  hasShortAgentContext: { until: '0.3' },
+  /** An agent shows neither the content of attachments nor the intermediate values of tools. */
+  hidesAgentAttachments: { until: '0.3' },
+  /** The inspector does not write log entries to disk, and shows them only to administrators. */
+  keepsLogsPrivate: { until: '0.3' },
+  /** A pipeline takes the names and types of JSON fields from each run alone. */
+  infersFieldsPerRun: { until: '0.3' },
+
+  /** An app's fault is an outage only with `details.isTransient`, and not because it has the code of one. */
   appsDeclareOutages: { since: '0.5' },
   /** A node that is silent, but does not refuse connections, is removed after 3.5 s instead of 2.8 s. */
   toleratesLongerSilence: { since: '0.5' },

@@ -38,6 +38,7 @@ export const formatLevels = {
 
   // Workflows and queries
   workflowParentReports: 4,
+  workflowRefusedDelays: 6,
   queryContains: 4,
 
   // Academy

@@ -1,8 +1,10 @@
 // Declares an app: its actors, configuration, commands, routes, metrics and pages.
+import { canonicalCompatibility, isCompatibility } from '../../runtime/compatibility.ts'
 import { rulesOf } from './access-rules.ts'
 import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
 import { appInvalid, LoadableApp } from '../modules/loadable-app.ts'
+import type { Compatibility } from '../../runtime/compatibility.ts'
 import type { AccessRule, ExposedMessages, ExposedQuery, ExposedTopic, Rule } from './access-rules.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { FastifyInstance } from 'fastify'
@@ -92,6 +94,11 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   /** Lower-case letters, digits and dashes. */
   readonly name: string
   readonly summary?: string
+  /**
+   * The release whose defaults the app is written for. It applies to the whole node that starts with the app, unless
+   * the node option or `TROUPE_COMPATIBILITY` is set, so leave it out in a library.
+   */
+  readonly compatibility?: Compatibility
   /** Apps that start first. Built-in ones are loaded automatically. */
   readonly requires?: readonly string[]
   /** Definitions besides those in `entities`, `singletons` and `perNode`. */
@@ -144,6 +151,7 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
 const specKeys: readonly string[] = [
   'name',
   'summary',
+  'compatibility',
   'requires',
   'actors',
   'entities',
@@ -210,7 +218,23 @@ export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, 
   const unknown = Object.keys(spec).find((key) => !specKeys.includes(key))
   if (unknown !== undefined)
     throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
+  if (spec.compatibility !== undefined && !isCompatibility(spec.compatibility))
+    throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.5".')
   return new App(spec)
+}
+
+/** @throws {Fault} `app-invalid` if the apps disagree */
+export function pinnedCompatibility(apps: readonly App[]): Compatibility | undefined {
+  const [first, ...others] = apps.flatMap(({ spec: { name, compatibility } }) =>
+    compatibility === undefined ? [] : { name, value: canonicalCompatibility(compatibility) },
+  )
+  const other = others.find(({ value }) => value !== first?.value)
+  if (other === undefined) return first?.value
+  throw appInvalid(
+    other.name,
+    `its compatibility differs from that of "${first?.name}"`,
+    'Give the apps of a node the same value, or set TROUPE_COMPATIBILITY.',
+  )
 }
 
 function rootsOf(table: AppSpec['singletons'] = {}): Map<string, RootDeclaration> {

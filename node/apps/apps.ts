@@ -14,7 +14,7 @@ import { appRef } from './app-ref.ts'
 import { respawnMissing, startRoots } from './app-roots.ts'
 import { appNotLoaded, settingsTable } from '../threads/app-settings.ts'
 import { commandProblems, unknownMessage, unknownRole } from './exposure-check.ts'
-import { App, loadedApps } from './app.ts'
+import { App, loadedApps, pinnedCompatibility } from './app.ts'
 import { CommandRunner } from '../commands/runner.ts'
 import { familyModule, familyNames } from '../modules/families.ts'
 import { appInvalid } from '../modules/loadable-app.ts'
@@ -180,6 +180,7 @@ export class Apps {
       else if (typeof app === 'string') await definitions.load(appModule(app))
       else throw appInvalid(app.name, 'it was not made by defineApp of this copy of Troupe')
     }
+    this.#node.compatibility.adopt(() => pinnedCompatibility(loadedApps(definitions)))
     await this.#configure()
     // An app may still be added later, so this is no reason to refuse.
     for (const { name, problem } of misspelledApps(this.#options.config ?? {}, loadedApps(definitions)))

@@ -68,7 +68,12 @@ export const check: CliCommand = defineCliCommand({
     })
     const progress = (paths: number): void =>
       void (status = `Checked ${paths.toLocaleString('en-US')} entities`)
-    const findings = await checkRelease(definitions, stores, { clock, signal, progress })
+    const findings = await checkRelease(definitions, stores, {
+      clock,
+      signal,
+      progress,
+      compatibility: settings.compatibility,
+    })
     const hasIndex = findings.some(({ type }) => definitions.find(type)?.spec.index !== undefined)
     return { findings, lacksIndexes: hasIndex && stores.every(({ indexes }) => indexes === undefined) }
   },

@@ -1,4 +1,5 @@
 // Transfers the files of a chat that are too large for a message or for the agent's view.
+import { Fault } from '../../runtime/fault.ts'
 import type { Turn } from './chat-parts.ts'
 
 interface Conversation {
@@ -41,7 +42,13 @@ export async function withAttachments(
   const displayed = turn.display?.parts.filter((part) => part.type === 'file')
   const fileUrls: string[] = []
   for (const [index, type] of (turn.fileTypes ?? []).entries()) {
-    const reply = await agent.ask('history', { file: `${index}:${turn.id}` }, { retry: true })
+    const reply = await agent
+      .ask('history', { file: `${index}:${turn.id}` }, { retry: true })
+      .catch((error: unknown) => {
+        if (!Fault.is(error) || error.code !== 'access-denied') throw error
+      })
+    // The service keeps the content of attachments private.
+    if (reply === undefined) return turn
     const { base64, reference } = reply as { base64: string; reference?: string }
     const url = `data:${displayed?.[index]?.urlType ?? type};base64,${base64}`
     if (reference) uploaded.set(url, reference)

@@ -45,7 +45,10 @@ async function load(session: DevSession): Promise<undefined> {
   clearTimeout(warmUp)
   await preloaded
   onImportedFile((path) => report({ type: 'file', path, stamp: stampOf(path) }))
-  Object.assign(process.env, devVariables(session.envFile))
+  Object.assign(
+    process.env,
+    devVariables(session.envFile, (warning) => process.stderr.write(`${warning}\n`)),
+  )
   const { settings, ...appConfig } = await loadConfiguration(session.flags, process.env)
   // One thread starts fastest, and strict mode reports the payloads that could not cross threads.
   const defaults = { threads: settings.threads ?? '0', strict: true }
@@ -80,7 +83,10 @@ async function checkData({ node }: Service): Promise<void> {
   try {
     const { checkRelease } = await import('../release/check-release.ts')
     const store = { ...durability, indexes: await node.queries.database() }
-    const findings = await checkRelease(node.definitions, [store], { clock })
+    const findings = await checkRelease(node.definitions, [store], {
+      clock,
+      compatibility: node.runtime.host.compatibility(),
+    })
     const lines = findingLines(
       findings.filter(({ example, type }) => example !== undefined && type !== '(actors)'),
     )

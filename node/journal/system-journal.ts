@@ -38,16 +38,16 @@ export async function openNodeJournal(
     /** Replaces the stored value. */
     readonly compatibility: Compatibility | undefined
     /** Takes the step that keeps earlier releases out, and must run it before anything is written. By default it runs at once. */
-    readonly deferUpgrade?: ((upgrade: () => Promise<void>) => void) | undefined
+    readonly deferUpgrade?: ((upgrade: (decided: Compatibility) => Promise<void>) => void) | undefined
   },
 ): Promise<{ readonly journal: DiskJournal; readonly compatibility: Compatibility }> {
   const disk = new SystemDurableDisk()
   const journal = await openSystemJournal(folder, node)
   try {
     const compatibility = node.compatibility ?? (await readCompatibility(disk, resolve(folder)))
-    const upgrade = async (): Promise<void> => {
+    const upgrade = async (decided = compatibility): Promise<void> => {
       if (node.isAlone)
-        await raiseFormat(disk, resolve(folder), { cluster: noCluster, node: node.name }, compatibility)
+        await raiseFormat(disk, resolve(folder), { cluster: noCluster, node: node.name }, decided)
     }
     if (node.deferUpgrade === undefined) await upgrade()
     else node.deferUpgrade(upgrade)

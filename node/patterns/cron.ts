@@ -152,7 +152,7 @@ async function runDue<P>(self: CronSelf<P>, spec: CronSpec<P>): Promise<void> {
       return
     }
     self.state = { ...self.state, failures: failures + 1 }
-    if (isBug(error) || reportsBug(fault)) {
+    if ((isBug(error) || reportsBug(fault)) && !self.node.behaviour.givesUpFailingWork) {
       const codeId = codeIdOf(spec, localRef(self.ref).host)
       self.state = { ...self.state, stuck: { codeId, fault: stuckFaultOf(fault) } }
       if (!keepsWaiting(self, spec)) setNext(self, self.state.nextMs)

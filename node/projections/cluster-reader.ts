@@ -3,6 +3,7 @@ import { eventsUnavailable, serveEvents } from './cluster-server.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isOutage } from '../../runtime/messaging/outage.ts'
 import { isReadable, ownerOf, reportingMembers } from './committed-records.ts'
+import type { Behaviour } from '../../runtime/compatibility.ts'
 import type { ActorSeq, EventCluster } from './committed-records.ts'
 import type { ActorRecords, Changes, ScanCursor } from './cluster-server.ts'
 import type { CompiledFilter } from './event-filter.ts'
@@ -17,6 +18,7 @@ export interface ClusterReaderContext extends JournalReaderContext {
   /** Undefined on a standalone node. */
   cluster?(): EventCluster | undefined
   warn?(message: string): void
+  behaviour?(): Behaviour
 }
 
 export interface ClusterReaderOptions {

@@ -100,6 +100,7 @@ export class EventStream implements AsyncIterable<RecordedEvent> {
         isEmpty = false
         yield event
       }
+    if (this.#context.behaviour?.().acceptsEventlessFilter === true) return
     const isWholeHistory = this.#options.live !== true && this.#options.from === undefined && !reader.isClosed
     if (withoutEvents !== undefined && isEmpty && isWholeHistory) throw withoutEvents
   }

@@ -18,7 +18,8 @@ export async function startProjection<S>(
 ): Promise<Projection<S>> {
   const attempt = `start the projection "${spec.name}"`
   const filter = compileFilter(spec, attempt)
-  if (filter.withoutEvents !== undefined) throw filter.withoutEvents
+  if (filter.withoutEvents !== undefined && context.behaviour?.().acceptsEventlessFilter !== true)
+    throw filter.withoutEvents
   const upcast = spec.upcast ?? upcastOf(spec.definition)
   const isCluster = spec.scope === 'cluster'
   if (isCluster) checkClusterStart(spec.from, attempt)

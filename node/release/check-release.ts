@@ -1,12 +1,13 @@
 // Rehearses a release on stored data. It reads every entity with the new definitions, and changes nothing.
 import { isDeepStrictEqual } from 'node:util'
+import { behaviourOf } from '../../runtime/compatibility.ts'
 import { isKeyStream } from '../../runtime/durable/keys/key-archive.ts'
 import { payloadDigest } from '../../runtime/durable/keys/digest.ts'
 import { commitOf, journalSource, Replay } from '../../runtime/durable/state/replay.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { unwrapped } from '../../runtime/messaging/call-message.ts'
-import { loadedApps } from '../apps/app.ts'
+import { loadedApps, pinnedCompatibility } from '../apps/app.ts'
 import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../journal/walk.ts'
 import { familyNames } from '../modules/families.ts'
 import { isActive } from '../workflows/history.ts'
@@ -17,6 +18,7 @@ import { TypeFindings } from './findings.ts'
 import { indexProblem, loadProblem, outdatedRow, shapeProblems, viewProblem } from './state-checks.ts'
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
+import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../runtime/contracts/journal.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -42,6 +44,8 @@ export interface CheckedStore extends Durability {
 
 export interface CheckOptions {
   readonly clock: Clock
+  /** Default: what the apps pin. */
+  readonly compatibility?: Compatibility | undefined
   readonly signal?: AbortSignal | undefined
   readonly progress?: ((paths: number) => void) | undefined
 }
@@ -52,7 +56,7 @@ export async function checkRelease(
   stores: readonly CheckedStore[],
   options: CheckOptions,
 ): Promise<ReleaseFinding[]> {
-  const check = new ReleaseCheck(definitions, options.clock)
+  const check = new ReleaseCheck(definitions, options)
   let paths = 0
   for (const store of stores)
     for await (const heads of walkHeads(store.journal, '')) {
@@ -79,16 +83,20 @@ interface TypeCheck {
 class ReleaseCheck {
   readonly #definitions: Definitions
   readonly #clock: Clock
+  readonly #behaviour: Behaviour
   readonly #types = new Map<string, TypeCheck>()
   /** The first segments of the apps' declared roots. */
   readonly #roots: ReadonlySet<string>
   /** An actor that an app spawns can have any path, so data without a type may belong to it. */
   readonly #spawnsActors: boolean
 
-  constructor(definitions: Definitions, clock: Clock) {
+  constructor(definitions: Definitions, { clock, compatibility }: CheckOptions) {
     const apps = loadedApps(definitions)
     this.#definitions = definitions
     this.#clock = clock
+    this.#behaviour = behaviourOf({
+      compatibility: () => compatibility ?? pinnedCompatibility(apps) ?? 'current',
+    })
     this.#roots = new Set(
       apps.flatMap(({ singletons, perNode }) => [...singletons.keys(), ...perNode.keys()].map(typeOf)),
     )
@@ -190,7 +198,7 @@ class ReleaseCheck {
         )
     } else if (isActive(replay.state as History)) {
       found.openRuns++
-      add(await runProblem(body, id, replay.state as History, this.#clock))
+      add(await runProblem(body, id, replay.state as History, this.#clock, this.#behaviour))
     }
   }
 

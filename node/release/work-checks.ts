@@ -4,6 +4,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { validatePayload } from '../../runtime/messaging/validation.ts'
 import { replayFault } from '../workflows/check-replay.ts'
 import { thrownProblem } from './state-checks.ts'
+import type { Behaviour } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Message } from '../../runtime/messaging/call-message.ts'
@@ -46,8 +47,9 @@ export async function runProblem(
   path: string,
   history: History,
   clock: Clock,
+  behaviour: Behaviour,
 ): Promise<Problem | undefined> {
-  const fault = await replayFault(body, { path, history, copy: copyData }, clock)
+  const fault = await replayFault(body, { path, history, copy: copyData, behaviour }, clock)
   if (fault === undefined) return undefined
   if (fault.code === 'workflow-broken')
     return { ...thrownProblem('fail in their function', fault), unit: 'open runs' }

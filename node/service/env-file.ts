@@ -9,15 +9,26 @@ import type { Environment } from './settings.ts'
 /** Matches each line, or several for a quoted value. Captures the name, the quoted value, its quote and the rest. */
 const entries = /^[ \t]*(?:(?:export +)?([\w.-]+)[ \t]*=[ \t]*((["'`])[^]*?\3)?)?(.*)/gm
 
-/** The file's variables that the process does not have already. @throws {Fault} `config-unreadable` */
-export function variablesIn(file: string): Environment {
+/**
+ * The file's variables that the process does not have already.
+ * @param onSkipped makes a malformed entry no error
+ * @throws {Fault} `config-unreadable`
+ */
+export function variablesIn(file: string, onSkipped?: (problem: string) => void): Environment {
   try {
     const text = decodeFile(readFileSync(file), file).replaceAll(/\r\n?/g, '\n')
-    checkSyntax(text)
+    const isWellFormed = (entry: RegExpExecArray): boolean => {
+      const problem = problemOf(entry)
+      if (problem === undefined) return true
+      if (onSkipped === undefined) throw new Error(problem)
+      onSkipped(problem)
+      return false
+    }
     // Given the whole file, Node.js takes the next line as the value if only spaces follow a `=`.
     // It also keeps `export` in the name of an empty variable.
     const all = text
       .matchAll(entries)
+      .filter(isWellFormed)
       .flatMap(([entry]) => Object.entries(parseEnv(`${entry.trim().replace(/^export +/, '')}\n`)))
     return Object.fromEntries(all.filter(([name]) => process.env[name] === undefined))
   } catch (error) {
@@ -31,20 +42,25 @@ export function variablesIn(file: string): Environment {
 }
 
 /** Node.js skips the lines that it does not understand, and cuts a value at its second quotation mark. */
-function checkSyntax(text: string): void {
-  for (const { 1: name, 2: quoted, 4: rest = '', index } of text.matchAll(entries)) {
-    if (/^\s*(#|$)/.test(rest)) continue
-    if (name === undefined)
-      throw new Error(`line ${text.slice(0, index).split('\n').length} is not NAME=VALUE`)
-    if (quoted === undefined ? /^["'`]/.test(rest) : quoted.includes('\n'))
-      throw new Error(`the value of ${name} has no closing quotation mark`)
-    if (quoted !== undefined)
-      throw new Error(`the value of ${name} contains its own quotation mark; enclose it in the other kind`)
-  }
+function problemOf({ 1: name, 2: quoted, 4: rest = '', index, input }: RegExpExecArray): string | undefined {
+  if (/^\s*(#|$)/.test(rest)) return undefined
+  if (name === undefined) return `line ${input.slice(0, index).split('\n').length} is not NAME=VALUE`
+  if (quoted === undefined ? /^["'`]/.test(rest) : quoted.includes('\n'))
+    return `the value of ${name} has no closing quotation mark`
+  return quoted && `the value of ${name} contains its own quotation mark; enclose it in the other kind`
 }
 
-/** The default file is optional, and may be the folder of a Python environment. @throws {Fault} `config-unreadable` */
-export function devVariables(given: string | undefined): Environment {
-  const hasFile = given !== undefined || statSync('.env', { throwIfNoEntry: false })?.isFile() === true
-  return hasFile ? variablesIn(given ?? '.env') : {}
+/**
+ * The default file is optional. It may be another tool's file with another syntax, or the folder of a Python environment.
+ * @throws {Fault} `config-unreadable`, only for a file that is given
+ */
+export function devVariables(given: string | undefined, warn?: (message: string) => void): Environment {
+  if (given !== undefined) return variablesIn(given)
+  if (statSync('.env', { throwIfNoEntry: false })?.isFile() !== true) return {}
+  try {
+    return variablesIn('.env', (problem) => warn?.(`Skipped an entry of .env: ${problem}`))
+  } catch (error) {
+    warn?.(`Skipped .env. ${describeThrown(error).message}`)
+    return {}
+  }
 }

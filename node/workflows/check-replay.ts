@@ -2,6 +2,7 @@
 import { askMoved, isBugInBody, patchMissing, workflowBroken, workflowDiverged } from './faults.ts'
 import { Replayer } from './replayer.ts'
 import { wasNeverDelivered } from './history.ts'
+import type { Behaviour } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { History } from './history.ts'
@@ -10,6 +11,7 @@ import type { WorkflowBody } from './replayer.ts'
 export interface StoredRun {
   readonly path: string
   readonly history: History
+  readonly behaviour: Behaviour
   readonly copy: <T>(value: T) => T
 }
 
@@ -19,12 +21,12 @@ export async function replayFault(
   run: StoredRun,
   clock: Clock,
 ): Promise<Fault | undefined> {
-  const { path, history } = run
+  const { path, history, behaviour } = run
   if (history.steps.size === 0) return undefined
-  const replayer = new Replayer(run, body, clock, { path, rejected() {} })
+  const replayer = new Replayer(run, body, clock, { path, rejected() {} }, behaviour)
   const execution = await replayer.replay()
   const { outcome } = execution
-  if (outcome !== undefined && 'error' in outcome && isBugInBody(outcome.error))
+  if (outcome !== undefined && 'error' in outcome && isBugInBody(outcome.error, behaviour))
     return workflowBroken(path, 'its function', outcome.error)
   const missing = replayer.missingStep(execution)
   if (missing !== undefined && wasNeverDelivered(missing)) {

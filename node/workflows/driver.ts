@@ -64,7 +64,7 @@ export class RunDriver {
     this.#options = code.options
     this.log = new RunLog(self)
     this.steps = new StepRunner(self, this.log, owner, codeId)
-    this.replayer = new Replayer(this.log, code.body, clock, owner)
+    this.replayer = new Replayer(this.log, code.body, clock, owner, self.node.behaviour)
     this.#signals = new SignalTaker(this.log, this.replayer)
   }
 
@@ -234,7 +234,8 @@ export class RunDriver {
   }
 
   #bugIn(outcome: NonNullable<Execution['outcome']>): unknown {
-    if ('error' in outcome) return isBugInBody(outcome.error) ? outcome.error : undefined
+    if ('error' in outcome)
+      return isBugInBody(outcome.error, this.#self.node.behaviour) ? outcome.error : undefined
     try {
       this.log.copy(outcome.result)
       return undefined

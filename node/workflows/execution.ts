@@ -11,6 +11,7 @@ import { childStep } from './child.ts'
 import { checkWorkflowName, workflowFull, workflowInvalid, workflowStepsMax } from './faults.ts'
 import { checkQueued } from './tickets.ts'
 import { watchRaces } from './races.ts'
+import type { Behaviour } from '../../runtime/compatibility.ts'
 import type { StepRequest } from './steps/step-request.ts'
 import type { Owner } from '../../runtime/context.ts'
 import type { History, StepRecord } from './history.ts'
@@ -39,6 +40,7 @@ export class Execution {
   outcome: { readonly result: unknown; readonly continues?: true } | { readonly error: unknown } | undefined =
     undefined
   readonly #history: History
+  readonly #behaviour: Behaviour
   readonly #pending = new Map<StepRequest, Pending>()
   readonly #occurrences = new Map<string, number>()
   /** The turns that started a race which has ended. */
@@ -52,8 +54,9 @@ export class Execution {
   readonly #changedAsks: StepRecord[] = []
 
   /** @param parent receives the rejections that the function has not awaited yet */
-  constructor(history: History, parent: Owner, body: (flow: Flow) => unknown) {
+  constructor(history: History, parent: Owner, behaviour: Behaviour, body: (flow: Flow) => unknown) {
     this.#history = history
+    this.#behaviour = behaviour
     this.#nowMs = history.generation === undefined ? history.startedMs : history.continuedMs
     const owner = { ...parent, isReplayed: true }
     watchRaces(owner, () => {
@@ -170,13 +173,7 @@ export class Execution {
     if (this.requests.size >= workflowStepsMax) throw workflowFull('steps')
     const prefix =
       step.anyOf === undefined ? `${step.kind}:${step.name}` : `any:${JSON.stringify(step.anyOf)}`
-    // Earlier releases refused a negative delay. A run that has caught that fault must meet it again.
-    if (
-      (step.options.timeoutMs ?? 0) < 0 &&
-      this.#history.countsByEntity !== true &&
-      !this.#isAtEnd &&
-      !this.#history.steps.has(`${prefix}:${(this.#occurrences.get(prefix) ?? 0) + 1}`)
-    )
+    if ((step.options.timeoutMs ?? 0) < 0 && this.#refusesNegativeDelay(prefix))
       throw workflowInvalid(
         `the time of "${step.name}" is ${step.options.timeoutMs}, not 0 to ${durableDelayMsMax} ms`,
       )
@@ -187,6 +184,15 @@ export class Execution {
     // The function may await this step only after it has failed.
     resolvers.promise.catch(() => undefined)
     return resolvers.promise as Promise<T>
+  }
+
+  /** The refusal is not recorded, so a run that has caught it must meet it again in a replay, with any compatibility. */
+  #refusesNegativeDelay(prefix: string): boolean {
+    const { countsByEntity, mayRefuseDelays, steps } = this.#history
+    // The run has started with the behaviour of 0.4.0 or later.
+    if (countsByEntity === true && mayRefuseDelays !== true) return false
+    if (steps.has(`${prefix}:${(this.#occurrences.get(prefix) ?? 0) + 1}`)) return false
+    return !this.#isAtEnd || this.#behaviour.refusesNegativeDelay
   }
 
   #nextKey(prefix: string): string {

@@ -106,6 +106,8 @@ export interface History {
   continuedMs?: number | undefined
   /** How a step numbers its transactions. Runs that started before 0.4.0 count them across all entities. */
   countsByEntity?: boolean | undefined
+  /** The run has started with a compatibility that refuses negative delays. */
+  mayRefuseDelays?: boolean | undefined
   startedMs?: number | undefined
   endedMs?: number | undefined
   /** For a run in a queue. It waits while `isQueued`, and then holds the slot until it ends. */
@@ -114,7 +116,7 @@ export interface History {
 }
 
 export interface HistoryEvents {
-  started: Pick<History, 'input' | 'runId' | 'startedMs' | 'metadata' | 'countsByEntity'>
+  started: Pick<History, 'input' | 'runId' | 'startedMs' | 'metadata' | 'countsByEntity' | 'mayRefuseDelays'>
   continued: Pick<History, 'input' | 'runId' | 'continuedMs'>
   queued: Ticket
   admitted: undefined
@@ -174,7 +176,8 @@ export function copyHistory(history: History): History {
 }
 
 export const historyEvents: Events<History, HistoryEvents> = {
-  started(history, { input, runId, startedMs, metadata, countsByEntity }) {
+  started(history, { input, runId, startedMs, metadata, countsByEntity, mayRefuseDelays }) {
+    if (mayRefuseDelays === true) history.mayRefuseDelays = true
     if (countsByEntity === true) history.countsByEntity = true
     history.metadata = metadata
     history.status = 'running'

@@ -86,9 +86,7 @@ export class WorkflowRun {
       input: log.copy(input),
       runId: randomId(localRef(self.ref).host.random),
       startedMs: self.now(),
-      ...(localRef(self.ref).host.formatLevel() >= formatLevels.stepTransactionsByEntity && {
-        countsByEntity: true,
-      }),
+      ...rulesOfNewRun(self.node),
       ...(Object.keys(self.metadata).length > 0 && { metadata: self.metadata }),
     }
     return await this.#change(() => log.record('started', started))
@@ -368,6 +366,18 @@ export class WorkflowRun {
     if (!isActive(state))
       throw hasEnded(state) ? workflowEnded(attempt, path, state.status) : workflowUnknown(path)
   }
+}
+
+/** Without either field, every release replays a run as one of 0.3.0. */
+function rulesOfNewRun({
+  formatLevel,
+  behaviour,
+}: WorkflowSelf['node']): Pick<History, 'countsByEntity' | 'mayRefuseDelays'> {
+  if (behaviour.refusesNegativeDelay)
+    return formatLevel >= formatLevels.workflowRefusedDelays
+      ? { countsByEntity: true, mayRefuseDelays: true }
+      : {}
+  return formatLevel >= formatLevels.stepTransactionsByEntity ? { countsByEntity: true } : {}
 }
 
 /** No message is answered with this failure, so a canary would not see it otherwise. */

@@ -46,7 +46,11 @@ export async function replayRuns(workflow: Pick<Definition, 'name'>, file: strin
       const replay = await readEntity(durability, storedEntity(definition, id))
       if (!replay.hasData) continue
       replayed++
-      const fault = await replayFault(body, { path: id, history: replay.state as History, copy }, clock)
+      const fault = await replayFault(
+        body,
+        { path: id, history: replay.state as History, copy, behaviour: node.behaviour },
+        clock,
+      )
       if (fault !== undefined) failures.push({ key, fault })
     }
   if (replayed > 0) return { replayed, failures }

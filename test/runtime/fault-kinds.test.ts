@@ -29,7 +29,7 @@ const till = defineEntity('kinds-till', {
 })
 
 /** The codes that keep the sender's next message from arriving. */
-async function blocking(node, advance, tried, name = 'book', details = undefined) {
+async function blocking(node, advance, tried, name = 'book', details?) {
   for (const code of tried)
     node
       .entity(till, `from-${code}`)

@@ -35,6 +35,8 @@ export interface Environment {
   readonly isConfined: boolean
   readonly variables: Params
   readonly temporaryFolder?: string
+  /** Whether JSON fields are named and typed as with the compatibility `0.3`. */
+  readonly infersFieldsPerRun?: boolean | undefined
   resolvePath(path: string): string
   connection(name: string, declared: Pipeline['connections']): Promise<Endpoint>
   hashKey(): Promise<string | undefined>
@@ -65,6 +67,8 @@ export function localEnvironment(
   const keyFile = join(dataDir, 'hash-key')
   return {
     isConfined: false,
+    // A task of an outside scheduler runs without a node.
+    infersFieldsPerRun: ['0.2', '0.3'].includes(process.env['TROUPE_COMPATIBILITY']?.trim() ?? ''),
     variables,
     resolvePath: (path) => resolve(folder, path),
     async connection(name, declared = {}) {
@@ -77,13 +81,22 @@ export function localEnvironment(
   }
 }
 
-export function actorEnvironment(self: Pick<Self, 'ref' | 'lookup'>, project: string): Environment {
-  return environmentOf(appSettings<PipelinesConfig>(self, 'pipelines'), project, self)
+export function actorEnvironment(
+  self: Pick<Self, 'ref' | 'lookup'> & Partial<Pick<Self, 'node'>>,
+  project: string,
+): Environment {
+  return {
+    ...environmentOf(appSettings<PipelinesConfig>(self, 'pipelines'), project, self),
+    infersFieldsPerRun: self.node?.behaviour.infersFieldsPerRun,
+  }
 }
 
 /** The environment of a project on a node that runs the pipelines app. The caller checks the user's role. */
 export function projectEnvironment(node: Node, project: string): Environment {
-  return environmentOf(node.apps.get<PipelinesConfig>('pipelines'), project, node)
+  return {
+    ...environmentOf(node.apps.get<PipelinesConfig>('pipelines'), project, node),
+    infersFieldsPerRun: node.behaviour.infersFieldsPerRun,
+  }
 }
 
 function environmentOf(

@@ -64,6 +64,7 @@ export async function performTask(
     if (isIncremental(source))
       for (const warning of childRowWarnings(context.consumers)) workspace.warn(warning)
     const result = await readSource(source, {
+      infersFieldsPerRun: context.environment.infersFieldsPerRun,
       ...context,
       parents: input,
       loadId: mode === 'run' ? context.loadId : undefined,

@@ -30,6 +30,7 @@ export interface SourceRequest extends ConnectorContext, Partial<SinkNeeds> {
   readonly loadId?: string | undefined
   readonly drift?: TaskSpec['drift']
   readonly limit?: number | undefined
+  readonly infersFieldsPerRun?: boolean | undefined
 }
 
 export async function readSource(
@@ -124,10 +125,12 @@ export async function readSource(
 /** What a source of records remembers if its rows join those of earlier runs. */
 function memoryOf(
   resolved: Resolved,
-  { isAccumulated, checkpoint }: SourceRequest,
+  { isAccumulated, checkpoint, infersFieldsPerRun }: SourceRequest,
   known: readonly Column[],
 ): { history?: FieldHistory; fieldNames?: FieldNames } {
   if (isAccumulated !== true || !hasOptionalFields(resolved)) return {}
+  // A source that already remembers its fields goes on, since its targets have columns for them.
+  if (infersFieldsPerRun === true && checkpoint?.fields === undefined) return {}
   const fieldNames = new FieldNames(checkpoint?.fields ?? [], known)
   // Entities are read again when a field changes its type.
   return resolved.connector.name === 'entities'

@@ -78,7 +78,17 @@ export async function verifyPipeline(pipeline: Pipeline, scope: Scope): Promise<
       resolveEndpoint(sink, 'write', common),
     )
     return (
-      await readSource({ connector, options: whole }, { ...common, ...needs, workspace, limit, parents })
+      await readSource(
+        { connector, options: whole },
+        {
+          ...common,
+          ...needs,
+          workspace,
+          limit,
+          parents,
+          infersFieldsPerRun: environment.infersFieldsPerRun,
+        },
+      )
     ).table
   }
   async function compute(name: string, task: TaskSpec): Promise<Table | undefined> {

@@ -1,5 +1,5 @@
 // journal import: appends the records of an export file.
-import { importJournal } from '../../journal/backup/journal-import.ts'
+import { exportHead, importJournal } from '../../journal/backup/journal-import.ts'
 import { SystemDurableDisk } from '../../platform/system/system-durable-disk.ts'
 import { defineCommand } from '../define.ts'
 import { file } from '../parameters.ts'
@@ -22,6 +22,19 @@ export const journalImport: Command<JournalImportInput, Imported> = defineComman
   parameters: { file: file('a file written by "journal export"') },
   examples: ['journal import ./backup.ndjson'],
   view: async () => (await import('../views/journal/import.ts')).journalImportView,
-  run: (input, { node, disk = new SystemDurableDisk(), ...context }) =>
-    importJournal(journalAccess(node, 'import into the journal'), disk, input.file, context),
+  async run(input, { node, disk = new SystemDurableDisk(), ...context }) {
+    const imported = await importJournal(
+      journalAccess(node, 'import into the journal'),
+      disk,
+      input.file,
+      context,
+    )
+    const { host } = node.runtime
+    const { compatibility = host.compatibility() } = await exportHead(disk, input.file)
+    if (compatibility !== host.compatibility()) {
+      const message = `The imported data had the compatibility "${compatibility}", and this node keeps "${host.compatibility()}". Set TROUPE_COMPATIBILITY to change that.`
+      host.events.emit('log', { path: host.name }, { level: 'warn', message })
+    }
+    return imported
+  },
 })

@@ -19,9 +19,12 @@ import { journalLs, listJournalActors } from '../journal/ls.ts'
 import { journalShow, showRecords } from '../journal/show.ts'
 import { journalVerify } from '../journal/verify.ts'
 import { file, option, text } from '../parameters.ts'
-import type { LogIdentity } from '../../journal/log/segment-header.ts'
 import type { JournalFinding } from '../../journal/maintenance/maintenance.ts'
-import type { OfflineDeps, OfflineJournal } from '../../journal/maintenance/offline-journal.ts'
+import type {
+  OfflineDeps,
+  OfflineJournal,
+  OfflineRequest,
+} from '../../journal/maintenance/offline-journal.ts'
 import type { Command } from '../define.ts'
 import type { JournalImportInput } from '../journal/import.ts'
 import type { OfflineContext } from './context.ts'
@@ -58,7 +61,7 @@ function depsOf({ journal, clock }: OfflineContext): OfflineDeps {
 async function open(
   input: InFolder,
   context: OfflineContext,
-  makeFor?: LogIdentity,
+  makeFor?: OfflineRequest['makeFor'],
 ): Promise<OfflineJournal> {
   const { clock, style, output, isJson, cleanup } = context
   const line = isJson ? undefined : output.takeLine()
@@ -102,7 +105,7 @@ const importTask = inFolder(
     const { disk } = depsOf(context)
     const head = await exportHead(disk, input.file)
     const identity = { node: input.node ?? head.node ?? 'local', cluster: head.cluster ?? noCluster }
-    const journal = await open(input, context, identity)
+    const journal = await open(input, context, { ...identity, compatibility: head.compatibility })
     return await unlessAborted(context.signal, importJournal(journal, disk, input.file, context))
   },
 )

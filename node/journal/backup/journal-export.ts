@@ -66,7 +66,10 @@ async function writeAll(
   const isWanted = (id: string): boolean => !id.startsWith('$') && fits(actorOfStream(id))
   const at = new Date(clock.wall()).toISOString()
   const { node = null, cluster = null } = journalAdmin
-  await writer.write(headText({ format: exportFormat, node, cluster, at, tip, actors: actors ?? null }))
+  const compatibility = journalAdmin.compatibility === 'current' ? undefined : journalAdmin.compatibility
+  await writer.write(
+    headText({ format: exportFormat, node, cluster, at, tip, actors: actors ?? null, compatibility }),
+  )
   await writeWakes(journalAdmin, writer, isWanted, signal)
   await writeImmediateWakes(journalAdmin, writer, isWanted, tip)
   let records = 0

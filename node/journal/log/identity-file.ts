@@ -47,11 +47,29 @@ export async function raiseFormat(
     await writeIdentity(disk, folder, own, { format: newestFormat, compatibility })
 }
 
-/** Releases before 0.4.0 stored none, but 0.3.0 raised the format of a node without a cluster. */
+/** Gives a journal that has just been created the compatibility of the data that it will get. @throws {Fault} `disk-failed` */
+export function initializeCompatibility(
+  disk: DurableDisk,
+  folder: string,
+  own: LogIdentity,
+  compatibility: Compatibility,
+): Promise<void> {
+  return writeIdentity(disk, folder, own, { format: firstFormat, compatibility })
+}
+
+/** For a node without a cluster. */
 export async function readCompatibility(disk: DurableDisk, folder: string): Promise<Compatibility> {
+  return (await findCompatibility(disk, folder)) ?? '0.2'
+}
+
+/** Releases before 0.4.0 stored none, but 0.3.0 raised the format of a node without a cluster. */
+export async function findCompatibility(
+  disk: DurableDisk,
+  folder: string,
+): Promise<Compatibility | undefined> {
   const { format, compatibility } = await readFields(disk, folder)
   if (isCompatibility(compatibility)) return compatibility
-  return format === firstFormat ? '0.2' : '0.3'
+  return format === firstFormat ? undefined : '0.3'
 }
 
 async function readFields(disk: DurableDisk, folder: string): Promise<Readonly<Record<string, unknown>>> {

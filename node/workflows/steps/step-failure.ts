@@ -1,11 +1,10 @@
 // Decides what follows a failed attempt of a step: a retry, a pause of the run, or the step's failure.
 import { reportsBug } from '../../../runtime/durable/failure-kind.ts'
 import { Fault } from '../../../runtime/fault.ts'
-import { isBug } from '../../../runtime/faults/app-faults.ts'
 import { setSource, sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { isClusterOutage, isOutage } from '../../../runtime/messaging/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
-import { receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
+import { isBugInRun, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
 import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { FaultCode } from '../../../runtime/fault.ts'
 import type { StepRecord } from '../history.ts'
@@ -28,6 +27,7 @@ interface RunFacts {
   readonly nowMs: number
   readonly codeId: string
   readonly isAborted: boolean
+  readonly behaviour: Behaviour
 }
 
 /** These faults of an ask say that it has taken effect. */
@@ -65,7 +65,7 @@ export function afterFailure(
   }
   const delayMs = retryDelayMs(request.options.retry, attempts - attemptsBefore - outages, fault)
   if (delayMs !== undefined) return { ...failed, status: 'waiting', dueMs: run.nowMs + delayMs }
-  const broken = bugBehind(attempt, fault, run.path)
+  const broken = bugBehind(attempt, fault, run)
   if (broken === undefined) return failed
   const isUndelivered =
     step.target !== undefined &&
@@ -83,11 +83,14 @@ export function afterFailure(
 function bugBehind(
   { request, hasDeclaredRefusal }: AttemptEvidence,
   fault: Fault,
-  path: string,
+  { path, behaviour }: RunFacts,
 ): Fault | undefined {
   if (hasDeclaredRefusal === true) return undefined
   const subject = `the ${request.kind} "${request.name}"`
-  if (fault.code === 'step-failed' && isBug(fault.cause)) return workflowBroken(path, subject, fault.cause)
+  if (fault.code === 'step-failed' && isBugInRun(fault.cause, behaviour))
+    return workflowBroken(path, subject, fault.cause)
+  // A reused key says that an earlier attempt has taken effect, so the step must not fail.
+  if (behaviour.badInputFailsRun && !effectCodes.has(fault.code)) return undefined
   // A child that has failed has ended, so no fix would change its result.
   return request.isChild !== true && reportsBug(fault) ? receiverBroken(path, subject, fault) : undefined
 }

@@ -162,6 +162,7 @@ export class StepRunner {
         nowMs: this.#self.now(),
         codeId: this.#codeId,
         isAborted: this.#log.history.abort !== undefined,
+        behaviour: this.#self.node.behaviour,
       }
       const fault = result === undefined ? stepTimeout(request) : result.fault
       if (result === undefined) attempt.report?.(fault)

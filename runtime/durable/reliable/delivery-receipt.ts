@@ -1,4 +1,5 @@
 // Marks a message as handled in its handler's own commit. Until then the message is redelivered.
+import { behaviourOf } from '../../compatibility.ts'
 import { isBug } from '../../faults/app-faults.ts'
 import { hasTrait } from '../../faults/declaration.ts'
 import { failureKind, handlerFault, reportsBug } from '../failure-kind.ts'
@@ -182,8 +183,9 @@ export class DeliveryReceipt implements Origin, Receipt {
         ? { type: 'retried', outage: fault }
         : { type: 'refused' }
     const { isLastTry } = this
+    const givesUp = definition.spec.triesMax !== undefined || behaviourOf(this.#cell.host).givesUpFailingWork
     // An entity has undone the attempt, so it need not limit them.
-    const isStuck = definition.spec.triesMax === undefined && (isLastTry || definition.isAtomic)
+    const isStuck = !givesUp && (isLastTry || definition.isAtomic)
     const stuck = isStuck ? stuckFaultOf(fault) : undefined
     this.#countTry(stuck, !reportsBug(fault))
     if (stuck !== undefined) return { type: 'stuck', fault: stuck }
@@ -202,7 +204,11 @@ export class DeliveryReceipt implements Origin, Receipt {
       definition.spec.triesMax !== undefined &&
       Fault.is(error) &&
       error.code === 'handler-failed'
-    return isDeclined || isPassedOn ? 'refusal' : failureKind(error, directive)
+    if (isDeclined || isPassedOn) return 'refusal'
+    const kind = failureKind(error, directive)
+    const isGivenUp =
+      kind === 'bug' && directive === 'resume' && behaviourOf(this.#cell.host).givesUpFailingWork
+    return isGivenUp ? 'refusal' : kind
   }
 
   #countTry(stuck: StuckFault | undefined, mayPass = false): void {

@@ -31,3 +31,12 @@ test('an empty value does not take the next line', () => {
   writeFileSync(file, 'TITLE= \nSECRET="a\n b "\n  # OLD=1\nexport CITY=\nSHOP= # none\nDRINK=tea')
   expect(variablesIn(file)).toEqual({ TITLE: '', SECRET: 'a\n b ', CITY: '', SHOP: '', DRINK: 'tea' })
 })
+
+test("the entries of another tool's file can be skipped", () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-env-'))
+  const file = join(folder.path, '.env')
+  writeFileSync(file, 'SHOP=tea\nBUILD_NUMBER\nRATES="{"a":1}"\nCITY=Oslo')
+  const problems = []
+  expect(variablesIn(file, (problem) => problems.push(problem))).toEqual({ SHOP: 'tea', CITY: 'Oslo' })
+  expect(problems).toEqual(['line 2 is not NAME=VALUE', expect.stringContaining('RATES')])
+})
