@@ -1,4 +1,6 @@
 // The state of a durable queue, and which requests its limits admit.
+import { countsOf, setHolder } from './queue-counts.ts'
+import type { SlotCount } from './queue-counts.ts'
 import type { Events } from '../../runtime/actor.ts'
 
 export interface QueueLimits {
@@ -62,19 +64,19 @@ export const queueEvents: Events<QueueState, QueueEvents> = {
   admitted(state, { ids, nowMs }) {
     if (state.holders.size === 0) state.checkedMs = nowMs
     for (const request of ids.flatMap((id) => takeWaiting(state, id) ?? []))
-      state.holders.set(request.id, { ...request, isStarted: false })
+      setHolder(state.holders, request.id, { ...request, isStarted: false })
     state.starts = state.starts.filter(({ untilMs }) => Math.max(...untilMs) > nowMs)
   },
   started: markStarted,
   released(state, release) {
     // It may have started and ended while its confirmation was lost.
     markStarted(state, release)
-    state.holders.delete(release.id)
+    setHolder(state.holders, release.id, undefined)
     takeWaiting(state, release.id)
   },
   lingered({ holders }, { id, leaseEndMs }) {
     const holder = holders.get(id)
-    if (holder !== undefined) holders.set(id, { ...holder, leaseEndMs })
+    if (holder !== undefined) setHolder(holders, id, { ...holder, leaseEndMs })
   },
   checked(state, nowMs) {
     state.checkedMs = nowMs
@@ -84,7 +86,7 @@ export const queueEvents: Events<QueueState, QueueEvents> = {
 function markStarted(state: QueueState, { id, untilMs }: QueueEvents['started']): void {
   const holder = state.holders.get(id)
   if (holder?.isStarted !== false) return
-  state.holders.set(id, { ...holder, isStarted: true })
+  setHolder(state.holders, id, { ...holder, isStarted: true })
   state.starts.push({ key: holder.key, untilMs })
 }
 
@@ -100,8 +102,13 @@ function takeWaiting({ waiting, priorities }: QueueState, id: string): QueueRequ
 
 /** Counts what uses one set of limits. */
 class Usage {
-  running = 0
-  recent = 0
+  running: number
+  recent: number
+
+  constructor(slots: SlotCount | undefined) {
+    this.running = slots?.running ?? 0
+    this.recent = slots?.unstarted ?? 0
+  }
 
   hasRoom({ concurrency = Infinity, rate }: QueueLimits = {}): boolean {
     return this.running < concurrency && this.recent < (rate?.count ?? Infinity)
@@ -116,16 +123,12 @@ export function admissible(
   countMax: number,
 ): QueueRequest[] {
   if (state.priorities.size === 0) return []
-  const overall = new Usage()
+  const counts = countsOf(state.holders)
+  const overall = new Usage(counts.overall)
+  if (!overall.hasRoom(options)) return []
   const byKey = new Map<string, Usage>()
-  const usageOf = (key: string): Usage => byKey.get(key) ?? (byKey.set(key, new Usage()).get(key) as Usage)
-  const count = (key: string, isStarted: boolean): void => {
-    for (const usage of [overall, usageOf(key)]) {
-      usage.running++
-      if (!isStarted) usage.recent++
-    }
-  }
-  for (const { key, isStarted } of state.holders.values()) count(key, isStarted)
+  const usageOf = (key: string): Usage =>
+    byKey.get(key) ?? (byKey.set(key, new Usage(counts.byKey.get(key))).get(key) as Usage)
   for (const { key, untilMs } of state.starts) {
     if (untilMs[0] > nowMs) overall.recent++
     if (untilMs[1] > nowMs) usageOf(key).recent++
@@ -135,7 +138,10 @@ export function admissible(
     for (const request of line.values()) {
       if (!overall.hasRoom(options) || admitted.length === countMax) return admitted
       if (!usageOf(request.key).hasRoom(options.perKey)) continue
-      count(request.key, false)
+      for (const usage of [overall, usageOf(request.key)]) {
+        usage.running++
+        usage.recent++
+      }
       admitted.push(request)
     }
   }

@@ -2,6 +2,7 @@
 import { defineActor } from '../../runtime/definition.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { admissible, newQueueState, nextRateChangeMs, queueEvents } from './queue-state.ts'
+import { countsOf } from './queue-counts.ts'
 import { QueueWaits } from './queue-waits.ts'
 import { localRef } from '../../runtime/messaging/ref.ts'
 import type { Definition, Self } from '../../runtime/actor.ts'
@@ -48,47 +49,50 @@ export function defineQueue<N extends string>(name: N, options: QueueOptions): Q
   const definition = defineActor(name, {
     state: newQueueState,
     events: queueEvents,
+    // Messages share commits, and an admission leaves only once it is durable.
+    outputGate: true,
     snapshots: { every: 5_000, deletesEvents: true },
     internal: ['request', 'confirm', 'release', 'linger', 'vacate', 'check'],
     started: (self) => waitsOf(self).activated(),
     on: {
-      async request(self, request: QueueRequest) {
+      request(self, request: QueueRequest) {
         const { state } = self
         const isKnown = state.holders.has(request.id) || state.priorities.has(request.id)
         if (!isKnown && state.priorities.size >= queueWaitingMax) return
         if (!isKnown) {
-          await self.persist('requested', request)
+          void self.persist('requested', request)
           waitsOf(self).requested(request.id)
         }
-        await admit(self, options)
+        admit(self, options)
         self.lookup(request.run).tell('queued', request.id)
       },
-      async confirm(self, id: string) {
+      confirm(self, id: string) {
         if (self.state.holders.get(id)?.isStarted !== false) return
-        await self.persist('started', { id, untilMs: rateEndMs(self, options) })
-        await admit(self, options)
+        void self.persist('started', { id, untilMs: rateEndMs(self, options) })
+        admit(self, options)
       },
       /** Only its lease or the attempt itself ends a slot that lingers, because the run no longer knows of it. */
-      async release(self, id: string) {
-        if (self.state.holders.get(id)?.leaseEndMs === undefined) await vacate(self, id, options)
+      release(self, id: string) {
+        if (self.state.holders.get(id)?.leaseEndMs === undefined) vacate(self, id, options)
       },
-      async linger(self, id: string) {
+      linger(self, id: string) {
         if (!self.state.holders.has(id)) return
-        await self.persist('lingered', { id, leaseEndMs: self.now() + slotLeaseMs })
-        await admit(self, options)
+        void self.persist('lingered', { id, leaseEndMs: self.now() + slotLeaseMs })
+        admit(self, options)
       },
       vacate: (self, id: string) => vacate(self, id, options),
-      async check(self) {
+      check(self) {
         const { state } = self
+        checkTimesMs.delete(state)
         for (const { id, leaseEndMs = Infinity } of state.holders.values())
-          if (leaseEndMs <= self.now()) await release(self, id, options)
+          if (leaseEndMs <= self.now()) release(self, id, options)
         if (self.now() >= state.checkedMs + queueCheckMs) {
-          await self.persist('checked', self.now())
+          void self.persist('checked', self.now())
           waitsOf(self).check(state)
           for (const holder of state.holders.values())
             if (holder.leaseEndMs === undefined) offer(self, holder)
         }
-        await admit(self, options)
+        admit(self, options)
       },
       status: ({ state }): QueueStatus => ({ running: state.holders.size, waiting: state.priorities.size }),
     },
@@ -100,15 +104,15 @@ export function defineQueue<N extends string>(name: N, options: QueueOptions): Q
 /** By the queue's definition. */
 export const queueLimits: WeakMap<object, QueueOptions> = new WeakMap()
 
-async function vacate(self: QueueSelf, id: string, options: QueueOptions): Promise<void> {
+function vacate(self: QueueSelf, id: string, options: QueueOptions): void {
   if (!self.state.holders.has(id) && !self.state.priorities.has(id)) return
-  await release(self, id, options)
-  await admit(self, options)
+  release(self, id, options)
+  admit(self, options)
 }
 
-async function release(self: QueueSelf, id: string, options: QueueOptions): Promise<void> {
+function release(self: QueueSelf, id: string, options: QueueOptions): void {
   waitsOf(self).released(id, self.state.holders.has(id))
-  await self.persist('released', { id, untilMs: rateEndMs(self, options) })
+  void self.persist('released', { id, untilMs: rateEndMs(self, options) })
 }
 
 /** By thread and path, so that the usual duration of a slot outlasts a passivation. */
@@ -122,7 +126,10 @@ function waitsOf({ ref, path }: QueueSelf): QueueWaits {
   return found
 }
 
-async function admit(self: QueueSelf, options: QueueOptions): Promise<void> {
+/** When the durable timer fires that this activation has set. */
+const checkTimesMs = new WeakMap<QueueState, number>()
+
+function admit(self: QueueSelf, options: QueueOptions): void {
   const nowMs = self.now()
   const admitted = admissible(self.state, options, nowMs, admittedAtOnce)
   const { holders, priorities, checkedMs } = self.state
@@ -130,12 +137,15 @@ async function admit(self: QueueSelf, options: QueueOptions): Promise<void> {
   const checkMs = holders.size + admitted.length > 0 ? Math.max(lastCheckMs + queueCheckMs, nowMs) : Infinity
   const rateMs = priorities.size > admitted.length ? nextRateChangeMs(self.state, nowMs) : Infinity
   let dueMs = admitted.length === admittedAtOnce ? nowMs : Math.min(checkMs, rateMs)
-  for (const { leaseEndMs = Infinity } of holders.values())
+  for (const leaseEndMs of countsOf(holders).leaseEndsMs.values())
     dueMs = Math.min(dueMs, Math.max(leaseEndMs, nowMs))
-  if (dueMs === Infinity) self.cancel('check')
-  else self.after(dueMs - nowMs, 'check', undefined, { durable: true })
+  // Storing the timer makes the next message wait. A check that comes too early only sets it again.
+  if (dueMs < (checkTimesMs.get(self.state) ?? Infinity)) {
+    self.after(dueMs - nowMs, 'check', undefined, { durable: true })
+    checkTimesMs.set(self.state, dueMs)
+  }
   if (admitted.length === 0) return
-  await self.persist('admitted', { ids: admitted.map(({ id }) => id), nowMs })
+  void self.persist('admitted', { ids: admitted.map(({ id }) => id), nowMs })
   for (const request of admitted) {
     waitsOf(self).admitted(request.id)
     offer(self, request)
