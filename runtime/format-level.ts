@@ -40,6 +40,8 @@ export const formatLevels = {
   workflowParentReports: 4,
   workflowRefusedDelays: 6,
   queryContains: 4,
+  queryContainsAny: 6,
+  ownerChecks: 6,
 
   // Academy
   academyClassCourses: 4,

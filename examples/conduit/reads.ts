@@ -137,14 +137,12 @@ async function withAuthorsAndLikes<Fields extends { author: string }>(
   context: ReadContext,
 ): Promise<Shown<Fields>[]> {
   const { query, caller } = context
-  const profileOf = await profiles(
-    rows.map(({ fields }) => fields.author),
-    context,
-  )
-  const { groups = [] } = await query(favorite, {
-    where: { slug: { in: rows.map(({ key }) => key) } },
-    groupBy: 'slug',
-  })
+  const authors = rows.map(({ fields }) => fields.author)
+  // In a cluster, queries that run together share one check for new writes.
+  const [profileOf, { groups = [] }] = await Promise.all([
+    profiles(authors, context),
+    query(favorite, { where: { slug: { in: rows.map(({ key }) => key) } }, groupBy: 'slug' }),
+  ])
   const own = await query(favorite, { keys: groups.map(({ value }) => `${String(value)}/${caller.id}`) })
   return rows.map(({ key: slug, fields }) => ({
     slug,
@@ -157,9 +155,8 @@ async function withAuthorsAndLikes<Fields extends { author: string }>(
 
 /** Only these fields of a user reach other users. */
 async function profiles(ids: readonly string[], context: ReadContext): Promise<(id: string) => Profile> {
-  const { rows } = await context.query(user, { keys: ids })
+  const [{ rows }, following] = await Promise.all([context.query(user, { keys: ids }), followed(context)])
   const byId = new Map(rows.map(({ key, fields }) => [key, fields]))
-  const following = await followed(context)
   return (id) => {
     const { username = '(deleted)', bio = null, image = null } = byId.get(id) ?? {}
     return { username, bio, image, following: following.includes(id) }

@@ -47,7 +47,9 @@ export class ReminderPoller {
   /** Polls now and after journal appends. Idempotent. */
   start(): void {
     if (this.#unsubscribe !== undefined || this.#isClosed) return
-    this.#unsubscribe = this.#deps.journal.onTip(() => this.#pollIn(reminderPollMsMin))
+    const { journal } = this.#deps
+    const changed = (): void => this.#pollIn(reminderPollMsMin)
+    this.#unsubscribe = journal.onWakes?.(changed) ?? journal.onTip(changed)
     this.#pollIn(0)
   }
 

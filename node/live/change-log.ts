@@ -25,17 +25,31 @@ export interface Changes {
   readonly keys: readonly string[] | null
 }
 
+interface Poll {
+  readonly topics: ReadonlySet<string> | undefined
+  /** @param count none of its topics has changed up to this */
+  wake(this: void, count: number): void
+}
+
+/** What polls ask for: an entity type, or the presence at its entities. */
+export function topicOf(key: string): string {
+  const end = key.indexOf('/')
+  return end < 0 ? key : key.slice(0, end)
+}
+
 export class ChangeLog {
   readonly #node: LiveNode
-  readonly #waiting = new Set<() => void>()
+  readonly #waiting = new Set<Poll>()
   #epoch: string
   #keys: string[] = []
   /** Keys added in this epoch, including those that are no longer kept. */
   #count = 0
+  /** The count after the last change of each topic. */
+  readonly #lastOfTopic = new Map<string, number>()
   #position = 0
   #isReading = false
-  #idle: Alarm | undefined
-  #unsubscribe: (() => void) | undefined
+  /** Its sources, each of which ends when no poll has needed it for a while. */
+  readonly #sources = new Map<'feed' | 'own-appends', { readonly unsubscribe: () => void; idle?: Alarm }>()
 
   constructor(node: LiveNode) {
     this.#node = node
@@ -44,41 +58,66 @@ export class ChangeLog {
 
   add(keys: Iterable<string>): void {
     const count = this.#count
+    const added = new Set<string>()
     for (const key of keys) {
       this.#keys.push(key)
       this.#count++
+      added.add(topicOf(key))
     }
     if (this.#keys.length > 2 * keysKept) this.#keys = this.#keys.slice(-keysKept)
-    if (this.#count > count) for (const wake of this.#waiting) wake()
+    if (added.size === 0) return
+    for (const topic of added) this.#lastOfTopic.set(topic, this.#count)
+    for (const { topics, wake } of this.#waiting) if (topics?.isDisjointFrom(added) !== true) wake(count)
   }
 
-  /** Waits a while for the changes after a cursor. */
-  async poll(after: ChangeCursor | null): Promise<Changes> {
-    this.#follow()
-    if (after?.epoch === this.#epoch && after.count === this.#count) {
-      const { promise, resolve } = Promise.withResolvers<void>()
-      const timer = clockOf(this.#node).after(waitMs, resolve)
-      this.#waiting.add(resolve)
-      await promise
-      this.#waiting.delete(resolve)
-      timer.cancel()
-    }
-    const first = after?.epoch === this.#epoch ? this.#keys.length - (this.#count - after.count) : -1
+  /** Waits a while for the changes after a cursor. @param named its topics; versions before 0.5.0 name none, and get all */
+  async poll(after: ChangeCursor | null, named?: readonly string[]): Promise<Changes> {
+    const topics = named && new Set(named)
+    this.#follow(topics === undefined)
+    const hasNews = (count: number): boolean =>
+      named?.some((topic) => (this.#lastOfTopic.get(topic) ?? 0) > count) ?? this.#count > count
+    if (after?.epoch !== this.#epoch) return this.#changesAfter(undefined, topics)
+    if (hasNews(after.count)) return this.#changesAfter(after.count, topics)
+    const { promise, resolve } = Promise.withResolvers<number>()
+    const timer = clockOf(this.#node).after(waitMs, () => resolve(this.#count))
+    const poll = { topics, wake: resolve }
+    this.#waiting.add(poll)
+    const count = await promise
+    this.#waiting.delete(poll)
+    timer.cancel()
+    return this.#changesAfter(after.epoch === this.#epoch ? count : undefined, topics)
+  }
+
+  /** @param count undefined for a cursor of another epoch */
+  #changesAfter(count: number | undefined, topics: Poll['topics']): Changes {
+    const first = count === undefined ? -1 : this.#keys.length - (this.#count - count)
     return {
       cursor: { epoch: this.#epoch, count: this.#count },
-      keys: first < 0 ? null : [...new Set(this.#keys.slice(first))],
+      keys:
+        first < 0
+          ? null
+          : [...new Set(this.#keys.slice(first))].filter((key) => topics?.has(topicOf(key)) !== false),
     }
   }
 
-  #follow(): void {
+  /** On a shared store, the feed has the writes of all nodes. A watcher that names its topics asks each for its own. */
+  #follow(needsFeed: boolean): void {
     const journal = this.#node.runtime.host.durability?.journal
     if (journal === undefined) return
-    if (this.#unsubscribe === undefined) this.#restart(journal)
-    this.#unsubscribe ??= journal.onTip(() => void this.#read(journal))
-    this.#idle?.cancel()
-    this.#idle = clockOf(this.#node).after(idleMs, () => {
-      this.#unsubscribe?.()
-      this.#unsubscribe = undefined
+    const name = needsFeed || journal.onOwnAppend === undefined ? 'feed' : 'own-appends'
+    if (!this.#sources.has(name)) this.#restart(journal)
+    const source = this.#sources.get(name) ?? {
+      unsubscribe:
+        (name === 'feed'
+          ? undefined
+          : journal.onOwnAppend?.((id) => this.add(this.#isEntity(id) ? [id] : []))) ??
+        journal.onTip(() => void this.#read(journal)),
+    }
+    this.#sources.set(name, source)
+    source.idle?.cancel()
+    source.idle = clockOf(this.#node).after(idleMs, () => {
+      source.unsubscribe()
+      this.#sources.delete(name)
     })
   }
 
@@ -87,7 +126,8 @@ export class ChangeLog {
     this.#epoch = randomId(this.#node.runtime.host.random)
     this.#keys = []
     this.#count = 0
-    for (const wake of this.#waiting) wake()
+    this.#lastOfTopic.clear()
+    for (const { wake } of this.#waiting) wake(0)
   }
 
   async #read(journal: Journal): Promise<void> {

@@ -2,6 +2,8 @@
 import { reportingMembers } from '../projections/committed-records.ts'
 import { clockOf } from './live-node.ts'
 import { liveServerOf } from './live-server.ts'
+import { topicOf } from './change-log.ts'
+import { StoreChanges } from './store-changes.ts'
 import type { AppClock } from '../platform/app-clock.ts'
 import type { ChangeCursor, Changes } from './change-log.ts'
 import type { LiveNode } from './live-node.ts'
@@ -19,6 +21,7 @@ type ChangeListener = (paths?: readonly string[]) => void
 
 interface Peer {
   isDown: boolean
+  after: ChangeCursor | null
 }
 
 export class ChangeMonitor {
@@ -26,6 +29,9 @@ export class ChangeMonitor {
   readonly #node: LiveNode
   readonly #listeners = new Map<string, Set<ChangeListener>>()
   readonly #peers = new Map<number, Peer>()
+  /** The number of keys with listeners, by topic. A topic stays until the next update of the peers. */
+  readonly #topics = new Map<string, number>()
+  #storeChanges: StoreChanges | undefined = undefined
   #isRunning = false
 
   constructor(node: LiveNode) {
@@ -52,15 +58,35 @@ export class ChangeMonitor {
    */
   listen(key: string, listener: ChangeListener): () => void {
     const listeners = this.#listeners.get(key) ?? new Set()
+    const topic = topicOf(key)
+    const isNewTopic = !this.#topics.has(topic)
+    if (listeners.size === 0) this.#topics.set(topic, (this.#topics.get(topic) ?? 0) + 1)
     this.#listeners.set(key, listeners.add(listener))
+    // The waiting polls would pass over this topic. Their replacements start from the same cursors, so they miss nothing.
+    if (isNewTopic) for (const [member, peer] of this.#peers) void this.#poll(member, { ...peer })
     if (!this.#isRunning) this.#updatePeers()
     return () => {
-      if (listeners.delete(listener) && listeners.size === 0) this.#listeners.delete(key)
+      if (!listeners.delete(listener) || listeners.size > 0) return
+      this.#listeners.delete(key)
+      this.#topics.set(topic, (this.#topics.get(topic) ?? 1) - 1)
+    }
+  }
+
+  #readStore(): void {
+    const journal = this.#node.runtime.host.durability?.journal
+    if (this.#isRunning && journal?.changedIds !== undefined) {
+      this.#storeChanges ??= new StoreChanges(journal)
+      void this.#storeChanges.read([...this.#topics.keys()]).then((paths) => this.#notify(paths))
+    } else {
+      this.#storeChanges?.close()
+      this.#storeChanges = undefined
     }
   }
 
   #updatePeers(): void {
     this.#isRunning = this.#listeners.size > 0
+    for (const [topic, keys] of this.#topics) if (keys === 0) this.#topics.delete(topic)
+    this.#readStore()
     if (!this.#isRunning) return this.#peers.clear()
     this.clock.after(membershipMs, () => this.#updatePeers())
     const { cluster } = this.#node
@@ -68,22 +94,23 @@ export class ChangeMonitor {
     const members = [thisNode, ...others.filter((member) => member !== cluster?.member)]
     for (const member of this.#peers.keys())
       if (!members.includes(member) && this.#peers.delete(member)) this.#notify(null)
-    for (const member of members) if (!this.#peers.has(member)) void this.#poll(member)
+    for (const member of members)
+      if (!this.#peers.has(member)) void this.#poll(member, { isDown: false, after: null })
   }
 
   /** The first answer of a member reports that anything may have changed, which covers the time before it. */
-  async #poll(member: number): Promise<void> {
-    const peer: Peer = { isDown: false }
+  async #poll(member: number, peer: Peer): Promise<void> {
     this.#peers.set(member, peer)
-    let after: ChangeCursor | null = null
     while (this.#peers.get(member) === peer) {
       const changes: Changes | undefined = await this.request<Changes>(member, {
         type: 'changes',
-        after,
+        after: peer.after,
+        topics: [...this.#topics.keys()],
       }).catch(() => undefined)
+      if (this.#peers.get(member) !== peer) return
       const wasDown = peer.isDown
       peer.isDown = changes === undefined
-      after = changes?.cursor ?? null
+      peer.after = changes?.cursor ?? null
       if (changes !== undefined || !wasDown) this.#notify(changes?.keys ?? null)
       await new Promise<void>((resolve) => void this.clock.after(peer.isDown ? retryMs : batchMs, resolve))
     }

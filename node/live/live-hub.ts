@@ -5,6 +5,7 @@ import { durabilityOf, liveUnavailable } from './live-node.ts'
 import { isolatedView } from './state-copy.ts'
 import { presenceKey } from './live-server.ts'
 import { readEvents } from './event-feed.ts'
+import { RecordCache } from './record-cache.ts'
 import { RecordClient } from './record-client.ts'
 import { SharedValue } from './shared-value.ts'
 import { StateReplica } from './state-replica.ts'
@@ -68,7 +69,7 @@ export class LiveHub implements ChangeSources {
   constructor(node: HubNode) {
     this.#node = node
     this.#monitor = new ChangeMonitor(node)
-    this.#records = new RecordClient(node, this.#monitor)
+    this.#records = new RecordClient(node, this.#monitor, new RecordCache(node.queries))
     this.#replicas = new ReplicaPool(this.#monitor.clock, (entity) => this.#replicaOf(entity))
   }
 

@@ -11,7 +11,7 @@ import type { RecordRequest } from '../projections/committed-records.ts'
 export const presentMax = 1_000
 
 export type LiveRequest =
-  | { readonly type: 'changes'; readonly after: ChangeCursor | null }
+  | { readonly type: 'changes'; readonly after: ChangeCursor | null; readonly topics?: readonly string[] }
   | ({ readonly type: 'records' } & RecordRequest)
   | { readonly type: 'presence'; readonly path: string }
 
@@ -46,7 +46,7 @@ export class LiveServer {
   }
 
   async serve(request: LiveRequest): Promise<unknown> {
-    if (request.type === 'changes') return await this.#log.poll(request.after)
+    if (request.type === 'changes') return await this.#log.poll(request.after, request.topics)
     if (request.type === 'presence') return [...(this.#present.get(request.path) ?? [])]
     const [page] =
       (await readCommitted(durabilityOf(this.#node).journal, this.#node.cluster, [request])) ?? []

@@ -4,58 +4,27 @@ import { holdersOf, shardKey } from '../../runtime/cluster/state/replica-set.ts'
 import { ownerOf } from '../projections/committed-records.ts'
 import { thisNode } from './change-monitor.ts'
 import type { ChangeMonitor } from './change-monitor.ts'
+import type { RecordCache } from './record-cache.ts'
 import type { LiveNode } from './live-node.ts'
 import type { RecordPage, RecordRequest } from '../projections/committed-records.ts'
-
-/** Bytes of one type's records that a lone node keeps for reads. */
-const cachedBytesMost = 8_388_608
-const overheadBytes = 400
-
-/** The current records of some entities, which are valid until their type is written. */
-interface CachedType {
-  readonly end: number
-  readonly pages: Map<string, RecordPage>
-  bytes: number
-}
 
 export class RecordClient {
   readonly #node: LiveNode
   readonly #monitor: ChangeMonitor
   /** Reads that have not started yet, which any number of callers can share. */
   readonly #queued = new Map<string, Promise<RecordPage>>()
-  readonly #cached = new Map<string, CachedType>()
+  readonly #cache: RecordCache | undefined
 
-  constructor(node: LiveNode, monitor: ChangeMonitor) {
+  constructor(node: LiveNode, monitor: ChangeMonitor, cache?: RecordCache) {
+    this.#cache = cache
     this.#node = node
     this.#monitor = monitor
   }
 
   /** The page reflects every write that was acknowledged before the call. @throws {Fault} those of `readCommitted` */
-  async read(request: RecordRequest): Promise<RecordPage> {
-    const cache = this.#cacheFor(request)
-    const known = cache?.pages.get(request.path)
-    if (known !== undefined) return copyOf(known)
-    const page = await this.#readShared(request)
-    if (cache === undefined || cache.pages.has(request.path)) return page
-    cache.bytes += page.records.reduce(
-      (sum, { body }) => sum + body.byteLength + overheadBytes,
-      overheadBytes,
-    )
-    if (cache.bytes <= cachedBytesMost) cache.pages.set(request.path, copyOf(page))
-    return page
-  }
-
-  #cacheFor({ path, from }: RecordRequest): CachedType | undefined {
-    if (from !== 'snapshot' || this.#node.cluster !== undefined) return undefined
-    const { journal } = durabilityOf(this.#node)
-    const type = path.slice(0, path.indexOf('/'))
-    const end = journal.endOf?.(type) ?? Infinity
-    // A write that is under way will become visible without changing the end again.
-    if (end > journal.tip) return undefined
-    const cache = this.#cached.get(type)
-    if (cache?.end !== end || cache.bytes > cachedBytesMost)
-      this.#cached.set(type, { end, pages: new Map(), bytes: 0 })
-    return this.#cached.get(type)
+  read(request: RecordRequest): Promise<RecordPage> {
+    const read = (): Promise<RecordPage> => this.#readShared(request)
+    return (request.from === 'snapshot' ? this.#cache?.through(request.path, read) : undefined) ?? read()
   }
 
   #readShared(request: RecordRequest): Promise<RecordPage> {
@@ -89,13 +58,5 @@ export class RecordClient {
     const owner = ownerOf(cluster, path) ?? 0
     if (owner === 0) throw liveUnavailable(path, 'no running node has all its records')
     return await from(owner)
-  }
-}
-
-/** A decoded state may share the memory of its record. */
-function copyOf(page: RecordPage): RecordPage {
-  return {
-    ...page,
-    records: page.records.map((record) => Object.assign({}, record, { body: new Uint8Array(record.body) })),
   }
 }

@@ -3,31 +3,19 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Pool, TypeOverrides, types } from 'pg'
 import { Continuity } from './continuity.ts'
 import { databaseFault } from './database-faults.ts'
+import { lanes, LaneShare, pools } from './lanes.ts'
+import type { Lane, PoolName } from './lanes.ts'
 import type { Client, PoolClient, QueryConfig } from 'pg'
 import type { Fault } from '../../runtime/fault.ts'
 import type { StoreAddress } from './store-options.ts'
 
-/** Each kind of work has its own connections, so that a large read cannot delay a lease renewal. */
-const lanes = {
-  lease: { max: 1, query_timeout: 5_000 },
-  council: { max: 1, query_timeout: 15_000 },
-  // A renewal counts only once the log is read, so that read must not queue behind the commits of proposals.
-  councilRead: { max: 1, query_timeout: 15_000 },
-  // For untrusted nodes; opened on demand.
-  proxiedLease: { max: 2, query_timeout: 5_000 },
-  proxiedCouncil: { max: 1, query_timeout: 15_000 },
-  proxiedJournal: { max: 2, query_timeout: 30_000 },
-  write: { max: 1, query_timeout: 30_000 },
-  read: { max: 3, query_timeout: 30_000 },
-  // For queries on entities; opened on demand.
-  index: { max: 3, query_timeout: 60_000 },
-}
 const connectTimeoutMs = 5_000
 const retryDelayMs = 200
 const warnEveryMs = 10_000
 
-export type Lane = keyof typeof lanes
+export type { Lane } from './lanes.ts'
 export type Query = <Row>(sql: string, values?: unknown[]) => Promise<Row[]>
+type ClientTask<T> = (query: Query, client: PoolClient) => Promise<T>
 
 export interface QueryOptions {
   /** Default `read`. */
@@ -56,7 +44,8 @@ export class Database {
   readonly continuity: Continuity = new Continuity()
   /** Open connections, and whether each has passed the continuity check. */
   readonly #clients = new Map<PoolClient, boolean>()
-  readonly #pools = new Map<Lane, Pool>()
+  readonly #pools = new Map<PoolName, Pool>()
+  readonly #shares = new Map<Lane, LaneShare>()
   #warnedAtMs = -Infinity
   #closing: Promise<unknown> | undefined
 
@@ -110,17 +99,33 @@ export class Database {
     await this.#closing
   }
 
-  async #withClient<T>(lane: Lane, run: (query: Query) => Promise<T>, timeoutMsMin = 0): Promise<T> {
-    const client = await this.#pool(lane).connect()
-    const timeout = timeoutMsMin > lanes[lane].query_timeout && { query_timeout: timeoutMsMin }
-    const query: Query = (text, values = []) => this.#send(client, { text, values, ...timeout })
+  /** Whether a pooler is between this node and the server. It gives its clients process ids of its own. */
+  isPooled(): Promise<boolean> {
+    return this.#withClient('read', async (query, client) => {
+      const [row] = await query<{ pid: number }>('select pg_backend_pid() as pid')
+      return row?.pid !== (client as { processID?: number }).processID
+    })
+  }
+
+  #withClient<T>(lane: Lane, run: ClientTask<T>, timeoutMsMin = 0): Promise<T> {
+    const { pool, timeoutMs, share } = lanes[lane]
+    const task = (): Promise<T> => this.#withClientOf(pool, run, Math.max(timeoutMs, timeoutMsMin))
+    if (share === undefined) return task()
+    const limit = this.#shares.get(lane) ?? new LaneShare(share)
+    this.#shares.set(lane, limit)
+    return limit.run(task, connectTimeoutMs)
+  }
+
+  async #withClientOf<T>(pool: PoolName, run: ClientTask<T>, timeoutMs: number): Promise<T> {
+    const client = await this.#pool(pool).connect()
+    const query: Query = (text, values = []) => this.#send(client, { text, values, query_timeout: timeoutMs })
     let isHealthy = false
     try {
       if (this.#clients.get(client) !== true) {
         await this.continuity.verify(this.schema, query)
         this.#clients.set(client, true)
       }
-      const result = await run(query)
+      const result = await run(query, client)
       isHealthy = true
       return result
     } finally {
@@ -129,7 +134,7 @@ export class Database {
     }
   }
 
-  async #send<Row>(client: PoolClient, statement: QueryConfig): Promise<Row[]> {
+  async #send<Row>(client: PoolClient, statement: QueryConfig & { query_timeout: number }): Promise<Row[]> {
     if (this.continuity.loss !== undefined) throw this.continuity.loss
     // If its wait for a standby is cancelled, PostgreSQL reports success with only a warning.
     let isReplicated = true
@@ -154,17 +159,17 @@ export class Database {
     for (const client of this.#clients.keys()) (client as unknown as Client).connection.stream.destroy()
   }
 
-  #pool(lane: Lane): Pool {
+  #pool(name: PoolName): Pool {
     if (this.#closing !== undefined) throw new Error('the store is closed')
-    const existing = this.#pools.get(lane)
+    const existing = this.#pools.get(name)
     if (existing !== undefined) return existing
     const parsers = new TypeOverrides()
     parsers.setTypeParser(types.builtins.INT8, Number)
     const pool = new Pool({
-      ...lanes[lane],
-      connectionString: this.address.connectionString,
+      max: pools[name].connections,
+      connectionString: (pools[name].isForLeases && this.address.leaseUrl) ?? this.address.connectionString,
       connectionTimeoutMillis: connectTimeoutMs,
-      fallback_application_name: `troupe ${lane}`,
+      fallback_application_name: `troupe ${name}`,
       keepAlive: true,
       types: parsers,
     })
@@ -176,7 +181,7 @@ export class Database {
         false,
       ),
     )
-    this.#pools.set(lane, pool)
+    this.#pools.set(name, pool)
     return pool
   }
 

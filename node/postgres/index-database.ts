@@ -1,5 +1,14 @@
 // Keeps the cluster's indexes in tables of the store.
-import type { Change, ChangePage, IndexDatabase, SqlValue, Upsert } from '../queries/index-database.ts'
+import { PostgresRecordTail } from './record-tail.ts'
+import type { SafeTip } from './record-tail.ts'
+import type {
+  Change,
+  ChangePage,
+  IndexDatabase,
+  RecordTail,
+  SqlValue,
+  Upsert,
+} from '../queries/index-database.ts'
 import type { Database } from './database.ts'
 
 const positionsAtOnce = 20_000
@@ -45,6 +54,18 @@ export class PostgresIndexDatabase implements IndexDatabase {
       [from, next, `${type}/`],
     )
     return { changes: rows.map(({ id, seq, position }): Change => [id, seq, position]), next }
+  }
+
+  async changedTypes(from: number, to: number): Promise<ReadonlySet<string>> {
+    const rows = await this.all<{ type: string }>(
+      `select distinct split_part(id, '/', 1) as type from ${this.prefix}records where position >= $1 and position < $2`,
+      [from, to],
+    )
+    return new Set(rows.map(({ type }) => type))
+  }
+
+  openTail(journal: SafeTip): RecordTail {
+    return new PostgresRecordTail(this.#database, journal)
   }
 
   async scrub(): Promise<void> {

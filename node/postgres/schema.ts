@@ -3,6 +3,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { earlierMsDefault } from '../trust/authority.ts'
 import { renewalSchema } from './council/renewal-schema.ts'
 import { Database } from './database.ts'
+import { recordTailFunction } from './schema-record-tail.ts'
 import { schemaV1 } from './schema-v1.ts'
 import { parseStoreUrl } from './store-options.ts'
 
@@ -21,6 +22,7 @@ export const migrations: readonly Migration[] = [
   { sql: 'alter table obsolete replica identity full;' },
   { sql: `create index on records using gin (tags) with (fastupdate = off) where id like '%/keys$%';` },
   { sql: renewalSchema },
+  { sql: recordTailFunction },
 ]
 
 /** Applied migrations. Every build compares itself with the first table only. */

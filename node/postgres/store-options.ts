@@ -18,7 +18,7 @@ export interface StoreOptions extends Pick<
   ClusterOptions,
   'listen' | 'announce' | 'tunnels' | 'labels' | 'mesh' | 'packetFilter'
 > {
-  /** A `postgres://` URL. Besides the parameters of `pg`, it may have `schema` (default `troupe`) and `lease_ms`. */
+  /** A `postgres://` URL. Besides the parameters of `pg`, it may have `schema` (default `troupe`), `lease_ms` and `lease_url`. */
   readonly url: string
   /** The same on all nodes. Default: `TROUPE_CLUSTER_SECRET`, or the file that `TROUPE_CLUSTER_SECRET_FILE` names. */
   readonly secret?: string | undefined
@@ -31,6 +31,8 @@ export interface StoreAddress {
   readonly label: string
   readonly schema: string
   readonly leaseMs: number
+  /** Secret. A direct URL of the same database, so that a busy pooler cannot delay lease renewals. */
+  readonly leaseUrl?: string
 }
 
 /** @throws {Fault} `store-invalid`, which never quotes the URL */
@@ -47,7 +49,16 @@ export function parseStoreUrl(text: unknown): StoreAddress {
   const leaseMs = Number(url.searchParams.get('lease_ms') ?? storeLeaseMsDefault)
   if (!Number.isInteger(leaseMs) || leaseMs < storeLeaseMsMin || leaseMs > storeLeaseMsMax)
     throw invalidUrl(`its lease_ms must be from ${storeLeaseMsMin} to ${storeLeaseMsMax}`)
-  return { connectionString: url.href, label: `${url.host}${url.pathname}`, schema, leaseMs }
+  const leaseUrl = url.searchParams.get('lease_url')
+  if (leaseUrl !== null && !/^postgres(ql)?:\/\//.test(URL.parse(leaseUrl)?.href ?? ''))
+    throw invalidUrl('its lease_url must be a percent-encoded postgres:// URL')
+  return {
+    connectionString: url.href,
+    label: `${url.host}${url.pathname}`,
+    schema,
+    leaseMs,
+    ...(leaseUrl !== null && { leaseUrl }),
+  }
 }
 
 /** @throws {Fault} `cluster-secret-invalid` */

@@ -1,6 +1,7 @@
 // Opens the PostgreSQL store of a node.
 import { randomBytes } from 'node:crypto'
 import { openClusterKeys } from './cluster-keys.ts'
+import { checkLeaseUrl } from './connection-checks.ts'
 import { PostgresIndexDatabase } from './index-database.ts'
 import { PostgresJournal } from './journal/postgres-journal.ts'
 import { checkClock, openDatabase } from './schema.ts'
@@ -35,6 +36,7 @@ export async function openStore(store: string | StoreOptions, nodeOptions: NodeO
   try {
     await checkClock(database)
     const keys = await openClusterKeys(database, secret)
+    await checkLeaseUrl(database)
     // Reports missing privileges now, instead of at the first write.
     await database.query(
       `select from ${database.schema}.claim('[]', '[]'), ${database.schema}.heartbeat(0, 0, '{}')`,

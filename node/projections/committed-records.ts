@@ -94,6 +94,12 @@ async function readPage(
   { path, from }: RecordRequest,
   budget: { bytes: number },
 ): Promise<RecordPage> {
+  const last = from === 'snapshot' ? await journal.last?.(path) : undefined
+  if (last !== undefined && last.kind !== 'commit') {
+    const seq = last.seq % numberingSpan
+    budget.bytes -= last.body.byteLength
+    return { lastSeq: seq, records: [{ ...last, seq }] }
+  }
   const head = await journal.head(path)
   if (head === undefined) return { lastSeq: 0, records: [] }
   const offset = head.seq - (head.seq % numberingSpan)

@@ -2,6 +2,7 @@
 import { decodeKey } from '../../runtime/entity-key.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { indexSignature, initialFields } from './index-signature.ts'
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { tablePrefix } from './index-table.ts'
 import { indexFieldsMax } from './query-sql.ts'
@@ -17,7 +18,9 @@ import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Durability } from '../../runtime/durable/durable-context.ts'
 import type { IndexDatabase } from './index-database.ts'
 import type { IndexFields, IndexUpdate } from '../../runtime/contracts/query.ts'
-import type { Found, IndexRow, IndexTable } from './index-table.ts'
+import type { Found } from './find-matches.ts'
+import type { EntityWrite } from './freshness/change-follower.ts'
+import type { IndexRow, IndexTable } from './index-table.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 
 const readAttempts = 3
@@ -102,7 +105,7 @@ export class EntityIndex {
     try {
       return await task(this.#table ?? (await this.#mutex.run(() => this.#open())))
     } catch (error) {
-      if (!Fault.is(error) || !error.code.startsWith('query-')) this.#table = undefined
+      if (!Fault.is(error) || !hasTrait(error, 'lasting')) this.#table = undefined
       throw error
     }
   }
@@ -110,7 +113,7 @@ export class EntityIndex {
   flush(): Promise<void> {
     return this.#exclusively(async (table) => {
       await this.#flush(table)
-      await this.#savePosition(table)
+      if (!this.#deps.database.isShared) await this.#savePosition(table)
     })
   }
 
@@ -126,6 +129,7 @@ export class EntityIndex {
       await this.#flush(table)
       if (!(await this.#markChanges(table, position)) || !(await this.#markStored(table))) return false
       if (isBackground) await this.#savePosition(table)
+      if (isBackground && this.#deps.database.isShared) table.forgetTypes()
       if (this.#isClean) return true
       if (!(await this.#rebuildSome(table, shards, position))) return false
       const dirty = await table.dirty(shards, position, replayedAtOnce)
@@ -136,9 +140,47 @@ export class EntityIndex {
     })
   }
 
-  backlog(shards: readonly number[], position: number): Promise<Backlog> {
+  /**
+   * On a shared store, makes sure that the table has these writes, whichever node has made them.
+   * @returns false if one cannot be indexed, which `advance` then records and reports
+   */
+  store(writes: readonly EntityWrite[]): Promise<boolean> {
+    const isMissing = ({ path, seq }: EntityWrite): boolean => seq > (this.#stored.get(path) ?? 0)
+    if (!writes.some(isMissing)) return Promise.resolve(true)
+    return this.#exclusively(async (table) => {
+      if (writes.some((write) => isMissing(write) && this.#updates.has(write.path))) await this.#flush(table)
+      if (this.#stored.size > updatesMax) this.#stored.clear()
+      const found = await table.rowsOf(writes.filter(isMissing).map(({ path }) => path))
+      for (const { id, seq, dirty } of found.values()) if (dirty >= 0) this.#stored.set(id, seq)
+      const outcomes = await Promise.allSettled(
+        writes
+          .filter(isMissing)
+          .map(async ({ path, seq, fields }) =>
+            fields === undefined
+              ? await this.#replayedRow(table, path, 0)
+              : await this.#rowWithColumns(table, [path, seq, fields], 0),
+          ),
+      )
+      const rows = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? outcome.value : []))
+      await table.put(rows, found)
+      for (const { id, seq } of rows) this.#stored.set(id, seq)
+      return rows.length === outcomes.length && found.values().every(({ dirty }) => dirty >= 0)
+    })
+  }
+
+  /** Moves over a range of the journal that has no record of this type. */
+  passOver(from: number, to: number): boolean {
+    if (this.#table === undefined || this.#position < from) return false
+    this.#position = Math.max(this.#position, to)
+    return true
+  }
+
+  /** @param paths counts only these entities */
+  backlog(shards: readonly number[], position: number, paths?: readonly string[]): Promise<Backlog> {
     return this.withTable(async (table) => ({
-      ...(this.#isClean ? { waiting: 0, failed: 0, problem: null } : await table.backlog(shards, position)),
+      ...(this.#isClean
+        ? { waiting: 0, failed: 0, problem: null }
+        : await table.backlog(shards, position, paths)),
       isListing: !this.#isListed || this.#position < position,
     }))
   }
@@ -227,8 +269,10 @@ export class EntityIndex {
   /** @returns whether all records before the position are marked */
   async #markChanges(table: IndexTable, position: number): Promise<boolean> {
     const { database } = this.#deps
-    if (this.#position < position && (database.isShared || this.#position === 0))
-      this.#position = this.#savedPosition = (await table.progress()).position
+    if (this.#position < position && (database.isShared || this.#position === 0)) {
+      this.#savedPosition = (await table.progress()).position
+      this.#position = Math.max(this.#position, this.#savedPosition)
+    }
     if (this.#position >= position) return true
     const { changes, next } = await database.changes(this.definition.name, this.#position, position)
     // Updates that have arrived meanwhile save replaying their entities.
@@ -241,7 +285,8 @@ export class EntityIndex {
     for (const [id, seq] of changes) if (seq >= (this.#stored.get(id) ?? Infinity)) this.#stored.delete(id)
     if (next >= this.#deps.durability.journal.tip) this.#stored.clear()
     this.#position = next
-    if (database.isShared || missed.length > 0) await this.#savePosition(table)
+    // On a shared store, queries would contend for that row.
+    if (!database.isShared && missed.length > 0) await this.#savePosition(table)
     return next >= position
   }
 
@@ -301,23 +346,35 @@ export class EntityIndex {
   ): Promise<IndexRow[]> {
     const { definition } = this
     try {
-      const { seq, hasData, state } = await this.#storedState(id, head)
-      const fields = hasData ? indexFieldsOf(definition, state) : null
-      const names = comparedFields(this.definition, fields)
-      if (names.some((name) => !table.fields.has(name))) await this.#addColumns(table, names)
-      return [this.#rowOf(id, seq, fields, asOf)]
+      return [await this.#replayedRow(table, id, asOf, head)]
     } catch (error) {
-      if (Fault.is(error) && /^(store-|journal-(?!damaged)|index-|disk-)/.test(error.code)) throw error
+      if (Fault.is(error) && hasTrait(error, 'storage')) throw error
       const problem = `"${id}" cannot be indexed: ${describeThrown(error).message}`
         .toWellFormed()
         .replaceAll('\0', '')
-      const isDefinitionWrong = Fault.is(error) && /^definition-(differs|invalid)$/.test(error.code)
+      const isDefinitionWrong =
+        Fault.is(error) && (error.code === 'definition-differs' || error.code === 'definition-invalid')
       await table.fail(id, wanted, problem, isDefinitionWrong ? definition.version : undefined)
       this.forgetResults()
       if (this.#problemsLogged++ < problemsLogged)
         this.#deps.warn(`Queries on "${definition.name}" are incomplete: ${problem}`)
       return []
     }
+  }
+
+  async #replayedRow(table: IndexTable, id: string, asOf: number, head?: JournalHead): Promise<IndexRow> {
+    const { seq, hasData, state } = await this.#storedState(id, head)
+    return await this.#rowWithColumns(
+      table,
+      [id, seq, hasData ? indexFieldsOf(this.definition, state) : null],
+      asOf,
+    )
+  }
+
+  async #rowWithColumns(table: IndexTable, [id, seq, fields]: IndexUpdate, asOf: number): Promise<IndexRow> {
+    const names = comparedFields(this.definition, fields)
+    if (names.some((name) => !table.fields.has(name))) await this.#addColumns(table, names)
+    return this.#rowOf(id, seq, fields, asOf)
   }
 
   async #storedState(id: string, head?: JournalHead): Promise<Replay> {

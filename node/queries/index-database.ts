@@ -1,4 +1,6 @@
 // What indexes need from SQLite or PostgreSQL.
+import type { Journal } from '../../runtime/contracts/journal.ts'
+import type { ChangedRecord } from './freshness/record-writes.ts'
 
 export type SqlValue = string | number | Uint8Array | null
 export type ColumnType = 'text' | 'bigint' | 'bytea'
@@ -20,6 +22,15 @@ export interface ChangePage {
   readonly next: number
 }
 
+/** A reader at the end of a shared store's records. */
+export interface RecordTail {
+  /**
+   * The records of these types that any node has committed since the last call, or `skipped` if there were too many
+   * to read. Calls must not overlap.
+   */
+  read(types: readonly string[]): Promise<readonly ChangedRecord[] | 'skipped'>
+}
+
 export interface IndexDatabase {
   /** Whether all nodes use the same tables. */
   readonly isShared: boolean
@@ -33,6 +44,10 @@ export interface IndexDatabase {
   upsert(upsert: Upsert): Promise<void>
   /** The changes to one type's paths from a position on, as far as one call reads but at most up to `to`. */
   changes(type: string, from: number, to: number): Promise<ChangePage>
+  /** On a shared store: the types that have records in a range of positions. */
+  changedTypes?(from: number, to: number): Promise<ReadonlySet<string>>
+  /** On a shared store: starts at the journal's tip. */
+  openTail?(journal: Pick<Journal, 'tip' | 'refreshTip'>): RecordTail
   /** Removes overwritten values from the files. */
   scrub(): Promise<void>
   close(): Promise<void>

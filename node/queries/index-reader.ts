@@ -6,13 +6,25 @@ import { missingKey, typeOfKey } from './sort-key.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { shardCount } from '../../runtime/cluster/placement/shard-of.ts'
 import { usedFields } from './query-plan.ts'
+import { MatchFinder } from './find-matches.ts'
+import { resultKey } from './result-cache.ts'
+import { UnstoredWrites } from './freshness/unstored-writes.ts'
 import type { Backlog, EntityIndex, EntityIndexDeps } from './entity-index.ts'
-import type { Found, IndexTable } from './index-table.ts'
+import type { FaultCode } from '../../runtime/faults/fault-table.ts'
+import type { Found } from './find-matches.ts'
+import type { IndexTable } from './index-table.ts'
 import type { QueryPlan } from './query-plan.ts'
 
 /** Bytes of index fields in one page of a query. */
 export const queryBytesMax = 4_194_304
 const retryMs = 50
+/** Another attempt would fail in the same way. */
+const finalCodes: ReadonlySet<string> = new Set<FaultCode>([
+  'query-invalid',
+  'query-too-large',
+  'journal-closed',
+  'store-denied',
+])
 
 /** A node's part of a result. */
 export interface Matches extends Found {
@@ -28,6 +40,8 @@ export interface Matches extends Found {
 
 export class IndexReader {
   readonly index: EntityIndex
+  /** Used on a shared store. */
+  readonly unstored: UnstoredWrites = new UnstoredWrites()
   readonly #deps: EntityIndexDeps
   /** The last time that the index was found complete. */
   #checked: { shards: string; position: number; atMs: number; table: IndexTable } | undefined = undefined
@@ -48,36 +62,59 @@ export class IndexReader {
     return Math.min(journal.tip, journal.endOf?.(this.index.definition.name) ?? Infinity)
   }
 
-  /** @throws {Fault} `query-too-large`, and those of the database */
-  async read(plan: QueryPlan, shards: readonly number[]): Promise<Matches> {
+  /**
+   * @param isChecked on a shared store: `unstored` has been told of all writes that the query must see
+   * @throws {Fault} `query-too-large`, and those of the database
+   */
+  async read(plan: QueryPlan, shards: readonly number[], isChecked = false): Promise<Matches> {
     const { clock } = this.#deps
     for (const untilMs = clock.now() + plan.timeoutMs; ;) {
       try {
-        return await this.index.withTable((table) => this.#read(table, plan, shards, untilMs))
+        const read = async (table: IndexTable): Promise<Matches> => {
+          const isComplete =
+            isChecked && (await this.unstored.store(table, plan.paths, (writes) => this.index.store(writes)))
+          const backlog = isComplete ? null : await this.#backlogOf(table, plan, shards, untilMs)
+          return await this.#find(table, plan, shards, backlog)
+        }
+        const matches = await this.index.withTable(read)
+        if (matches.isProvisional !== true || matches.backlog !== null) return matches
+        // A full catch-up computes the row that lacks its items.
+        this.unstored.reset()
+        this.#checked = undefined
+        return await this.index.withTable(read)
       } catch (error) {
         // Nodes that create the same table at the same time, for example, fail each other's statements.
-        if (clock.now() >= untilMs || (Fault.is(error) && /^query-|-(closed|denied)$/.test(error.code)))
-          throw error
+        if (clock.now() >= untilMs || (Fault.is(error) && finalCodes.has(error.code))) throw error
         await pause(clock, retryMs)
       }
     }
   }
 
-  async #read(
+  /** What the table still lacks of the query's entities after a full catch-up. */
+  async #backlogOf(
     table: IndexTable,
     plan: QueryPlan,
     shards: readonly number[],
     untilMs: number,
-  ): Promise<Matches> {
+  ): Promise<Backlog | null> {
     let backlog = await this.#catchUp(table, plan, shards, untilMs)
     if (backlog?.isUnusable === true && (await table.retryFailedBefore(this.index.definition.version)))
       backlog = await this.#catchUp(table, plan, shards, untilMs)
+    return backlog
+  }
+
+  async #find(
+    table: IndexTable,
+    plan: QueryPlan,
+    shards: readonly number[],
+    backlog: Backlog | null,
+  ): Promise<Matches> {
     if (usedFields(plan).some((field) => !table.fields.has(field))) await table.loadFields()
     const fields = [...table.fields.keys()]
     if (!isCaughtUp(backlog) && !plan.allowIncomplete) return { rows: [], total: 0, fields, backlog }
-    const find = (): Promise<Found> => table.find(plan, shards)
+    const find = (): Promise<Found> => new MatchFinder(this.#deps.database, table, plan, shards).find()
     const found = await ((backlog === null
-      ? this.index.results?.through(plan, keyOf(shards), find)
+      ? this.index.results?.through(resultKey(plan, keyOf(shards)), plan, find)
       : undefined) ?? find())
     const isEmpty = found.rows.length + found.total + (found.tallies?.length ?? 0) === 0
     const types: string[][] = []
@@ -95,7 +132,7 @@ export class IndexReader {
 
   async #catchUp(
     table: IndexTable,
-    { staleMs, allowIncomplete }: QueryPlan,
+    { staleMs, allowIncomplete, paths }: QueryPlan,
     shards: readonly number[],
     untilMs: number,
   ): Promise<Backlog | null> {
@@ -104,6 +141,7 @@ export class IndexReader {
     const checked = this.#checked?.shards === key && this.#checked.table === table ? this.#checked : undefined
     if (checked !== undefined && atMs - checked.atMs < staleMs) return null
     const { journal } = durability
+    const foundComplete = this.unstored.beginCatchUp(table)
     if (journal.refreshTip !== undefined) await journal.refreshTip()
     const position = this.#lastPosition
     if (checked === undefined || checked.position < position) {
@@ -113,15 +151,20 @@ export class IndexReader {
         isDone = (await this.index.backlog(shards, position)).hasOldRows === true
       while (!isDone && clock.now() < untilMs) isDone = await this.index.advance(shards, position)
       const backlog = await this.index.backlog(shards, position)
-      if (backlog.waiting > 0 || backlog.isListing) return backlog
+      if (backlog.isListing || (backlog.waiting > 0 && paths === undefined)) return backlog
+      if (backlog.waiting > 0) {
+        const own = await this.index.backlog(shards, position, paths)
+        return own.waiting > 0 ? own : null
+      }
     }
+    foundComplete()
     this.#checked = { shards: key, position, atMs, table }
     return null
   }
 }
 
 function keyOf(shards: readonly number[]): string {
-  return shards.length === shardCount ? 'all' : shards.join()
+  return shards.length === shardCount ? 'all' : String.fromCharCode(...shards)
 }
 
 export function queryTooLarge(type: string, problem: string): Fault {

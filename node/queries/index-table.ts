@@ -1,15 +1,11 @@
 // The SQL table of one index: a row for each stored entity, with a column and an SQL index for each field.
 import { missingKey, sortKey, typeOfKey } from './sort-key.ts'
 import { shardCount, shardOf } from '../../runtime/cluster/placement/shard-of.ts'
-import { allTallies } from './aggregates.ts'
 import { itemsOf, wordsPlace } from './index-items.ts'
-import { columnOf, indexFieldsMax, QuerySql } from './query-sql.ts'
-import { isAggregate } from './query-plan.ts'
-import type { Tally } from './aggregates.ts'
+import { columnOf, indexFieldsMax } from './query-sql.ts'
 import type { TableLayout } from './index-items.ts'
 import type { Change, IndexDatabase, Upsert } from './index-database.ts'
 import type { IndexFields } from '../../runtime/contracts/query.ts'
-import type { Place, QueryPlan } from './query-plan.ts'
 
 /** The `dirty` of an entity that cannot be indexed. If that is the fault of a definition, its version is subtracted. */
 const failed = -1
@@ -30,22 +26,11 @@ export interface IndexRow {
   readonly asOf: number
 }
 
-export interface FoundRow extends Place {
-  readonly data: Uint8Array
-}
-
 /** A row before a write. */
 export interface StoredRow extends Pick<IndexRow, 'id' | 'seq' | 'data'> {
   readonly dirty: number
   readonly stamp: number
   readonly digest: string | null
-}
-
-export interface Found {
-  /** One more than the limit, if there is one. */
-  readonly rows: readonly FoundRow[]
-  readonly total: number
-  readonly tallies?: readonly Tally[] | undefined
 }
 
 interface Lag {
@@ -184,9 +169,11 @@ export class IndexTable implements TableLayout {
       const isKept = items.digest !== null && before?.digest === items.digest
       // Without a digest, a row that a rebuild has copied may have items too.
       const mayHaveOthers =
-        stored === undefined ||
-        this.#database.isShared ||
-        (before !== undefined && (before.digest !== null || before.seq === 0))
+        before?.seq === 0 ||
+        (row.seq > 1 &&
+          (stored === undefined ||
+            this.#database.isShared ||
+            (before !== undefined && before.digest !== null)))
       return { row, items, isKept, mayHaveOthers, stamp: isKept ? before.stamp : row.seq }
     })
     const changed = entries.filter(({ isKept }) => !isKept)
@@ -373,33 +360,25 @@ export class IndexTable implements TableLayout {
     return this.#database.all(sql, [id])
   }
 
-  async backlog(shards: readonly number[], position: number): Promise<Lag> {
+  /** @param paths counts only these entities */
+  async backlog(shards: readonly number[], position: number, paths?: readonly string[]): Promise<Lag> {
+    const ofPaths =
+      paths === undefined ? '' : `and id in (${paths.map((_, index) => `$${index + 2}`).join() || 'null'})`
     const sql = `select count(*) as waiting, count(problem) as failed, min(problem) as problem, min(dirty) as least,
       count(case when seq = 0 and data is not null then 1 end) as seeded
-      from ${this.table} where ${dirtyIn(shards)} and dirty < $1`
-    const [row] = await this.#database.all<Lag & { least: number; seeded: number }>(sql, [position])
+      from ${this.table} where ${dirtyIn(shards)} and dirty < $1 ${ofPaths}`
+    const [row] = await this.#database.all<Lag & { least: number; seeded: number }>(sql, [
+      position,
+      ...(paths ?? []),
+    ])
     if (row === undefined || row.waiting === 0) return { waiting: 0, failed: 0, problem: null }
     const { least, seeded, ...lag } = row
     return { ...lag, isUnusable: least < failed, hasOldRows: seeded > 0 }
   }
 
-  /** @throws {Fault} `query-too-large` */
-  async find(plan: QueryPlan, shards: readonly number[]): Promise<Found> {
-    const database = this.#database
-    const sql = (): QuerySql => new QuerySql(this, plan, shards)
-    const [rows, [counted], tallies] = await Promise.all([
-      plan.limit === 0 ? [] : database.all<FoundRow>(...sql().rows()),
-      plan.count ? database.all<{ total: number }>(...sql().count()) : [],
-      isAggregate(plan) ? database.all<Tally>(...sql().tallies(false)).then(allTallies) : undefined,
-    ])
-    const scalars = tallies?.filter(({ group = missingKey }) => typeOfKey(group) !== 'list')
-    const members =
-      scalars?.length === tallies?.length ? [] : allTallies(await database.all<Tally>(...sql().tallies(true)))
-    return {
-      rows: plan.orderBy === null ? rows.map(({ id, data }) => ({ id, data, sort: missingKey })) : rows,
-      total: counted?.total ?? 0,
-      tallies: scalars?.concat(members),
-    }
+  /** On a shared store, other nodes may have written values of other types. */
+  forgetTypes(): void {
+    this.#onlyTypes.clear()
   }
 
   holdsOnly(field: string, type: string): boolean {
@@ -422,8 +401,7 @@ export class IndexTable implements TableLayout {
       ),
     )
     const types = ends.flat().map(({ value }) => typeOfKey(value) ?? 'other')
-    if (!this.#database.isShared && types[0] !== undefined && types[0] === types[1])
-      this.#onlyTypes.set(field, types[0])
+    if (types[0] !== undefined && types[0] === types[1]) this.#onlyTypes.set(field, types[0])
     return types
   }
 

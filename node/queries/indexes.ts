@@ -12,8 +12,12 @@ import type { IndexUpdate } from '../../runtime/contracts/query.ts'
 
 /** Long enough that a busy entity is stored once for many writes. A query does not wait for it. */
 const roundMs = 1_000
-/** Until then, queries on other nodes must replay what this node has written. */
-const sharedFlushMs = 20
+/** Until then, a query that needs the table stores the rows itself. */
+const sharedFlushMs = 100
+/** Between rounds on a shared store while no indexed type changes. */
+const quietRoundMs = 5_000
+/** An unchanged index on a shared store still gets a full round this often, which also shows that its table is in use. */
+const fullRoundMs = 60_000
 const retryMs = 5_000
 const progressMs = 5_000
 
@@ -26,7 +30,7 @@ export interface IndexesDeps extends EntityIndexDeps {
 export class Indexes {
   readonly #deps: IndexesDeps
   readonly #readers = new Map<string, IndexReader>()
-  readonly #unsubscribe: () => void
+  readonly #unsubscribe: (() => void) | undefined
   /** The tip at the last round. Work stops there, so that actors have had time to send their updates. */
   #position: number
   #round: Alarm | undefined = undefined
@@ -35,11 +39,17 @@ export class Indexes {
   #isClosed = false
   /** When each index that is behind has last reported its progress. */
   readonly #reportedMs = new Map<EntityIndex, number>()
+  /** When a full round last left nothing to do for an index. Absent if the last one did not. */
+  readonly #finishedMs = new Map<EntityIndex, number>()
+  /** Where the last round's work stopped. */
+  #passedPosition: number
 
   constructor(deps: IndexesDeps) {
     this.#deps = deps
-    this.#position = deps.durability.journal.tip
-    this.#unsubscribe = deps.durability.journal.onTip(() => this.#schedule(roundMs))
+    this.#position = this.#passedPosition = deps.durability.journal.tip
+    // The tip of a shared store moves with the writes of all nodes and types.
+    if (!deps.database.isShared)
+      this.#unsubscribe = deps.durability.journal.onTip(() => this.#schedule(roundMs))
   }
 
   get database(): IndexesDeps['database'] {
@@ -52,6 +62,10 @@ export class Indexes {
     if (known !== undefined) return known
     const reader = new IndexReader(new EntityIndex(definition, this.#deps), this.#deps)
     this.#readers.set(definition.name, reader)
+    if (this.#deps.database.isShared && this.#running === undefined) {
+      this.#round?.cancel()
+      this.#round = undefined
+    }
     this.#schedule(0)
     return reader
   }
@@ -102,7 +116,7 @@ export class Indexes {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#unsubscribe()
+    this.#unsubscribe?.()
     this.#round?.cancel()
     this.#flush?.cancel()
     await this.#running
@@ -122,21 +136,48 @@ export class Indexes {
     const position = this.#position
     this.#position = journal.tip
     const { size } = this.#readers
-    let delayMs = Infinity
-    for (const { index } of this.#readers.values()) {
+    const due = await this.#dueIndexes(position)
+    const { isShared } = this.#deps.database
+    let delayMs = isShared ? (due.length > 0 ? roundMs : quietRoundMs) : Infinity
+    for (const index of due) {
       try {
-        if (!this.#isClosed) delayMs = Math.min(delayMs, await this.#advance(index, position))
+        if (this.#isClosed) break
+        this.#finishedMs.delete(index)
+        const nextMs = await this.#advance(index, position)
+        if (nextMs === Infinity) this.#finishedMs.set(index, this.#deps.clock.now())
+        delayMs = Math.min(delayMs, nextMs)
       } catch (error) {
         if (!this.#isClosed)
           this.#deps.warn(
             `Cannot update the index of "${index.definition.name}": ${describeThrown(error).message}`,
           )
-        delayMs = Math.min(delayMs, retryMs)
+        if (delayMs > 0) delayMs = isShared ? retryMs : Math.min(delayMs, retryMs)
       }
     }
-    this.#round = undefined
-    if (delayMs === Infinity && (position < journal.tip || size < this.#readers.size)) delayMs = roundMs
+    this.#round = this.#running = undefined
+    if (delayMs === Infinity && position < journal.tip) delayMs = roundMs
+    if (size < this.#readers.size) delayMs = Math.min(delayMs, roundMs)
     if (delayMs !== Infinity) this.#schedule(delayMs)
+  }
+
+  /** On a shared store, one statement finds the types that have changed, and the others need none. */
+  async #dueIndexes(position: number): Promise<EntityIndex[]> {
+    const { database, clock, durability } = this.#deps
+    const all = Array.from(this.#readers.values(), ({ index }) => index)
+    if (database.changedTypes === undefined) return all
+    const from = this.#passedPosition
+    this.#passedPosition = position
+    // The work on each index reports a failure that lasts.
+    const changed =
+      from < position ? await database.changedTypes(from, position).catch(() => undefined) : new Set()
+    const due = all.filter((index) => {
+      const finishedMs = this.#finishedMs.get(index)
+      const isRecent = finishedMs !== undefined && clock.now() - finishedMs < fullRoundMs
+      return !(isRecent && changed?.has(index.definition.name) === false && index.passOver(from, position))
+    })
+    // Not awaited, because it lasts as long as an outage.
+    if (due.length > 0) durability.journal.refreshTip?.().catch(() => undefined)
+    return due
   }
 
   async #advanceReporting(index: EntityIndex, shards: readonly number[], position: number): Promise<boolean> {

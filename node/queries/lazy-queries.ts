@@ -8,7 +8,9 @@ import type { QueryAccess } from './queries.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Indexer, IndexUpdate, Query, QueryResult } from '../../runtime/contracts/query.ts'
-import type { NodeQueries, NodeQueriesDeps, ShardQuery } from './node-queries.ts'
+import type { NodeQueries, NodeQueriesDeps } from './node-queries.ts'
+import type { ShardQuery, TenureQuery } from './owner-queries.ts'
+import type { WritesRequest } from './freshness/owner-follower.ts'
 
 export class LazyQueries implements Indexer {
   /** Set by the test kit, because an import takes real time that a simulated clock cannot wait for. */
@@ -29,15 +31,23 @@ export class LazyQueries implements Indexer {
   }
 
   serve({ peerRpc }: Cluster): void {
-    const read = async (request: unknown): Promise<unknown> =>
-      (await this.#load()).readOwn(request as ShardQuery)
-    peerRpc.extraMethods.set('query', rpcMethod('trusted', anyInput, read))
-    const walk = async (request: unknown): Promise<unknown> =>
-      (await this.#load()).walk.ownPage(request as ShardWalk)
-    peerRpc.extraMethods.set('walk', rpcMethod('trusted', anyInput, walk))
-    const changedPaths = async (request: unknown): Promise<unknown> =>
-      (await this.#load()).changes.ownPaths(request as ChangedPathsRequest)
-    peerRpc.extraMethods.set('changedPaths', rpcMethod('trusted', anyInput, changedPaths))
+    const methods: Readonly<Record<string, (queries: NodeQueries, request: never) => unknown>> = {
+      query: (queries, request: ShardQuery) => queries.readOwn(request),
+      tenureQuery: (queries, request: TenureQuery) => queries.owners()?.readTenure(request) ?? null,
+      writes: (queries, request: WritesRequest) => queries.owners()?.follower.ownWrites(request) ?? null,
+      walk: ({ walk }, request: ShardWalk) => walk.ownPage(request),
+      changedPaths: ({ changes }, request: ChangedPathsRequest) => changes.ownPaths(request),
+    }
+    for (const [name, method] of Object.entries(methods)) {
+      const serve = async (request: unknown): Promise<unknown> =>
+        await method(this.#loaded ?? (await this.#load()), request as never)
+      peerRpc.extraMethods.set(name, rpcMethod('trusted', anyInput, serve))
+    }
+  }
+
+  /** What a cache of entities needs to learn of writes. */
+  following(): Promise<Pick<NodeQueries, 'followed' | 'follower'>> {
+    return this.#load()
   }
 
   /** See `EntityChanges.since`. */
@@ -97,10 +107,11 @@ export class LazyQueries implements Indexer {
   }
 
   #load(): Promise<NodeQueries> {
+    if (this.#loading !== undefined) return this.#loading
     const { preloaded } = LazyQueries
     const loading =
       preloaded === undefined ? import('./node-queries.ts') : Promise.resolve({ NodeQueries: preloaded })
-    this.#loading ??= loading.then(({ NodeQueries: Loaded }) => (this.#loaded = new Loaded(this.#deps())))
+    this.#loading = loading.then(({ NodeQueries: Loaded }) => (this.#loaded = new Loaded(this.#deps())))
     return this.#loading
   }
 }

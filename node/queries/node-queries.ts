@@ -5,14 +5,26 @@ import { Indexes } from './indexes.ts'
 import { BodyCodec } from '../journal/commit-codec.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { allShards, servesShard, shardOwners, whileServing } from './shard-owners.ts'
+import { allShards, servesShard } from './shard-owners.ts'
 import { EntityChanges } from './entity-changes.ts'
 import { EntityWalk } from './entity-walk.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
-import { runQuery } from './queries.ts'
+import { isConclusive, runQuery } from './queries.ts'
 import { SqliteDatabase } from './sqlite/sqlite-database.ts'
 import { hasWords, isAggregate, queryInvalid, usedFields } from './query-plan.ts'
 import { copyResult, queryText } from './query-text.ts'
+import { entityPath } from '../../runtime/entity-key.ts'
+import { FollowedTypes } from './freshness/change-follower.ts'
+import { ClusterCache, clusterResult } from './freshness/cluster-cache.ts'
+import { LoneFollower } from './freshness/lone-follower.ts'
+import { OwnerFollower } from './freshness/owner-follower.ts'
+import { StoreFollower } from './freshness/store-follower.ts'
+import { OwnerQueries } from './owner-queries.ts'
+import { resultKey } from './result-cache.ts'
+import type { ChangeFollower } from './freshness/change-follower.ts'
+import type { ClusterResult } from './freshness/cluster-cache.ts'
+import type { RecordDecoder } from './freshness/record-writes.ts'
+import type { ShardQuery } from './owner-queries.ts'
 import type { QueryAccess, QuerySource } from './queries.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -22,6 +34,9 @@ import type { IndexDatabase } from './index-database.ts'
 import type { Matches } from './index-reader.ts'
 import type { Query, QueryResult } from '../../runtime/contracts/query.ts'
 import type { QueryPlan } from './query-plan.ts'
+
+/** How long a cache waits for the rows of changed entities before it drops what they may affect. */
+const lookupMs = 1_000
 
 export interface NodeQueriesDeps {
   readonly host: Host
@@ -33,20 +48,20 @@ export interface NodeQueriesDeps {
   cluster(): Cluster | undefined
 }
 
-/** A query for some shards of a type, numbered within their group. */
-export interface ShardQuery {
-  readonly type: string
-  readonly plan: QueryPlan
-  readonly shards: readonly number[]
-}
-
 export class NodeQueries {
   /** Undefined on a node that stores no records. */
   readonly indexes: Indexes | undefined
   readonly walk: EntityWalk
   readonly changes: EntityChanges
+  readonly followed: FollowedTypes = new FollowedTypes()
   readonly #deps: NodeQueriesDeps
   readonly #codec: BodyCodec
+  readonly #decoder: RecordDecoder
+  readonly #isShared: boolean
+  /** Of a lone node or a shared store. */
+  readonly #journalFollower: ChangeFollower
+  #owners: OwnerQueries | undefined = undefined
+  readonly #caches = new Map<string, ClusterCache>()
 
   constructor(deps: NodeQueriesDeps) {
     const { host, folder } = deps
@@ -56,7 +71,16 @@ export class NodeQueries {
     this.changes = new EntityChanges(deps, this.walk)
     this.#codec = new BodyCodec((path) => refAt(host, path))
     const isLocal = durability !== undefined && durability.journal.isShared !== true
-    const database = isLocal ? new SqliteDatabase(durability.journal, folder) : deps.database
+    const database: IndexDatabase | undefined = isLocal
+      ? new SqliteDatabase(durability.journal, folder)
+      : deps.database
+    this.#decoder = { codec: this.#codec, definitionOf: (type) => deps.types.get(type)?.definition }
+    this.#isShared = durability?.journal.isShared === true
+    const tail = durability && database?.openTail?.(durability.journal)
+    this.#journalFollower =
+      tail === undefined
+        ? new LoneFollower(this.followed, durability?.journal)
+        : new StoreFollower(this.followed, tail, { ...this.#decoder, clock })
     if (durability === undefined || database === undefined) return
     this.indexes = new Indexes({
       database,
@@ -69,51 +93,144 @@ export class NodeQueries {
     })
   }
 
-  async query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
-    const text = access === undefined && this.#deps.cluster() === undefined ? queryText(query) : undefined
+  /** Undefined outside an embedded cluster. */
+  owners(): OwnerQueries | undefined {
+    const cluster = this.#deps.cluster()
+    if (this.#owners !== undefined || this.#isShared || cluster === undefined) return this.#owners
+    const { clock, durability } = this.#deps.host
+    const journal = durability?.journal
+    const follower = new OwnerFollower(this.followed, { ...this.#decoder, clock, cluster, journal })
+    this.#owners = new OwnerQueries({
+      cluster,
+      follower,
+      journal,
+      readLocal: (request) => this.#readLocal(request),
+    })
+    return this.#owners
+  }
+
+  follower(): ChangeFollower {
+    return this.owners()?.follower ?? this.#journalFollower
+  }
+
+  /** Access rules apply to the cached rows, so only a query without any can reuse a finished answer. */
+  query(type: string, query: Query, access?: QueryAccess): Promise<QueryResult> {
+    const isAlone = !this.#isShared && this.#deps.cluster() === undefined
+    return isAlone ? this.#queryAlone(type, query, access) : this.#queryCluster(type, query, access)
+  }
+
+  /** Answers another node. */
+  readOwn(request: ShardQuery): Promise<Matches> {
+    return this.owners()?.readShards(request) ?? this.#readLocal(request)
+  }
+
+  async #queryAlone(type: string, query: Query, access: QueryAccess | undefined): Promise<QueryResult> {
+    const text = access === undefined ? queryText(query) : undefined
     const reader = text === undefined ? undefined : this.indexes?.readerOf(this.#definitionOf(type))
     const results = reader?.index.results
-    if (text === undefined || results === undefined)
-      return await this.#run(type, query, access, this.#read.bind(this))
-    const known = reader?.isCurrent === true ? results.answerTo(text) : undefined
+    const known = text !== undefined && reader?.isCurrent === true ? results?.answerTo(text) : undefined
     if (known !== undefined) return copyResult(known)
-    let parts: readonly Matches[] = []
-    const answer = await this.#run(
-      type,
-      query,
-      access,
-      async (_, plan) => (parts = await this.#read(type, Object.assign(plan, { text }))),
-    )
-    results.keepAnswer(text, parts[0]?.rows ?? [], answer)
+    let part: Matches | undefined
+    const answer = await this.#run(type, query, access, async (plan) => {
+      part = await this.#readLocal({ type, plan: Object.assign(plan, { text }), shards: allShards })
+      return [part]
+    })
+    if (text === undefined || part === undefined) return answer
+    results?.keepAnswer(text, part.rows, answer)
     return copyResult(answer)
+  }
+
+  async #queryCluster(type: string, query: Query, access: QueryAccess | undefined): Promise<QueryResult> {
+    const text = access === undefined ? queryText(query) : undefined
+    const cache = this.#caches.get(type)
+    const cachedPlan = text === undefined ? undefined : cache?.results.planOf(text)
+    const isValidated = cachedPlan !== undefined && (await cache?.validate(cachedPlan)) === true
+    const known = text !== undefined && isValidated ? cache?.results.answerTo(text) : undefined
+    if (known !== undefined) return copyResult(known)
+    let result: ClusterResult | undefined
+    const answer = await this.#run(type, query, access, async (plan) => {
+      // The rows of changed entities are looked up once.
+      const isRepeatable = access?.paths === undefined
+      result = await this.#readThroughCache(type, Object.assign(plan, { text }), {
+        isValidated,
+        isRepeatable,
+      })
+      return result.parts
+    })
+    if (text === undefined || result === undefined) return answer
+    this.#cacheOf(type).results.keepAnswer(text, result.rows, answer)
+    return copyResult(answer)
+  }
+
+  async #readThroughCache(
+    type: string,
+    plan: QueryPlan,
+    { isValidated, isRepeatable }: { readonly isValidated: boolean; readonly isRepeatable: boolean },
+  ): Promise<ClusterResult> {
+    const cache = this.#cacheOf(type)
+    const key = resultKey(plan, 'all')
+    // An owner brings its own table up to date, so an embedded node checks only to use a cached result.
+    const needsCheck = this.#isShared || cache.results.planOf(key) !== undefined
+    const isChecked = isValidated || !needsCheck || (await cache.validate(plan))
+    if (!isChecked || !isRepeatable || !this.follower().covers(type, plan))
+      return await this.#readCluster(type, plan, isChecked)
+    const exact = { ...plan, staleMs: 0, listsCounted: plan.paths === undefined }
+    return await cache.results.through(key, plan, () => this.#readCluster(type, exact, isChecked))
+  }
+
+  async #readCluster(type: string, plan: QueryPlan, isChecked: boolean): Promise<ClusterResult> {
+    const { parts, isSettled } = await (this.owners()?.read(type, plan) ??
+      this.#readStore(type, plan, isChecked))
+    return clusterResult(parts, isSettled && isConclusive(type, plan, parts))
+  }
+
+  #cacheOf(type: string): ClusterCache {
+    const known = this.#caches.get(type)
+    if (known !== undefined) return known
+    const definition = this.#definitionOf(type)
+    const cache = new ClusterCache({
+      definition,
+      follower: this.follower(),
+      readRows: async (paths) => {
+        const { rows, isComplete } = await this.query(type, { timeoutMs: lookupMs }, { paths })
+        return isComplete
+          ? new Map(rows.map(({ key, fields }) => [entityPath(definition, key), fields]))
+          : undefined
+      },
+    })
+    this.#caches.set(type, cache)
+    this.followed.listen(type, cache)
+    if (this.#isShared && this.indexes !== undefined) {
+      const { unstored } = this.indexes.readerOf(definition)
+      unstored.reset()
+      this.followed.listen(type, unstored)
+    }
+    return cache
   }
 
   #run(
     type: string,
     query: Query,
     access: QueryAccess | undefined,
-    read: QuerySource['read'],
+    read: (plan: QueryPlan) => Promise<readonly Matches[]>,
   ): Promise<QueryResult> {
     const { host } = this.#deps
     const { failsIncompleteQuery } = behaviourOf(host)
     if (query?.keys !== undefined)
       requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.queryContains, 'query with "keys"')
-    const source = {
+    const source: QuerySource = {
       clock: host.clock,
       failsIncompleteQuery,
       codec: this.#codec,
-      read,
+      read: (_, plan) => {
+        this.#checkSupported(type, plan)
+        return read(plan)
+      },
     }
     return runQuery(source, type, query, access)
   }
 
-  readOwn(request: ShardQuery): Promise<Matches> {
-    const isShared = this.#deps.host.durability?.journal.isShared === true
-    return whileServing(isShared ? undefined : this.#deps.cluster(), request, () => this.#readLocal(request))
-  }
-
-  async #read(type: string, plan: QueryPlan): Promise<readonly Matches[]> {
-    const cluster = this.#deps.cluster()
+  #checkSupported(type: string, plan: QueryPlan): void {
     const { search, carries = [] } = this.#definitionOf(type).spec
     const carried = usedFields(plan).find((field) => carries.includes(field))
     if (carried !== undefined)
@@ -133,41 +250,34 @@ export class NodeQueries {
         formatLevels.queryContains,
         'query with "contains"',
       )
-    if (cluster === undefined || this.#deps.host.durability?.journal.isShared === true)
-      return [await this.#readWhole(cluster, { type, plan, shards: allShards })]
-    // An outdated view of the cluster would ask a former owner, which may not know that it has been replaced.
-    if (plan.staleMs === 0) await cluster.councilClient.council.read()
-    const reads = shardOwners(cluster, type).map(async ([member, shards]) => {
-      const request = { type, plan, shards }
-      return member === cluster.member
-        ? await this.readOwn(request)
-        : ((await cluster.call(member, 'query', request)) as Matches)
-    })
-    return await Promise.all(
-      reads.length === 0 && this.indexes !== undefined
-        ? [this.#readLocal({ type, plan, shards: [] })]
-        : reads,
-    )
+    if (plan.conditions.some(({ operator, keys }) => operator === 'contains' && keys.length !== 1))
+      requireFormatLevel(
+        { formatLevel: this.#deps.host.formatLevel() },
+        formatLevels.queryContainsAny,
+        'query with "containsAny"',
+      )
   }
 
-  async #readLocal({ type, plan, shards }: ShardQuery): Promise<Matches> {
+  async #readLocal({ type, plan, shards }: ShardQuery, isChecked = false): Promise<Matches> {
     if (this.indexes !== undefined)
-      return await this.indexes.readerOf(this.#definitionOf(type)).read(plan, shards)
+      return await this.indexes.readerOf(this.#definitionOf(type)).read(plan, shards, isChecked)
     throw new Fault('journal-missing', `Cannot query "${type}": this node has no access to the records`, {
       hint: 'Start the node with a journal, or query a trusted node of the store.',
     })
   }
 
   /** During a rolling release on a shared store, only the upgraded nodes can index the states that they have written. */
-  async #readWhole(cluster: Cluster | undefined, request: ShardQuery): Promise<Matches> {
-    const own = await this.#readLocal(request)
-    if (cluster === undefined || own.backlog?.isUnusable !== true) return own
+  async #readStore(type: string, plan: QueryPlan, isChecked: boolean): ReturnType<OwnerQueries['read']> {
+    const cluster = this.#deps.cluster()
+    const request = { type, plan, shards: allShards }
+    const own = await this.#readLocal(request, isChecked)
+    if (cluster === undefined || own.backlog?.isUnusable !== true) return { parts: [own], isSettled: true }
     const newestFirst = [...cluster.facts.members()].map(({ number }) => number).toSorted((a, b) => b - a)
     for (const member of newestFirst.filter((number) => number !== cluster.member)) {
       const other = (await cluster.call(member, 'query', request).catch(() => own)) as Matches
-      if (other.backlog?.isUnusable !== true) return other
+      if (other.backlog?.isUnusable !== true) return { parts: [other], isSettled: false }
     }
-    return own
+    return { parts: [own], isSettled: false }
   }
 
   #definitionOf(type: string): ActorDefinition {

@@ -68,6 +68,11 @@ export class MatcherSet<Entry extends { readonly matcher: PlanMatcher }> {
     }
   }
 
+  /** The entries whose queries name the entity in their `keys`. */
+  withKey(path: string): ReadonlySet<Entry> | undefined {
+    return this.#byLabel.get(path)
+  }
+
   including(row: MatchedRow): Entry[] {
     return [...row.labels]
       .flatMap((label) => Array.from(this.#byLabel.get(label) ?? []))
@@ -81,7 +86,7 @@ function labelOf(field: string, key: Uint8Array): string {
 
 function testOf({ field, operator, keys }: Condition): (row: MatchedRow) => boolean {
   const [key = missingKey] = keys
-  if (operator === 'contains') return ({ labels }) => labels.has(labelOf(field, key))
+  if (operator === 'contains') return ({ labels }) => keys.some((one) => labels.has(labelOf(field, one)))
   if (operator !== 'in')
     return ({ fields }) => operator.includes('<=>'.charAt(Buffer.compare(sortKey(fields[field]), key) + 1))
   const allowed = new Set(keys.map((one) => toHex(one)))

@@ -11,6 +11,7 @@ import {
   usedFields,
 } from './query-plan.ts'
 import { decodeKey } from '../../runtime/entity-key.ts'
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { queryTooLarge } from './index-reader.ts'
@@ -171,12 +172,21 @@ async function readParts(
       )
         return parts
     } catch (error) {
-      const mayPass =
-        Fault.is(error) &&
-        (error.outcome === 'unknown' || /-(unavailable|lost|moved|unreachable)$/.test(error.code))
+      const mayPass = Fault.is(error) && (error.outcome === 'unknown' || hasTrait(error, 'unreached'))
       if (!mayPass || clock.now() >= untilMs) throw error
       await pause(clock, retryMs)
     }
+  }
+}
+
+/** Whether the parts are complete and fit the query, so that no further part could change whether it succeeds. */
+export function isConclusive(type: string, plan: QueryPlan, parts: readonly Matches[]): boolean {
+  try {
+    checkFields(type, plan, parts)
+    checkTypes(plan, parts)
+    return parts.every(({ backlog }) => backlog === null)
+  } catch {
+    return false
   }
 }
 

@@ -10,7 +10,7 @@ import type { Query } from '../../runtime/contracts/query.ts'
 
 /** Rows in one page of a query. */
 export const queryRowsMax = 1_000
-/** Values in an `in` comparison. */
+/** Values in an `in` or `containsAny` comparison. */
 export const queryValuesMax = 1_000
 /** Rows that a query can skip with `offset`. */
 export const queryOffsetMax = 10_000
@@ -22,6 +22,7 @@ export const queryTimeoutMsDefault = 5_000
 export interface Condition {
   readonly field: string
   readonly operator: '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | 'contains'
+  /** `in` and `contains` hold if one of these does. The other operators have exactly one. */
   readonly keys: readonly Uint8Array[]
 }
 
@@ -47,8 +48,10 @@ export interface QueryPlan {
   readonly staleMs: number
   readonly timeoutMs: number
   readonly allowIncomplete: boolean
-  /** The `queryText` under which a lone node caches it. */
-  text?: string
+  /** Asks for `counted` in the result. Versions before 0.5.0 ignore that. */
+  readonly listsCounted?: boolean
+  /** The `queryText` under which the asking node caches it. */
+  text?: string | undefined
 }
 
 const options = [
@@ -198,17 +201,23 @@ function conditionsOf(field: string, given: unknown): Condition[] {
     if (operator === 'eq' || operator === 'ne')
       return [{ field, operator: operator === 'eq' ? '=' : '<>', keys: [keyOf(field, value)] }]
     if (operator === 'contains') return [{ field, operator, keys: [keyOf(field, value)] }]
-    if (operator !== 'in') return rangeOf(field, operator, value)
+    if (operator !== 'in' && operator !== 'containsAny') return rangeOf(field, operator, value)
     if (!Array.isArray(value) || value.length > queryValuesMax)
-      throw queryInvalid(`"in" of "${field}" must be a list of at most ${queryValuesMax} values`)
-    return [{ field, operator, keys: Array.from(value, (one) => keyOf(field, one)) }]
+      throw queryInvalid(`"${operator}" of "${field}" must be a list of at most ${queryValuesMax} values`)
+    return [
+      {
+        field,
+        operator: operator === 'in' ? 'in' : 'contains',
+        keys: Array.from(value, (one) => keyOf(field, one)),
+      },
+    ]
   })
 }
 
 function rangeOf(field: string, operator: string, value: unknown): Condition[] {
   if (operator !== 'prefix' && !Object.hasOwn(ranges, operator))
     throw queryInvalid(
-      `"${operator}" of "${field}" is not one of eq, ne, in, gt, gte, lt, lte, prefix and contains`,
+      `"${operator}" of "${field}" is not one of eq, ne, in, gt, gte, lt, lte, prefix, contains and containsAny`,
     )
   if (value === null || (operator === 'prefix' && typeof value !== 'string'))
     throw queryInvalid(

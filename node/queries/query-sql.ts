@@ -12,6 +12,9 @@ export const indexFieldsMax = 16
 /** Different pairs of a group and a summed value among the matches of one node. */
 export const queryTalliesMax = 100_000
 
+/** A cached count or group of more matches is dropped by any change of its type. */
+export const listedMatchesMost = 200
+
 export type Statement = readonly [sql: string, values: readonly SqlValue[]]
 
 /** A field without a column is missing in every row, like that of the next free place. */
@@ -21,6 +24,8 @@ export function columnOf({ fields }: TableLayout, field: string): string {
 
 /** Each instance writes one statement. */
 export class QuerySql {
+  /** Whether the statement that has been written reads `query_items`. */
+  usesItems = false
   readonly #layout: TableLayout
   readonly #plan: QueryPlan
   readonly #shards: readonly number[]
@@ -76,6 +81,24 @@ export class QuerySql {
    * @param ofMembers groups by the members of a list instead of by the field's column
    */
   tallies(ofMembers: boolean): Statement {
+    const { columns, source } = this.#tallied(ofMembers)
+    return [
+      `select ${columns.join()}, count(*) as count from ${source}
+      group by ${columns.map((_, index) => index + 1).join()} limit ${queryTalliesMax + 1}`,
+      this.#values,
+    ]
+  }
+
+  /** Like `tallies`, with a tally and a path for each match. Selects one more than `listedMatchesMost`, if there is one. */
+  matches(ofMembers: boolean): Statement {
+    const { columns, source } = this.#tallied(ofMembers)
+    return [
+      `select ${['t.id', ...columns].join()}, 1 as count from ${source} limit ${listedMatchesMost + 1}`,
+      this.#values,
+    ]
+  }
+
+  #tallied(ofMembers: boolean): { columns: string[]; source: string } {
     const { table, items, fields } = this.#layout
     const { groupBy, sum } = this.#plan
     const columns = [
@@ -85,11 +108,7 @@ export class QuerySql {
       ...(sum === undefined ? [] : [`t.${columnOf(this.#layout, sum)} as summand`]),
     ]
     const where = [...this.#where(), ...(ofMembers ? [this.#joined(fields.get(groupBy ?? '') ?? -1)] : [])]
-    return [
-      `select ${columns.join()}, count(*) as count from ${table} t${ofMembers ? `, ${items} i` : ''} where ${where.join(' and ')}
-      group by ${columns.map((_, index) => index + 1).join()} limit ${queryTalliesMax + 1}`,
-      this.#values,
-    ]
+    return { columns, source: `${table} t${ofMembers ? `, ${items} i` : ''} where ${where.join(' and ')}` }
   }
 
   /** A declared order with a list among its fields, if the query fixes all of them but the last. */
@@ -102,7 +121,8 @@ export class QuerySql {
         .slice(0, -1)
         .map((name) =>
           conditions.find(
-            ({ field, operator }) => field === name && (operator === '=' || operator === 'contains'),
+            ({ field, operator, keys }) =>
+              field === name && keys.length === 1 && (operator === '=' || operator === 'contains'),
           ),
         )
       const [condition, ...further] = fixed.filter((one) => one?.operator === 'contains')
@@ -134,8 +154,9 @@ export class QuerySql {
       if (keys.length === 0) return 'false'
       if (operator !== 'contains')
         return `t.${columnOf(this.#layout, field)} ${operator} ${this.#bound(keys)}`
+      this.usesItems = true
       const place = field === searchField ? wordsPlace : (fields.get(field) ?? -1)
-      const members = `from ${items} m where m.table_name = '${name}' and m.place = ${place} and m.item = ${this.#bound(keys)}`
+      const members = `from ${items} m where m.table_name = '${name}' and m.place = ${place} and m.item in ${this.#bound(keys)}`
       return condition === leading
         ? `(t.id, t.stamp) in (select m.id, m.seq ${members})`
         : `exists (select 1 ${members} and m.id = t.id and m.seq = t.stamp)`
@@ -150,6 +171,7 @@ export class QuerySql {
   }
 
   #joined(place: number): string {
+    this.usesItems = true
     return `i.table_name = '${this.#layout.name}' and i.place = ${place} and i.id = t.id and i.seq = t.stamp`
   }
 

@@ -11,10 +11,14 @@ import type { Cluster } from '../cluster/cluster.ts'
 export const allShards: readonly number[] = Array.from({ length: shardCount }, (_, shard) => shard)
 
 /** The shards that have records, by their owner. @throws {Fault} `records-unavailable` */
-export function shardOwners(cluster: Cluster, type: string): (readonly [member: number, shards: number[]])[] {
+export function shardOwners(
+  cluster: Cluster,
+  type: string,
+  shards: readonly number[] = allShards,
+): (readonly [member: number, shards: number[]])[] {
   const { facts } = cluster
   requireFormatLevel({ formatLevel: facts.formatLevel }, replicaSetsVersion, `query "${type}"`)
-  const used = allShards
+  const used = shards
     .flatMap((shard) => shardAt(cluster, type, shard) ?? [])
     .filter(({ shard }) => holdersOf(facts.replicas(shardKey(shard))).length > 0)
   for (const { shard } of used) {

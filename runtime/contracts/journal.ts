@@ -188,6 +188,14 @@ export interface Journal {
   readonly damage?: JournalDamage | undefined
   /** Subscribes to batched advances of `tip`. Returns an unsubscribe function. */
   onTip(listener: () => void): () => void
+  /** On a shared journal: subscribes to the ends of this node's own appends, whatever their outcome. */
+  onOwnAppend?(listener: (id: string) => void): () => void
+  /** On a shared journal: like `onTip`, but seldom called for records that cannot change this node's `wakes`. */
+  onWakes?(listener: () => void): () => void
+  /** On a shared journal: the actors of these types with records in a range of positions, without reading the records. */
+  changedIds?(from: number, to: number, types: readonly string[]): Promise<readonly string[]>
+  /** On a shared journal, where each read is a statement: the actor's last record, if it has one. */
+  last?(id: string): Promise<JournalRecord | undefined>
 
   /** Undefined if the actor has no records. */
   head(id: string): Promise<JournalHead | undefined>

@@ -21,6 +21,8 @@ export interface Comparison<T> {
     : T extends readonly (infer I)[] | ReadonlySet<infer I>
       ? I
       : never
+  /** For such a field: one of its members equals one of these. */
+  readonly containsAny?: readonly Exclude<Comparison<T>['contains'], undefined>[]
   readonly prefix?: [Extract<T, string>] extends [never] ? never : string
 }
 

@@ -4,7 +4,7 @@ import { toleratedSilenceMs } from '../../../runtime/cluster/state/compatibility
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
-import { coalesce } from '../coalesce.ts'
+import { coalesce } from '../../../runtime/scheduling/coalesce.ts'
 import { LeaseObserver } from './lease-observer.ts'
 import { grownLeaseMsMax, RenewalTimes } from './renewal-times.ts'
 import type { StoreLease } from '../../../runtime/cluster/council/council.ts'

@@ -13,6 +13,7 @@ import type {
   FeedPage,
   Journal,
   JournalHead,
+  JournalRecord,
   PastStatePolicy,
   WakeTime,
 } from '../../../runtime/contracts/journal.ts'
@@ -33,6 +34,8 @@ export class PostgresJournal extends StoreJournal implements Journal {
   readonly #database: Database
   readonly #backend: SqlJournalBackend
   readonly #tip: FeedTip
+  readonly #appendListeners = new Set<(id: string) => void>()
+  readonly #wakeListeners = new Set<() => void>()
   #pastStates: PastStatePolicy | undefined = undefined
 
   /** Closing the journal closes the database. */
@@ -43,13 +46,21 @@ export class PostgresJournal extends StoreJournal implements Journal {
     this.#database = database
     this.#backend = backend
     this.#tip = tip
+    // Other nodes write this node's timers only rarely, as in a commit that ends after a failover.
+    tip.onSlowPoll = () => this.#wakesChanged()
   }
 
   keepPastStates(policy: PastStatePolicy): void {
     this.#pastStates = policy
   }
 
-  override append(append: Append, done: (fault: Fault | undefined) => void): void {
+  override append(append: Append, ended: (fault: Fault | undefined) => void): void {
+    const { id, wakeMs = Infinity } = append
+    const done = (fault: Fault | undefined): void => {
+      ended(fault)
+      for (const listener of this.#appendListeners) listener(id)
+      if (wakeMs !== Infinity) this.#wakesChanged()
+    }
     const policy = this.#pastStates
     if (policy === undefined || !replacesState(append, policy)) return super.append(append, done)
     const deferred: Append & BatchRecord = { ...append, keepFrom: undefined, earlierKeptMs: policy.keepMs }
@@ -68,9 +79,33 @@ export class PostgresJournal extends StoreJournal implements Journal {
     return this.#tip.subscribe(listener)
   }
 
+  onOwnAppend(listener: (id: string) => void): () => void {
+    this.#appendListeners.add(listener)
+    return () => void this.#appendListeners.delete(listener)
+  }
+
+  onWakes(listener: () => void): () => void {
+    this.#wakeListeners.add(listener)
+    return () => void this.#wakeListeners.delete(listener)
+  }
+
   /** Makes the reminder poller read the timers of this node's new shards. */
   shardsChanged(): void {
-    this.#tip.notify()
+    this.#wakesChanged()
+  }
+
+  #wakesChanged(): void {
+    for (const listener of this.#wakeListeners) listener()
+  }
+
+  async changedIds(from: number, to: number, types: readonly string[]): Promise<readonly string[]> {
+    this.checkOpen('read the journal')
+    return await this.#backend.changedIds(from, to, types)
+  }
+
+  async last(id: string): Promise<JournalRecord | undefined> {
+    this.checkOpen(`read the records of "${id}"`)
+    return await this.#backend.last(id)
   }
 
   async feed(from: number, options: FeedOptions): Promise<FeedPage> {

@@ -101,6 +101,25 @@ export class SqlJournalBackend implements JournalBackend {
     return this.#readPage({ where, order: 'position', countMax }, [from, end, tags?.map(escapeTag)])
   }
 
+  async changedIds(from: number, end: number, types: readonly string[]): Promise<string[]> {
+    const rows = await this.#database.query<{ id: string }>(
+      `select distinct id from ${this.#schema}.records
+      where position >= $1 and position < $2 and split_part(id, '/', 1) = any ($3) and kind <> 'snapshot'`,
+      [from, end, types],
+      this.#options.read,
+    )
+    return rows.map(({ id }) => id)
+  }
+
+  async last(id: string): Promise<JournalRecord | undefined> {
+    const [row] = await this.#database.query<RecordRow>(
+      `select ${recordColumns} from ${this.#schema}.records where id = $1 order by seq desc, position desc limit 1`,
+      [id],
+      this.#options.lookup,
+    )
+    return row && recordOf(row)
+  }
+
   async head(id: string): Promise<JournalHead | undefined> {
     const [head] = await this.#readHeads('heads where id = $2', [1, id])
     return head

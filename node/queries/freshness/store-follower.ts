@@ -1,0 +1,33 @@
+// Follows the writes of all nodes in a shared store, where one statement sees every acknowledged record.
+import { writesOf } from './record-writes.ts'
+import { SharedCheck } from './shared-check.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
+import type { RecordTail } from '../index-database.ts'
+import type { ChangeFollower, FollowedTypes, ReadScope } from './change-follower.ts'
+import type { RecordDecoder } from './record-writes.ts'
+
+export class StoreFollower implements ChangeFollower {
+  readonly #types: FollowedTypes
+  readonly #check: SharedCheck
+
+  constructor(types: FollowedTypes, tail: RecordTail, deps: RecordDecoder & { readonly clock: Clock }) {
+    this.#types = types
+    this.#check = new SharedCheck(deps.clock, async () => {
+      const asked = types.current
+      const records = await tail.read([...asked.keys()])
+      if (records === 'skipped') types.resetAll()
+      else types.report(asked, writesOf(records, deps))
+    })
+  }
+
+  async check(type: string, { staleMs }: ReadScope): Promise<boolean> {
+    const following = this.#types.follow(type)
+    await this.#check.wait(staleMs)
+    return this.#types.current.get(type) === following
+  }
+
+  covers(type: string): boolean {
+    this.#types.follow(type)
+    return true
+  }
+}
