@@ -1,56 +1,42 @@
 // The suite `conduit`: examples/conduit on the built package, beside the same API on Fastify and PostgreSQL. Needs Linux.
-// `SCALE=10` gives ten times the 3,000 articles, and `ROWS=mix,feed` chooses rows.
-import { randomUUID } from 'node:crypto'
-import { join } from 'node:path'
-import pg from 'pg'
-import { freePort } from '../../test/support/programs.ts'
+// `SCALE=10` gives ten times the 3,000 articles, and `ROWS=mix,feed` chooses rows. Connections are spread over all nodes.
 import { compareInRounds } from '../e2e/rounds.ts'
 import { Servers } from '../e2e/servers.ts'
-import { cli, listenApp, untilOk } from '../e2e/systems.ts'
-import { rows, Site } from './site.ts'
-import type { Workloads } from '../standalone.ts'
+import { rows } from './site.ts'
+import { startBaseline, startConduit } from './systems.ts'
+import type { Report, Workloads } from '../standalone.ts'
 
 export const workloads: Workloads = {
-  async api(report) {
-    await using troupe = new Servers()
-    await using baseline = new Servers()
-    const env = { CONDUIT_SECRET: randomUUID(), DATABASE_URL: await baseline.postgres() }
-    const port = await freePort()
-    const app = join(import.meta.dirname, '../../examples/conduit/app.ts')
-    // All users share one address.
-    troupe.start(
-      process.execPath,
-      [
-        cli,
-        'serve',
-        `--app=${app}`,
-        '--data=data',
-        `--http=127.0.0.1:${port}`,
-        '--requests-per-second-max=1000000',
-      ],
-      env,
-    )
-    await untilOk(port, '/api/tags')
-    const sites = [
-      { peer: 'troupe', servers: troupe, system: new Site(port) },
-      { peer: 'fastify-pg', servers: baseline, system: new Site(await listenApp(baseline, 'conduit', env)) },
-    ]
-    for (const { system } of sites) await system.fill()
-    // Autovacuum would do this within a minute.
-    const pool = new pg.Pool({ connectionString: env.DATABASE_URL })
-    await pool.query('vacuum analyze')
-    await pool.end()
-    for (const row of rows)
-      await compareInRounds(
-        row,
-        32,
-        sites.map(({ peer, servers, system }) => ({
-          peer,
-          servers,
-          system,
-          operation: system.operation(row),
-        })),
-        report,
-      )
-  },
+  lone: (report) => compare(report, { nodes: 1, usesStore: false }),
+  postgres: (report) => compare(report, { nodes: 1, usesStore: true }),
+  embedded: (report) => compare(report, { nodes: 3, usesStore: false }),
+}
+
+async function compare(
+  report: Report,
+  { nodes, usesStore }: { nodes: number; usesStore: boolean },
+): Promise<void> {
+  await using troupe = new Servers()
+  await using baseline = new Servers()
+  const { site } = await startConduit(troupe, {
+    nodes,
+    store: usesStore ? await troupe.postgres() : undefined,
+  })
+  const sites = [
+    { peer: 'troupe', servers: troupe, system: site },
+    {
+      peer: 'fastify-pg',
+      servers: baseline,
+      system: await startBaseline(baseline, await baseline.postgres()),
+    },
+  ]
+  for (const row of rows) {
+    const contenders = sites.map(({ peer, servers, system }) => ({
+      peer,
+      servers,
+      system,
+      operation: system.operation(row),
+    }))
+    await compareInRounds(row, 32, contenders, report)
+  }
 }

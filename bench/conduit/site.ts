@@ -73,15 +73,9 @@ class Visitor extends Connection {
 }
 
 export class Site {
-  readonly #port: number
+  readonly #ports: readonly number[]
   readonly #random = seededRandom(1)
-  readonly #users = times(Math.max(60, 60 * scale), (index): User => ({
-    username: `user${index}`,
-    token: '',
-    feed: 0,
-    follows: new Set(),
-    likes: new Set(),
-  }))
+  readonly #users = times(Math.max(60, 60 * scale), newUser)
   readonly #articles = times(3_000 * scale, (): Article => {
     const tagList = [...new Set(times(this.#any([1, 2, 3]), () => this.#any(tags, 2.5)))]
     return {
@@ -100,20 +94,23 @@ export class Site {
   )
   readonly #bySlug = new Map<string, Article>()
 
-  constructor(port: number) {
-    this.#port = port
+  constructor(ports: readonly number[]) {
+    this.#ports = ports
   }
 
   open(index: number): Connection {
-    return new Visitor(this.#port, this.#users[index] as User)
+    return new Visitor(this.#ports[index % this.#ports.length] ?? 0, this.#users[index] as User)
   }
 
   operation(row: Row): Operation {
     return (connection) => this.#act(row, connection as Visitor)
   }
 
-  async fill(): Promise<void> {
+  /** @param connections each needs a user of its own, so that replies can be checked */
+  async fill(connections: number): Promise<void> {
+    const authors = [...this.#users]
     const users = this.#users
+    while (users.length < connections) users.push(newUser(users.length))
     await inParallel(users, async (user) => {
       const { username } = user
       user.token = (
@@ -130,13 +127,13 @@ export class Site {
       times(1_500 * scale, () => this.#any(this.#discussed, 1.5)),
       async (article) => {
         article.comments++
-        await this.#post(this.#any(users), `/articles/${article.slug}/comments`, {
+        await this.#post(this.#any(authors), `/articles/${article.slug}/comments`, {
           comment: { body: this.#words(20) },
         })
       },
     )
     await inParallel(users, async (user) => {
-      for (const other of times(12, () => this.#any(users, 2)))
+      for (const other of times(12, () => this.#any(authors, 2)))
         if (other !== user) user.follows.add(other.username)
       times(5, () => user.likes.add(this.#any(this.#articles)))
       user.feed = this.#articles.filter(({ author }) => user.follows.has(author.username)).length
@@ -225,7 +222,7 @@ export class Site {
   }
 
   #post(user: User, path: string, body?: object): Promise<Reply> {
-    const visitor = new Visitor(this.#port, user)
+    const visitor = new Visitor(this.#ports[0] ?? 0, user)
     return visitor.send('POST', path, body).finally(() => visitor.close())
   }
 
@@ -237,6 +234,10 @@ export class Site {
   #words(count: number): string {
     return times(count, () => this.#any(vocabulary)).join(' ')
   }
+}
+
+function newUser(index: number): User {
+  return { username: `user${index}`, token: '', feed: 0, follows: new Set(), likes: new Set() }
 }
 
 async function inParallel<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {

@@ -40,8 +40,8 @@ export class Servers implements AsyncDisposable {
   }
 
   /** With PostgreSQL's default settings. @returns its URL */
-  async postgres(): Promise<string> {
-    const server = this.#cleanup.use(await startPostgres({ wal_level: 'replica' }))
+  async postgres(settings: Record<string, string> = {}): Promise<string> {
+    const server = this.#cleanup.use(await startPostgres({ wal_level: 'replica', ...settings }))
     const [row] = await server.query("select split_part(pg_read_file('postmaster.pid'), E'\\n', 1) as pid")
     this.#roots.push(Number(row?.['pid']))
     return server.url

@@ -1,15 +1,13 @@
 // Starts each system with its defaults, apart from telemetry, and says how to call it.
 import { connect } from '../../node/client/index.ts'
-import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { promisify } from 'node:util'
 import { freePort } from '../../test/support/programs.ts'
 import { acceptsConnections, eventually } from '../../test/support/readiness.ts'
 import { Connection } from './connection.ts'
+import { deploy, untilOk } from './deployment.ts'
 import { installPeer } from './peer-packages.ts'
 import type { Client } from '../../node/client/index.ts'
 import type { Servers } from './servers.ts'
@@ -33,14 +31,13 @@ export interface System {
 
 interface TroupeVariant {
   readonly nodes?: number
-  readonly store?: NodeJS.ProcessEnv
+  readonly store?: string
   readonly flags?: readonly string[]
   readonly use?: 'keys' | 'http' | 'index' | 'bank' | 'admin'
 }
 
 type Start = (servers: Servers) => Promise<System>
 
-export const cli = join(import.meta.dirname, '../../dist/troupe.js')
 const appPath = (name: string): string => join(import.meta.dirname, 'apps', `${name}.ts`)
 const account: NonNullable<System['account']> = (connection, key, action) =>
   connection.post(`/account/${key}/${action}`, 1)
@@ -56,7 +53,7 @@ export const systems: Readonly<Record<string, Start>> = {
   'troupe-3': (servers) => startTroupe(servers, { nodes: 3 }),
   'troupe-pg': async (servers) =>
     startTroupe(servers, {
-      store: { TROUPE_STORE: await servers.postgres(), TROUPE_CLUSTER_SECRET: randomUUID() },
+      store: await servers.postgres(),
     }),
   'bank-troupe': (servers) => startTroupe(servers, { use: 'bank' }),
   'bank-troupe-3': (servers) => startTroupe(servers, { use: 'bank', nodes: 3 }),
@@ -93,54 +90,17 @@ async function startTroupe(
   servers: Servers,
   { nodes: count = 1, store, flags = [], use }: TroupeVariant,
 ): Promise<System> {
-  const env = {
-    ...store,
-    TROUPE_ADMIN_TOKEN: randomUUID(),
-    TROUPE_PASSPHRASE_FILE: join(servers.folder, 'passphrase'),
-  }
-  writeFileSync(env.TROUPE_PASSPHRASE_FILE, randomUUID(), { mode: 0o600 })
-  const cluster = async (...args: string[]): Promise<string> => {
-    const options = { cwd: servers.folder, env: { ...process.env, ...env } }
-    return (await promisify(execFile)(process.execPath, [cli, 'cluster', ...args], options)).stdout.trim()
-  }
-  const ports: number[] = []
-  for (let index = 0; index < count; index++) {
-    const [name, port] = [`n${index}`, await freePort()]
-    if (count > 1)
-      await (index === 0 ? cluster('init', name) : cluster('join', name, await cluster('token', 'n0')))
-    const member = count > 1 ? ['--cluster', name, '--listen', `127.0.0.1:${await freePort()}`] : []
-    servers.start(
-      process.execPath,
-      [
-        cli,
-        'serve',
-        '--app',
-        appPath('troupe'),
-        '--data',
-        name,
-        '--http',
-        `127.0.0.1:${port}`,
-        ...member,
-        ...flags,
-        '--set',
-        'identity.registration=customer',
-        // One user stands for all.
-        '--requests-per-second-max',
-        '1000000',
-      ],
-      env,
-    )
-    await untilOk(port, '/readyz')
-    ports.push(port)
-  }
-  // The shards spread in the background.
-  if (count > 1) await sleep(4_000)
+  const words = [...flags, '--set', 'identity.registration=customer']
+  const { ports, adminToken } = await deploy(servers, {
+    app: appPath('troupe'),
+    nodes: count,
+    store,
+    flags: words,
+  })
   const urls = ports.map((port) => `127.0.0.1:${port}`)
   using visitor = connect(urls)
   const { token } =
-    use === 'admin'
-      ? { token: env.TROUPE_ADMIN_TOKEN }
-      : await visitor.login('ada', randomUUID(), { register: true })
+    use === 'admin' ? { token: adminToken } : await visitor.login('ada', randomUUID(), { register: true })
   const open: System['open'] = () => new Connection(ports[0] ?? 0, `authorization: Bearer ${token}\r\n`)
   if (use === 'http')
     return {
@@ -270,14 +230,4 @@ async function startRivet(servers: Servers): Promise<System> {
     return act(connection, 'ready', 'balance').finally(() => connection.close())
   })
   return { open, account: act }
-}
-
-/** With a body, it is a POST. */
-export async function untilOk(port: number, path: string, body?: unknown): Promise<void> {
-  const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
-  await eventually(async () => {
-    const response = await fetch(`http://127.0.0.1:${port}${path}`, body === undefined ? {} : post)
-    const text = await response.text()
-    if (!response.ok) throw new Error(`${path}: ${response.status} ${text}`)
-  })
 }
