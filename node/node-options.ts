@@ -51,6 +51,11 @@ export interface NodeOptions {
   readonly threads?: number | 'auto'
   /** How long a thread may stall before it is replaced, in milliseconds; minimum 100, default 1,000. */
   readonly threadStallMs?: number
+  /**
+   * How long `stop()` may take, in milliseconds. Running handlers, workflow steps and streams get that time to finish,
+   * also when their shard moves. Without it, each stage of a stop has a fixed limit of 4 to 10 s.
+   */
+  readonly stopTimeoutMs?: number
   /** Live heap and buffer memory at which a thread is replaced, in MiB; minimum 64, default 2,048. */
   readonly threadHeapMiBMax?: number
   /** Maximum active entities across all types, 1 to 10,000,000; default 1,000,000. */

@@ -10,6 +10,8 @@ import { BodyCodec } from './journal/commit-codec.ts'
 import { checkName, checkPath } from '../runtime/path.ts'
 import { compiled } from '../runtime/definition.ts'
 import { EntityManager } from './entities/entity-manager.ts'
+import { checkStopTimeout, owesReplies, TimedStop } from './timed-stop.ts'
+import { handoffGraceMsMax } from './cluster/roots/shard-handoff.ts'
 import { drainBeforeShutdown } from './cluster/moves/drain.ts'
 import { Fault } from '../runtime/fault.ts'
 import { ThreadCoordinator } from './threads/thread-coordinator.ts'
@@ -104,6 +106,9 @@ export class Node implements AsyncDisposable {
     database: this.#contracts.indexDatabase,
     cluster: () => this.#cluster,
   }))
+  /** `troupe serve` sets its default once the stored compatibility is known. @internal */
+  stopTimeoutMs: number | undefined
+  #timedStop: TimedStop | undefined
   readonly #options: NodeOptions
   /** @internal */
   readonly nodeLog: NodeLog
@@ -124,6 +129,8 @@ export class Node implements AsyncDisposable {
     checkName(this.name)
     readQuarantine(options.quarantine)
     checkThreadOptions(options)
+    checkStopTimeout(options.stopTimeoutMs)
+    this.stopTimeoutMs = options.stopTimeoutMs
     this.runtime = new Runtime({
       name: this.name,
       supervision: new SupervisionTree(),
@@ -377,6 +384,7 @@ export class Node implements AsyncDisposable {
   /** Attaches the cluster service, which is closed when the node stops. `live` saves a later import. @internal */
   enter(cluster: Cluster, live?: typeof liveServerOf): void {
     this.#cluster = cluster
+    cluster.shardHandoff.taskWaitMs = () => this.stopTimeoutMs
     this.queries.serve(cluster)
     this.entityManager.stuck.isElsewhere = (path) =>
       ![undefined, 0, cluster.member].includes(ownerOf(cluster, path))
@@ -476,24 +484,33 @@ export class Node implements AsyncDisposable {
     )
   }
 
-  /** Stops all roots gracefully in reverse start order, then the node. Idempotent. */
+  /** Starts the stop's timeout, if the node has one. Idempotent. @internal */
+  beginTimedStop(): TimedStop | undefined {
+    if (this.stopTimeoutMs !== undefined) this.#timedStop ??= new TimedStop(this, this.stopTimeoutMs)
+    return this.#timedStop
+  }
+
+  /** Stops all roots gracefully in reverse start order, then the node. Idempotent. See the option `stopTimeoutMs`. */
   stop(): Promise<void> {
-    this.#closing()
-    this.reminderPoller?.close()
-    this.entityManager.stuck.close()
     this.#stopping ??= this.#stop()
     return this.#stopping
   }
 
   async #stop(): Promise<void> {
+    const timed = this.beginTimedStop()
+    if (timed !== undefined) await timed.finishWork()
+    this.#closing()
+    this.reminderPoller?.close()
+    this.entityManager.stuck.close()
     this.#contracts.onStopping?.()
     if (this.definitions.apps.size > 0) await this.apps.stop()
-    const hasPendingReplies = (): boolean =>
-      this.#coordinator?.rootHost.endpoint.replies.hasPendingProxies === true
-    if (this.#cluster !== undefined)
-      await drainBeforeShutdown(this.#cluster, this.#contracts.clock, hasPendingReplies)
+    if (this.#cluster !== undefined && timed === undefined) {
+      this.#cluster.shardHandoff.forceAfter(handoffGraceMsMax)
+      await drainBeforeShutdown(this.#cluster, this.#contracts.clock, () => owesReplies(this.#coordinator))
+    }
     // Stop local actors before leaving, so that no actor ever runs on two nodes.
     this.#cluster?.beginLeave()
+    if (timed !== undefined) await timed.killOverdue()
     await (this.#coordinator === undefined ? this.runtime.stop() : this.#coordinator.stop())
     await this.#cluster?.leave()
     await this.#cluster?.close()

@@ -165,6 +165,7 @@ const optionNames: readonly string[] = [
   'latencies',
   'threads',
   'threadStallMs',
+  'stopTimeoutMs',
   'threadHeapMiBMax',
   'journal',
   'quarantine',

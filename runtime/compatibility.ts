@@ -38,6 +38,10 @@ const table = {
   appsDeclareOutages: { since: '0.5' },
   /** A node that is silent, but does not refuse connections, is removed after 3.5 s instead of 2.8 s. */
   toleratesLongerSilence: { since: '0.5' },
+  /** `troupe serve` has a `--stop-timeout` of 25 s, instead of fixed limits of 4 to 10 s for each stage of a stop. */
+  hasStopTimeout: { since: '0.5' },
+  /** `healing upgrade` fails and is undone if the release has served no request. Otherwise the incident gets a note. */
+  refusesUntriedRelease: { since: '0.5' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

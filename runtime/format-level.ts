@@ -15,6 +15,7 @@ export const formatLevels = {
   finalizeCommand: 4,
   growingLeases: 6,
   sickNodeDrain: 6,
+  servingHandoffs: 6,
 
   // Backup
   backupPassphraseChange: 5,

@@ -9,6 +9,8 @@ x-environment: &environment
   TROUPE_ADMIN_TOKEN: ${TROUPE_ADMIN_TOKEN:?set it to a random value}
   TROUPE_LISTEN: /ip4/0.0.0.0/tcp/4001
   TROUPE_THREADS: '2'
+  # Within stop_grace_period.
+  TROUPE_STOP_TIMEOUT: 80s
   # Plain HTTP, published on the host's loopback only.
   TROUPE_HTTP: 0.0.0.0:7400
   TROUPE_BEHIND_PROXY: 'true'

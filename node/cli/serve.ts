@@ -14,6 +14,7 @@ import { recordLostWrites } from '../service/doctor/lost-writes.ts'
 import { variablesIn } from '../service/env-file.ts'
 import { serviceOptionsOf, settingTable } from '../service/settings.ts'
 import { serviceFailure, stopFailed } from '../service/service-failure.ts'
+import { stopTimeoutMsDefault } from '../timed-stop.ts'
 import { startService } from '../service/start-service.ts'
 import { count, file, option } from '../commands/parameters.ts'
 import { checkNodeCount, serveNodes } from './serve-nodes.ts'
@@ -75,6 +76,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   // This comes after the start, because V8 rejects all cached code once one of its flags has changed.
   limitHeapGrowth()
   for (;;) {
+    if (service.node.behaviour.hasStopTimeout) service.node.stopTimeoutMs ??= stopTimeoutMsDefault
     const failure = await serviceFailure(service, stopRequested)
     if (failure === undefined) break
     const noticedMs = Date.now()

@@ -25,10 +25,8 @@ import { ChangeHandlers } from './change-handlers.ts'
 import { RootClaims } from './roots/root-claims.ts'
 import { spawnInCluster } from './roots/cluster-spawn.ts'
 import { serveEvents } from '../projections/cluster-server.ts'
-import { downgradeShards } from './roots/shard-downgrade.ts'
-import type { ShardDowngradeDeps } from './roots/shard-downgrade.ts'
-import type { Command } from '../../runtime/cluster/commands/command.ts'
-import { ShardHandoff } from './roots/shard-handoff.ts'
+import { openShardHandoff } from './roots/open-shard-handoff.ts'
+import type { ShardHandoff } from './roots/shard-handoff.ts'
 import { MemberLifecycle } from './membership/member-lifecycle.ts'
 import { StaleLeases } from './membership/stale-leases.ts'
 import { SelfDrain } from './membership/self-drain.ts'
@@ -57,7 +55,8 @@ export class Cluster {
   readonly #resolver: ClusterResolver
   readonly #claims: RootClaims
   readonly #staleLeases: StaleLeases
-  readonly #shards: ShardHandoff
+  /** @internal */
+  readonly shardHandoff: ShardHandoff
   readonly #entityTypes: ClusterEntityTypes
   /** Cluster-wide named sets of actors. */
   readonly groups: GroupsApi
@@ -111,6 +110,8 @@ export class Cluster {
       isEntity: (path) => this.#entityTypes.isEntity(path),
       isAnnounced: (path) => this.#entityTypes.isAnnounced(path),
       lacksRecords: (path) => this.#lacksRecords(path),
+      isStillServing: (shard) => this.shardHandoff.isServing(shard),
+      hasHandoffMail: (path) => coordinator.rootHost.handoffMail.has(path),
       isServed: (path) => this.#entityTypes.isServed(path),
       catchUp,
       takeOver: (rootPath, run) => this.#claims.takeovers.startOnDemand(rootPath, run),
@@ -129,7 +130,7 @@ export class Cluster {
     })
     this.peerNetwork = this.#makeNetwork(deps)
     this.#lifecycle = this.#makeLifecycle(deps)
-    this.#shards = this.#makeShards(deps)
+    this.shardHandoff = openShardHandoff(this, this.#resolver, deps)
     this.groups = this.#makeGroups(deps)
     this.moves = new NodeMoves({ ...deps, councilClient, member, isLeaving })
     this.peerRpc = this.#makePeerRpc(deps)
@@ -156,7 +157,7 @@ export class Cluster {
       resolver: this.#resolver,
       takeovers: this.#claims.takeovers,
       staleLeases: this.#staleLeases,
-      shards: this.#shards,
+      shards: this.shardHandoff,
       routes: new RouteInvalidation({
         clock,
         router: coordinator.rootHost.endpoint.router,
@@ -333,7 +334,7 @@ export class Cluster {
     this.#links.close()
     this.peerNetwork.stopDiscovery()
     this.#claims.close()
-    this.#shards.close()
+    this.shardHandoff.close()
     this.#entityTypes.close()
     this.groups.close()
     this.#tick?.cancel()
@@ -452,35 +453,6 @@ export class Cluster {
       isAlone: () => ![...this.peerNetwork.peers.connections].some(({ line }) => line.isAttached),
       expelled: () => this.#onRemoved(),
       note: (kind, detail) => this.note(kind, undefined, detail),
-    })
-  }
-
-  #makeShards({ clock, coordinator, runtime, definitions }: ClusterDeps): ShardHandoff {
-    const { directory } = coordinator
-    const shared = {
-      facts: () => this.facts,
-      member: () => this.member,
-      propose: (command: Command) => this.councilClient.proposals.propose(command),
-    }
-    const downgrades: ShardDowngradeDeps = {
-      ...shared,
-      host: runtime.host,
-      definitionOf: (type) => definitions.find(type),
-      definitions: () => definitions.list().map(({ definition }) => definition),
-      warn: (message) => this.warn(message),
-    }
-    return new ShardHandoff({
-      ...shared,
-      clock,
-      entities: () =>
-        [...directory.homes.entries()].flatMap(({ isEntity, top: rootPath }) => (isEntity ? [rootPath] : [])),
-      passivate: (shards) => coordinator.passivateShards(shards, this.facts.shardGroups),
-      beforeRelease: async (shards) => {
-        await downgradeShards(downgrades, shards)
-        await this.mirrors?.upgrade.beforeHandoff(shards)
-        await coordinator.transferHandoffMail(shards, this.facts.shardGroups)
-      },
-      stop: (path) => coordinator.handOffEntity(path),
     })
   }
 

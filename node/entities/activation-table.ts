@@ -122,6 +122,15 @@ export class ActivationTable {
     await Promise.all(later)
   }
 
+  cells(): Iterable<Cell> {
+    return this.#byCell.keys()
+  }
+
+  mayPassivate(cell: Cell): boolean {
+    const activation = this.#byCell.get(cell)
+    return activation !== undefined && this.#blocker(activation, true) === undefined
+  }
+
   /**
    * Frees memory by passivating that share of each type, least recently used first. Entities that are not durable stay,
    * since they would lose their state.

@@ -7,6 +7,7 @@ import { rootAt } from '../migration/root-move.ts'
 import { activationStats } from '../entities/entity-view.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { explainFrom } from './unavailable.ts'
+import { unfinishedWork } from '../threads/unfinished-work.ts'
 import { settingsTable } from '../threads/app-settings.ts'
 import type { Link } from '../../transports/link/link.ts'
 import type { LinkRpcHandler } from '../../transports/rpc/link-rpc.ts'
@@ -77,6 +78,10 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
     },
     stop: () => stop(endpoint),
     evict: ({ name, count }) => rootHost.evict(name ?? undefined, count),
+    'find-busy-shards': (requests) => rootHost.shardPause.findBusy(requests),
+    'pause-shards': (requests) => rootHost.shardPause.pause(requests),
+    'finish-pause': (released) => rootHost.shardPause.finish(released),
+    'unfinished-work': (query) => unfinishedWork(endpoint.runtime, query),
     'passivate-shards': (shards) => rootHost.passivateShards(shards),
     'collect-sent': (selection) => rootHost.handoffMail.collectSent(selection),
     'handoff-mail': (message) => rootHost.handoffMail.receive(0, message),

@@ -13,6 +13,8 @@ import type { ThreadCounters } from '../threads/message-counters.ts'
 import type { RecordBatch } from './journal/record-batch.ts'
 import type { ThreadLoad } from '../threads/placement/root-load.ts'
 import type { RootSpawnRequest } from '../threads/directory/spawn-request.ts'
+import type { PauseRequests } from '../entities/shard-pause.ts'
+import type { UnfinishedWorkQuery } from '../threads/unfinished-work.ts'
 import type { HandoffMessage, ShardSelection } from '../migration/handoff-mail.ts'
 import type { PreflightReport } from '../migration/preflight.ts'
 import type { UnavailableUnits } from './unavailable.ts'
@@ -103,6 +105,11 @@ export interface ThreadCalls extends JournalCalls {
   locate: { readonly input: string; readonly answer: EntityLookup }
   /** Passivates idle entities of one or any definition; returns the count. */
   evict: { readonly input: { readonly name: string | null; readonly count: number }; readonly answer: number }
+  /** See `ShardPause`. */
+  'find-busy-shards': { readonly input: PauseRequests; readonly answer: number[] }
+  'pause-shards': { readonly input: PauseRequests; readonly answer: number[] }
+  'finish-pause': { readonly input: readonly number[]; readonly answer: null }
+  'unfinished-work': { readonly input: UnfinishedWorkQuery; readonly answer: string[] }
   /** Passivates the eligible entities of these shards. */
   'passivate-shards': { readonly input: Omit<ShardSelection, 'types'>; readonly answer: null }
   /** Hands the undelivered messages of these shards' former entities to the main thread. */

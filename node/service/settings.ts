@@ -5,6 +5,7 @@ import { clusterFrom, nodeNameFrom } from './cluster-input.ts'
 import { program } from './program.ts'
 import { storeFrom } from './store-flags.ts'
 import { leaseMsDefault, leaseMsMax } from '../../runtime/cluster/failure/timing.ts'
+import { stopTimeoutMsMax, stopTimeoutMsMin } from '../timed-stop.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'
 import type { InputOf } from '../commands/parameters.ts'
@@ -41,6 +42,12 @@ export const settingTable = {
     param.duration('blocking time after which a worker is replaced; default 30s', {
       min: 100,
       max: 86_400_000,
+    }),
+  ),
+  stopTimeout: param.option(
+    param.duration('time in which a stop finishes running work; default 25s with compatibility 0.5', {
+      min: stopTimeoutMsMin,
+      max: stopTimeoutMsMax,
     }),
   ),
   threadHeap: param.option(param.count('heap limit of a worker in MiB', { min: 64, max: 1_048_576 })),
@@ -165,6 +172,7 @@ export function serviceOptionsOf(
     ...(nodeName !== undefined && { name: nodeName }),
     ...(settings.journal !== undefined && { journal: settings.journal }),
     ...(threadStall !== undefined && { threadStallMs: threadStall }),
+    ...(settings.stopTimeout !== undefined && { stopTimeoutMs: settings.stopTimeout }),
     ...(threadHeap !== undefined && { threadHeapMiBMax: threadHeap }),
     ...backupOptionsOf(settings),
     ...(store && { store: { ...store, ...network } }),

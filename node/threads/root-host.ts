@@ -16,6 +16,7 @@ import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { activate } from '../../runtime/lifecycle/spawn.ts'
 import { stopForHandoff } from '../entities/handoff-stop.ts'
 import { ActivationTable } from '../entities/activation-table.ts'
+import { ShardPause } from '../entities/shard-pause.ts'
 import { HandoffMail } from '../migration/handoff-mail.ts'
 import { Endpoint } from './endpoint.ts'
 import type { ShardSelection } from '../migration/handoff-mail.ts'
@@ -59,6 +60,7 @@ export class RootHost {
   /** The active entities on this thread. */
   readonly activations: ActivationTable
   readonly handoffMail: HandoffMail
+  readonly shardPause: ShardPause
   /** Captured roots whose move is undecided. */
   readonly detachedRoots: Set<CapturedSubtree> = new Set()
   readonly #directory: DirectoryClient
@@ -88,6 +90,7 @@ export class RootHost {
       lost: (other) => deps.lost?.(other),
     })
     this.handoffMail = new HandoffMail(this.endpoint)
+    this.shardPause = new ShardPause(runtime.host, this.activations, (cell) => this.#handOff(cell))
   }
 
   /**
@@ -170,6 +173,10 @@ export class RootHost {
     this.#disownedAt = this.endpoint.runtime.host.events.count
   }
 
+  #handOff(cell: Cell): void {
+    stopForHandoff(cell, (envelope) => this.handoffMail.collect(cell.path, envelope))
+  }
+
   #cells(): Cell[] {
     return this.endpoint.runtime.guardian.children().flatMap((root) => subtree(root))
   }
@@ -224,8 +231,7 @@ export class RootHost {
       }
       case 'hand-off': {
         const cell = this.endpoint.runtime.cellAt(input as ThreadNotifications['hand-off'])
-        if (cell !== undefined)
-          stopForHandoff(cell, (envelope) => this.handoffMail.collect(cell.path, envelope))
+        if (cell !== undefined) this.#handOff(cell)
         return true
       }
       case 'lost':

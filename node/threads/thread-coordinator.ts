@@ -265,11 +265,17 @@ export class ThreadCoordinator {
 
   /** Passivates the eligible entities of these shards on all threads. */
   async passivateShards(shards: readonly number[], groups: ShardGroups): Promise<void> {
+    await this.callAll('passivate-shards', { shards, groups })
+  }
+
+  /** Calls every thread, and returns the answers of those that are not lost. */
+  async callAll<V extends keyof ThreadCalls>(
+    method: V,
+    input: ThreadCalls[V]['input'],
+  ): Promise<ThreadCalls[V]['answer'][]> {
     const threads = [0, ...this.workerPool.members.map(({ id }) => id)]
-    // A lost thread has no active entities.
-    await Promise.all(
-      threads.map((thread) => this.call(thread, 'passivate-shards', { shards, groups }).catch(() => null)),
-    )
+    const results = await Promise.allSettled(threads.map((thread) => this.call(thread, method, input)))
+    return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
   }
 
   /**

@@ -1,6 +1,7 @@
 // Moves a run forward as far as it can go: replays its function, advances its steps, and compensates after a failure.
 import { behaviourOf } from '../../runtime/compatibility.ts'
 import { classifyAppFault } from '../../runtime/faults/look-alikes.ts'
+import { isWindingDown } from '../../runtime/work/running-work.ts'
 import { childDueMs } from './child.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { rejectionLine } from '../../runtime/lifecycle/actor-owner.ts'
@@ -36,6 +37,9 @@ import type { WorkflowBody } from './replayer.ts'
 /** While a workflow step runs, a durable timer with this delay reactivates the run after a crash. */
 export const workflowResumeMsMax = 5_000
 
+/** How soon a run that has postponed a step looks again, here or on its next node. */
+const postponedRetryMs = 500
+
 /** One load of a workflow's function. */
 export interface WorkflowCode {
   readonly body: WorkflowBody
@@ -54,6 +58,8 @@ export class RunDriver {
   /** The keys of the only steps that a run still waits for, once it is aborted or its function has returned. */
   #awaited: ReadonlySet<string> | undefined = undefined
   #hasContinued = false
+  /** Whether the last transition left a step for the run's next node. */
+  #hasPostponed = false
 
   constructor(self: WorkflowSelf, code: WorkflowCode) {
     const { host } = localRef(self.ref)
@@ -79,7 +85,8 @@ export class RunDriver {
       await change?.()
       await this.catchUp()
       this.#recordObstacle()
-      this.#declineOffer()
+      // A declined slot would be offered again at once.
+      if (!this.#hasPostponed) this.#declineOffer()
       await this.#commit(this.#nextDelayMs())
     } catch (error) {
       log.rollBack()
@@ -123,6 +130,7 @@ export class RunDriver {
   async #transition(): Promise<boolean> {
     const { log, steps, replayer } = this
     this.#awaited = undefined
+    this.#hasPostponed = false
     if (!this.#isAdmitted()) return false
     const execution = await replayer.replay()
     const missing = replayer.missingStep(execution)
@@ -143,8 +151,20 @@ export class RunDriver {
     if (outcome !== undefined && 'continues' in outcome)
       return (await this.#signals.keepNeededLoan(execution)) || this.#continue(outcome.result)
     if (outcome !== undefined) return this.#finish(outcome)
+    this.#hasPostponed =
+      this.#isAboutToMove() && pending.some(({ run, key }) => run !== undefined && !steps.isRunning(key))
+    if (this.#hasPostponed) return steps.recordAttempt()
     if (steps.begin(pending) || steps.recordAttempt()) return true
     return (await this.#signals.take(execution, this.#self.now())) || steps.fireDue(pending)
+  }
+
+  /** A step that began now could be interrupted and run twice. While the node keeps running, a queue's slot is used. */
+  #isAboutToMove(): boolean {
+    const { host } = localRef(this.#self.ref)
+    const nowMs = host.clock.now()
+    if (isWindingDown(host, nowMs)) return true
+    const cell = host.cellAt(this.#self.path)
+    return cell !== undefined && isWindingDown(cell, nowMs) && this.steps.tickets.offered === undefined
   }
 
   /** What a run waits for after its function has returned. */
@@ -301,6 +321,7 @@ export class RunDriver {
     const nowMs = this.#self.now()
     if (this.#hasContinued) return 0
     if (hasEnded(this.log.history)) return Math.max(0, this.expiresMs - nowMs)
+    if (this.#hasPostponed) return postponedRetryMs
     let delayMs = awaitsFix(this.log.history) ? brokenRetryMs : Infinity
     if (this.steps.tickets.awaitsAnswer(this.log.history)) delayMs = requestRepeatMs
     if (this.log.history.isQueued === true) return delayMs

@@ -36,7 +36,8 @@ export async function retryOn<T>(
     try {
       return await request()
     } catch (error) {
-      if (!Fault.is(error) || !mayRetry(error)) throw error
+      // The receiver drops an ask whose time is up, and that refusal can arrive just before the caller's own timeout.
+      if (!Fault.is(error) || !(mayRetry(error) || error.code === 'message-unwanted')) throw error
       // An overloaded receiver names a random delay, so that its callers do not all return at once.
       const { isOverload, retryAfterMs } = error.details ?? {}
       const delayMs =

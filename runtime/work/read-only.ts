@@ -45,7 +45,7 @@ function awaitReader(
   sinceMs: number | undefined,
 ): void {
   const work = workOf(cell)
-  // A stream may never end, so a stop or move does not wait for it.
+  // A stream may never end, so only a wait with a time limit includes it.
   const isAwaited = envelope.call?.window === undefined
   const abort = (fault: Fault): undefined => {
     work.reading.delete(envelope)
@@ -54,6 +54,7 @@ function awaitReader(
   }
   const activity: Activity = {
     key: `reader:${cell.handled}`,
+    awaitedAs: envelope.name,
     abort,
     handOver: () => abort(streamInterrupted(cell)),
   }

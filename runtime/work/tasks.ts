@@ -93,6 +93,11 @@ class Task implements Activity {
     return this.outcome === undefined && this.#options.isInterruptible !== true
   }
 
+  /** Includes a finished task, until the actor has handled its result. */
+  get awaitedAs(): string | undefined {
+    return this.#options.isInterruptible === true ? undefined : `task ${this.#options.key}`
+  }
+
   async run(body: TaskBody): Promise<void> {
     const cell = this.#cell
     const { signal } = this.#controller

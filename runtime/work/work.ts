@@ -14,6 +14,8 @@ export interface Activity {
   readonly key: string
   /** Whether a move would discard work that the actor has not declared interruptible. */
   readonly isUninterruptible?: boolean
+  /** Its name in the log, if a shard handoff or a stop with a deadline waits for it. */
+  readonly awaitedAs?: string | undefined
   /** The incarnation has ended. */
   abort(fault: Fault): void
   /** The actor is about to move. Returns the message that continues the work or reports its end. */

@@ -16,7 +16,7 @@ const nodeLayers = [
   'journal trust',
   'threads entities watches migration rpc',
   'cluster mirrors backup projections queries',
-  'postgres patterns workflows live node-options.ts node-compatibility.ts',
+  'postgres patterns workflows live node-options.ts node-compatibility.ts timed-stop.ts',
   'handler-api operator.ts sampler.ts',
   'commands',
   'apps',

@@ -183,7 +183,7 @@ function run(self: ReplicaSelf, spec: ReplicaSpec): void {
         onProgress,
         supervisor: live,
       }),
-    { key: 'run', done: 'ended', failed: 'ended' },
+    { key: 'run', done: 'ended', failed: 'ended', isInterruptible: true },
   )
 }
 

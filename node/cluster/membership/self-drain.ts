@@ -38,7 +38,6 @@ export interface SelfDrainContext extends DrainContext {
   readonly councilClient: CouncilClient
   readonly leases: Leases
   readonly peerRpc: { readonly extraMethods: Map<string, RpcMethod> }
-  call(member: number, method: string, input: unknown): Promise<unknown>
   note(kind: 'node-recovered'): void
 }
 

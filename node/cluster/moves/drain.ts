@@ -3,8 +3,9 @@ import { planDrain } from '../../../runtime/cluster/placement/drain-plan.ts'
 import { entityNameIn } from '../../../runtime/cluster/state/entity-setting.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { isOpen } from '../../../runtime/cluster/state/member.ts'
+import { within } from '../../../runtime/scheduling/timeout.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
-import { inSyncMembers, writerOf } from '../../../runtime/cluster/state/replica-set.ts'
+import { inSyncMembers } from '../../../runtime/cluster/state/replica-set.ts'
 import type { Mirrors } from '../../mirrors/mirrors.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
@@ -20,12 +21,16 @@ export const shutdownCopyMsMax = 25_000
 /** How long to wait without reachable peers or a lease; long enough for a reconnect or an election. */
 export const shutdownDrainStuckMsMax = 500
 
+/** The same for a stop with a deadline, which can afford to wait for a failover. */
+const timedStuckMs = 5_000
+
 /** Attempts for rejected moves: a root may have just arrived, or its target may be shutting down too. */
 export const shutdownDrainTriesMax = 3
 const retryMs = 50
 
 /** Minimum time to stay after the last move, for senders with stale routes. */
 const lingerMs = 100
+const informMs = 1_000
 /** Poll interval for the lease, shard handoffs and pending replies. */
 const pollEveryMs = 10
 
@@ -37,6 +42,7 @@ export interface DrainContext {
   readonly moves: Pick<NodeMoves, 'moveAll' | 'nameless'>
   readonly mirrors: Pick<Mirrors, 'sets'> | undefined
   warn(message: string): void
+  call(member: number, method: string, input: unknown): Promise<unknown>
   drain(number: number): Promise<void>
   talk(member: number): Pick<PeerConnection, 'line'> | undefined
 }
@@ -44,6 +50,7 @@ export interface DrainContext {
 interface Bounds {
   readonly owes: () => boolean
   readonly signal: AbortSignal
+  readonly untilMs: number | undefined
 }
 
 /**
@@ -94,15 +101,17 @@ function missingDefinition(fault: Fault | undefined): string | undefined {
 /**
  * Drains this node before shutdown: moves roots with their state (except `wait` and `stop` roots), hands off shards
  * and waits for pending replies. Never throws. Returns within the timeout, or immediately if there is no target.
+ * @param untilMs replaces the fixed timeouts
  * @param owes whether replies still have to pass through this node
  */
 export async function drainBeforeShutdown(
   cluster: DrainContext,
   clock: Clock,
   owes: () => boolean,
+  untilMs?: number,
 ): Promise<void> {
   if (cluster.member === 0) return
-  if (hasConnectedTarget(cluster)) await drainWithTimeout(cluster, clock, owes)
+  if (hasConnectedTarget(cluster)) await drainWithTimeout(cluster, clock, { owes, untilMs })
   warnOfLastReplicas(cluster)
 }
 
@@ -118,16 +127,24 @@ function warnOfLastReplicas(cluster: DrainContext): void {
   )
 }
 
-async function drainWithTimeout(cluster: DrainContext, clock: Clock, owes: () => boolean): Promise<void> {
+async function drainWithTimeout(
+  cluster: DrainContext,
+  clock: Clock,
+  limits: Omit<Bounds, 'signal'>,
+): Promise<void> {
   const controller = new AbortController()
-  const { signal } = controller
-  const all = runDrain(cluster, clock, { owes, signal }).catch(() => undefined)
+  const bounds = { ...limits, signal: controller.signal }
+  const all = runDrain(cluster, clock, bounds).catch(() => undefined)
   // In-flight moves may be waiting for a response that never arrives.
-  await Promise.race([all, drainTimeout(cluster, clock, signal)])
+  await Promise.race([all, drainTimeout(cluster, clock, bounds)])
   controller.abort()
 }
 
-async function runDrain(cluster: DrainContext, clock: Clock, { owes, signal }: Bounds): Promise<void> {
+async function runDrain(
+  cluster: DrainContext,
+  clock: Clock,
+  { owes, signal, untilMs }: Bounds,
+): Promise<void> {
   const until = async (isSo: () => boolean): Promise<void> => {
     while (!isSo() && !signal.aborted) await pause(clock, pollEveryMs)
   }
@@ -139,35 +156,50 @@ async function runDrain(cluster: DrainContext, clock: Clock, { owes, signal }: B
   await until(() => cluster.mayAct)
   // Blocks new placements and starts the shard handoff.
   await cluster.drain(cluster.member)
-  for (let tries = 1; tries <= shutdownDrainTriesMax && !signal.aborted; tries++) {
-    if (await moveFailoverRoots(cluster, { signal, isUrgent: true })) break
+  for (let tries = 0; tries < shutdownDrainTriesMax && !signal.aborted;) {
+    const faults = await moveFailoverRoots(cluster, { signal, isUrgent: true })
+    if (faults.length === 0) break
+    // A root that is in a long handler moves once that has ended.
+    if (untilMs === undefined || faults.every(({ code }) => code !== 'move-busy')) tries++
     await pause(clock, retryMs)
   }
-  await until(() => cluster.facts.shards().every((shard) => writerOf(shard) !== cluster.member))
+  await until(() =>
+    cluster.facts.shards().every(({ owner, from }) => ![owner, from].includes(cluster.member)),
+  )
+  // The call makes a peer read the council's log. On PostgreSQL it would keep sending here until its next heartbeat.
+  const informed = eligibleTargets(cluster).map(({ number }) => cluster.call(number, 'format-level', null))
+  await within(clock, { ms: informMs }, Promise.allSettled(informed))
   await pause(clock, lingerMs)
   await until(() => !owes())
 }
 
-/** Moves this node's roots, except `wait` and `stop` roots. @returns false if another attempt could move more */
+/** Moves this node's roots, except `wait` and `stop` roots. @returns the faults that another attempt may avoid */
 export async function moveFailoverRoots(
   cluster: DrainContext,
   options: MoveAllOptions = {},
-): Promise<boolean> {
+): Promise<Fault[]> {
   const ends = await Array.fromAsync(
     drainNode(cluster, cluster.member, { ...(await selectRoots(cluster)), ...options }),
   )
-  return ends.every(({ fault }) => fault === undefined || fault.code === 'definition-unhosted')
+  return ends.flatMap(({ fault }) =>
+    fault === undefined || fault.code === 'definition-unhosted' ? [] : [fault],
+  )
 }
 
 /** Resolves when the drain times out or no target remains. */
-async function drainTimeout(cluster: DrainContext, clock: Clock, signal: AbortSignal): Promise<void> {
+async function drainTimeout(
+  cluster: DrainContext,
+  clock: Clock,
+  { signal, untilMs: givenMs }: Bounds,
+): Promise<void> {
+  const stuckMs = givenMs === undefined ? shutdownDrainStuckMsMax : timedStuckMs
   const latestMs = clock.now() + shutdownCopyMsMax
-  let untilMs = clock.now() + shutdownDrainMsMax
+  let untilMs = givenMs ?? clock.now() + shutdownDrainMsMax
   let ableMs = clock.now()
-  while (!signal.aborted && clock.now() < untilMs && clock.now() - ableMs < shutdownDrainStuckMsMax) {
+  while (!signal.aborted && clock.now() < untilMs && clock.now() - ableMs < stuckMs) {
     const copied = cluster.mirrors?.sets.runner.copied
     await pause(clock, pollEveryMs)
-    if (cluster.mirrors?.sets.runner.copied !== copied)
+    if (givenMs === undefined && cluster.mirrors?.sets.runner.copied !== copied)
       untilMs = Math.min(latestMs, clock.now() + shutdownDrainMsMax)
     if (eligibleTargets(cluster).length === 0) return
     if (cluster.mayAct && hasConnectedTarget(cluster)) ableMs = clock.now()
@@ -183,7 +215,8 @@ function failsOver({ onLoss }: { readonly onLoss: OnLoss }): boolean {
   return onLoss === 'rehome' || onLoss === 'follow'
 }
 
-function hasConnectedTarget(cluster: DrainContext): boolean {
+/** Whether another node could take over from this one now. */
+export function hasConnectedTarget(cluster: DrainContext): boolean {
   return eligibleTargets(cluster).some(({ number }) => cluster.talk(number)?.line.isAttached === true)
 }
 

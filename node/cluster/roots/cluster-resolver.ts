@@ -1,7 +1,8 @@
 // Resolves actor paths to nodes from the local state replica, catching up with the council on a miss.
 import { versionIn } from '../../../runtime/cluster/placement/hosting.ts'
 import { threadEpochs } from '../../threads/directory/cluster-directory.ts'
-import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import { writerOf } from '../../../runtime/cluster/state/replica-set.ts'
+import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Exit } from '../../../runtime/lifecycle/exit.ts'
 import type { Home } from '../../../transports/link/record.ts'
 import type { ClusterDirectory } from '../../threads/directory/cluster-directory.ts'
@@ -22,6 +23,10 @@ export interface ClusterResolverDeps {
   isServed(path: string): boolean
   /** Whether the entity is durable and this node is not an in-sync replica of its shard. */
   lacksRecords?(path: string): boolean
+  /** Whether this node still activates the entities of a shard that it hands off. */
+  isStillServing?(shard: number): boolean
+  /** Whether the entity's mailbox has arrived here from its previous owner. */
+  hasHandoffMail?(path: string): boolean
   /** Read barrier; see `AppliedIndex.catchUp`. */
   catchUp(run: (isKnown: boolean) => void): void
   /**
@@ -103,7 +108,7 @@ export class ClusterResolver implements ClusterDirectory {
     // An entity that ran before its type is announced could hand its ref to a node that cannot resolve it.
     if (!this.#deps.isAnnounced(path)) return false
     const shard = facts().shardOf(path)
-    return shard === undefined || (shard.owner === member() && shard.from === 0 && !this.#isHeld(path))
+    return shard === undefined || (writerOf(shard) === member() && this.#isOpen(shard, path))
   }
 
   lacks(path: string): boolean {
@@ -112,7 +117,8 @@ export class ClusterResolver implements ClusterDirectory {
   }
 
   epochOf(path: string): number {
-    return (this.#deps.facts().shardOf(path)?.epoch ?? 0) * threadEpochs
+    const shard = this.#deps.facts().shardOf(path)
+    return shard === undefined ? 0 : writerEpochOf(shard) * threadEpochs
   }
 
   claim(order: Omit<RootSpawnRequest, 'epoch'>): Promise<number> {
@@ -168,9 +174,18 @@ export class ClusterResolver implements ClusterDirectory {
     this.#heldShards.add(shard)
   }
 
+  isHolding(shard: number): boolean {
+    return this.#heldShards.has(shard)
+  }
+
   release(): void {
     this.#heldShards.clear()
     this.changed()
+  }
+
+  /** For a shard that this node writes. */
+  #isOpen({ shard, from }: Shard, path: string): boolean {
+    return (from === 0 || this.#deps.isStillServing?.(shard) === true) && !this.#isHeld(path)
   }
 
   #isHeld(path: string): boolean {
@@ -240,13 +255,12 @@ export class ClusterResolver implements ClusterDirectory {
     if (!this.#deps.isAnnounced(path)) return 'unowned'
     const shard = facts().shardOf(path)
     if (shard === undefined) return undefined
-    // Neither owner activates entities during a handoff. Entities that are still active are found before this point.
-    if (shard.from !== 0 && (shard.owner === member() || shard.from === member())) return 'unowned'
-    if (shard.owner === member() && this.#isHeld(path)) return 'unowned'
-    // Use the previous epoch for the old owner, so that a route to the new owner supersedes it.
-    return shard.from === 0
-      ? this.#at(path, shard.owner, shard.epoch)
-      : this.#at(path, shard.from, shard.epoch - 1)
+    // Entities that are still active are found before this point.
+    if (writerOf(shard) === member() && !this.#isOpen(shard, path)) return 'unowned'
+    // The mailbox arrives just before the shard does, and must wait for it.
+    const isArriving = shard.from !== 0 && shard.owner === member()
+    if (isArriving && this.#deps.hasHandoffMail?.(path) !== false) return 'unowned'
+    return this.#at(path, writerOf(shard), writerEpochOf(shard))
   }
 
   /** An anonymous root's path starts with the node that spawned it: `amsterdam/counter$7`. */
@@ -262,4 +276,9 @@ export class ClusterResolver implements ClusterDirectory {
     if (owner === this.#deps.member()) return this.#deps.isLeaving() ? 'unowned' : 'here'
     return { top: rootPath, thread: -owner, epoch: epoch * threadEpochs }
   }
+}
+
+/** During a handoff the shard's epoch is already that of the next owner, whose routes must supersede the writer's. */
+function writerEpochOf({ epoch, from }: Shard): number {
+  return from === 0 ? epoch : epoch - 1
 }

@@ -1,4 +1,9 @@
-// Hands off reassigned shards: passivates their entities, then releases each shard to its new owner.
+// Hands off reassigned shards. This node remains a shard's only writer until its `shed` commits.
+//
+// pausing:   no entity is activated, and the active ones pause between messages. Every handoff begins here.
+// serving:   some work was too long for the pause, so the shard runs as before until the next attempt.
+// releasing: the entities stop, and the shard goes to its new owner. It never serves here again, because its records
+//            may have been downgraded and its mailboxes sent on.
 import { batchMax } from '../../../runtime/cluster/commands/command.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
@@ -6,11 +11,37 @@ import type { CommandResult } from '../../../runtime/cluster/commands/result.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { ClusterFacts, Shard } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
+import type { PauseRequest } from '../../entities/shard-pause.ts'
 
 /** Poll interval while waiting for passivation. */
 export const handoffRetryMs = 50
-/** Grace period before stopping entities that cannot be passivated (watched, waiting or busy). */
+/** How long a moving shard waits for tasks and streams, on a node without a stop timeout. */
 export const handoffGraceMsMax = 2_000
+/** How long idle entities wait for the handlers of their shard in one attempt. */
+const firstPauseMs = 250
+/** The pause grows to this share of the time waited, so that a shard whose handlers always overlap still moves. */
+const pauseShare = 1 / 16
+/** After a pause has failed, the shard serves for this many times as long. */
+const servingPerPause = 3
+const servingPollMs = 200
+
+/** `ShardPause` on all threads. */
+export interface ShardPauses {
+  findBusy(requests: readonly PauseRequest[]): Promise<number[]>
+  pause(requests: readonly PauseRequest[]): Promise<number[]>
+  finish(released: readonly number[]): Promise<unknown>
+  /** Some shards are `serving` again. */
+  reopened(): void
+}
+
+interface Handoff {
+  readonly shard: number
+  readonly sinceMs: number
+  phase: 'pausing' | 'serving' | 'releasing'
+  nextAttemptMs: number
+  /** From when a releasing shard's entities are stopped if they cannot be passivated. */
+  stopMs: number
+}
 
 export interface ShardHandoffDeps {
   readonly clock: Clock
@@ -26,10 +57,16 @@ export interface ShardHandoffDeps {
   beforeRelease(shards: readonly Shard[]): Promise<void>
   /** Stops an entity that cannot be passivated. */
   stop(path: string): void
+  /** Without them, a shard is released at once, and its idle entities wait for the busy ones. */
+  pauses?(): ShardPauses | undefined
 }
 
 export class ShardHandoff {
+  /** The node's stop timeout, for which a shard also waits for its tasks and streams. */
+  taskWaitMs: () => number | undefined = () => undefined
   readonly #deps: ShardHandoffDeps
+  #handoffs = new Map<number, Handoff>()
+  #forcedFromMs: number | undefined
   #isShedding = false
   #isClosed = false
 
@@ -45,22 +82,93 @@ export class ShardHandoff {
     this.#deps.clock.later(() => void this.#shedAll())
   }
 
+  /** Whether this node still activates the entities of a shard that it hands off. */
+  isServing(shard: number): boolean {
+    return this.#handoffs.get(shard)?.phase === 'serving'
+  }
+
+  /** For a stopping node: after this time, shards no longer wait for long work. */
+  forceAfter(delayMs: number): void {
+    this.#forcedFromMs = this.#deps.clock.now() + delayMs
+  }
+
   close(): void {
     this.#isClosed = true
   }
 
   async #shedAll(): Promise<void> {
     const { clock } = this.#deps
-    const since = new Map<number, number>()
-    for (let due = this.#due(); due.length > 0 && !this.#isClosed; due = this.#due()) {
-      for (const { shard } of due) if (!since.has(shard)) since.set(shard, clock.now())
-      const isLate = ({ shard }: Shard): boolean => clock.now() - (since.get(shard) ?? 0) >= handoffGraceMsMax
-      await this.#passivate(due, isLate)
-      const active = this.#activeShards(due)
-      const empty = due.filter(({ shard }) => !active.has(shard))
-      if (!(await this.#shed(empty)) || active.size > 0) await pause(clock, handoffRetryMs)
+    while (this.#track().length > 0 && !this.#isClosed) {
+      await this.#tryToPause()
+      const releasing = this.#track().filter(({ shard }) => this.#handoffs.get(shard)?.phase === 'releasing')
+      await this.#passivate(releasing)
+      const active = this.#activeShards(releasing)
+      const empty = releasing.filter(({ shard }) => !active.has(shard))
+      if (!(await this.#shed(empty)) || active.size > 0)
+        await pause(clock, releasing.length > 0 ? handoffRetryMs : servingPollMs)
     }
     this.#isShedding = false
+  }
+
+  /** Brings the handoffs up to date with the shard table, and returns their shards. */
+  #track(): Shard[] {
+    const due = this.#due()
+    const nowMs = this.#deps.clock.now()
+    const fresh = {
+      sinceMs: nowMs,
+      phase: 'pausing',
+      nextAttemptMs: nowMs,
+      stopMs: nowMs + handoffGraceMsMax,
+    } as const
+    this.#handoffs = new Map(
+      due.map(({ shard }) => [shard, this.#handoffs.get(shard) ?? { ...fresh, shard }]),
+    )
+    return due
+  }
+
+  async #tryToPause(): Promise<void> {
+    const { clock } = this.#deps
+    const isForced = this.#forcedFromMs !== undefined && clock.now() >= this.#forcedFromMs
+    const pauses = isForced ? undefined : this.#deps.pauses?.()
+    const active = this.#activeShards(this.#due())
+    for (const handoff of this.#handoffs.values())
+      if (pauses === undefined || !active.has(handoff.shard)) handoff.phase = 'releasing'
+    const open = [...this.#handoffs.values()].filter(({ phase }) => phase !== 'releasing')
+    if (pauses === undefined || open.length === 0) return
+
+    const busy = new Set(await pauses.findBusy(open.map((handoff) => this.#requestFor(handoff))))
+    for (const handoff of open)
+      handoff.phase = busy.has(handoff.shard) || clock.now() < handoff.nextAttemptMs ? 'serving' : 'pausing'
+    pauses.reopened()
+    const pausing = open.filter(({ phase }) => phase === 'pausing')
+    if (pausing.length > 0) await this.#pause(pausing, pauses)
+  }
+
+  async #pause(handoffs: readonly Handoff[], pauses: ShardPauses): Promise<void> {
+    const failed = new Set(await pauses.pause(handoffs.map((handoff) => this.#requestFor(handoff))))
+    const nowMs = this.#deps.clock.now()
+    // A shard may have been given back meanwhile.
+    const due = new Set(this.#due().map(({ shard }) => shard))
+    for (const handoff of handoffs) {
+      if (failed.has(handoff.shard) || !due.has(handoff.shard)) {
+        handoff.phase = 'serving'
+        handoff.nextAttemptMs = nowMs + servingPerPause * this.#requestFor(handoff).withinMs
+      } else {
+        handoff.phase = 'releasing'
+        handoff.stopMs = nowMs + handoffRetryMs
+      }
+    }
+    await pauses.finish(handoffs.filter(({ phase }) => phase === 'releasing').map(({ shard }) => shard))
+    pauses.reopened()
+  }
+
+  #requestFor({ shard, sinceMs }: Handoff): PauseRequest {
+    const waitedMs = this.#deps.clock.now() - sinceMs
+    return {
+      shard,
+      withinMs: Math.max(firstPauseMs, pauseShare * waitedMs),
+      awaitsTasks: waitedMs < (this.taskWaitMs() ?? handoffGraceMsMax),
+    }
   }
 
   #due(): Shard[] {
@@ -73,12 +181,12 @@ export class ShardHandoff {
           .filter(({ from }) => from === own)
   }
 
-  async #passivate(due: readonly Shard[], isLate: (shard: Shard) => boolean): Promise<void> {
-    const { entities, passivate, stop } = this.#deps
+  async #passivate(due: readonly Shard[]): Promise<void> {
+    const { clock, entities, passivate, stop } = this.#deps
     const shards = due.map(({ shard }) => shard)
     if (this.#activeShards(due).size === 0) return
     await passivate(shards)
-    const late = new Set(due.filter(isLate).map(({ shard }) => shard))
+    const late = new Set(shards.filter((shard) => clock.now() >= (this.#handoffs.get(shard)?.stopMs ?? 0)))
     for (const path of entities()) if (late.has(this.#shardOf(path))) stop(path)
   }
 
@@ -87,6 +195,7 @@ export class ShardHandoff {
   }
 
   #activeShards(due: readonly Shard[]): Set<number> {
+    if (due.length === 0) return new Set()
     const shards = new Set(due.map(({ shard }) => shard))
     return new Set(
       [...this.#deps.entities()].map((path) => this.#shardOf(path)).filter((shard) => shards.has(shard)),

@@ -2,7 +2,7 @@
 import { entityNameIn } from '../state/entity-setting.ts'
 import { isOpen } from '../state/member.ts'
 import { isSickLease } from '../state/sick-member.ts'
-import { drain, up } from './member-handlers.ts'
+import { drain, up } from './status-handlers.ts'
 import { rebalanceShards } from './member-end.ts'
 import { memberUnknown, refused } from './result.ts'
 import { adoptImportedEntities } from './replica-handlers.ts'

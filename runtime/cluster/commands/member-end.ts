@@ -1,4 +1,5 @@
 // Atomically removes a member and reassigns or releases its roots, leases and shards.
+import { formatLevels } from '../../format-level.ts'
 import { isOpen } from '../state/member.ts'
 import { hosting } from '../placement/hosting.ts'
 import { Spread } from '../placement/spread.ts'
@@ -82,10 +83,11 @@ export function rebalanceShards(tables: StateTables): void {
   }
   const previous = shards.all()
   const placed: Shard[] = []
+  const keepsRecipients = tables.formatLevel >= formatLevels.servingHandoffs
   while (placed.length < previous.length) {
     const group = previous.slice(placed.length, placed.length + shardCount)
     const hosts = groupHosts(tables, groupOf(placed.length))
-    placed.push(...placeShards(group, { ...hosts, replicas: tables.replicas, isLiving }))
+    placed.push(...placeShards(group, { ...hosts, replicas: tables.replicas, isLiving, keepsRecipients }))
   }
   shards.restore(placed)
   for (const shard of placed) {

@@ -1,16 +1,15 @@
 // Command handlers for membership. Each validates before it mutates.
 import { endMember, assignWaitingRoots, rebalanceShards } from './member-end.ts'
 import { membersMax } from '../state/member.ts'
-import { isSickLease, sickLeaseName } from '../state/sick-member.ts'
 import { isFence, raiseClusterVersion } from '../state/cluster-version.ts'
 import { memberUnknown, refused } from './result.ts'
 import { migrateReplicas } from './replica-migration.ts'
 import { migrateEntityTypes } from './shard-handlers.ts'
 import type { CommandResult, Refusal } from './result.ts'
-import type { Drain, Finalize, Join, Leave, Mirror, Unrevoke, Remove, Revoke, Up, Update } from './command.ts'
+import type { Finalize, Join, Leave, Mirror, Unrevoke, Remove, Revoke, Update } from './command.ts'
 import type { Decision } from '../state/decision.ts'
 import type { StateTables } from '../state/state-tables.ts'
-import type { Member, MemberStatus } from '../state/member.ts'
+import type { Member } from '../state/member.ts'
 
 /** Limit on revoked peers. A revocation can be lifted once its certificates have expired. */
 export const revokedPeersMax = 10_000
@@ -83,16 +82,6 @@ export function update(tables: StateTables, command: Update): CommandResult {
   return { type: 'done', view: members.view }
 }
 
-export function up(tables: StateTables, { number }: Up): CommandResult {
-  const answer = setStatus(tables, number, 'up')
-  if (answer.type === 'done') assignWaitingRoots(tables)
-  return answer
-}
-
-export function drain(tables: StateTables, { number }: Drain): CommandResult {
-  return setStatus(tables, number, 'draining')
-}
-
 /** Every mirror must be another current member. */
 export function mirror(tables: StateTables, { number, mirrors }: Mirror): CommandResult {
   const { members } = tables
@@ -143,26 +132,6 @@ function end(
   if (member === undefined) return memberUnknown(number)
   endMember(tables, member, how)
   return { type: 'done', view: tables.members.view }
-}
-
-function setStatus(tables: StateTables, number: number, status: MemberStatus): CommandResult {
-  const { members } = tables
-  const before = members.get(number)
-  if (before === undefined) return memberUnknown(number)
-  endSickLease(tables, number)
-  if (before.status === status) return { type: 'done', view: members.view }
-  const member: Member = { ...before, status }
-  members.change(member, true)
-  tables.emit({ type: 'member-changed', member, before, view: members.view })
-  rebalanceShards(tables)
-  return { type: 'done', view: members.view }
-}
-
-function endSickLease(tables: StateTables, number: number): void {
-  const lease = tables.leases.get(sickLeaseName)
-  if (lease?.member !== number || !isSickLease(lease.name, tables.formatLevel)) return
-  tables.leases.delete(lease.name)
-  tables.emit({ type: 'lease-changed', name: lease.name, from: number, to: 0, epoch: lease.epoch })
 }
 
 function joinRefusal(

@@ -1,5 +1,6 @@
 // Command handlers for shards: the group of an entity type, handoffs and shifts between releases.
 import { groupFor, releaseOf, shardGroupsVersion, typesIn } from '../placement/shard-hosts.ts'
+import { formatLevels } from '../../format-level.ts'
 import { groupOf } from '../placement/shard-of.ts'
 import { entityNameIn } from '../state/entity-setting.ts'
 import { shardKey } from '../state/replica-set.ts'
@@ -46,6 +47,12 @@ export function shed(tables: StateTables, { member, shards: marks }: Shed): Comm
     return { ...rest, from: 0, ...(needs.length > 0 && { needs }) }
   })
   noteShards(tables, changed)
+  // A shard whose target changed during the handoff moves on now.
+  if (
+    tables.formatLevel >= formatLevels.servingHandoffs &&
+    changed.some(({ target }) => target !== undefined)
+  )
+    rebalanceShards(tables)
   return { type: 'counted', count: changed.length }
 }
 

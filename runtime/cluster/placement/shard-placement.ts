@@ -11,6 +11,8 @@ export interface ShardPlacementFacts {
   readonly eligible: readonly number[]
   readonly replicas: ReplicaFacts
   isLiving(member: number): boolean
+  /** Whether a handoff keeps its recipient, which may already hold the mailboxes of the shard's entities. */
+  readonly keepsRecipients?: boolean
   /** Empty for all members before cluster version 3. */
   releaseOf(member: number): Release
 }
@@ -32,8 +34,9 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
   return shards.map((before, index) => {
     const wanted = targets[index] ?? 0
     const inSync = candidates[index] ?? []
-    const owner = inSync.includes(wanted) ? wanted : (inSync[0] ?? wanted)
+    const best = inSync.includes(wanted) ? wanted : (inSync[0] ?? wanted)
     const writer = writerOf(before)
+    const owner = best !== writer && mustComplete(before, inSync, facts) ? before.owner : best
     const from = writer !== owner && isLiving(writer) ? writer : 0
     const target = wanted === owner || wanted === 0 ? undefined : wanted
     const needs = raiseNeeds(before.needs ?? noNeeds, releaseOf(owner))
@@ -55,6 +58,15 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
 }
 
 const noNeeds: Release = []
+
+function mustComplete(
+  { owner, from }: Shard,
+  inSync: readonly number[],
+  { keepsRecipients, isLiving }: ShardPlacementFacts,
+): boolean {
+  if (keepsRecipients !== true || from === 0 || !isLiving(from) || !isLiving(owner)) return false
+  return inSync.length === 0 || inSync.includes(owner)
+}
 
 /** The live in-sync replicas: those with recent enough code first, then eligible ones, then the current owner. */
 function rankReplicas(placed: Shard, { eligible, replicas, releaseOf }: ShardPlacementFacts): number[] {

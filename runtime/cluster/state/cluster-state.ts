@@ -6,7 +6,6 @@ import { claimHomes, rehomeHomes, releaseHomes, settleHomes } from '../commands/
 import { StateTables } from './state-tables.ts'
 import { assignWaitingRoots } from '../commands/member-end.ts'
 import {
-  drain,
   finalize,
   join,
   leave,
@@ -14,9 +13,9 @@ import {
   unrevoke,
   remove,
   revoke,
-  up,
   update,
 } from '../commands/member-handlers.ts'
+import { drain, up } from '../commands/status-handlers.ts'
 import { acceptLoss, registerJournal, updateReplicas } from '../commands/replica-handlers.ts'
 import type { NodeJournal, ReplicaSet } from './replica-set.ts'
 import type { CommandResult } from '../commands/result.ts'

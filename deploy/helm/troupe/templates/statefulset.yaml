@@ -96,6 +96,9 @@ spec:
             - name: TROUPE_MACHINE
               valueFrom:
                 fieldRef: { fieldPath: spec.nodeName }
+            # The grace period also covers the preStop hook.
+            - name: TROUPE_STOP_TIMEOUT
+              value: {{ max 4 (sub .Values.terminationGracePeriodSeconds 10) }}s
             - name: POD_IP
               valueFrom:
                 fieldRef: { fieldPath: status.podIP }

@@ -1,0 +1,71 @@
+// Connects the shard handoff to the node's threads, its journal and the council.
+import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
+import { formatLevels } from '../../../runtime/format-level.ts'
+import { pause } from '../../../runtime/scheduling/pause.ts'
+import { downgradeShards } from './shard-downgrade.ts'
+import { handoffRetryMs, ShardHandoff } from './shard-handoff.ts'
+import type { Command } from '../../../runtime/cluster/commands/command.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { Mirrors } from '../../mirrors/mirrors.ts'
+import type { ClusterDeps } from '../cluster-deps.ts'
+import type { CouncilClient } from '../consensus/council-client.ts'
+import type { ClusterResolver } from './cluster-resolver.ts'
+import type { ShardDowngradeDeps } from './shard-downgrade.ts'
+import type { ShardPauses } from './shard-handoff.ts'
+
+export interface HandoffContext {
+  readonly facts: ClusterFacts
+  readonly member: number
+  readonly councilClient: CouncilClient
+  readonly mirrors: Mirrors | undefined
+  warn(message: string): void
+}
+
+export function openShardHandoff(
+  cluster: HandoffContext,
+  resolver: ClusterResolver,
+  { clock, coordinator, runtime, definitions }: ClusterDeps,
+): ShardHandoff {
+  const { directory } = coordinator
+  const shared = {
+    facts: () => cluster.facts,
+    member: () => cluster.member,
+    propose: (command: Command) => cluster.councilClient.proposals.propose(command),
+  }
+  const downgrades: ShardDowngradeDeps = {
+    ...shared,
+    host: runtime.host,
+    definitionOf: (type) => definitions.find(type),
+    definitions: () => definitions.list().map(({ definition }) => definition),
+    warn: (message) => cluster.warn(message),
+  }
+  const pauses: ShardPauses = {
+    findBusy: async (requests) =>
+      (await coordinator.callAll('find-busy-shards', { requests, groups: cluster.facts.shardGroups })).flat(),
+    pause: async (requests) =>
+      (await coordinator.callAll('pause-shards', { requests, groups: cluster.facts.shardGroups })).flat(),
+    finish: (released) => coordinator.callAll('finish-pause', released),
+    reopened: () => resolver.changed(),
+  }
+  return new ShardHandoff({
+    ...shared,
+    clock,
+    pauses() {
+      const { facts, member } = cluster
+      // On a sick node all handlers are slow, so no pause would succeed.
+      return facts.formatLevel < formatLevels.servingHandoffs || sickMemberOf(facts) === member
+        ? undefined
+        : pauses
+    },
+    entities: () => [...directory.homes.entries()].flatMap(({ isEntity, top }) => (isEntity ? [top] : [])),
+    passivate: (shards) => coordinator.passivateShards(shards, cluster.facts.shardGroups),
+    async beforeRelease(shards) {
+      // A node that has just joined does not know that an earlier owner may still hold a lease.
+      while (shards.some(({ shard }) => resolver.isHolding(shard))) await pause(clock, handoffRetryMs)
+      await downgradeShards(downgrades, shards)
+      await cluster.mirrors?.upgrade.beforeHandoff(shards)
+      await coordinator.transferHandoffMail(shards, cluster.facts.shardGroups)
+    },
+    stop: (path) => coordinator.handOffEntity(path),
+  })
+}
