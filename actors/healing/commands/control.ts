@@ -91,7 +91,7 @@ export const controlCommands: readonly AppCommand[] = [
         ({ option, outcome }) => option.action === 'upgrade' && outcome === 'succeeded',
       )
       const release = (last?.before as UpgradeBaseline | undefined)?.nodes.at(-1)?.release
-      if (release !== undefined) return request(context, 'upgrade', { release })
+      if (release !== undefined) return request(context, 'upgrade', { release, isRollback: true })
       throw new Fault('release-unknown', 'Cannot roll back: no upgrade is on record', {
         hint: 'Name the release with "healing upgrade".',
       })

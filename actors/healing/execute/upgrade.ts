@@ -1,15 +1,17 @@
-// Upgrades the provider's nodes one at a time, and rolls them back if new failures appear.
+// Replaces the provider's nodes one at a time. `cluster upgrade` and `cluster rollback` move, convert and judge the state.
 import { errorText } from '../../shared/error-text.ts'
 import { Fields } from '../../shared/fields.ts'
-import { keyOf, knownProblems, regressions } from '../finding.ts'
+import { knownProblems, regressions } from '../finding.ts'
 import { storePath } from '../knowledge/store.ts'
-import { waitFor } from '../wait-for.ts'
 import { actionFailed } from './action.ts'
 import { awaitNode, isLive, managedNode, movableRoots, replaceNode, undrainNode } from './node-operations.ts'
+import { canRollBack, compareVersions, rollBack, upgradeTo } from './rollout.ts'
 import type { Action, Loop } from './action.ts'
 
 /** Roots that return to an upgraded node, so that the new release is judged under load. */
 const canaryRootsMax = 20
+const warmUpSamples = 5
+const watchMsMost = 3_600_000
 
 export interface UpgradeBaseline {
   readonly nodes: readonly {
@@ -20,15 +22,24 @@ export interface UpgradeBaseline {
   readonly findings: readonly string[]
 }
 
+interface Deployment {
+  readonly release: string
+  /** It returns to a release that has run before, which needs no trial. */
+  readonly isRollback?: true
+}
+
 export function addUpgradeAction(loop: Loop): void {
-  const upgrade: Action<{ release: string }, UpgradeBaseline> = {
+  const upgrade: Action<Deployment, UpgradeBaseline> = {
     name: 'upgrade',
     risk: 'high',
     cost: 0.8,
     timeoutMs: 6 * 3_600_000,
     isIdempotent: true,
     isExclusive: true,
-    parse: (args) => ({ release: new Fields('args', args, ['release']).text('release') }),
+    parse: (args) => ({
+      release: new Fields('args', args, ['release', 'isRollback']).text('release'),
+      ...(args['isRollback'] === true && { isRollback: true }),
+    }),
     describe: ({ release }) => `Deploy the release ${release}`,
     async prepare() {
       const managed = await (await loop.findProvider()).list()
@@ -44,27 +55,38 @@ export function addUpgradeAction(loop: Loop): void {
     },
     async run({ args, before, signal }) {
       const untried: string[] = []
-      for (const { name, roots } of before.nodes) {
-        await deploy(loop, name, args.release, signal)
+      for (const [index, { name, roots }] of before.nodes.entries()) {
+        await deploy(loop, name, args, signal)
         await returnRoots(loop, name, roots)
-        if (!(await watch(loop, name, before.findings, signal))) untried.push(name)
+        const percent = Math.ceil((100 * (index + 1)) / before.nodes.length)
+        if (!(await judge(loop, { name, percent, known: before.findings }, signal))) untried.push(name)
       }
-      return untried.length === 0
-        ? undefined
-        : { note: `The release is untried on ${untried.join(', ')}, where no request has succeeded` }
+      const problem = `The release is untried on ${untried.join(', ')}, where no request has succeeded`
+      const needsTrial = loop.app.node.behaviour.refusesUntriedRelease && args.isRollback !== true
+      if (needsTrial && untried.length === before.nodes.length) throw actionFailed(problem)
+      const notes = [...(untried.length > 0 ? [problem] : []), ...unmanagedNotes(loop, before)]
+      return notes.length === 0 ? undefined : { note: notes.join('. ') }
     },
     async undo({ before, signal }) {
       for (const { name, release, roots } of before.nodes.toReversed()) {
-        await deploy(loop, name, release, signal)
+        await deploy(loop, name, { release, isRollback: true }, signal)
         await returnRoots(loop, name, roots)
       }
+      // Throws if a node was lost together with the only code that can read some state.
+      await canRollBack(loop, signal)
     },
   }
   loop.addAction(upgrade)
 }
 
-async function deploy(loop: Loop, name: string, release: string, signal: AbortSignal): Promise<void> {
+async function deploy(
+  loop: Loop,
+  name: string,
+  { release, isRollback }: Deployment,
+  signal: AbortSignal,
+): Promise<void> {
   const current = await managedNode(loop, name)
+  if (current.release !== release) await convertIfLast(loop, name, isRollback === true, signal)
   if (current.release !== release || !isLive(current)) await replaceNode(loop, name, signal, { release })
   else {
     // While the replacement starts, a draining member is the process that is leaving.
@@ -75,6 +97,31 @@ async function deploy(loop: Loop, name: string, release: string, signal: AbortSi
   if (actual !== release) throw actionFailed(`${name} runs ${actual} instead of ${release}`)
 }
 
+/**
+ * Only the code that wrote some state can downgrade it, so that must happen before its last node stops. A release that
+ * is not known to be older may also be newer, which needs no conversion. If it is older, `cluster upgrade` fails.
+ */
+async function convertIfLast(
+  loop: Loop,
+  name: string,
+  isRollback: boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const { others, older } = compareVersions(loop, name)
+  if (older.length === 0 || older.length < others.length) return
+  // The command ignores the shards of a draining member.
+  await undrainNode(loop, name)
+  if (isRollback || (await canRollBack(loop, signal))) await rollBack(loop, signal)
+}
+
+function unmanagedNotes(loop: Loop, { nodes }: UpgradeBaseline): string[] {
+  const { newer, older } = compareVersions(loop, nodes[0]?.name ?? '')
+  const names = [...new Set([...newer, ...older])].join(', ')
+  return names === ''
+    ? []
+    : [`Replace ${names} by hand: the provider does not manage them, and they run other versions`]
+}
+
 async function returnRoots(loop: Loop, name: string, roots: readonly string[]): Promise<void> {
   const { node, log } = loop.app
   for (const root of new Set(roots).difference(new Set(movableRoots(loop, name)))) {
@@ -82,32 +129,30 @@ async function returnRoots(loop: Loop, name: string, roots: readonly string[]): 
   }
 }
 
-/** Waits for enough samples of the node for a failure to be confirmed. Returns whether any request succeeded there. */
-async function watch(
+/** Gives a replaced node its share of the state, and returns whether any request succeeded there. */
+async function judge(
   loop: Loop,
-  name: string,
-  known: readonly string[],
+  {
+    name,
+    percent,
+    known,
+  }: { readonly name: string; readonly percent: number; readonly known: readonly string[] },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { confirmSamples, verifySamples, intervalMs } = loop.app.config
-  const needed = 5 + confirmSamples + verifySamples
-  const samples = new Set<number>()
-  let isTried = false
-  const isProven = async (): Promise<boolean> => {
-    const analysis = await loop.analysis().catch(() => undefined)
-    if (analysis === undefined) return false
-    const [regression] = regressions(analysis, known)
-    if (regression !== undefined) throw actionFailed(`After the upgrade of ${name}: ${regression.summary}`)
-    const health = analysis.nodes.find(({ node }) => node === name)
-    if (health?.isComplete === true) samples.add(health.atMs)
-    isTried = (health?.operations ?? health?.traffic ?? []).some(({ succeeded }) => succeeded > 0)
-    // Failures that have begun get the time to be confirmed.
-    const isDoubtful = analysis.findings.some(
-      (one) => one.failures !== undefined && !known.includes(keyOf(one)),
-    )
-    return samples.size > (isDoubtful ? 3 : 1) * needed
+  if (compareVersions(loop, name).newer.length > 0) {
+    await rollBack(loop, signal)
+    return true
   }
-  if (!(await waitFor(loop.app.clock, isProven, 120_000 + 10 * needed * intervalMs, signal)))
-    throw actionFailed(`${name} stopped reporting after its upgrade`)
-  return isTried
+  const { confirmSamples, verifySamples, intervalMs } = loop.app.config
+  // Long enough for the loop to confirm what callers do not see, such as a failing check.
+  const watchMs = Math.min(watchMsMost, (warmUpSamples + confirmSamples + verifySamples) * intervalMs)
+  const hasTriedVersions = await upgradeTo(loop, { node: name, percent, watchMs }, signal)
+  await awaitNode(loop, name, signal)
+  const analysis = await loop.analysis()
+  const [regression] = analysis === undefined ? [] : regressions(analysis, known)
+  if (regression !== undefined) throw actionFailed(`After the upgrade of ${name}: ${regression.summary}`)
+  const health = analysis?.nodes.find(({ node }) => node === name)
+  return (
+    hasTriedVersions && (health?.operations ?? health?.traffic ?? []).some(({ succeeded }) => succeeded > 0)
+  )
 }

@@ -1,6 +1,7 @@
 // Judges an upgrade at any time, from its callers' outcomes and from the exits of its roots and nodes.
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { compareOperations, hasRootFailed } from './canary-policy.ts'
+import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { nodesMsMax } from '../dispatch/execute.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
@@ -22,6 +23,13 @@ const attemptsMax = 3
 
 /** A root's node at planning time; the cluster does not track unnamed roots until they move. */
 type RootLocation = Pick<NodeMove, 'path' | 'from'>
+
+export interface Rollout {
+  readonly plan: readonly NodeMove[]
+  readonly shifts: readonly ShardShift[]
+  /** A node that is compared with all others, whether or not anything moves to it. */
+  readonly canary: string | undefined
+}
 
 export interface CanaryResult extends OperationsVerdict {
   /** Roots that restarted or exited abnormally after moving, and canary nodes that were lost. */
@@ -47,13 +55,17 @@ export class CanaryMonitor implements Disposable {
   #before: ReadonlyMap<string, RootTally> = new Map()
 
   /** Starts watching immediately. Watches follow roots across moves. */
-  constructor(node: CommandNode, cluster: Cluster, plan: readonly NodeMove[], shifts: readonly ShardShift[]) {
+  constructor(node: CommandNode, cluster: Cluster, { plan, shifts, canary }: Rollout) {
     const names = (end: 'from' | 'to'): string[] => [
       ...plan.map((move) => move[end]),
       ...shifts.flatMap((shift) => shift[end].map(({ name }) => name)),
     ]
-    this.canaries = [...new Set(names('to'))]
-    this.#operations = new CanaryOperations(node, this.canaries, names('from'))
+    this.canaries = [...new Set(names('to').concat(canary ?? []))]
+    const others = [...cluster.facts.members()].filter(
+      (one) => isTrusted(one) && !this.canaries.includes(one.name),
+    )
+    const old = canary === undefined ? names('from') : others.map(({ name }) => name)
+    this.#operations = new CanaryOperations(node, this.canaries, old)
     this.#shifts = shifts
     this.#node = node
     this.#cluster = cluster
@@ -111,7 +123,7 @@ export class CanaryMonitor implements Disposable {
     return {
       ...compareOperations(comparison),
       failing: [...failing.map(({ path }) => path), ...Array.from(nodes, (name) => `node ${name}`)],
-      tried: [...moving.intersection(served)],
+      tried: [...(this.#roots.length + this.#shifts.length === 0 ? served : moving.intersection(served))],
       untried: [...moving.difference(served)],
     }
   }

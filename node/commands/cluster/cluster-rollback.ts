@@ -72,7 +72,7 @@ export const clusterRollback: Command<RollbackInput, RolledBack> = defineCommand
 })
 
 /** Only the code that wrote the records can downgrade them. @throws {Fault} `definition-unhosted` */
-function requireNewerCode(facts: ClusterFacts, name: string | undefined): void {
+export function requireNewerCode(facts: ClusterFacts, name: string | undefined): void {
   const shards = [...strandedShards(facts)].map(([need, { length }]) => ({ need, who: `${length} shards` }))
   const roots = [...Map.groupBy(facts.homesOf(0), (home) => home.definition)]
     .filter(([need]) => isOnlyOlderHosted(facts, need))

@@ -1,4 +1,6 @@
 // cluster upgrade: moves a percentage of roots and shards to newer code, monitors them, and rolls back on failure.
+import { requireNewerCode } from './cluster-rollback.ts'
+import { requireMember } from './require-member.ts'
 import { requireCluster } from './require-cluster.ts'
 import { count, definition, duration, flag, option, optionOr, text } from '../parameters.ts'
 import { unlessAborted, within } from '../../../runtime/scheduling/timeout.ts'
@@ -31,6 +33,7 @@ const canaryOvertimeMsMax = 2 * timeoutMsDefault
 export interface UpgradeInput {
   readonly definition: string | undefined
   readonly label: string | undefined
+  readonly canary: string | undefined
   readonly percent: number
   readonly watch: number
   readonly dryRun: boolean
@@ -66,6 +69,7 @@ export const clusterUpgrade: Command<UpgradeInput, UpgradeResult> = defineComman
   parameters: {
     definition: option(definition('only this definition; default all')),
     label: option(text('upgrade to the nodes with this label')),
+    canary: option(text('also compare this node with the others, even if no version has changed')),
     percent: optionOr(
       count('percentage of roots and shards to run on the newest version; default 100', { min: 1, max: 100 }),
       100,
@@ -83,8 +87,13 @@ export const clusterUpgrade: Command<UpgradeInput, UpgradeResult> = defineComman
     'cluster upgrade --label green',
   ],
   view: async () => (await import('../views/cluster/cluster-upgrade.ts')).clusterUpgrade,
-  async run({ definition: name, label, percent, watch, dryRun }, { node, ...context }) {
+  async run({ definition: name, label, canary, percent, watch, dryRun }, { node, ...context }) {
     const cluster = requireCluster(node, 'cluster upgrade')
+    if (canary !== undefined) {
+      requireMember(cluster.facts, canary, 'cluster upgrade')
+      // The canary may have replaced the last node with newer code.
+      requireNewerCode(cluster.facts, name)
+    }
     const nameless = await unlessAborted(context.signal, cluster.moves.allNameless())
     const share = percent / 100
     const request = { definition: name, label, towards: 'newest', share, nameless } as const
@@ -96,12 +105,12 @@ export const clusterUpgrade: Command<UpgradeInput, UpgradeResult> = defineComman
     const shifting = { node, cluster, clock, signal, outcomes: before, isReturning: false, isDryRun: dryRun }
     const foreseen = await dryRunMoves(cluster, plan, context)
     const oneWay = [...foreseen.oneWay, ...oneWayTypes(shifts, before)]
-    if (dryRun || plan.length + shifts.length === 0) {
+    if (dryRun || (plan.length + shifts.length === 0 && canary === undefined)) {
       const shards = await executeShifts(shifts, shifting)
       return { percent, moves: foreseen.moves, shards, oneWay, ...notWatched }
     }
     // Start monitoring first, to catch roots that fail while others are still moving.
-    using monitor = new CanaryMonitor(node, cluster, plan, shifts)
+    using monitor = new CanaryMonitor(node, cluster, { plan, shifts, canary })
     await monitor.begin(signal)
     const moves = await executeMoves(cluster, plan, context)
     const moved = new Set(moves.filter(({ outcome }) => outcome === 'moved').map(({ path }) => path))

@@ -1,23 +1,33 @@
 // Voted upgrade scenario: voters reject one rollout, a faulty release rolls back, and a good one is deployed.
+// That release changes how entities are stored, so the final vote to roll it back has them converted.
 import { fileURLToPath } from 'node:url'
 import { governance } from 'troupe/governance'
 import { defineScenario } from 'troupe/testing'
 import { follow, quickHealing, timeoutMs } from '../self-heal/incidents.ts'
+import { basket } from './baskets-v1.ts'
 import { quotes } from './quotes.ts'
 import type { ManagedNode, Requested } from 'troupe/healing'
 import type { Stage } from 'troupe/testing'
 
-const appFile = fileURLToPath(import.meta.url).replace(/play(\.\w+)$/, 'quotes$1')
+const fileOf = (name: string): string => fileURLToPath(import.meta.url).replace(/play(\.\w+)$/, `${name}$1`)
+const customers = Array.from({ length: 30 }, (_, index) => `customer-${index}`)
 const voters = ['operations', 'security', 'product']
 const electorate = { voters: voters.map((name) => ({ name })) }
 const common = [
   `--set=governance=${JSON.stringify(electorate)}`,
-  `--app=${appFile}`,
+  `--app=${fileOf('quotes')}`,
   '--threads=0',
   `--set=healing=${JSON.stringify(quickHealing)}`,
 ]
 const releases = Object.fromEntries(
-  ['v1', 'v2', 'v3'].map((build) => [build, [...common, `--set=quotes.build=${build}`]]),
+  ['v1', 'v2', 'v3'].map((build) => [
+    build,
+    [
+      ...common,
+      `--app=${fileOf(build === 'v3' ? 'baskets-v3' : 'baskets-v1')}`,
+      `--set=quotes.build=${build}`,
+    ],
+  ]),
 )
 
 export const votedUpgrade = defineScenario({
@@ -25,7 +35,7 @@ export const votedUpgrade = defineScenario({
   nodes: 1,
   isDurable: true,
   modes: ['local'],
-  load: ['./quotes.ts'],
+  load: ['./quotes.ts', './baskets-v1.ts'],
   config: {
     healing: {
       ...quickHealing,
@@ -33,7 +43,8 @@ export const votedUpgrade = defineScenario({
     },
     governance: electorate,
   },
-  promise: 'rejected: v1 v1; failed: v1 v1; succeeded: v3 v3; quotes runs v3 and lost 0 updates',
+  promise:
+    'rejected: v1 v1; failed: v1 v1; succeeded: v3 v3; quotes runs v3 and lost 0 updates; rollback succeeded: v1 v1; 30 of 30 baskets kept their items',
 
   async play(stage) {
     const { node } = stage
@@ -41,6 +52,9 @@ export const votedUpgrade = defineScenario({
     const service = await node.spawn(quotes, { name: 'quotes', place: { node: 'n1-1' } })
     const requests: Promise<number>[] = []
     const results = []
+    const addToAll = (): Promise<number[]> =>
+      Promise.all(customers.map((key) => node.entity(basket, key).ask('add', undefined, { timeoutMs })))
+    await addToAll()
     {
       using _ = setInterval(() => {
         requests.push(
@@ -56,7 +70,11 @@ export const votedUpgrade = defineScenario({
     }
     const acknowledged = (await Promise.all(requests)).reduce((sum, one) => sum + one, 1)
     const { build, served } = await service.ask('quote')
-    return `${results.join('; ')}; quotes runs ${build} and lost ${Math.max(0, acknowledged - served)} updates`
+    results.push(`quotes runs ${build} and lost ${Math.max(0, acknowledged - served)} updates`)
+    await addToAll()
+    results.push(`rollback ${await decide(stage, 'healing rollback', {}, 'yes')}`)
+    const kept = (await addToAll()).filter((count) => count === 3)
+    return `${results.join('; ')}; ${kept.length} of ${customers.length} baskets kept their items`
   },
 })
 

@@ -29,7 +29,8 @@ export const clusterUpgrade: ViewOf<typeof command> = {
     upgraded.wasInterrupted,
   print(upgraded, style) {
     const { percent, moves, shards, oneWay, wasInterrupted, back, shardsBack } = upgraded
-    if (moves.length + shards.length === 0) return `nothing to move: ${percent} % already run the newest code`
+    if (moves.length + shards.length + upgraded.watchedMs === 0 && !hasFailed(upgraded))
+      return `nothing to move: ${percent} % already run the newest code`
     return [
       ...movedLines(moves, shards, style),
       ...oneWayLines(oneWay, style),
