@@ -2,6 +2,7 @@
 /// <reference lib="es2024.promise" preserve="true" />
 export { defineActor } from './runtime/definition.ts'
 export { defineEntity } from './runtime/entity.ts'
+export type { Connection, ConnectionOptions, Disconnection } from './runtime/connections.ts'
 export type { EntitySelf, EntitySpec, Immutable } from './runtime/entity.ts'
 export { defineTypedActor } from './runtime/typed-actor.ts'
 export { Fault } from './runtime/faults/fault-class.ts'

@@ -1,4 +1,5 @@
 // Public actor types: definitions, `self` and refs.
+import type { ConnectionOptions } from './connections.ts'
 import type { Behaviour } from './compatibility.ts'
 import type { Query, QueryResult } from './contracts/query.ts'
 import type { CancelSignal, HandlerSignal } from './contracts/cancel-signal.ts'
@@ -585,7 +586,13 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
   /** The text in which a query's `words` are looked for. */
   search?(state: NoInfer<S>): string
   /** What a client that watches a durable entity sees. It must depend only on its arguments, and change neither. */
-  view?(state: NoInfer<S>, viewer: Viewer): V
+  view?(state: NoInfer<S>, viewer: Viewer, transient?: unknown): V
+  /** Only for `defineEntity`, which describes these. @internal */
+  readonly connections?: ConnectionOptions
+  /** @internal */
+  transient?(state: NoInfer<S>): unknown
+  /** @internal */
+  readonly reopensOnUndo?: readonly string[]
   /**
    * For an actor with many writes. `persist` applies its event at once, and the next message need not wait for the
    * disk. Replies and outgoing messages are held until the events before them are durable. Requires `events`.

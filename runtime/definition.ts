@@ -97,6 +97,8 @@ export class ActorDefinition {
   readonly hasOutputGate: boolean
   /** Made by `defineEntity`: each message is one record, or nothing. */
   readonly isAtomic: boolean
+  /** An entity with `connections` or `transient`. */
+  readonly isRoom: boolean
   /** Records between snapshots. */
   readonly snapshotEvery: number
   readonly readOnly: ReadonlySet<string>
@@ -105,7 +107,9 @@ export class ActorDefinition {
 
   constructor(name: string, spec: ActorSpec<unknown[], unknown, unknown, unknown>, isAtomic = false) {
     checkDefinition(name, spec)
+    if (isAtomic) checkRoom(name, spec)
     this.isAtomic = isAtomic
+    this.isRoom = isAtomic && (spec.connections ?? spec.transient) !== undefined
     this.name = name
     this.spec = spec
     this.version = spec.version ?? 1
@@ -272,6 +276,34 @@ function checkDurability(name: string, spec: ActorSpec<unknown[], unknown, unkno
       refuse(name, `eventVersions.${escapeText(event, 40)} is not a declared event`)
     checkRange(name, `eventVersions.${event}`, version, Number.MAX_SAFE_INTEGER)
   }
+}
+
+const connectionRanges: Readonly<Record<string, readonly [min: number, max: number]>> = {
+  graceMs: [0, 86_400_000],
+  silenceMs: [300, 60_000],
+  frameBytesMax: [1, 4_194_304],
+  framesPerSecondMax: [1, 1_000_000],
+  unsentBytesMax: [1, 16_777_216],
+}
+
+function checkRoom(name: string, spec: ActorSpec<unknown[], unknown, unknown, unknown>): void {
+  const { connections = {}, reopensOnUndo = [], resources = {}, readOnly = [] } = spec
+  if (spec.transient !== undefined && typeof spec.transient !== 'function')
+    refuse(name, 'transient is not a function')
+  if (typeof connections !== 'object' || connections === null)
+    refuse(name, 'connections is not an object; {} takes the defaults')
+  for (const [option, value] of Object.entries(connections as Record<string, number | undefined>)) {
+    const [min, max] =
+      connectionRanges[option] ?? refuse(name, `connections has no option "${escapeText(option, 40)}"`)
+    if (value !== undefined && !(Number.isInteger(value) && value >= min && value <= max))
+      refuse(name, `connections.${option} is ${String(value)}, not a whole number from ${min} to ${max}`)
+  }
+  if (spec.connections !== undefined && (readOnly.includes('connected') || readOnly.includes('disconnected')))
+    refuse(name, 'connected and disconnected cannot be read-only')
+  checkList(name, 'reopensOnUndo', reopensOnUndo, 'string')
+  for (const resource of reopensOnUndo)
+    if (!Object.hasOwn(resources, resource))
+      refuse(name, `reopensOnUndo lists "${escapeText(resource, 40)}", which is no resource`)
 }
 
 function checkIndex(name: string, spec: ActorSpec<unknown[], unknown, unknown, unknown>): void {

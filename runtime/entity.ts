@@ -1,7 +1,8 @@
 // `defineEntity`: a durable actor definition whose messages are all or nothing.
 import { copyData } from './durable/state/copy-data.ts'
 import { ActorDefinition, refuse } from './definition.ts'
-import type { ActorSpec, Definition, EventOf, Recovered, Self } from './actor.ts'
+import type { ConnectionOptions, RoomSelf } from './connections.ts'
+import type { ActorSpec, Definition, EventOf, Recovered, Self, Viewer } from './actor.ts'
 
 /** A value whose members cannot be changed, at any depth. */
 export type Immutable<T> = unknown extends T
@@ -27,29 +28,47 @@ type ActorOnly =
   | 'unwatch'
 
 /** The context of an entity's handlers. With `events`, only they change the state. */
-export type EntitySelf<S = unknown, E = {}, R = unknown> = Omit<
-  Self<S, E, R>,
-  'state' | 'persist' | 'persistAll' | 'forget' | ActorOnly
-> & {
-  /** Applies an event at once. It is stored with the rest of the message, when the handler returns. */
-  persist(...event: EventOf<E>): void
-  persistAll(events: readonly EventOf<E>[]): void
-  /** Deletes the entity's state, history and durable timers when the handler returns. */
-  forget(): void
-} & ([keyof E] extends [never] ? { state: S } : { readonly state: Immutable<S> })
+export type EntitySelf<S = unknown, E = {}, R = unknown, T = unknown> = RoomSelf<T> &
+  Omit<Self<S, E, R>, 'state' | 'persist' | 'persistAll' | 'forget' | ActorOnly> & {
+    /** Applies an event at once. It is stored with the rest of the message, when the handler returns. */
+    persist(...event: EventOf<E>): void
+    persistAll(events: readonly EventOf<E>[]): void
+    /** Deletes the entity's state, history and durable timers when the handler returns. */
+    forget(): void
+  } & ([keyof E] extends [never] ? { state: S } : { readonly state: Immutable<S> })
 
 const actorOnlyParts = ['behaviours', 'down', 'stopping'] as const
 
-export interface EntitySpec<A extends unknown[], S, H, E, R, F, V> extends Omit<
+export interface EntitySpec<A extends unknown[], S, H, E, R, F, V, T = unknown> extends Omit<
   ActorSpec<A, S, H, unknown, E, R, F, V>,
-  (typeof actorOnlyParts)[number] | 'durable' | 'events' | 'outputGate' | 'started' | 'recovered'
+  | (typeof actorOnlyParts)[number]
+  | 'durable'
+  | 'events'
+  | 'outputGate'
+  | 'started'
+  | 'recovered'
+  | 'view'
+  | 'connections'
+  | 'transient'
+  | 'reopensOnUndo'
 > {
   /** Each changes the state in place and returns nothing, or returns the new state. */
   readonly events?: { [K in keyof E]: (state: S, payload: E[K]) => NoInfer<S> | void }
+  /**
+   * Tells the entity of its clients, through the handlers `connected(self, connection)`, which may refuse one with a
+   * Fault, and `disconnected(self, { connection, reason })`. `{}` takes the defaults.
+   */
+  readonly connections?: ConnectionOptions
+  /** Builds `self.transient` at each activation. Declare it before the handlers and the view. */
+  transient?(state: NoInfer<S>): T
+  /** What a watching client sees. It must depend only on its arguments, and change none of them. */
+  view?(state: NoInfer<S>, viewer: Viewer, transient: NoInfer<T>): V
+  /** Resources that mirror the state. They are opened again when a message that has used `self.resources` is undone. */
+  readonly reopensOnUndo?: readonly (keyof NoInfer<R> & string)[]
   /** Runs at each activation, all or nothing like a message. */
-  started?(self: EntitySelf<S, E, R>): void | Promise<void>
+  started?(self: EntitySelf<S, E, R, T>): void | Promise<void>
   /** Runs before `started`. */
-  recovered?(self: EntitySelf<S, E, R>, recovered: Recovered): void | Promise<void>
+  recovered?(self: EntitySelf<S, E, R, T>, recovered: Recovered): void | Promise<void>
 }
 
 /**
@@ -71,16 +90,21 @@ export function defineEntity<
   F = unknown,
   N extends string = string,
   V = unknown,
+  T = unknown,
 >(
   name: N,
-  spec: EntitySpec<A, S, H, E, R, F, V> & {
-    readonly on: Record<string, (self: EntitySelf<S, E, R>, payload: never) => unknown>
+  spec: EntitySpec<A, S, H, E, R, F, V, T> & {
+    readonly on: Record<string, (self: EntitySelf<S, E, R, T>, payload: never) => unknown>
   },
 ): Definition<A, S, H, unknown, F, N, V, E> {
   const given = { ...spec } as unknown as ActorDefinition['spec']
   for (const part of actorOnlyParts)
     if (given[part] !== undefined) refuse(name, `an entity cannot have ${part}; use defineActor`)
-  const durable = { ...given, ...(given.events === undefined && { durable: 'state' as const }) }
+  const durable = {
+    ...given,
+    ...(given.events === undefined && { durable: 'state' as const }),
+    ...connectionHooks(given),
+  }
   const { on, readOnly } = new ActorDefinition(name, durable, true)
   // The items of a stream leave before its handler returns, so it cannot make changes.
   const streams = [...on.handlers].filter(([, { isGenerator }]) => isGenerator).map(([message]) => message)
@@ -89,4 +113,13 @@ export function defineEntity<
     toString: () => String(Reflect.get(given, 'state')),
   })
   return new ActorDefinition(name, { ...durable, state, readOnly: [...readOnly, ...streams] }, true) as never
+}
+
+/** With `connections`, both hooks exist, and no client can send them. */
+function connectionHooks({ connections, on, internal = [] }: ActorDefinition['spec']): object {
+  if (connections === undefined || (internal !== true && !Array.isArray(internal))) return {}
+  return {
+    on: { connected() {}, disconnected() {}, ...(on as object) },
+    internal: internal === true || [...(internal as string[]), 'connected', 'disconnected'],
+  }
 }

@@ -36,6 +36,7 @@ export const formatLevels = {
   pipelineEntities: 5,
   commitCauses: 5,
   richQueries: 5,
+  connections: 6,
 
   // Workflows and queries
   workflowParentReports: 4,

@@ -25,6 +25,8 @@ import { completeReply, deferReply, forwardMessage } from './work/replies.ts'
 import { subscribe, unsubscribe } from './work/subscriptions.ts'
 import { cancelTask, checkTask, startTask } from './work/tasks.ts'
 import { warnOnce } from './diagnostics/warn-once.ts'
+import type { BroadcastOptions, Connection } from './connections.ts'
+import type { RoomContext } from './durable/room-context.ts'
 import type { VolatileEffect } from './durable/atomic/volatile-effect.ts'
 import type { MoveDestination, ReplyId, Subscription, TaskOptions } from './handler-api.ts'
 import type { Metadata } from './messaging/call-message.ts'
@@ -79,7 +81,29 @@ export class ActorSelf implements Self {
   }
 
   get resources(): object {
-    return alive(this, this.#cell).extrasIfAny?.resources ?? {}
+    const cell = alive(this, this.#cell)
+    if (cell.atomic?.open !== undefined) cell.atomic.open.hasUsedResources = true
+    return cell.extrasIfAny?.resources ?? {}
+  }
+
+  get connections(): ReadonlyMap<string, Connection> {
+    return roomOf(alive(this, this.#cell), 'connections').connections
+  }
+
+  get connection(): Connection | undefined {
+    return currentMessage(alive(this, this.#cell))?.call?.connection
+  }
+
+  get transient(): unknown {
+    return roomOf(alive(this, this.#cell), 'transient').transient
+  }
+
+  set transient(value: unknown) {
+    roomOf(alive(this, this.#cell), 'transient').transient = value
+  }
+
+  broadcast(message: unknown, options?: BroadcastOptions): void {
+    roomOf(alive(this, this.#cell), 'connections').broadcast(message, options)
   }
 
   get metadata(): Metadata {
@@ -338,6 +362,18 @@ export class ActorSelf implements Self {
       cancelDurableTimer(cell, message.key)
     }
   }
+}
+
+function roomOf({ definition, extrasIfAny, path }: Cell, option: 'connections' | 'transient'): RoomContext {
+  const room = extrasIfAny?.durable?.room
+  if (room !== undefined && definition.spec[option] !== undefined) return room
+  throw new Fault(
+    'definition-invalid',
+    `Cannot use "${option}" in "${path}": its definition does not declare it`,
+    {
+      hint: `Add "${option}" to the options of defineEntity.`,
+    },
+  )
 }
 
 /** In an entity's handler, an effect waits until the message commits. */

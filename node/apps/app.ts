@@ -5,10 +5,11 @@ import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
 import { appInvalid, LoadableApp } from '../modules/loadable-app.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
+import { socketProblem } from './app-socket.ts'
+import type { AppSocket, EntitySocket } from './app-socket.ts'
 import type { AccessRule, ExposedMessages, ExposedQuery, ExposedTopic, Rule } from './access-rules.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { FastifyInstance } from 'fastify'
-import type { WebSocket } from 'ws'
 import type { Definition } from '../../runtime/actor.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Role } from '../commands/signature.ts'
@@ -84,11 +85,6 @@ export interface AppWeb {
   readonly contentSecurityPolicy?: Readonly<Record<string, readonly string[]>>
 }
 
-export interface AppSocket<C = unknown, S = unknown> {
-  readonly role: Role
-  open(socket: WebSocket, context: { caller: Caller; url: URL; app: AppContext<C, S> }): unknown
-}
-
 /** `C` is the validated configuration, and `S` the result of `start`. */
 export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   /** Lower-case letters, digits and dashes. */
@@ -119,8 +115,8 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
   readonly commands?: readonly AppCommand[]
   /** Adds routes to an encapsulated Fastify instance. */
   routes?(http: FastifyInstance, app: AppContext<C, NoInfer<S>>): unknown
-  /** WebSocket endpoints by URL path. */
-  readonly sockets?: Readonly<Record<string, AppSocket<C, NoInfer<S>>>>
+  /** WebSocket endpoints by URL path. A segment such as `:key` matches any text. */
+  readonly sockets?: Readonly<Record<string, AppSocket<C, NoInfer<S>> | EntitySocket<C, NoInfer<S>>>>
   /** Who may do what with the entities or runs of a type, on every channel. Any one of a type's rules can allow. */
   readonly access?: Readonly<Record<string, AccessRule | readonly AccessRule[]>>
   /** Messages that clients may send without the role `operate`, and queries that they may run without `view`. */
@@ -220,6 +216,10 @@ export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, 
     throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
   if (spec.compatibility !== undefined && !isCompatibility(spec.compatibility))
     throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.5".')
+  for (const [path, endpoint] of Object.entries((spec as AppSpec).sockets ?? {})) {
+    const problem = socketProblem(path, endpoint)
+    if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)
+  }
   return new App(spec)
 }
 

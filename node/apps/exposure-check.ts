@@ -37,6 +37,24 @@ export function unknownMessage(app: App, apps: readonly App[]): ExposureProblem 
       hint: hintFor(unknown, definition.messages()),
     }
   }
+  return socketWithoutRule(app, apps)
+}
+
+function socketWithoutRule({ spec }: App, apps: readonly App[]): ExposureProblem | undefined {
+  for (const [path, endpoint] of Object.entries(spec.sockets ?? {})) {
+    if (!('entity' in endpoint)) continue
+    const { name } = endpoint.entity
+    if (
+      apps.some(({ rules }) =>
+        rules.some(({ glob, presence }) => presence === true && glob.startsWith(`${name}/`)),
+      )
+    )
+      continue
+    return {
+      problem: `its socket "${path}" leads to "${name}", and no rule admits clients there`,
+      hint: `Add access: { ${name}: { role: 'user', presence: true } }.`,
+    }
+  }
   return undefined
 }
 

@@ -21,7 +21,7 @@ export type {
   Roles,
   RoleSpec,
 } from '../commands/access.ts'
-export type { App, AppMetric, AppPage, AppSocket, AppSpec, AppWeb, ConfigOf } from './app.ts'
+export type { App, AppMetric, AppPage, AppSpec, AppWeb, ConfigOf } from './app.ts'
 export type { AppCommand, AppCommandContext, CliCommand } from './app-command.ts'
 export type { CliContext } from '../commands/offline/context.ts'
 export type { AppContext, AppJournal } from './app-context.ts'
@@ -38,3 +38,4 @@ export type {
   ExposedQuery,
   ExposedTopic,
 } from './access-rules.ts'
+export type { AppSocket, EntitySocket } from './app-socket.ts'

@@ -31,6 +31,7 @@ type Part<T, K, P extends string> = (
   : never
 
 export type EntityName<A extends AppTypes> = Entities<A>['name']
+export type MessagesOf<A extends AppTypes, K> = Part<Entities<A>, K, 'protocol'>
 export type ViewOf<A extends AppTypes, K> = Part<Entities<A>, K, 'view'>
 export type FieldsOf<A extends AppTypes, K> = Part<Entities<A>, K, 'fields'>
 

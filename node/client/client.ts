@@ -5,10 +5,12 @@ import { entityPath } from '../../runtime/entity-key.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { fromExactJson, toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
 import { Connection } from './connection.ts'
-import { Live, Presence } from './live.ts'
+import { Live } from './live.ts'
+import { Presence } from './presence.ts'
 import { MessageRouter } from './message-router.ts'
 import { streamWindow } from './protocol.ts'
 import { LivePages } from './live-pages.ts'
+import type { Seat } from './presence.ts'
 import type { PageWatch, PageBounds } from './live-pages.ts'
 import type { AnyProtocol, Ref, RetryOptions } from '../../runtime/actor.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
@@ -98,8 +100,8 @@ export interface RemoteEntity<
    * @throws {Fault} `events-deleted` `position-invalid`
    */
   events(options?: EventOptions): AsyncGenerator<EntityEvent<E>>
-  /** Makes this client present at the entity, and watches who is. */
-  presence<D = undefined>(data?: D): Presence<D>
+  /** Makes this client present at the entity, and watches who is. An entity with `connections` learns of it. */
+  presence<D = undefined>(data?: D): Seat<D, P>
   /** For a workflow: waits for the run's end, through any outage. It needs access to `ended`. @throws {Fault} the run's */
   result(
     options?: Pick<RequestOptions, 'signal'>,

@@ -8,7 +8,7 @@ import { heartbeatMs, socketPath } from './protocol.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { Platform } from './platform.ts'
 import type { TokenCallback } from './credentials.ts'
-import type { ClientFrame, Operation, ServerFrame } from './protocol.ts'
+import type { ClientFrame, Operation, SendFrame, ServerFrame } from './protocol.ts'
 
 export type ClientStatus = 'connecting' | 'open' | 'closed'
 
@@ -206,12 +206,13 @@ export class Connection {
     if (this.#take(id) !== undefined) this.send({ type: 'cancel', id })
   }
 
-  send(frame: ClientFrame): void {
+  send(frame: ClientFrame | SendFrame): void {
     if (this.status === 'open') this.#socket?.send(JSON.stringify(frame))
   }
 
   close(): void {
-    this.#dropSocket()
+    // This code tells entities that the client has left, and is not about to reconnect.
+    this.#dropSocket(1000)
     this.loginListeners.clear()
     for (const [id, { isRenewed, isResumable }] of this.#pending) {
       const receiver = this.#take(id)
@@ -369,11 +370,11 @@ export class Connection {
       else if (this.#pending.has(id)) receiver.interrupted?.(cause)
   }
 
-  #dropSocket(): void {
+  #dropSocket(code?: number): void {
     const socket = this.#socket
     this.#socket = undefined
     this.#timer?.cancel()
-    socket?.close()
+    socket?.close(code)
   }
 
   #setStatus(status: ClientStatus): void {

@@ -16,6 +16,7 @@ export type {
 } from './client.ts'
 export type { TokenCallback } from './credentials.ts'
 export type { InitialValue } from './initial-value.ts'
-export type { Live, LiveState, Presence, PresentClient } from './live.ts'
+export type { Live, LiveState } from './live.ts'
+export type { Presence, PresentClient, Seat } from './presence.ts'
 export type { ClientStatus, ConnectOptions } from './connection.ts'
 export type { LivePages, Page, PageBounds, PagesState, PageWatch } from './live-pages.ts'

@@ -1,8 +1,7 @@
 // A value that the server keeps current: an entity's view, a query's result or a list of present clients.
 import { applyPatch, sharingDecoder } from './patch.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { presenceCharactersMax, watchWindow } from './protocol.ts'
-import { toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
+import { watchWindow } from './protocol.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { ClientStatus, Connection } from './connection.ts'
 import type { Operation, ServerFrame } from './protocol.ts'
@@ -27,7 +26,7 @@ export const loading: LiveState<never> = {
 
 const refusedDelayMs = { first: 1_000, longest: 30_000 }
 /** Faults that waiting does not cure, or that are costly to repeat. */
-const lasting = /^(auth-required|client-closed)$|-(invalid|unknown|too-large)$/
+const lasting = /^(auth-required|client-closed|connection-closed)$|-(invalid|unknown|too-large)$/
 
 /** Stays open until `close`. It starts again when the caller changes, and after a failure when the client reconnects. */
 export class Live<T> {
@@ -99,6 +98,7 @@ export class Live<T> {
   close(): void {
     if (this.#isClosed) return
     this.#isClosed = true
+    this.dropped()
     this.#nextTry?.cancel()
     this.#connection.loginListeners.delete(this.#start)
     this.#connection.listeners.delete(this.#retry)
@@ -112,12 +112,21 @@ export class Live<T> {
     this.close()
   }
 
-  /** @internal */
-  protected accepted(_value: unknown): void {}
+  /** Resolves once the watch is live, failed or closed. @internal */
+  protected async settled(): Promise<void> {
+    if (this.#isClosed || this.state.status === 'live' || this.state.status === 'failed') return
+    await new Promise<void>((resolve) => void this.#answered.push(resolve))
+  }
+
+  /** Sees each frame of the operation first. @internal */
+  protected received(_frame: ServerFrame): void {}
+
+  /** The server no longer has the operation. @internal */
+  protected dropped(): void {}
 
   /** @internal */
-  protected sendUpdate(value: unknown): void {
-    this.#connection.send({ type: 'update', id: this.#id, value })
+  protected get operationId(): number {
+    return this.#id
   }
 
   readonly #start = (): void => {
@@ -132,8 +141,12 @@ export class Live<T> {
     this.#connection.cancel(this.#id)
     this.#id = this.#connection.start(this.#operation, {
       receive: (frame) => this.#receive(frame),
-      interrupted: (error) => this.#stall(error),
+      interrupted: (error) => {
+        this.dropped()
+        this.#stall(error)
+      },
       fail: (error) => {
+        this.dropped()
         // The user may be invited, or a check that threw may work again. Each refusal is audited, so the tries become rarer.
         const delayMs = Math.min(refusedDelayMs.first * 1.5 ** this.#refusals++, refusedDelayMs.longest)
         if (!lasting.test(error.code)) this.#nextTry = this.#connection.schedule(() => this.#open(), delayMs)
@@ -148,13 +161,19 @@ export class Live<T> {
   /** The node may now run other code. */
   readonly #retry = (status: ClientStatus): void => {
     if (status === 'closed') this.#nextTry?.cancel()
-    if (status === 'open' && this.state.status === 'failed' && this.state.error?.code !== 'auth-required')
+    const code = this.state.error?.code
+    if (
+      status === 'open' &&
+      this.state.status === 'failed' &&
+      code !== 'auth-required' &&
+      code !== 'connection-closed'
+    )
       this.#start()
   }
 
   #receive(frame: ServerFrame): void {
-    if (frame.type === 'subscribed') this.accepted(frame.value)
-    else if (frame.type === 'stale') this.#stall(Fault.from(frame.error))
+    this.received(frame)
+    if (frame.type === 'stale') this.#stall(Fault.from(frame.error))
     else if (frame.type === 'patch') {
       const answered = this.#answered.splice(0)
       this.#refusals = 0
@@ -178,61 +197,4 @@ export class Live<T> {
     if (this.#isClosed || this.state.status === 'failed')
       for (const resolve of [...this.#answered.splice(0), ...this.#later.splice(0)]) resolve()
   }
-}
-
-/** One client that is present at an entity. */
-export interface PresentClient<D = unknown> {
-  /** Stays the same when the client reconnects. */
-  readonly id: string
-  /** The caller's id, as the server knows it. */
-  readonly caller: string
-  /** Whatever that client has sent, so do not trust it. */
-  readonly data: D
-}
-
-/** The clients that are present at an entity, this one included until `close`. */
-export class Presence<D> extends Live<readonly PresentClient<D>[]> {
-  /** This client's id in the list, once the server has accepted it. */
-  id: string | undefined
-  readonly #input: { data: unknown }
-
-  /** @internal */
-  constructor(
-    connection: Connection,
-    entity: { readonly type: string; readonly key: string },
-    data: D,
-    decode: (json: unknown) => unknown,
-  ) {
-    const client = connection.platform.randomKey()
-    const input = { ...entity, client, data: encodeData(data) }
-    super(connection, () => ({ type: 'presence', input }), decode)
-    this.#input = input
-  }
-
-  /** Replaces this client's data. @throws {Fault} `payload-unencodable` `request-invalid` */
-  update(data: D): void {
-    this.#input.data = encodeData(data)
-    this.sendUpdate(this.#input.data)
-  }
-
-  /** @internal */
-  protected override accepted(id: unknown): void {
-    this.id = id as string
-  }
-}
-
-function encodeData(data: unknown): unknown {
-  let json: unknown
-  try {
-    json = toExactJson(data)
-  } catch (error) {
-    throw unencodable('send presence data', error)
-  }
-  const { length } = JSON.stringify(json)
-  if (length <= presenceCharactersMax) return json
-  throw new Fault(
-    'request-invalid',
-    `Cannot send presence data: it has ${length} characters of JSON, ${presenceCharactersMax} are allowed`,
-    { hint: 'Keep larger data in the entity.' },
-  )
 }

@@ -28,6 +28,14 @@ export function applyPatch(json: unknown, patch: Patch): unknown {
       for (const key of patch[2] ?? fields.keys()) setOwn(patched, key, fields.get(key))
       return patched
     }
+    default: {
+      const entries: [string, unknown][] = Object.entries(json as object)
+      for (let at = 0; at < patch.length; at += 2) {
+        const [entry, change] = [entries[patch[at] as number] as [string, unknown], patch[at + 1]]
+        entry[1] = Array.isArray(change) ? applyPatch(entry[1], change as unknown as Patch) : change
+      }
+      return Array.isArray(json) ? entries.map(([, member]) => member) : Object.fromEntries(entries)
+    }
   }
 }
 

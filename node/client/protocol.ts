@@ -71,13 +71,16 @@ export type ClientFrame =
       readonly id: number
       /** The caller whom the client expects, or null if it does not know. Any other caller is refused. */
       readonly as?: string | null
-      /** The client acknowledges the patches of this watch. */
+      /** The client acknowledges the patches of this watch, and understands positional ones. */
       readonly acks?: boolean
     })
   | { readonly type: 'auth'; readonly token: string | undefined }
   | { readonly type: 'update'; readonly id: number; readonly value: unknown }
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'ack'; readonly id: number; readonly count: number }
+
+/** A message through the presence with this id, with its payload in exact JSON. It has no reply. */
+export type SendFrame = readonly [id: number, message: string, payload?: unknown]
 
 /** An operation ends with exactly one `result` or `error`, unless the client cancels it. */
 export type ServerFrame =
@@ -86,6 +89,8 @@ export type ServerFrame =
       readonly type: 'result' | 'data' | 'subscribed'
       readonly id: number
       readonly value?: unknown
+      /** Of a presence: the entity has `connections`. */
+      readonly isConnection?: boolean
       readonly codec?: Codec | undefined
     }
   /** Precedes the other frames of an operation whose `as` is not its caller. Null stands for anonymous. */

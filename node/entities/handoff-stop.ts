@@ -4,8 +4,8 @@ import { drop } from '../../runtime/messaging/router.ts'
 import { quiesce, subtree, unpause } from '../../runtime/migration/quiesce.ts'
 import { finish, halt } from '../../runtime/lifecycle/termination.ts'
 import { STOPPED } from '../../runtime/lifecycle/exit.ts'
+import { Envelope } from '../../runtime/messaging/envelope.ts'
 import type { Cell } from '../../runtime/cell.ts'
-import type { Envelope } from '../../runtime/messaging/envelope.ts'
 
 /** How long to wait for the running handler. After that the entity resumes until the handoff tries again. */
 export const handoffStopMsMax = 1_000
@@ -16,8 +16,11 @@ export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void
   quiesce(cell, { deadlineMs: handoffStopMsMax, keepsResources: true }, (result) => {
     if (result !== 'still') return
     unpause(subtree(cell))
+    const handover = cell.extrasIfAny?.durable?.room?.handover()
     // The mailbox accepts messages until the entity halts, so drain it only then, stashed messages first.
     halt(cell, STOPPED, (exit) => {
+      if (handover !== undefined)
+        collect(new Envelope(cell, handover.name, handover.payload, undefined, undefined))
       for (const envelope of takeMail(cell)) collect(envelope)
       finish(cell, exit)
     })

@@ -73,6 +73,7 @@ export class Passivator {
   }
 
   #end(activation: Activation): void {
+    activation.cell.extrasIfAny?.durable?.room?.willPassivate()
     halt(activation.cell, STOPPED, (exit) => {
       this.#untrack(activation)
       halted(activation, exit)

@@ -4,6 +4,7 @@ import { GroupsApi } from '../cluster/groups-api.ts'
 import { containStrayErrors, tolerateUncaught } from '../platform/stray-errors.ts'
 import { SubscriptionHub } from './subscription-hub.ts'
 import { drainMicrotasks } from '../platform/drain-microtasks.ts'
+import { openRoom } from '../rooms/room.ts'
 import type { NodeRequest, NodeServices } from '../../runtime/contracts/node-services.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { MoveDestination } from '../../runtime/handler-api.ts'
@@ -25,6 +26,7 @@ export interface ServedNode extends EventSources {
 }
 
 export class MainServices implements NodeServices {
+  readonly openRoom: NodeServices['openRoom'] = openRoom
   readonly tolerate: NodeServices['tolerate'] = tolerateUncaught
   readonly drainMicrotasks: NodeServices['drainMicrotasks'] = drainMicrotasks
   readonly #node: ServedNode

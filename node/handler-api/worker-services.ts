@@ -3,12 +3,14 @@ import { Fault } from '../../runtime/fault.ts'
 import { tolerateUncaught } from '../platform/stray-errors.ts'
 import { LifecycleFeed } from './lifecycle-feed.ts'
 import { drainMicrotasks } from '../platform/drain-microtasks.ts'
+import { openRoom } from '../rooms/room.ts'
 import type { NodeRequest, NodeServices } from '../../runtime/contracts/node-services.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Definitions } from '../modules/definitions.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 
 export class WorkerServices implements NodeServices {
+  readonly openRoom: NodeServices['openRoom'] = openRoom
   readonly tolerate: NodeServices['tolerate'] = tolerateUncaught
   readonly drainMicrotasks: NodeServices['drainMicrotasks'] = drainMicrotasks
   readonly #endpoint: Endpoint

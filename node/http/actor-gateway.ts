@@ -97,6 +97,7 @@ export class ActorGateway {
     accepted({
       path: allowed.at(-1) ?? name,
       decidesAccess,
+      mayOvertake: true,
       recheck: (now) => Promise.all(allowed.map((one) => check(one, now))),
     })
     await using listening = new AsyncDisposableStack()

@@ -154,7 +154,7 @@ function actorPath(path: string, key: unknown): string {
 }
 
 /** The runtime's own messages could otherwise be used to forge metadata. */
-function messageName(name: string): string {
+export function messageName(name: string): string {
   if (!name.startsWith('$')) return name
   throw new Fault(
     'message-unknown',

@@ -26,6 +26,8 @@ export interface HttpOptions {
   readonly corsOrigins?: readonly string[] | undefined
   readonly bodyBytesMax?: number | undefined
   readonly requestsPerSecondMax?: number | undefined
+  /** Open WebSockets; default 10,000. */
+  readonly socketsMax?: number | undefined
 }
 
 /** Validates the options and returns the address to bind. @throws {Fault} `address-invalid` `tls-required` */

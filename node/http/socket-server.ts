@@ -8,14 +8,14 @@ import { requestInvalid, statusOf } from './fault-status.ts'
 import { limitFrames, limitValues } from './frame-limits.ts'
 import { bodyBytesMaxDefault } from './http-options.ts'
 import { socketBufferBytesMax, SocketSession } from './socket-session.ts'
-import type { Recheck } from './authenticator.ts'
+import { acceptSocket } from './socket-endpoints.ts'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
 import type { HttpContext } from './http-context.ts'
 
 /** Open WebSockets of one node. */
-export const socketsMax = 10_000
+export const socketsMaxDefault = 10_000
 /** Unanswered pings after which a WebSocket is closed. */
 const missedPingsMax = 12
 
@@ -24,17 +24,22 @@ export class SocketServer {
   dropped = 0
   readonly #context: HttpContext
   readonly #server: WebSocketServer
+  readonly #protocols = new WeakMap<IncomingMessage, string>()
 
   constructor(context: HttpContext) {
     const { listener, options } = context
     this.#context = context
     this.#server = new WebSocketServer({
       noServer: true,
+      handleProtocols: ([first], request) => this.#protocols.get(request) ?? first ?? false,
       maxPayload: options.bodyBytesMax ?? bodyBytesMaxDefault,
     })
     listener.serveUpgrades((request, connection, head) => {
       this.#route(request)
-        .then((open) => this.#server.handleUpgrade(request, connection, head, open))
+        .then((open) => {
+          this.#checkCount()
+          return this.#server.handleUpgrade(request, connection, head, open)
+        })
         .catch((error: unknown) => refuse(connection, context.report(error)))
     })
   }
@@ -53,40 +58,32 @@ export class SocketServer {
 
   /** Checks an upgrade request and returns the handler of its socket. */
   async #route(request: IncomingMessage): Promise<(socket: WebSocket) => void> {
-    const { node, guard, authenticator, listener, tokenOf, report } = this.#context
+    const { guard, authenticator, listener, tokenOf } = this.#context
     listener.stopping.throwIfAborted()
     guard.checkSource(request)
-    const token = tokenOf(request)
-    const caller = await authenticator.authenticate(token, request)
-    guard.checkRate(caller, request)
-    if (this.count >= socketsMax)
-      throw new Fault('sockets-full', `Cannot open more than ${socketsMax} WebSockets`, {
-        hint: 'Use another node.',
-      })
     const url = URL.parse(request.url ?? '', listener.url)
     if (url === null) throw requestInvalid('its URL is malformed')
-    if (url.pathname === socketPath) return (socket) => this.#openApi(socket, request)
-    const owner = node.apps.running.find(({ spec }) => spec.sockets?.[url.pathname] !== undefined)
-    const endpoint = owner?.spec.sockets?.[url.pathname]
-    if (owner === undefined || endpoint === undefined)
-      throw new Fault('route-unknown', 'There is no WebSocket at this path', {
-        hint: `Connect to ${socketPath}.`,
-      })
-    const authorize: Recheck = (now) =>
-      node.apps.access.authorize(now, { action: `socket ${url.pathname}`, role: endpoint.role })
-    await authorize(caller)
+    if (url.pathname === socketPath) {
+      guard.checkRate(await authenticator.authenticate(tokenOf(request), request), request)
+      return (socket) => this.#openApi(socket, request)
+    }
+    const { caller, protocol, open } = await acceptSocket(this.#context, request, url)
+    if (protocol !== undefined) this.#protocols.set(request, protocol)
     return (socket) => {
       limitFrames(socket, request.socket, () => Promise.resolve(caller.kind === 'anonymous'))
       limitValues(socket)
       this.#monitor(socket)
-      socket.on(
-        'close',
-        authenticator.watch({ token, request }, caller, () => socket.terminate(), authorize),
-      )
-      Promise.try(() => endpoint.open(socket, { caller, url, app: owner.context })).catch((error: unknown) =>
-        socket.close(1011, report(error).code),
-      )
+      open(socket)
     }
+  }
+
+  /** @throws {Fault} `sockets-full` */
+  #checkCount(): void {
+    const { socketsMax = socketsMaxDefault } = this.#context.options
+    if (this.count < socketsMax) return
+    throw new Fault('sockets-full', `Cannot open more than ${socketsMax} WebSockets`, {
+      hint: 'Use another node, or raise --sockets-max.',
+    })
   }
 
   #openApi(socket: WebSocket, request: IncomingMessage): void {

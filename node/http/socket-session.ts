@@ -6,7 +6,7 @@ import { renderOutput } from '../commands/description.ts'
 import { streamWindow, watchWindow } from '../client/protocol.ts'
 import { askAccepted, readName, receiverOf } from './client-message.ts'
 import { requestInvalid } from './fault-status.ts'
-import { asObject, checkDepth, parseObject } from './json.ts'
+import { asObject, checkDepth, checkNumbers, parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
 import { queryFor } from './query-gateway.ts'
 import { pump } from './pump.ts'
@@ -15,6 +15,7 @@ import { encodeReply, readCodec } from './value-codec.ts'
 import { Cancellation } from './cancellation.ts'
 import { isThenable } from '../../runtime/thenable.ts'
 import { DeliveryGuard } from './live/delivery-guard.ts'
+import type { Seat } from './rooms/seat.ts'
 import type { Subject } from './live/delivery-guard.ts'
 import type { Recheck } from './authenticator.ts'
 import type { IncomingMessage } from 'node:http'
@@ -47,6 +48,10 @@ interface OpenOperation {
   credit: number
   resume?: (() => void) | undefined
   guard?: DeliveryGuard
+  /** The entity or topic whose data it delivers. */
+  subject?: string
+  /** The client acknowledges its patches. */
+  readonly acks: boolean
   update?: (value: unknown) => void
   /** An update that arrived before the operation was ready for it. */
   early?: { readonly value: unknown }
@@ -63,6 +68,8 @@ export class SocketSession {
   readonly #context: HttpContext
   readonly #onSlow: () => void
   readonly #operations = new Map<number, OpenOperation>()
+  /** By the id of their presence. */
+  readonly #seats = new Map<number, Seat>()
   /** Watches that have skipped a change, and get a snapshot once the client has read what was sent. */
   readonly #behind = new Set<() => void>()
   #token: string | undefined
@@ -85,14 +92,19 @@ export class SocketSession {
         const values = new ValueCounter()
         // The memory of a small request is not counted.
         if (data.length > smallRequestBytes) values.add(data)
-        this.#receive(parseObject(data.toString()), { bytes: data.length, values: values.count })
+        const text = data.toString()
+        if (text.startsWith('[')) return this.#receiveSend(text, data.length)
+        this.#receive(parseObject(text), { bytes: data.length, values: values.count })
       } catch (error) {
         if (Fault.is(error) && error.code === 'request-too-large')
           this.#socket.close(1009, `${error.code}: ${error.message}`)
         else this.#socket.close(1008, 'request-invalid: expected a JSON object with a new integer id')
       }
     })
-    this.#socket.on('close', () => {
+    this.#socket.on('close', (code) => {
+      // The client has been closed, or its page has been left.
+      const hasLeft = (code === 1000 || code === 1001) && !this.#context.listener.stopping.aborted
+      if (hasLeft) for (const seat of this.#seats.values()) seat.leave('left')
       for (const { controller } of this.#operations.values()) controller.abort(cancelledFault())
     })
   }
@@ -112,6 +124,14 @@ export class SocketSession {
       )
   }
 
+  #receiveSend(text: string, bytes: number): void {
+    const [id, name, payload] = JSON.parse(text) as unknown[]
+    if (typeof id !== 'number' || typeof name !== 'string')
+      throw requestInvalid('expected [id, message, payload]')
+    checkNumbers(text)
+    this.#seats.get(id)?.receive(name, payload, bytes)
+  }
+
   #receive(frame: JsonObject, size: FrameSize): void {
     const { type, id, token, count } = frame
     if (type === 'auth') {
@@ -120,8 +140,10 @@ export class SocketSession {
     }
     if (typeof id !== 'number' || !Number.isSafeInteger(id)) throw requestInvalid('"id" must be an integer')
     const open = this.#operations.get(id)
-    if (type === 'cancel') open?.controller.abort(cancelledFault())
-    else if (type === 'update') {
+    if (type === 'cancel') {
+      this.#seats.get(id)?.leave('left')
+      open?.controller.abort(cancelledFault())
+    } else if (type === 'update') {
       if (open !== undefined) update(open, frame['value'])
     } else if (type === 'ack') {
       if (open === undefined || typeof count !== 'number' || count < 1) return
@@ -137,6 +159,7 @@ export class SocketSession {
       id,
       token: this.#token,
       as: frame['as'],
+      acks: frame['acks'] === true,
       controller: new Cancellation(),
       credit: streamWindow,
     }
@@ -161,6 +184,7 @@ export class SocketSession {
     } finally {
       memory.release()
       this.#operations.delete(id)
+      this.#seats.delete(id)
       if (isAwaited) listener.counts.active--
     }
   }
@@ -189,7 +213,7 @@ export class SocketSession {
       case 'presence':
       case 'events':
         operation.codec = 'exact'
-        if (type !== 'events') operation.credit = frame['acks'] === true ? watchWindow : Infinity
+        if (type !== 'events') operation.credit = operation.acks ? watchWindow : Infinity
         return this.#serveLive(operation, type, asObject(input))
       default:
         throw requestInvalid('"type" is not a known frame type')
@@ -294,6 +318,14 @@ export class SocketSession {
       id,
       caller,
       controller,
+      socket: this.#socket,
+      isCompact: operation.acks,
+      seated: (seat) => void this.#seats.set(id, seat),
+      inOrder: (path, accept) => this.#inOrder(path, accept),
+      endAll: (path, fault) => {
+        for (const other of this.#operations.values())
+          if (other.subject === path) other.controller.abort(fault)
+      },
       send: (frame) => this.send(frame),
       offer: (members, drained) => this.#offer(operation, `{"id":${id},${members}}`, drained),
       stream: (records) => this.#sendStream(operation, caller, records),
@@ -309,11 +341,20 @@ export class SocketSession {
     await this.#context.live.serve(type, input, channel).finally(unwatch)
   }
 
-  #follow(operation: OpenOperation, caller: Caller, { decidesAccess, recheck }: Subject): void {
+  #follow(
+    operation: OpenOperation,
+    caller: Caller,
+    { path, decidesAccess, mayOvertake, recheck }: Subject,
+  ): void {
     operation.recheck = recheck
-    operation.guard = new DeliveryGuard(operation.controller, () =>
-      decidesAccess ? recheck(caller) : undefined,
-    )
+    operation.subject = path
+    operation.guard = new DeliveryGuard(operation.controller, () => {
+      const seat =
+        mayOvertake && this.#seats.size > 0
+          ? this.#seats.values().find((one) => one.path === path)
+          : undefined
+      return decidesAccess ? Promise.all([recheck(caller), seat?.caughtUp()]) : seat?.caughtUp()
+    })
   }
 
   #offer(operation: OpenOperation, text: string, drained: () => void): boolean {

@@ -12,7 +12,11 @@ export type ListPart =
   | readonly [at: number, patch: Patch]
   | readonly [item: unknown]
 
+/** Pairs of a member's position in an object or a list, and its patch or its new primitive value. */
+export type PositionalPatch = readonly [position: number, ...rest: unknown[]]
+
 export type Patch =
+  | PositionalPatch
   | readonly [kind: 'set', value: unknown]
   | readonly [kind: 'text', keptStart: number, inserted: string, keptEnd: number]
   | readonly [kind: 'list', parts: readonly ListPart[]]
@@ -33,6 +37,28 @@ export function diff(before: unknown, after: unknown): Patch | undefined {
     return ['text', start, after.slice(start, after.length - end), end]
   }
   return ['set', after]
+}
+
+/** Like `diff`, and several times shorter for many small changes in a value that keeps its shape, as in a game's tick. */
+export function compactDiff(before: unknown, after: unknown): Patch | undefined {
+  if (!hasSameShape(before, after)) return diff(before, after)
+  const [olds, members] = [Object.values(before as Fields), Object.values(after as Fields)]
+  const changes: unknown[] = []
+  for (let at = 0; at < members.length; at++) {
+    const member = members[at]
+    if (member === olds[at]) continue
+    const change =
+      typeof member === 'number' || typeof member === 'boolean' ? member : compactDiff(olds[at], member)
+    if (change !== undefined) changes.push(at, change)
+  }
+  return changes.length === 0 ? undefined : (changes as unknown as PositionalPatch)
+}
+
+function hasSameShape(before: unknown, after: unknown): boolean {
+  // A list whose items have moved up, such as a chat's last lines, is better served by `diffList`.
+  if (Array.isArray(before) && Array.isArray(after))
+    return before.length === after.length && !isEqual(before[1], after[0])
+  return isFields(before) && isFields(after) && isEqual(Object.keys(before), Object.keys(after))
 }
 
 function isFields(value: unknown): value is Fields {

@@ -1,14 +1,11 @@
 // Keeps the watchers of one value current. They share its reads, and those who see the same also share the patches.
 import { pause } from '../../runtime/scheduling/pause.ts'
-import { diff } from './json-diff.ts'
+import { ViewRound } from './view-round.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { isRef } from '../../runtime/messaging/ref.ts'
-import { toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
+import type { Reading, Shown } from './view-round.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Viewer } from '../../runtime/actor.ts'
 
-/** Characters of JSON in a snapshot or a change of a watched value. */
-export const watchedCharactersMax = 4_194_304
 /** An outage of this length is reported to the watchers. */
 const staleMs = 1_000
 const retryMs = 200
@@ -17,12 +14,6 @@ const slowestRetryMs = 2_000
 const turnMs = 20
 /** No retry helps against these. After any other fault the watchers wait, and are told why. */
 const permanent = /^(query-|index-unknown$|journal-missing$|call-forbidden$)/
-
-export interface Reading {
-  /** If it is the previous reading's, so is the value. */
-  readonly version?: number
-  valueFor(viewer: Viewer): unknown
-}
 
 export interface Source {
   /** Calls never overlap. */
@@ -35,15 +26,12 @@ export interface Source {
 
 export interface Watcher {
   readonly viewer: Viewer
+  /** The client understands the patches of `compactDiff`, which views of transient state use. */
+  readonly isCompact?: boolean
   /** Takes a frame's members as JSON, or returns false if the client is too far behind. It then has to be added again. */
   send(members: string): boolean
   stalled(fault: Fault): void
   fail(fault: Fault): void
-}
-
-/** The exact JSON of a value. Watchers that have the same value hold the same object. */
-interface Shown {
-  readonly json: unknown
 }
 
 export class SharedValue {
@@ -123,17 +111,15 @@ export class SharedValue {
     const isChanged = version === undefined || version !== this.#version
     if (isChanged) this.#common = undefined
     this.#version = version
-    const byViewer = new Map<string, Shown>()
-    const frames = new Map<Shown, Map<Shown | undefined, string | undefined>>()
+    const round = new ViewRound(reading, this.#common)
     let turnEndMs = this.#clock.now() + turnMs
     for (const watcher of isChanged ? [...this.#current.keys(), ...joining] : joining) {
       const before = this.#current.get(watcher)
       if (before === undefined && !this.#joining.delete(watcher)) continue
       try {
-        const shown = this.#common ?? this.#show(reading, watcher.viewer, byViewer)
-        const byBefore = frames.get(shown) ?? new Map<Shown | undefined, string | undefined>()
-        if (!byBefore.has(before)) frames.set(shown, byBefore.set(before, frameOf(before, shown, version)))
-        const frame = byBefore.get(before)
+        const shown = round.show(watcher.viewer)
+        this.#common = round.common
+        const frame = round.frame(before, shown, false)
         if (frame === undefined || watcher.send(frame)) this.#current.set(watcher, shown)
         else this.remove(watcher)
       } catch (error) {
@@ -145,54 +131,8 @@ export class SharedValue {
     }
   }
 
-  /** A view that does not look at its viewer is the same for all. */
-  #show(reading: Reading, viewer: Viewer, byViewer: Map<string, Shown>): Shown {
-    const key = JSON.stringify(viewer)
-    const known = byViewer.get(key)
-    if (known !== undefined) return known
-    const used = new Set<PropertyKey>()
-    const value = reading.valueFor(
-      new Proxy(viewer, {
-        get(target, name): unknown {
-          used.add(name)
-          return Reflect.get(target, name)
-        },
-        getOwnPropertyDescriptor(target, name) {
-          used.add(name)
-          return Reflect.getOwnPropertyDescriptor(target, name)
-        },
-      }),
-    )
-    let shown: Shown
-    try {
-      shown = { json: toExactJson(value, isRef) }
-    } catch (error) {
-      throw unencodable('send a view', error)
-    }
-    if (used.size === 0) this.#common = shown
-    byViewer.set(key, shown)
-    return shown
-  }
-
   #fail(watcher: Watcher, fault: Fault): void {
     this.remove(watcher)
     watcher.fail(fault)
   }
-}
-
-/** Undefined if nothing has changed. @throws {Fault} `view-too-large` */
-function frameOf(
-  before: Shown | undefined,
-  { json }: Shown,
-  version: number | undefined,
-): string | undefined {
-  const patch = before === undefined ? ['set', json] : diff(before.json, json)
-  if (patch === undefined) return undefined
-  const text = JSON.stringify({ type: 'patch', version, patch })
-  if (text.length <= watchedCharactersMax) return text.slice(1, -1)
-  throw new Fault(
-    'view-too-large',
-    `Cannot send a watched value: it has ${text.length} characters of JSON, ${watchedCharactersMax} are allowed`,
-    { hint: 'Return less from the view, or spread the data over several entities.' },
-  )
 }

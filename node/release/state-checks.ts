@@ -104,13 +104,17 @@ export function viewProblem({ spec }: ActorDefinition, state: unknown, key: stri
   const viewer = { id: key, roles: ['user'], kind: 'user' } satisfies Viewer
   const use = { level: 'failure' as Problem['level'] }
   try {
-    spec.view?.(copyData(state), {
-      ...viewer,
-      get id() {
-        use.level = 'warning'
-        return viewer.id
+    spec.view?.(
+      copyData(state),
+      {
+        ...viewer,
+        get id() {
+          use.level = 'warning'
+          return viewer.id
+        },
       },
-    })
+      spec.transient?.(copyData(state)),
+    )
     return undefined
   } catch (error) {
     return Fault.is(error) ? undefined : thrownProblem('fail in view', error, use.level)

@@ -37,6 +37,7 @@ export const settingTable = {
   requestsPerSecondMax: param.option(
     param.count('rate limit per caller; default 2000', { min: 1, max: 1e9 }),
   ),
+  socketsMax: param.option(param.count('open WebSockets; default 10000', { min: 1, max: 1e7 })),
   threads: param.option(param.text('worker threads; default auto, one fewer than the CPU cores')),
   threadStall: param.option(
     param.duration('blocking time after which a worker is replaced; default 30s', {
@@ -138,6 +139,7 @@ export function serviceOptionsOf(
     behindProxy,
     bodyBytesMax,
     requestsPerSecondMax,
+    socketsMax,
   } = settings
   const nodeName = nodeNameFrom(settings)
   const store = storeFrom(settings)
@@ -165,6 +167,7 @@ export function serviceOptionsOf(
       behindProxy,
       bodyBytesMax,
       requestsPerSecondMax,
+      socketsMax,
     },
     ...(settings.logLevel !== undefined && { log: { level: settings.logLevel } }),
     ...(settings.historyKeep !== undefined && { historyKeepMs: settings.historyKeep }),

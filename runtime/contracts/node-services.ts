@@ -34,6 +34,8 @@ export type NodeRequest =
 export interface NodeServices {
   /** Registers an entity type ahead of any later message. @throws {Fault} `definition-unknown` `entity-taken` */
   registerEntity(definition: ActorDefinition): void
+  /** Takes a `Cell` and its `Durable`, and returns a `RoomContext`. Those types import this one. */
+  openRoom(cell: never, durable: never): unknown
   /** Runs a request on the main thread. */
   call(request: NodeRequest): Promise<unknown>
   /** Resolves when all code that only awaits settled promises has run. */

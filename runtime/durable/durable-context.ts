@@ -1,4 +1,5 @@
 // The kernel's interface to an incarnation's persistence.
+import type { CarriedTransient, RoomContext } from './room-context.ts'
 import type { StuckItem, StuckRequest } from '../contracts/stuck.ts'
 import type { VolatileEffect } from './atomic/volatile-effect.ts'
 import type { Claim, Journal } from '../contracts/journal.ts'
@@ -34,6 +35,7 @@ export interface CapturedDurable extends Claim {
   readonly removed?: readonly string[] | undefined
   /** The state was downgraded, but the journal still holds records of the newer version. */
   readonly isReshaped?: boolean
+  readonly transient?: CarriedTransient | undefined
 }
 
 /** Changes to include in the next commit. */
@@ -100,7 +102,12 @@ export interface StuckItems {
 /** Makes each message of an entity all or nothing. */
 export interface AtomicContext {
   /** The message in progress, with the asks that its handler has made. */
-  readonly open: { readonly asks: { store(durable: DurableContext): Promise<void> } | undefined } | undefined
+  readonly open:
+    | {
+        readonly asks: { store(durable: DurableContext): Promise<void> } | undefined
+        hasUsedResources: boolean
+      }
+    | undefined
   /** False while the running handler has applied events, before which no copy of the state was made. */
   readonly mayRead: boolean
   /** Opens a message. @returns the gate that holds its outputs until it commits */
@@ -135,6 +142,7 @@ export interface TransactionParticipant {
 export interface DurableContext {
   readonly participant: TransactionParticipant | undefined
   readonly atomic: AtomicContext | undefined
+  readonly room: RoomContext | undefined
   readonly durability: Durability
   readonly outbox: ReliableOutbox
   readonly reminders: ReminderHandler
@@ -181,6 +189,7 @@ export interface DurableContext {
   snapshot(recordsMin?: number): void
   /** Releases the claim. Writes in flight may still become durable and be recovered. */
   release(): void
+  /** For a move. If that is given up, call `start` again. */
   capture(): CapturedDurable
 }
 

@@ -10,6 +10,8 @@ import { ActorWrites } from './writes/actor-writes.ts'
 import { CommitLog } from './writes/commit-log.ts'
 import { GatedWrites } from './writes/gated-writes.ts'
 import { StuckWork } from './reliable/stuck-work.ts'
+import { isConnectionTimer } from './room-context.ts'
+import type { RoomContext } from './room-context.ts'
 import type { Cell } from '../cell.ts'
 import type { JournalEvent } from '../contracts/commit.ts'
 import type { Fault } from '../fault.ts'
@@ -24,6 +26,7 @@ export class Durable implements DurableContext, LogOwner {
   readonly gate: OutputGate | undefined
   readonly stored: StoredState
   readonly atomic: Atomic | undefined = undefined
+  readonly room: RoomContext | undefined = undefined
   participant: DurableContext['participant'] = undefined
   isHeld = false
   readonly #cell: Cell
@@ -45,6 +48,10 @@ export class Durable implements DurableContext, LogOwner {
     if (this.gate === undefined) this.#mode = new ActorWrites(cell, this.stored)
     else if (isAtomic) this.#mode = this.atomic = new Atomic(cell, this.stored, this.gate)
     else this.#mode = new GatedWrites(cell, this.stored, this.gate)
+    // A release may have removed `connections` while some were stored.
+    if (cell.definition.isRoom || (isAtomic && deliveryState.timers.values().some(isConnectionTimer)))
+      this.room = cell.host.services?.openRoom(cell as never, this as never) as RoomContext | undefined
+    if (captured.transient !== undefined) this.room?.adoptTransient(captured.transient)
   }
 
   get seq(): number {
@@ -92,6 +99,7 @@ export class Durable implements DurableContext, LogOwner {
     if (!this.isQuiet) void this.stuck.adopt()
     if (this.deliveryState.unacked.size > 0) this.outbox.start()
     if (this.deliveryState.timers.size > 0) this.reminders.arm()
+    this.room?.start()
   }
 
   stage(): Staged {
@@ -137,6 +145,7 @@ export class Durable implements DurableContext, LogOwner {
       throw error
     }
     this.stored.snapshotSeq = this.#log.appendedSeq
+    this.room?.ended(undefined)
   }
 
   /** Stores a state that the loaded release has converted, so that its new values stay the same. Call between messages. */
@@ -154,6 +163,7 @@ export class Durable implements DurableContext, LogOwner {
   }
 
   release(): void {
+    this.room?.stop()
     this.#outbox?.stop()
     this.#reminders?.stop()
     this.#log.release()
@@ -162,7 +172,9 @@ export class Durable implements DurableContext, LogOwner {
   capture(): CapturedDurable {
     const { epoch, seq, wakeMs = Number.NaN, hasData } = this.#log
     const { snapshotSeq } = this.stored
+    this.room?.stop()
     return {
+      ...(this.room && { transient: this.room.carryTransient() }),
       epoch,
       seq,
       snapshotSeq: snapshotSeq === 'forgotten' ? Infinity : snapshotSeq,
@@ -189,7 +201,10 @@ export class Durable implements DurableContext, LogOwner {
 
   applied(staged: Staged): void {
     if (staged.sent !== undefined || staged.arrived !== undefined) this.outbox.applied(staged)
-    if (staged.timers !== undefined) this.reminders.arm()
+    if (staged.timers !== undefined) {
+      this.reminders.arm()
+      this.room?.timersChanged()
+    }
     this.#stuck?.changed()
   }
 

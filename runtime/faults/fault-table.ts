@@ -108,6 +108,7 @@ export const faultTable = {
   'compensation-failed': ['refusal', 400],
   'config-invalid': ['refusal', 400, ...invalid],
   'config-unreadable': ['refusal', 400, 'settings'],
+  'connection-closed': ['refusal', 403, 'lasting'],
   'connection-lost': ['outage', 503, 'ambiguous', 'unreached', 'error'],
   'connector-failed': ['refusal', 400],
   'control-refused': ['refusal', 400],

@@ -24,6 +24,25 @@ export async function openResources(cell: Cell): Promise<void> {
   }
 }
 
+/** Replaces the resources of `reopensOnUndo`, which may hold changes of a message that was undone. */
+export async function reopenAfterUndo(cell: Cell): Promise<void> {
+  const { host, self, definition, extras } = cell
+  const { resources } = extras
+  for (const [name, open] of definition.resources) {
+    if (
+      self === undefined ||
+      resources === undefined ||
+      definition.spec.reopensOnUndo?.includes(name) !== true
+    )
+      continue
+    const outdated = resources[name]
+    resources[name] = undefined
+    await dispose(cell, [[name, outdated]])
+    resources[name] = await runHook(host, () => open(self))
+    if (extras.resources !== resources) return await dispose(cell, [[name, resources[name]]])
+  }
+}
+
 /** Disposes the resources in reverse order. Failures are reported as events; never rejects. */
 export function disposeResources(cell: Cell): Promise<void> {
   const resources = Object.entries(cell.extras.resources ?? {})

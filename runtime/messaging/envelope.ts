@@ -1,4 +1,5 @@
 // A message with its receiver, sender and origin.
+import type { Connection } from '../connections.ts'
 import type { HandlerSignal } from '../contracts/cancel-signal.ts'
 import type { CallHeader, Metadata } from './call-message.ts'
 import type { Directive } from '../supervision.ts'
@@ -109,6 +110,8 @@ export interface CallContext extends CallHeader {
   readonly wrapper: Envelope
   /** Interceptors may add to it. */
   metadata?: Metadata | undefined
+  /** The client that the message came from, or that it is about. */
+  readonly connection?: Connection
   /** Of a task. */
   readonly signal?: HandlerSignal
   /** Set if the caller can cancel. */

@@ -20,6 +20,7 @@ import { deferredName, holdReply } from './replies.ts'
 import { resubscribe, resubscribeName } from './subscriptions.ts'
 import { takeTaskResult } from './tasks.ts'
 import { pingName } from '../durable/system-messages.ts'
+import { roomName } from '../durable/room-context.ts'
 import type { Cell } from '../cell.ts'
 import type { Postponed } from '../messaging/envelope.ts'
 
@@ -49,6 +50,11 @@ export function dispatchReserved(cell: Cell, envelope: Envelope): Dispatched {
     case resubscribeName:
       void resubscribe(cell, payload)
       return 'taken'
+    case roomName: {
+      // What an untrusted node sends arrives in a call.
+      const room = envelope.call === undefined ? cell.extrasIfAny?.durable?.room : undefined
+      return room?.take(envelope) ?? dispatchDurable(cell, envelope)
+    }
     case pingName:
       if (payload !== 'work') return dispatchDurable(cell, envelope)
       envelope.origin?.settle(hasUnfinishedWork(cell))
@@ -66,7 +72,7 @@ function dispatchDurable(cell: Cell, envelope: Envelope): Dispatched {
 
 /** The unwrapped message keeps the call and the source of its wrapper. */
 function keepSource<T extends string>(cell: Cell, envelope: Envelope, inner: Envelope | T): Envelope | T {
-  if (typeof inner === 'string') return inner
+  if (typeof inner === 'string' || inner.call?.connection !== undefined) return inner
   if (envelope.call !== undefined) return new CallEnvelope(inner, envelope.call)
   if (!envelope.isFromPeer) return inner
   return new Envelope(cell, inner.name, inner.payload, inner.from, inner.origin, envelope.isFromPeer)

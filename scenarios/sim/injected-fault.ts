@@ -36,8 +36,11 @@ export const outageKinds = ['disk-full', 'disk-failing', 'unreachable-joiner', '
 /** Faults outside the cluster, which a story carries out while they are in `Arena.troubles`. `lossy` loses replies. */
 export const outsideKinds = ['service-slow', 'service-down', 'service-lossy', 'client-lossy'] as const
 
+/** The same for apps with rooms: users read nothing, or lose their sockets without the server noticing. */
+export const socketKinds = ['client-stalled', 'client-half-open'] as const
+
 export type InjectedFaultKind =
-  | (typeof injectedFaultKinds | typeof lossKinds | typeof outsideKinds)[number]
+  | (typeof injectedFaultKinds | typeof lossKinds | typeof outsideKinds | typeof socketKinds)[number]
   | 'bad-release'
 
 export interface InjectedFault {

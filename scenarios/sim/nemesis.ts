@@ -156,6 +156,8 @@ export class Nemesis {
       case 'service-down':
       case 'service-lossy':
       case 'client-lossy':
+      case 'client-stalled':
+      case 'client-half-open':
       case 'bad-release':
         this.outside.add(injected)
         return () => void this.outside.delete(injected)

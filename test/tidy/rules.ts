@@ -16,7 +16,7 @@ const nodeLayers = [
   'journal trust',
   'threads entities watches migration rpc',
   'cluster mirrors backup projections queries',
-  'postgres patterns workflows live node-options.ts node-compatibility.ts timed-stop.ts',
+  'postgres patterns workflows live rooms node-options.ts node-compatibility.ts timed-stop.ts',
   'handler-api operator.ts sampler.ts',
   'commands',
   'apps',
@@ -84,7 +84,7 @@ export function cycles(files: readonly SourceFile[]): string[] {
 
 /** Code that the simulator runs. It gets time, randomness, disk, threads and sockets through interfaces. */
 const simulated =
-  /^(runtime|supervisors|actors\/healing\/(analyze|plan|monitor(?!\/checks))\/|transports\/(?!libp2p|thread)|node\/(cluster|entities|journal|live|migration|mirrors|projections|rpc|threads|watches)\/)/
+  /^(runtime|supervisors|actors\/healing\/(analyze|plan|monitor(?!\/checks))\/|transports\/(?!libp2p|thread)|node\/(cluster|entities|journal|live|migration|mirrors|projections|rooms|rpc|threads|watches)\/)/
 /** The academy, apart from its pages, its files, its uploads and the modules that draw IDs or seeds. */
 const simulatedAcademy =
   /^actors\/academy\/(?!web\/|avatar\/signing|course\/(built-in|scene)|service\/(entity-files|service|upstream)|world\/(avatars|classes|supply))/

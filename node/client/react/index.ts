@@ -10,6 +10,7 @@ import type {
   AppTypes,
   EntityName,
   FieldsOf,
+  MessagesOf,
   ReadArguments,
   ReadName,
   ReadResult,
@@ -20,7 +21,9 @@ import type { Client } from '../client.ts'
 import type { ClientStatus } from '../connection.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { InitialValue } from '../initial-value.ts'
-import type { Live, LiveState, Presence, PresentClient } from '../live.ts'
+import type { Live, LiveState } from '../live.ts'
+import type { Presence, PresentClient, Seat } from '../presence.ts'
+import type { AnyProtocol } from '../../../runtime/actor.ts'
 
 type AnyClient = Pick<Client, 'untyped'>
 
@@ -138,17 +141,55 @@ export function usePresence(
   key: string,
   data?: unknown,
 ): LiveState<unknown> & { readonly id: string | undefined } {
+  return useRoom(client, type, key, { data })
+}
+
+export interface RoomOptions<D, M> {
+  /** As for `usePresence`. */
+  readonly data?: D
+  /** Gets what the entity sends or broadcasts. A new function does not reconnect. */
+  readonly onMessage?: (message: M) => void
+}
+
+/** `value` lists the present clients. `send` keeps its identity. */
+export interface Room<D, P> extends LiveState<readonly PresentClient<D>[]> {
+  readonly id: string | undefined
+  readonly send: Seat<D, P>['send']
+}
+
+/** Connects to an entity with `connections` while the component is mounted. */
+export function useRoom<A extends AppTypes, K extends EntityName<A>, D = undefined, M = unknown>(
+  client: TypedClient<A>,
+  type: K,
+  key: string,
+  options?: RoomOptions<D, M>,
+): Room<D, MessagesOf<A, K>>
+export function useRoom<D = undefined, M = unknown>(
+  client: Client,
+  type: string,
+  key: string,
+  options?: RoomOptions<D, M>,
+): Room<D, AnyProtocol>
+export function useRoom(
+  { untyped: client }: AnyClient,
+  type: string,
+  key: string,
+  options: RoomOptions<unknown, unknown> = {},
+): Room<unknown, AnyProtocol> {
   const presence = useRef<Presence<unknown>>(undefined)
-  const latest = useRef(data)
-  useEffect(() => {
-    latest.current = data
-    presence.current?.update(data)
-  }, [textOf(data)])
-  const join = useCallback(
-    () => (presence.current = client.entity(type, key).presence(latest.current)),
-    [client, type, key],
+  const latest = useRef(options)
+  useEffect(() => void (latest.current = options))
+  useEffect(() => presence.current?.update(options.data), [textOf(options.data)])
+  const join = useCallback(() => {
+    presence.current = client.entity(type, key).presence(latest.current.data)
+    presence.current.onMessage((message) => latest.current.onMessage?.(message))
+    return presence.current
+  }, [client, type, key])
+  const send = useCallback(
+    (name: string, payload?: unknown) => presence.current?.send(name, payload) === true,
+    [],
   )
-  return { ...useLive(join), id: presence.current?.id }
+  return { ...useLive(join), id: presence.current?.id, send }
 }
 
 function useLive<T>(open: () => Live<T>): Watched<T> {

@@ -9,6 +9,8 @@ export interface Subject {
   readonly path: string
   /** The access rule consults this entity. */
   readonly decidesAccess: boolean
+  /** The data travels apart from the entity's output to its connections, so it could overtake a `close`. */
+  readonly mayOvertake: boolean
   readonly recheck: Recheck
 }
 

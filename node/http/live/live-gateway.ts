@@ -15,6 +15,11 @@ import { requestInvalid } from '../fault-status.ts'
 import { acceptQuery } from '../query-gateway.ts'
 import { decodePayload, encodeReply } from '../value-codec.ts'
 import { acceptRead } from './watched-read.ts'
+import { roomEdgeOf } from '../../rooms/room-edge.ts'
+import { Seat } from '../rooms/seat.ts'
+import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
+import type { Presence } from '../../live/live-server.ts'
+import type { SeatChannel } from '../rooms/seat.ts'
 import type { Subject } from './delivery-guard.ts'
 import type { Recheck } from '../authenticator.ts'
 import type { Caller } from '../../commands/access.ts'
@@ -28,10 +33,10 @@ import type { Watcher } from '../../live/shared-value.ts'
 export type LiveType = 'watch' | 'watch-query' | 'watch-read' | 'presence' | 'events'
 
 /** One open operation of a socket. */
-export interface LiveChannel {
-  readonly id: number
-  readonly caller: Caller
-  readonly controller: AbortController
+export interface LiveChannel extends SeatChannel {
+  readonly isCompact: boolean
+  /** The client's `send` frames for this operation go to the seat. */
+  seated(seat: Seat): void
   send(frame: ServerFrame): void
   /** Sends the JSON members of a frame. If the client is behind, it returns false and calls `drained` later. */
   offer(members: string, drained: () => void): boolean
@@ -64,8 +69,8 @@ export class LiveGateway {
     if (type === 'watch-read') return await this.#watchRead(input, channel)
     if (type === 'events') return await this.#events(input, channel)
     const { entity } = await this.#accept(type, input, channel)
-    if (type === 'watch') return await this.#watch(channel, (watcher) => this.#hub.watchView(entity, watcher))
-    await this.#presence(entity.path, input, channel)
+    if (type === 'watch') return await this.#watch(channel, await this.#viewsOf(entity))
+    await this.#presence(entity, input, channel)
   }
 
   /** The exact JSON of the first value that a watch would get. @throws {Fault} as `serve`, or the cause of an outage */
@@ -73,7 +78,7 @@ export class LiveGateway {
     this.#requireTrust()
     const { entity } = await this.#accept('watch', input, { caller, follow() {} })
     const first = Promise.withResolvers<string>()
-    const watch = this.#hub.watchView(entity, {
+    const watch = (await this.#viewsOf(entity))({
       viewer: this.#viewerOf(caller),
       send(members) {
         first.resolve(members)
@@ -84,6 +89,12 @@ export class LiveGateway {
     })
     const members = await first.promise.finally(() => watch.end())
     return (JSON.parse(`{${members}}`) as { patch: ['set', unknown] }).patch[1]
+  }
+
+  async #viewsOf(entity: LiveEntity): Promise<(watcher: Watcher) => Watch> {
+    if (!hasTransient(entity)) return (watcher) => this.#hub.watchView(entity, watcher)
+    const edge = await roomEdgeOf(this.#node)
+    return (watcher) => edge.watch(entity.path, watcher)
   }
 
   #requireTrust(): void {
@@ -122,8 +133,15 @@ export class LiveGateway {
       const now = await authorize(caller)
       if (!names.every((one) => now.includes(one))) throw accessChanged()
     }
-    channel.follow({ path, decidesAccess, recheck })
-    return { entity: { definition, key, path }, names }
+    const entity = { definition, key, path }
+    channel.follow({
+      path,
+      recheck,
+      // The list of present clients is not the entity's data, and changes with every cursor.
+      decidesAccess: decidesAccess && operation !== 'presence',
+      mayOvertake: operation === 'events' || (operation === 'watch' && !hasTransient(entity)),
+    })
+    return { entity, names }
   }
 
   async #events(input: JsonObject, channel: LiveChannel): Promise<void> {
@@ -185,11 +203,39 @@ export class LiveGateway {
     await this.#watch(channel, (watcher) => read.watch(watcher))
   }
 
-  async #presence(path: string, input: JsonObject, channel: LiveChannel): Promise<void> {
+  async #presence(entity: LiveEntity, input: JsonObject, channel: LiveChannel): Promise<void> {
     const { id: caller } = channel.caller
     // Other clients see only the digest, so they cannot take the client's place.
     const id = hash('sha256', `${readName('client', input['client'])} ${caller}`, 'base64url').slice(0, 16)
     const data = presenceData(input['data'])
+    const { path, definition } = entity
+    if (!definition.isRoom || definition.spec.connections === undefined)
+      return await this.#listPresent(path, { id, caller, data }, channel)
+    const edge = await roomEdgeOf(this.#node)
+    const { signal } = channel.controller
+    signal.throwIfAborted()
+    const admitted = Promise.withResolvers<void>()
+    const opened = (): void => {
+      // It precedes the messages that `connected` has sent.
+      channel.send({ type: 'subscribed', id: channel.id, value: id, isConnection: true })
+      admitted.resolve()
+    }
+    const seat = new Seat(this.#node, channel, { entity, link: edge.linkTo(path), id, data, opened })
+    channel.seated(seat)
+    try {
+      await unlessAborted(signal, admitted.promise)
+      await this.#listPresent(path, { id, caller, data }, channel, seat)
+    } finally {
+      seat.leave('lost')
+    }
+  }
+
+  async #listPresent(
+    path: string,
+    { id, caller, data }: Omit<Presence, 'joinedMs'>,
+    channel: LiveChannel,
+    seat?: Seat,
+  ): Promise<void> {
     const joined = liveServerOf(this.#node).join(path, {
       id,
       caller,
@@ -197,8 +243,12 @@ export class LiveGateway {
       joinedMs: this.#node.runtime.host.clock.wall(),
     })
     try {
-      channel.onUpdate((value) => joined.update(presenceData(value)))
-      channel.send({ type: 'subscribed', id: channel.id, value: id })
+      channel.onUpdate((value) => {
+        const updated = presenceData(value)
+        seat?.update(updated)
+        joined.update(updated)
+      })
+      if (seat === undefined) channel.send({ type: 'subscribed', id: channel.id, value: id })
       await this.#watch(channel, (watcher) => this.#hub.watchPresence(path, watcher))
     } finally {
       joined.leave()
@@ -212,6 +262,7 @@ export class LiveGateway {
     const resume = (): void => (signal.aborted ? undefined : watch.resume())
     const watch = start({
       viewer: this.#viewerOf(caller),
+      isCompact: channel.isCompact,
       send: (members) => signal.aborted || channel.offer(members, resume),
       stalled: (fault) => {
         channel.send({ type: 'stale', id, error: fault.toJSON() })
@@ -227,6 +278,10 @@ export class LiveGateway {
   #leaveIfCutOff(channel: LiveChannel): void {
     if (this.#node.cluster?.mayAct === false) channel.redirect()
   }
+}
+
+function hasTransient({ definition }: LiveEntity): boolean {
+  return definition.isRoom && definition.spec.transient !== undefined
 }
 
 async function* encoded(events: AsyncIterable<unknown>): AsyncGenerator {

@@ -59,7 +59,7 @@ export function mount(context: HttpContext, server: Server, options: MountOption
   }
 }
 
-function isForeign({ guard }: HttpContext, request: IncomingMessage): boolean {
+export function isForeign({ guard }: HttpContext, request: IncomingMessage): boolean {
   const { headers } = request
   // Another site's links and images send no Origin, and the server's cookie may not be SameSite=Strict.
   const isForeignLink = headers.origin === undefined && headers['sec-fetch-site'] === 'cross-site'
@@ -76,7 +76,7 @@ function checkOptions({ path, authenticate, ...others }: MountOptions): void {
     throw configInvalid(`mount.${unknown}`, 'expected only path and authenticate', {})
 }
 
-async function identify(
+export async function identify(
   { node }: HttpContext,
   authenticate: NonNullable<MountOptions['authenticate']>,
   headers: IncomingHttpHeaders,

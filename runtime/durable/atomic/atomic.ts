@@ -9,12 +9,13 @@ import { invariant } from '../../invariant.ts'
 import { copyData } from '../state/copy-data.ts'
 import { appliedTo } from '../state/replay.ts'
 import { OpenMessage } from './open-message.ts'
-import { isTransactionTimer, lockedName } from '../transaction/protocol.ts'
+import { lockedName } from '../transaction/protocol.ts'
 import { isDiskFull, refuseIfDiskFull } from '../writes/full-disk.ts'
 import { WriteAhead } from '../writes/write-ahead.ts'
 import { LentState } from './lent-state.ts'
 import { MutationCheck } from './mutation-check.ts'
-import { isKeyExpiry } from '../keys/key-expiry.ts'
+import { isSystemTimer } from '../timers/durable-timer.ts'
+import { reopenAfterUndo } from '../../lifecycle/resources.ts'
 import { formatLevels } from '../../format-level.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
@@ -107,6 +108,7 @@ export class Atomic implements AtomicContext, WriteMode {
     } catch (error) {
       open.failure = { error }
     }
+    if (!this.isLocked) open.unseen = { state: this.#cell.state }
     return open
   }
 
@@ -116,7 +118,10 @@ export class Atomic implements AtomicContext, WriteMode {
 
   stateFor(envelope: Envelope | undefined): unknown {
     const { definition, state, host } = this.#cell
-    if (this.isOpenFor(envelope)) return state
+    if (this.isOpenFor(envelope)) {
+      this.#opened.unseen = undefined
+      return state
+    }
     // A reader that does not wait cannot see later events change its copy.
     const handler = envelope && definition.on.handlers.get(envelope.name)
     if (!definition.keepsState && !this.#hasAppliedEvents && host.hooks > 0 && handler?.mayWait === false)
@@ -184,8 +189,7 @@ export class Atomic implements AtomicContext, WriteMode {
   forget(): Promise<void> {
     const { staging, owner } = this.#log
     for (const timer of staging.deliveryStateAfter(staging.now)?.timers ?? [])
-      if (!isTransactionTimer(timer) && !isKeyExpiry(timer))
-        (owner.stage().timers ??= []).push({ key: timer.key })
+      if (!isSystemTimer(timer)) (owner.stage().timers ??= []).push({ key: timer.key })
     this.forgetState()
     return Promise.resolve()
   }
@@ -195,6 +199,7 @@ export class Atomic implements AtomicContext, WriteMode {
     const open = this.#opened
     this.#beforeEvents()
     open.forgets = true
+    open.unseen = undefined
     open.events = undefined
     cell.state = cell.definition.spec.state?.(...cell.args)
     this.#lent = undefined
@@ -229,8 +234,9 @@ export class Atomic implements AtomicContext, WriteMode {
     try {
       if (envelope.origin?.isAsk === true) reply = this.gate.copy(result)
       this.#checkHandler(open)
-      const retired = this.#ownState()
-      const saved = this.#changedState(retired)
+      const isUntouched = open.unseen !== undefined && Object.is(open.unseen.state, this.#cell.state)
+      const retired = isUntouched ? undefined : this.#ownState()
+      const saved = isUntouched ? undefined : this.#changedState(retired)
       const receipt = envelope.origin?.receipt
       // A timer, a reliable message or a workflow's step could take a refusal as final.
       if (
@@ -252,6 +258,7 @@ export class Atomic implements AtomicContext, WriteMode {
       return (open.failure = { error })
     }
     this.open = undefined
+    this.#cell.extras.durable?.room?.ended(envelope)
     for (const effect of open.effects ?? []) this.#start(effect, envelope)
     open.close('committed')
     return { reply }
@@ -353,6 +360,7 @@ export class Atomic implements AtomicContext, WriteMode {
   async #undo(): Promise<void> {
     const cell = this.#cell
     const { definition, incarnation } = cell
+    const { hasUsedResources } = this.#opened
     if (this.#hasAppliedEvents) {
       const { state } = await this.#stored.reread()
       if (cell.incarnation === incarnation) cell.state = state
@@ -360,6 +368,9 @@ export class Atomic implements AtomicContext, WriteMode {
     else if (definition.keepsState) cell.state = definition.spec.state?.(...cell.args)
     this.open = undefined
     this.#mutations?.accept()
+    if (cell.incarnation !== incarnation) return
+    cell.extras.durable?.room?.ended(undefined)
+    if (hasUsedResources) await reopenAfterUndo(cell)
   }
 
   /** Replaces a state without events with a copy. @returns the replaced state, for the codec */

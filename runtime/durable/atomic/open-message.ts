@@ -25,6 +25,9 @@ export class OpenMessage implements Gate {
   /** The effects and tells, as data. */
   described: VolatileEffect[] | undefined = undefined
   forgets = false
+  /** The state at the message's start, until the handler first looks at it. */
+  unseen: { readonly state: unknown } | undefined = undefined
+  hasUsedResources = false
   /** A saved state as `forget` left it, encoded. */
   emptyState: Uint8Array | undefined = undefined
   /** It has sent a reliable message or changed a durable timer. */

@@ -6,6 +6,7 @@ import { Fault } from '../../fault.ts'
 import { starting } from '../../cell-flags.ts'
 import { payloadDigest } from '../keys/digest.ts'
 import { isKeyExpiry } from '../keys/key-expiry.ts'
+import { isConnectionTimer } from '../room-context.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { CatchUp } from '../../contracts/commit.ts'
 import type { Cell } from '../../cell.ts'
@@ -41,7 +42,7 @@ export function startDurableTimer(
   checkTime(attempt, time, catchUp)
   const { deliveryState } = durable
   const countOwn = (): number =>
-    [...deliveryState.timers.values()].filter((one) => !isTransactionTimer(one) && !isKeyExpiry(one)).length
+    [...deliveryState.timers.values()].filter((one) => !isSystemTimer(one)).length
   if (
     deliveryState.timers.size >= durableTimersMax &&
     countOwn() >= durableTimersMax &&
@@ -63,6 +64,11 @@ export function startDurableTimer(
   else durable.atomic.onCommit(() => cancelTimer(cell, key), { type: 'replace', key })
   const staged = durable.stage()
   ;(staged.timers ??= []).push(timer)
+}
+
+/** Troupe's own timers do not count towards the limit, and outlast `forget`. */
+export function isSystemTimer(timer: { readonly key: string }): boolean {
+  return isTransactionTimer(timer) || isKeyExpiry(timer) || isConnectionTimer(timer)
 }
 
 /** Returns whether the timer existed. */
@@ -90,7 +96,11 @@ function redeclared(
 }
 
 /** The timer after all changes that are staged or in flight. */
-function timerOf({ deliveryState, ahead, staged }: DurableContext, key: string): DurableTimer | undefined {
+export function timerOf(
+  { deliveryState, ahead, staged }: DurableContext,
+  key: string,
+): DurableTimer | undefined {
+  if (ahead.length === 0 && staged === undefined) return deliveryState.timers.get(key)
   const changes = [...ahead, ...(staged === undefined ? [] : [staged])].flatMap(({ timers = [] }) => timers)
   const last = changes.findLast((change) => change.key === key)
   if (last === undefined) return deliveryState.timers.get(key)

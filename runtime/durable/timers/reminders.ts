@@ -8,6 +8,7 @@ import { DeliveryReceipt } from '../reliable/delivery-receipt.ts'
 import { Envelope } from '../../messaging/envelope.ts'
 import { inboxOf } from '../reliable/inbox.ts'
 import { stuckRetryMsBounds } from '../../contracts/stuck.ts'
+import { isConnectionTimer } from '../room-context.ts'
 import type { StuckFault } from '../../contracts/stuck.ts'
 import type { ReminderHandler, DurableContext, Staged } from '../durable-context.ts'
 import type { Cell } from '../../cell.ts'
@@ -122,8 +123,10 @@ export class Reminders implements TimerEntry, ReminderHandler {
       this.stall(timer, withheld)
       return 'taken'
     }
-    const receipt = new DeliveryReceipt(cell, mark, inbox.tries)
-    return new Envelope(cell, timer.name, timer.payload, cell, receipt)
+    const withReceipt = (): Envelope =>
+      new Envelope(cell, timer.name, timer.payload, cell, new DeliveryReceipt(cell, mark, inbox.tries))
+    const { room } = this.#durable
+    return room !== undefined && isConnectionTimer(timer) ? room.takeTimer(timer, withReceipt) : withReceipt()
   }
 
   stall({ key, name, dueMs, periodMs }: DurableTimer, fault: StuckFault): void {

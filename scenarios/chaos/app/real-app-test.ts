@@ -45,11 +45,18 @@ export class RealAppTest implements Disposable {
   readonly #sockets: TestSockets
   readonly #services = new ServiceTable((problem) => void this.#problems.add(problem))
   readonly #problems = new Set<string>()
-  readonly #users = new TestUsers(() => ({
-    ...systemPlatform,
-    openSocket: (url) =>
-      new WebSocket(url, { createConnection: () => this.#connect() }).on('error', () => undefined) as never,
-  }))
+  readonly #users = new TestUsers(
+    () => ({
+      ...systemPlatform,
+      openSocket: (url) =>
+        new WebSocket(url, { createConnection: () => this.#connect() }).on('error', () => undefined) as never,
+    }),
+    ({ url, protocols, headers }) =>
+      new WebSocket(url, [...protocols], { headers, createConnection: () => this.#connect() }).on(
+        'error',
+        () => undefined,
+      ),
+  )
   #nodes: readonly string[] = []
   #connections = 0
   readonly #isInService = new AsyncLocalStorage<boolean>()

@@ -11,6 +11,7 @@ import { noteStoredWork } from './stored-work-notes.ts'
 import { surroundingsOf } from './surroundings.ts'
 import { note, workloadBegins } from './timeline.ts'
 import { watchHandlerErrors, watchRejections } from './unseen-errors.ts'
+import { checkConnections, settleConnections } from './connection-checks.ts'
 import type { App } from '../../../node/apps/app.ts'
 import type { AppSimulation, SimulateAppOptions } from '../../testing/app/app-test.ts'
 import type { Problem } from '../../testing/app/node-work.ts'
@@ -100,9 +101,11 @@ export class AppStory<A extends App, S> implements Story, Disposable {
     const explain = (): void => paused.filter(({ isBug }) => !isBug).forEach(({ text }) => arena.flaw(text))
     if (!this.#hasPlayed) return explain()
     const subjects = problems.map(({ subject }) => subject)
+    await settleConnections(arena, users)
     await eventually(arena, async () => [
       ...(await checkQueries(arena, subjects)),
       ...(await checkWatches(arena, users)),
+      ...(await checkConnections(arena, users, subjects)),
     ])
     note(arena, 'the check begins')
     const member = arena.cluster.node('a')

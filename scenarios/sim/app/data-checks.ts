@@ -58,6 +58,12 @@ export async function checkWatches(arena: Arena, users: SimulatedUsers): Promise
         (frame.type !== 'watch' && frame.type !== 'watch-query' && frame.type !== 'watch-read')
       )
         continue
+      // Transient state may change at every tick, so its watchers are always a little behind.
+      if (
+        frame.type === 'watch' &&
+        node.entityManager.register.get(frame.input.type)?.definition.spec.transient !== undefined
+      )
+        continue
       const wanted = await currentValue(arena, node, users.callerOf(user), frame).catch(String)
       if (!isSameJson(json, wanted))
         problems.push(

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { App } from '../../../node/apps/app.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 import { FailedSeed } from '../failed-seed.ts'
-import { outsideKinds } from '../injected-fault.ts'
+import { outsideKinds, socketKinds } from '../injected-fault.ts'
 import { generatePlan } from '../plan.ts'
 import { selectFaults, shrinkRun } from '../shrink.ts'
 import { runSimulation } from '../simulation.ts'
@@ -64,7 +64,11 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
     return await runSimulation(plan, story)
   }
   for (let seed = from; seed < from + seeds; seed++) {
-    const drawn = planOf(seed, options)
+    const drawn = planOf(
+      seed,
+      options,
+      app.definitions.some(({ isRoom }) => isRoom),
+    )
     const missing = only?.find((number) => drawn.mishaps[number - 1] === undefined)
     if (missing !== undefined)
       throw new TypeError(`Cannot simulate the app: seed ${seed} has no fault ${missing}`)
@@ -101,6 +105,7 @@ function planOf(
     newer,
     badRelease = false,
   }: Pick<SimulateAppOptions, 'troubleMs' | 'newer' | 'badRelease'>,
+  hasRooms: boolean,
 ): Plan {
   const random = seededRandom(`kinds ${seed}`)
   const draw = (name: number | string, kinds: readonly InjectedFaultKind[]): Plan => {
@@ -120,7 +125,7 @@ function planOf(
   const plan = draw(seed, newer === undefined ? inside : [...inside, 'upgrade', 'upgrade'])
   const outside = draw(
     `outside ${seed}`,
-    outsideKinds.filter(() => random.next() < 0.6),
+    [...outsideKinds, ...(hasRooms ? socketKinds : [])].filter(() => random.next() < 0.6),
   )
   // Only every other seed has one, because a run that it pauses sits out the other faults.
   const releases = badRelease && seed % 2 === 0 ? [drawBadRelease(random, troubleMs)] : []

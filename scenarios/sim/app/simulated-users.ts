@@ -7,15 +7,30 @@ import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { testAuthenticator } from '../../testing/app/test-server.ts'
 import { TestUsers } from '../../testing/app/test-users.ts'
 import { SimulatedSocket } from './simulated-socket.ts'
+import { acceptSocket } from '../../../node/http/socket-endpoints.ts'
+import { processClock } from '../../testing/process-context.ts'
+import { SimulatedWire } from './simulated-wire.ts'
+import { note } from './timeline.ts'
+import type { ClusterNode } from '../../testing/test-cluster.ts'
+import type { RequestSource } from '../../../node/http/request-guard.ts'
+import type { SocketRequest } from '../../testing/app/test-users.ts'
 import type { Platform } from '../../../node/client/platform.ts'
 import type { Caller } from '../../../node/commands/access.ts'
 import type { HttpContext } from '../../../node/http/http-context.ts'
 import type { Node } from '../../../node/node.ts'
 import type { Arena } from '../workloads/story.ts'
 
+/** After this long, a client gives up a node that has not answered its upgrade. */
+const handshakeMs = 5_000
+
 export class SimulatedUsers implements Disposable {
   readonly sockets: SimulatedSocket[] = []
-  readonly logins: TestUsers = new TestUsers((id) => this.#platformOf(id))
+  /** Sockets to the app's own endpoints. */
+  readonly wires: SimulatedWire[] = []
+  readonly logins: TestUsers = new TestUsers(
+    (id) => this.#platformOf(id),
+    (request) => this.#openWire(request),
+  )
   readonly #arena: Arena
   readonly #contexts = new Map<Node, HttpContext>()
 
@@ -33,6 +48,33 @@ export class SimulatedUsers implements Disposable {
 
   [Symbol.dispose](): void {
     this.logins[Symbol.dispose]()
+  }
+
+  #openWire({ url, protocols, headers }: SocketRequest): SimulatedWire {
+    const arena = this.#arena
+    const random = arena.random.fork(`socket ${this.wires.length}`)
+    const wire = new SimulatedWire(arena, random)
+    const server = arena.cluster.running[random.integer(Math.max(1, arena.cluster.running.length))]
+    const request = { headers: { ...headers, 'sec-websocket-protocol': protocols.join() }, socket: {} }
+    const accept = async (member: ClusterNode): Promise<void> => {
+      try {
+        const {
+          protocol = protocols[0],
+          entity,
+          open,
+        } = await acceptSocket(this.#contextOf(member.node), request as never, url)
+        wire.entity = entity
+        wire.open(member, protocol)
+        open(wire.serverEnd)
+      } catch (error) {
+        note(arena, `socket ${url.pathname} → ${toFault(error).code}`)
+        wire.reset()
+      }
+    }
+    server?.clock.soon(() => void processClock.run(server.clock, accept, server))
+    void arena.sleep(handshakeMs).then(() => wire.readyState === 0 && wire.reset())
+    this.wires.push(wire)
+    return wire
   }
 
   /** Each connection reaches some running node, as through a load balancer. */
@@ -66,9 +108,9 @@ export class SimulatedUsers implements Disposable {
       gateway: new ActorGateway(node),
       live: new LiveGateway(node),
       authenticator: testAuthenticator(node, (token) => this.logins.authenticate(token)),
-      guard: { checkRate: ignore, withAddress: (caller: Caller) => caller },
+      guard: { checkRate: ignore, trustsOrigin: () => true, withAddress: (caller: Caller) => caller },
       listener: { stopping: new AbortController().signal, counts: { active: 0 } },
-      tokenOf: ignore,
+      tokenOf: ({ headers }: RequestSource) => /^Bearer (.+)/.exec(headers.authorization ?? '')?.[1],
       report: toFault,
     } as unknown as HttpContext
     this.#contexts.set(node, context)

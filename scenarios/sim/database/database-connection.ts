@@ -13,7 +13,7 @@ import type { Cluster } from '../../../node/cluster/cluster.ts'
 import type { CouncilBackend } from '../../../node/postgres/council/council-backend.ts'
 import type { JournalBackend } from '../../../node/postgres/journal/journal-backend.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
-import type { FeedPage, Journal, JournalHead, WakeTime } from '../../../runtime/contracts/journal.ts'
+import type { Append, FeedPage, Journal, JournalHead, WakeTime } from '../../../runtime/contracts/journal.ts'
 import type { StoreConnection, StoreProcess } from '../../testing/test-cluster.ts'
 
 const retryDelayMs = 200
@@ -153,6 +153,7 @@ function journalBackend(connection: DatabaseConnection): JournalBackend {
 /** The workload has no projections, so the model has no feed. */
 class ModelJournal extends StoreJournal implements Journal {
   readonly tip = 1
+  readonly #wakeListeners = new Set<() => void>()
   readonly #connection: DatabaseConnection
 
   constructor(connection: DatabaseConnection, clock: Clock) {
@@ -162,6 +163,18 @@ class ModelJournal extends StoreJournal implements Journal {
       () => new Promise((resolve) => clock.later(resolve)),
     )
     this.#connection = connection
+  }
+
+  override append(append: Append, ended: Parameters<Journal['append']>[1]): void {
+    super.append(append, (fault) => {
+      ended(fault)
+      if ((append.wakeMs ?? Infinity) !== Infinity) for (const listener of this.#wakeListeners) listener()
+    })
+  }
+
+  onWakes(listener: () => void): () => void {
+    this.#wakeListeners.add(listener)
+    return () => void this.#wakeListeners.delete(listener)
   }
 
   feed(): Promise<FeedPage> {

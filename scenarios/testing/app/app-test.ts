@@ -13,7 +13,7 @@ export interface AppSimulation<A extends App = App> {
   as(
     this: void,
     user?: string | (Pick<Caller, 'id'> & Partial<Pick<Caller, 'roles' | 'attributes'>>),
-  ): TypedClient<A>
+  ): TypedClient<A> & SocketOpener
   /** Sends an HTTP request to a path of the app, anonymously or `as` a user. Rejects like `fetch` if the node fails. */
   request(
     this: void,
@@ -112,4 +112,23 @@ export function errorText(error: unknown): string {
   if (Fault.is(error) && error.code === 'act-impossible') return `${error.message}. ${error.hint}`
   const text = error instanceof Error && !Fault.is(error) ? String(error.stack) : String(error)
   return text.replaceAll(/\n +at .*(node:|node_modules|scenarios.(sim|testing)).*/g, '')
+}
+
+/** The part of a browser's WebSocket that a test gets. A refused socket closes with 1006. */
+export interface TestSocket {
+  readonly readyState: number
+  readonly protocol: string
+  send(data: string | Uint8Array): void
+  close(code?: number): void
+  addEventListener(type: 'open', listener: () => void): void
+  addEventListener(type: 'message', listener: (event: { data: string | Uint8Array }) => void): void
+  addEventListener(type: 'close', listener: (event: { code: number; reason: string }) => void): void
+}
+
+export interface SocketOpener {
+  /** Opens a WebSocket to a path of the app's `sockets`, on some running node. It does not reconnect. */
+  socket(
+    path: string,
+    options?: { readonly protocols?: readonly string[]; readonly headers?: Readonly<Record<string, string>> },
+  ): TestSocket
 }

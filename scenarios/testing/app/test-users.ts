@@ -2,16 +2,28 @@
 import { Client } from '../../../node/client/client.ts'
 import type { Platform } from '../../../node/client/platform.ts'
 import type { Caller } from '../../../node/commands/access.ts'
-import type { AppSimulation } from './app-test.ts'
+import type { AppSimulation, SocketOpener, TestSocket } from './app-test.ts'
 
 type User = Parameters<AppSimulation['as']>[0]
 
+export interface SocketRequest {
+  readonly url: URL
+  readonly protocols: readonly string[]
+  readonly headers: Readonly<Record<string, string>>
+}
+
 export class TestUsers implements Disposable {
   readonly #platformOf: (id: string | undefined) => Platform
+  readonly #openSocket: (request: SocketRequest) => TestSocket
+  readonly #sockets: TestSocket[] = []
   readonly #callers = new Map<string, Caller>()
   readonly #clients = new Map<string | undefined, Client>()
 
-  constructor(platformOf: (id: string | undefined) => Platform) {
+  constructor(
+    platformOf: (id: string | undefined) => Platform,
+    openSocket: (request: SocketRequest) => TestSocket,
+  ) {
+    this.#openSocket = openSocket
     this.#platformOf = platformOf
   }
 
@@ -19,7 +31,7 @@ export class TestUsers implements Disposable {
     return this.#callers.get(token)
   }
 
-  clientOf(user: User): Client {
+  clientOf(user: User): Client & SocketOpener {
     const token = this.#logIn(user)
     const client =
       this.#clients.get(token) ??
@@ -28,7 +40,17 @@ export class TestUsers implements Disposable {
         platform: this.#platformOf(token && decodeURIComponent(token)),
       })
     this.#clients.set(token, client)
-    return client
+    const socket: SocketOpener['socket'] = (path, { protocols = [], headers } = {}) => {
+      const request = this.requestOf(path, { as: user, ...(headers && { headers }) })
+      const opened = this.#openSocket({
+        url: new URL(request.url),
+        protocols,
+        headers: Object.fromEntries(request.headers),
+      })
+      this.#sockets.push(opened)
+      return opened
+    }
+    return Object.assign(client, { socket })
   }
 
   requestOf(...[path, { as: user, ...init } = {}]: Parameters<AppSimulation['request']>): Request {
@@ -40,6 +62,7 @@ export class TestUsers implements Disposable {
 
   [Symbol.dispose](): void {
     for (const client of this.#clients.values()) client.close()
+    for (const socket of this.#sockets) socket.close()
   }
 
   #logIn(user: User): string | undefined {

@@ -1,0 +1,123 @@
+// A client's presence at an entity. If the entity has `connections`, messages travel through it in both directions.
+import { Fault } from '../../runtime/fault.ts'
+import { toExactJson, unencodable } from '../../transports/codec/exact-json.ts'
+import { Live } from './live.ts'
+import { presenceCharactersMax } from './protocol.ts'
+import type { AnyProtocol } from '../../runtime/actor.ts'
+import type { Connection } from './connection.ts'
+import type { ServerFrame } from './protocol.ts'
+
+type PayloadOf<F> = F extends (...payload: infer A) => unknown ? A : never
+
+/** One client that is present at an entity. */
+export interface PresentClient<D = unknown> {
+  /** Stays the same when the client reconnects. */
+  readonly id: string
+  /** The caller's id, as the server knows it. */
+  readonly caller: string
+  /** Whatever that client has sent, so do not trust it. */
+  readonly data: D
+}
+
+/** The clients that are present at an entity, this one included until `close`. */
+export class Presence<D> extends Live<readonly PresentClient<D>[]> {
+  /** This client's id in the list, once the server has accepted it. */
+  id: string | undefined
+  readonly #input: { data: unknown }
+  readonly #connection: Connection
+  readonly #decode: (json: unknown) => unknown
+  readonly #listeners = new Set<(message: never) => void>()
+  /** The operation through which the entity has admitted this client as a connection. */
+  #admitted: number | undefined
+
+  /** @internal */
+  constructor(
+    connection: Connection,
+    entity: { readonly type: string; readonly key: string },
+    data: D,
+    decode: (json: unknown) => unknown,
+  ) {
+    const client = connection.platform.randomKey()
+    const input = { ...entity, client, data: encodeData(data) }
+    super(connection, () => ({ type: 'presence', input }), decode)
+    this.#input = input
+    this.#connection = connection
+    this.#decode = decode
+  }
+
+  /** Whether an entity with `connections` has this client online. */
+  get isConnected(): boolean {
+    return this.#admitted === this.operationId
+  }
+
+  /**
+   * Sends a message in order and at most once, without a reply. Unless `isConnected`, it sends nothing and returns false.
+   * @throws {Fault} `payload-unencodable`
+   */
+  send(name: string, ...[payload]: unknown[]): boolean {
+    if (!this.isConnected) return false
+    const id = this.operationId
+    this.#connection.send(payload === undefined ? [id, name] : [id, name, encode(payload, `send "${name}"`)])
+    return true
+  }
+
+  /** Calls `listener` with what the entity sends or broadcasts. Returns a function that removes it. */
+  // oxlint-disable-next-line no-unnecessary-type-parameters
+  onMessage<M = unknown>(listener: (message: M) => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  /** At an entity with `connections`, it resolves once this client is connected, refused or closed. */
+  override async caughtUp(): Promise<void> {
+    await this.settled()
+    // Asking for a new list would leave the entity and join it again.
+    if (!this.isConnected && this.state.status === 'live') await super.caughtUp()
+  }
+
+  /** Replaces this client's data. @throws {Fault} `payload-unencodable` `request-invalid` */
+  update(data: D): void {
+    this.#input.data = encodeData(data)
+    this.#connection.send({ type: 'update', id: this.operationId, value: this.#input.data })
+  }
+
+  /** @internal */
+  protected override received(frame: ServerFrame): void {
+    if (frame.type === 'subscribed') {
+      this.id = frame.value as string
+      if (frame.isConnection === true) this.#admitted = frame.id
+    } else if (frame.type === 'data') {
+      const message = this.#decode(frame.value)
+      for (const listener of this.#listeners) listener(message as never)
+    }
+  }
+
+  /** @internal */
+  protected override dropped(): void {
+    this.#admitted = undefined
+  }
+}
+
+/** A presence whose `send` takes only the messages of the protocol `P`. */
+export interface Seat<D = undefined, P = AnyProtocol> extends Presence<D> {
+  send<K extends keyof P & string>(name: K, ...payload: PayloadOf<P[K]>): boolean
+}
+
+function encode(value: unknown, attempt: string): unknown {
+  try {
+    return toExactJson(value)
+  } catch (error) {
+    throw unencodable(attempt, error)
+  }
+}
+
+function encodeData(data: unknown): unknown {
+  const json = encode(data, 'send presence data')
+  const { length } = JSON.stringify(json)
+  if (length <= presenceCharactersMax) return json
+  throw new Fault(
+    'request-invalid',
+    `Cannot send presence data: it has ${length} characters of JSON, ${presenceCharactersMax} are allowed`,
+    { hint: 'Keep larger data in the entity.' },
+  )
+}

@@ -1,0 +1,339 @@
+// The part of a running entity that has its connections and its transient state.
+import { numberingSpan } from '../../runtime/contracts/journal.ts'
+import { gateOf } from '../../runtime/durable/gate-of.ts'
+import { roomName } from '../../runtime/durable/room-context.ts'
+import { copyData } from '../../runtime/durable/state/copy-data.ts'
+import { addNewFields } from '../../runtime/durable/state/state-fields.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { CallEnvelope } from '../../runtime/messaging/envelope.ts'
+import { checkWritable, currentMessage } from '../../runtime/work/activities.ts'
+import { countedView } from '../live/counted-view.ts'
+import { isolatedView } from '../live/state-copy.ts'
+import { hasEnded, memberOf, Members } from './members.ts'
+import { encodeMessage, RoomConnection } from './room-connection.ts'
+import { RoomSession } from './room-session.ts'
+import { RoomViews } from './room-views.ts'
+import type { Viewer } from '../../runtime/actor.ts'
+import type { Cell } from '../../runtime/cell.ts'
+import type { BroadcastOptions, Connection } from '../../runtime/connections.ts'
+import type { Atomic } from '../../runtime/durable/atomic/atomic.ts'
+import type { DurableTimer } from '../../runtime/durable/delivery-state.ts'
+import type { Durable } from '../../runtime/durable/durable.ts'
+import type { Gate } from '../../runtime/durable/output-gate.ts'
+import type { CarriedTransient, RoomContext } from '../../runtime/durable/room-context.ts'
+import type { Message } from '../../runtime/messaging/call-message.ts'
+import type { Envelope } from '../../runtime/messaging/envelope.ts'
+import type { Reading } from '../live/view-round.ts'
+import type { Member } from './members.ts'
+import type { ConnectionOwner } from './room-connection.ts'
+import type { LinkId, RoomOutput, RoomRequest } from './room-protocol.ts'
+
+/** Connections of one entity, including those in their grace period. */
+export const connectionsMax = 5_000
+
+export function openRoom(cell: Cell, durable: Durable): RoomContext {
+  return new Room(cell, durable)
+}
+
+class Room implements RoomContext, ConnectionOwner {
+  readonly #cell: Cell
+  readonly #durable: Durable
+  readonly #atomic: Atomic
+  readonly #members: Members
+  readonly #views: RoomViews
+  readonly #handles = new Map<string, RoomConnection>()
+  #table: { readonly members: readonly Member[]; readonly byId: Map<string, Connection> } | undefined
+  #session: RoomSession | undefined
+  /** The last record before this session. */
+  #startSeq: number
+  /** The client whose `connected` is running. */
+  #joining: Member | undefined
+  #transient: { value: unknown } | undefined
+  #isPassivating = false
+
+  constructor(cell: Cell, durable: Durable) {
+    this.#cell = cell
+    this.#durable = durable
+    this.#atomic = durable.atomic as Atomic
+    this.#members = new Members(cell, durable)
+    this.#startSeq = this.#seq
+    this.#views = new RoomViews(cell.host.clock, {
+      read: () => this.#read(),
+      emit: (link, output) => this.#emit(link, output),
+    })
+  }
+
+  get connections(): ReadonlyMap<string, Connection> {
+    const members = this.#members.all()
+    if (this.#table?.members !== members) {
+      const open = members.filter((member) => !hasEnded(member))
+      this.#table = { members, byId: new Map(open.map((member) => [member.id, this.#handleOf(member)])) }
+    }
+    return this.#table.byId
+  }
+
+  get transient(): unknown {
+    // A task may change it without any message.
+    this.#views.changed()
+    return this.#transient?.value
+  }
+
+  set transient(value: unknown) {
+    this.#views.changed()
+    this.#transient = { value }
+  }
+
+  get #seq(): number {
+    return this.#durable.stored.log.appendedSeq % numberingSpan
+  }
+
+  start(): void {
+    this.#session ??= new RoomSession(this.#cell, this.#startSeq, this.#members.online())
+    this.#transient ??= { value: this.#freshTransient() }
+  }
+
+  willPassivate(): void {
+    this.#views.publish()
+    this.#isPassivating = true
+  }
+
+  stop(): void {
+    const { gate, isLocked } = this.#atomic
+    // A record may yet become durable, or a transaction commit, without its outputs.
+    const losesOutputs = gate.isClosed || isLocked || this.#durable.fatalFault !== undefined
+    const how = losesOutputs ? 'failed' : this.#isPassivating ? 'passivated' : 'stopped'
+    this.#startSeq = this.#seq
+    this.#session?.sendToAll({ type: 'end', seq: this.#seq, how })
+    this.#session = undefined
+    this.#views.clear()
+  }
+
+  find(id: string): Member | undefined {
+    return this.#members.get(id)
+  }
+
+  broadcast(message: unknown, { except }: BroadcastOptions = {}): void {
+    this.send(
+      this.#members.online().filter(({ id }) => id !== except?.id),
+      message,
+    )
+  }
+
+  send(members: readonly Member[], message: unknown): void {
+    const gate = gateOf(currentMessage(this.#cell))
+    for (const [isRaw, alike] of Map.groupBy(members, (member) => member.isRaw)) {
+      const data = encodeMessage(message, isRaw)
+      for (const [link, linked] of Map.groupBy(alike, (member) => member.link))
+        this.#emit(link, { type: 'message', sockets: linked.map(({ socket }) => socket), data }, gate)
+    }
+  }
+
+  close(id: string, code: number, reason: string): void {
+    checkWritable(this.#cell, 'close a connection')
+    const member = this.find(id)
+    if (member === undefined || hasEnded(member)) return
+    this.#stage({ ...member, status: 'closed' })
+    if (member.status === 'online')
+      this.#emit(member.link, { type: 'close', socket: member.socket, code, reason }, this.#atomic.open)
+  }
+
+  take(envelope: Envelope): Envelope | 'taken' {
+    const { origin, payload } = envelope
+    try {
+      const message = this.#serve(payload as RoomRequest, envelope)
+      if (message !== undefined) return message
+      if (origin !== undefined)
+        this.#atomic.gate.hold((fault) =>
+          fault === undefined ? origin.settle(undefined) : origin.refuse(fault),
+        )
+    } catch (error) {
+      origin?.refuse(Fault.wrap(error, 'request-failed', `Cannot serve a connection of "${this.#cell.path}"`))
+    }
+    return 'taken'
+  }
+
+  takeTimer(timer: DurableTimer, withReceipt: () => Envelope): Envelope | 'taken' {
+    const member = memberOf(timer)
+    if (member === undefined) {
+      // An edge reports a link that it no longer has.
+      this.#session?.sendToAll({ type: 'synced', token: 0 })
+      this.#stage()
+      if (this.#cell.accepted === 1) this.#cell.host.passivateSoon(this.#cell)
+      return 'taken'
+    }
+    const payload = {
+      connection: this.#handleOf(member),
+      reason: member.status === 'online' ? 'lost' : member.status,
+    }
+    const message = this.#messageFrom(member, withReceipt(), { name: 'disconnected', payload })
+    this.#handles.delete(member.id)
+    return message
+  }
+
+  ended(committed: Envelope | undefined): void {
+    const joining = this.#joining
+    this.#joining = undefined
+    this.#views.changed()
+    if (joining === undefined) return
+    if (committed?.name === 'connected') this.#emit(joining.link, { type: 'joined', socket: joining.socket })
+    else this.#handles.delete(joining.id)
+  }
+
+  timersChanged(): void {
+    this.#members.timersChanged()
+  }
+
+  carryTransient(): CarriedTransient | undefined {
+    const { host, definition } = this.#cell
+    const data = this.#transient?.value
+    if (data === undefined) return undefined
+    const problem = host.findPayloadProblem(data)
+    if (problem === undefined) return { version: definition.version, data }
+    const message = `The transient state is rebuilt instead of moved: ${problem.path} is ${problem.what}`
+    host.events.emit('log', this.#cell, { level: 'warn', message })
+    return undefined
+  }
+
+  /** Another version of the definition builds its own. */
+  adoptTransient({ version, data }: CarriedTransient): void {
+    if (version !== this.#cell.definition.version) return
+    if (this.#transient !== undefined) addNewFields(data, this.#transient.value, undefined)
+    this.transient = data
+  }
+
+  handover(): Message | undefined {
+    const transient = this.carryTransient()
+    return (
+      transient && {
+        name: roomName,
+        payload: { type: 'handover', seq: this.#seq, transient } satisfies RoomRequest,
+      }
+    )
+  }
+
+  /** Returns the app's message, if the request stands for one. */
+  #serve(request: RoomRequest, envelope: Envelope): Envelope | undefined {
+    switch (request.type) {
+      case 'join': {
+        const { id, caller, data, isRaw, link, socket } = request
+        return this.#join({ id, caller, data, isRaw, link, socket, status: 'online' }, envelope)
+      }
+      case 'frame':
+      case 'data':
+      case 'leave': {
+        const member = this.find(request.id)
+        // What a closed or replaced socket still sends is ignored.
+        if (member?.status !== 'online' || member.link !== request.link || member.socket !== request.socket)
+          break
+        if (request.type === 'frame') return this.#messageFrom(member, envelope, request, true)
+        if (request.type === 'data') this.#handleOf(member).data = copyData(request.data)
+        else this.#store([{ ...member, status: request.reason }])
+        break
+      }
+      case 'watch':
+        this.#views.add(request.link, request.watches)
+        break
+      case 'unwatch':
+        this.#views.remove(request.link, request.watch)
+        break
+      case 'sync':
+        this.#emit(request.link, { type: 'synced', token: request.token })
+        break
+      case 'gone':
+        this.#dropLink(request.link)
+        break
+      case 'handover':
+        if (request.seq === this.#startSeq) this.adoptTransient(request.transient)
+    }
+    return undefined
+  }
+
+  /** @throws {Fault} `presence-too-large` `service-unavailable` */
+  #join(member: Member, envelope: Envelope): Envelope | undefined {
+    const known = this.find(member.id)
+    const attempt = `Cannot join "${this.#cell.path}"`
+    if (this.#cell.definition.spec.connections === undefined || (known !== undefined && hasEnded(known)))
+      throw new Fault(
+        'service-unavailable',
+        `${attempt}: ${known ? 'it has yet to handle "disconnected" for this client' : 'its node runs a release without connections'}`,
+        { hint: 'Retry. If this lasts, look at "stuck" and "nodes".' },
+      )
+    if (known === undefined) {
+      if (this.#members.all().length >= connectionsMax)
+        throw new Fault('presence-too-large', `${attempt}: it has ${connectionsMax} connections`, {
+          hint: 'Spread the clients over several entities.',
+        })
+      this.#stage(member)
+      this.#joining = member
+      return this.#messageFrom(member, envelope, { name: 'connected', payload: this.#handleOf(member) })
+    }
+    // A repeated request gets no second `joined`, because that would hide the loss of what followed the first.
+    if (known.link === member.link && known.socket === member.socket) return undefined
+    this.#store([member])
+    this.#handleOf(member).data = copyData(member.data)
+    if (known.status === 'online') this.#emit(known.link, { type: 'replaced', socket: known.socket })
+    this.#emit(member.link, { type: 'joined', socket: member.socket })
+    return undefined
+  }
+
+  #dropLink(link: LinkId): void {
+    const lost = this.#members.online().filter((member) => member.link === link)
+    if (lost.length > 0)
+      this.#store(lost.map((member) => Object.assign({}, member, { status: 'lost' as const })))
+    this.#views.remove(link)
+    this.#atomic.gate.hold(() => this.#session?.forget(link))
+  }
+
+  #messageFrom(member: Member, wrapper: Envelope, { name, payload }: Message, isFrame = false): Envelope {
+    return new CallEnvelope(
+      { to: this.#cell, name, payload, from: undefined, origin: wrapper.origin, isFromPeer: false },
+      {
+        wrapper,
+        metadata: Object.freeze({ caller: member.caller }),
+        isExternal: isFrame,
+        // Troupe's client chooses the message's name.
+        isUntrusted: isFrame && !member.isRaw,
+        connection: this.#handleOf(member),
+      },
+    )
+  }
+
+  #handleOf(member: Member): RoomConnection {
+    const handle = this.#handles.get(member.id) ?? new RoomConnection(this, member)
+    this.#handles.set(member.id, handle)
+    return handle
+  }
+
+  /** As a part of the message that is running or about to run. */
+  #stage(...members: Member[]): void {
+    const changes = this.#members.changesFor(members)
+    ;(this.#durable.stage().timers ??= []).push(...changes)
+  }
+
+  /** In a record of their own. */
+  #store(members: readonly Member[]): void {
+    this.#atomic.appendAside(this.#members.changesFor(members))
+  }
+
+  #emit(link: LinkId, output: RoomOutput, gate: Gate = this.#atomic.gate): void {
+    gate.hold((fault) => {
+      if (fault === undefined) this.#session?.send(link, output)
+    })
+  }
+
+  /** Entities must share neither their state's objects nor a module's with it. */
+  #freshTransient(): unknown {
+    const { definition, state } = this.#cell
+    return copyData(definition.spec.transient?.(copyData(state)))
+  }
+
+  #read(): Reading | undefined {
+    const [cell, atomic] = [this.#cell, this.#atomic]
+    if (!atomic.mayRead) return undefined
+    const view = isolatedView<Viewer>(
+      (state, viewer) => cell.definition.spec.view?.(state, viewer, this.#transient?.value),
+      atomic.open === undefined ? cell.state : atomic.stateFor(undefined),
+    )
+    return { version: this.#seq, valueFor: countedView(cell.host, cell, view) }
+  }
+}

@@ -1,0 +1,42 @@
+// The kernel's interface to an entity's connections and transient state, which node/rooms implements.
+import type { RoomSelf } from '../connections.ts'
+import type { Message } from '../messaging/call-message.ts'
+import type { Envelope } from '../messaging/envelope.ts'
+import type { DurableTimer } from './delivery-state.ts'
+
+/** A request of a node that holds sockets of the entity. */
+export const roomName = '$room'
+/** The timer that wakes an entity with connections. With a connection's id appended, the key of that connection's timer. */
+export const connectionsTimer = '$connections 1'
+
+export function isConnectionTimer({ key }: { readonly key: string }): boolean {
+  return key.startsWith(connectionsTimer)
+}
+
+/** Transient state on its way to another thread or node. */
+export interface CarriedTransient {
+  /** Of the definition. */
+  readonly version: number
+  readonly data: unknown
+}
+
+export interface RoomContext extends Omit<RoomSelf, 'connection'> {
+  /** The entity begins to run here: after a recovery, a move, or a move that was given up. */
+  start(): void
+  /** It no longer runs here. Calling this again does nothing. */
+  stop(): void
+  /** The next `stop` is a passivation, after which nobody needs to activate the entity. */
+  willPassivate(): void
+  /** Handles `roomName`, and returns the app's message that it stands for. */
+  take(envelope: Envelope): Envelope | 'taken'
+  /** The same for a due timer of a connection. */
+  takeTimer(timer: DurableTimer, withReceipt: () => Envelope): Envelope | 'taken'
+  /** A message has ended. If it has committed, this call precedes its outputs. */
+  ended(committed: Envelope | undefined): void
+  /** A record that changes timers has become durable. */
+  timersChanged(): void
+  carryTransient(): CarriedTransient | undefined
+  adoptTransient(carried: CarriedTransient): void
+  /** The message that takes the transient state to a shard's new owner. */
+  handover(): Message | undefined
+}
