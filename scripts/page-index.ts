@@ -12,13 +12,13 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Build',
     'build/',
-    'building entities timers transactions workflows queries live reads access errors simulation testing releases',
+    'building entities timers transactions workflows queries live reads rooms access errors simulation testing releases',
   ],
   ['Integrate', 'integrate/', 'typescript apps embedding http-api identity single-sign-on search'],
   [
     'Recipes',
     'recipes/',
-    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user',
+    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user shared-editor chargers',
   ],
   [
     'Operate',
@@ -48,7 +48,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Internals',
     'internals/',
-    'architecture write-path decisions commands ordering transactions journal-format formats backup postgres council membership move-protocol wire',
+    'architecture write-path decisions commands ordering transactions rooms journal-format formats backup postgres council membership move-protocol wire',
   ],
 ]
 

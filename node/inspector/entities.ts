@@ -5,6 +5,7 @@ import { readStored } from '../commands/dispatch/stored-entity.ts'
 import { convertSchema } from '../http/openapi/parts.ts'
 import { workflowTypes } from '../commands/workflows/run-filter.ts'
 import { plain } from '../plain.ts'
+import { hasEnded, memberOf } from '../rooms/members.ts'
 import type { Node } from '../node.ts'
 import type { Plain } from '../plain.ts'
 
@@ -24,11 +25,23 @@ export interface PendingWork {
   readonly dueMs: number | null
 }
 
+export interface ConnectionRow {
+  readonly id: string
+  readonly caller: string
+  /** The node that has its socket, or had it last. */
+  readonly node: string
+  readonly isRaw: boolean
+  /** The end of its grace period; null while it is online. */
+  readonly untilMs: number | null
+}
+
 export interface EntityDetails {
   readonly isRun: boolean
   /** The first timers and the first messages, and the number of all. */
   readonly pending: readonly PendingWork[]
   readonly pendingCount: number
+  /** Of an entity with `connections`: the oldest, and the number of all. */
+  readonly connections?: { readonly rows: readonly ConnectionRow[]; readonly count: number }
 }
 
 /** Reads one page from each owner, however many entities the type has. */
@@ -71,7 +84,22 @@ export async function entityDetails(node: Node, path: string): Promise<EntityDet
       const { name, payload } = unwrapped(sent)
       return { name, payload, to: sent.to, dueMs: null }
     })
+  const connections = [...deliveryState.timers.values()].flatMap((timer) => {
+    const member = memberOf(timer)
+    if (member === undefined || hasEnded(member)) return []
+    const { id, caller, isRaw, link, status } = member
+    return {
+      id,
+      caller,
+      isRaw,
+      node: link.slice(0, link.indexOf('/')),
+      untilMs: status === 'online' ? null : timer.dueMs,
+    }
+  })
   return {
+    ...(definition.spec.connections && {
+      connections: { rows: connections.slice(0, pageRows), count: connections.length },
+    }),
     isRun: workflowTypes(node, undefined).includes(definition.name),
     pending: [...timers.slice(0, pageRows), ...messages].map((work) => ({
       message: work.name,

@@ -82,7 +82,10 @@ export async function identify(
   headers: IncomingHttpHeaders,
   token: string | undefined,
 ): Promise<Caller> {
-  const cookies = fastifyCookie.parse(headers.cookie ?? '')
+  const cookies =
+    headers.cookie === undefined
+      ? (Object.create(null) as Record<string, string>)
+      : fastifyCookie.parse(headers.cookie)
   const finding = Promise.try(() => authenticate({ headers, cookies, token })).catch((error: unknown) => {
     if (Fault.is(error)) throw error
     // The error of a session store is not for a visitor who has not even logged in.

@@ -48,7 +48,7 @@ describe.each([0, 1])('with %i worker threads', (threads) => {
     ada.seat.send('draw', 'ace')
     await venue.advance(500)
     const [{ version }, ticks] = [own.state, []]
-    own.subscribe(({ value }) => ticks.push(value.tick))
+    own.subscribe(({ value }) => ticks.push(value?.tick))
     await venue.advance(5_000)
     expect(ticks).toEqual(Array.from({ length: 100 }, (_, n) => ticks[0] + n))
     expect([own.state.value.hand, other.state.value.hand, refused.state.error.code]).toEqual([

@@ -98,7 +98,9 @@ test('transient state and sockets follow a move to another thread', async () => 
   await venue.advance(1_000)
   const { node } = venue.node('a')
   await venue.through(
-    node.move('race/main', { thread: 3 - node.coordinator.directory.homes.get('race/main').thread }),
+    node.move(node.entity(node.definitions.get('race'), 'main'), {
+      thread: 3 - node.coordinator.directory.homes.get('race/main').thread,
+    }),
   )
   await venue.advance(2_000)
   expect([watch.state.value.hand, [...statuses]]).toEqual(['ace', ['live']])

@@ -30,6 +30,7 @@ import { History } from '../entity/history.tsx'
 import { LogsOf } from '../entity/log-entries.tsx'
 import { PendingWork } from '../entity/pending-work.tsx'
 import { StuckWork } from '../entity/stuck-work.tsx'
+import { Connections } from '../entity/connections.tsx'
 import type { EntityDetails } from '../../entities.ts'
 import type { Diagnosis, Why } from '../../../commands/inspect/why.ts'
 import type { Info } from '../../../commands/inspect/info.ts'
@@ -130,6 +131,9 @@ function Details({ why, info }: { why: Why; info: Info | undefined }): ReactNode
       ),
     },
     ...(info.journal ? [{ id: 'history', title: 'History', content: <History actor={path} /> }] : []),
+    ...(entity?.connections
+      ? [{ id: 'connections', title: 'Connections', content: <Connections {...entity.connections} /> }]
+      : []),
     ...(entity ? [{ id: 'pending', title: 'Pending', content: <PendingWork details={entity} /> }] : []),
     ...(isActive
       ? [

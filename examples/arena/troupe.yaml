@@ -1,0 +1,6 @@
+apps: [./app.ts]
+data: ./troupe-data
+config:
+  identity:
+    # Anyone who reaches the page can create an account.
+    registration: user
