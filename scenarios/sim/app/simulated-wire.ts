@@ -14,7 +14,8 @@ const resetMs = 250
 const pingTimeoutMs = 60_000
 /** The share of sockets that `client-half-open` breaks every `resetMs`. */
 const breakShare = 0.1
-export const [opened, closed]: readonly [1, 3] = [1, 3]
+export const opened: number = 1
+const closed = 3
 const [noCode, abnormal] = [1005, 1006]
 
 type Data = string | Uint8Array
@@ -29,7 +30,7 @@ export class SimulatedWire extends EventEmitter {
   readonly #latencyMs: number
   readonly #end = Object.assign(new EventEmitter(), {
     OPEN: opened,
-    readyState: opened as number,
+    readyState: opened,
     protocol: '',
     bufferedAmount: 0,
     isPaused: false,

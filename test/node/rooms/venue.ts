@@ -10,7 +10,7 @@ const load = [new URL('hall-app.ts', import.meta.url).pathname]
 
 export class Venue extends TestCluster {
   nodeOptions = { load }
-  #users = []
+  readonly #users = []
 
   static async open(names = ['a'], { store = 'embedded', threads = 0 } = {}) {
     const database = new DatabaseServer()

@@ -1,0 +1,27 @@
+// One system's server in a process of its own. It reports its counters to its parent, and ends with it.
+import { subscribe } from 'node:diagnostics_channel'
+import type { Socket } from 'node:net'
+import type { System } from './system.ts'
+
+export type Counters = Record<'cpuUs' | 'heapBytes' | 'downBytes' | 'upBytes' | 'ms', number>
+
+const [name, data = ''] = process.argv.slice(2)
+const sockets: Socket[] = []
+subscribe('net.server.socket', (message) => {
+  const { socket } = message as { socket: Socket }
+  sockets.push(socket.once('close', () => sockets.splice(sockets.indexOf(socket), 1)))
+})
+process.on('disconnect', () => process.exit())
+process.on('message', (order) => {
+  if (order === 'collect') for (let n = 0; n < 2; n++) globalThis.gc?.()
+  const [cpu, { heapUsed, external }] = [process.cpuUsage(), process.memoryUsage()]
+  process.send?.({
+    cpuUs: cpu.user + cpu.system,
+    heapBytes: heapUsed + external,
+    downBytes: sockets.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0),
+    upBytes: sockets.reduce((sum, { bytesRead }) => sum + bytesRead, 0),
+    ms: performance.now(),
+  } satisfies Counters)
+})
+const { system } = (await import(`./${name}.ts`)) as { system: System }
+process.send?.(await system.serve(data))
