@@ -64,7 +64,7 @@ export interface EntitySpec<A extends unknown[], S, H, E, R, F, V, T = unknown> 
   /** What a watching client sees. It must depend only on its arguments, and change none of them. */
   view?(state: NoInfer<S>, viewer: Viewer, transient: NoInfer<T>): V
   /** Resources that mirror the state. They are opened again when a message that has used `self.resources` is undone. */
-  readonly reopensOnUndo?: readonly (keyof NoInfer<R> & string)[]
+  readonly reopensOnUndo?: readonly string[]
   /** Runs at each activation, all or nothing like a message. */
   started?(self: EntitySelf<S, E, R, T>): void | Promise<void>
   /** Runs before `started`. */
