@@ -36,6 +36,8 @@ const table = {
 
   /** An app's fault is an outage only with `details.isTransient`, and not because it has the code of one. */
   appsDeclareOutages: { since: '0.5' },
+  /** `startService` keeps the text of a bug from an app's users, as `troupe serve` always does. */
+  hidesBugText: { since: '0.5' },
   /** A node that is silent, but does not refuse connections, is removed after 3.5 s instead of 2.8 s. */
   toleratesLongerSilence: { since: '0.5' },
   /** `troupe serve` has a `--stop-timeout` of 25 s, instead of fixed limits of 4 to 10 s for each stage of a stop. */

@@ -1,6 +1,7 @@
 // The one decision whether a client may do something with an actor, a topic or a query, whatever the channel.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { asRefusal, classifyAppFault } from '../../runtime/faults/look-alikes.ts'
 import { isThenable } from '../../runtime/thenable.ts'
 import type { QueryAccess } from '../queries/queries.ts'
 import type { Timers } from '../../runtime/contracts/clock.ts'
@@ -48,7 +49,7 @@ export async function decide(node: AppNode, attempt: ClientAttempt): Promise<Rul
       ? candidates.slice(0, operation === 'events' ? undefined : 1)
       : await counted(
           node,
-          { rule: coded, caller, path },
+          { rule: coded, caller, path, isMessage: operation === 'message' },
           () => allowingRules(node, attempt, candidates),
           (rules) => rules.length === 0,
         )
@@ -94,7 +95,12 @@ function allowingRules(
 /** Runs the app's part of a decision as one operation, so that a rule that throws or denies everybody is noticed. */
 async function counted<T>(
   { runtime: { host } }: AppNode,
-  { rule, caller, path }: { readonly rule: Rule; readonly caller: Caller; readonly path: string },
+  {
+    rule,
+    caller,
+    path,
+    isMessage,
+  }: { readonly rule: Rule; readonly caller: Caller; readonly path: string; readonly isMessage?: boolean },
   run: () => T | Promise<T>,
   isDenial?: (result: T) => boolean,
 ): Promise<T> {
@@ -112,6 +118,9 @@ async function counted<T>(
     operation.end(
       Fault.wrap(error, 'request-failed', `Cannot check the access to "${escapeText(path, 100)}"`),
     )
+    // A refused watch must lose its value, whatever the compatibility.
+    if (isMessage !== true) throw asRefusal(error)
+    classifyAppFault(error, host, path)
     throw error
   }
 }

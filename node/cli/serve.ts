@@ -54,7 +54,8 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   checkNodeCount(nodeCount as number | undefined, settings)
   if (typeof nodeCount === 'number')
     return serveNodes(nodeCount, { ...flags, json: isJson }, settings, signal)
-  const options = { ...serviceOptionsOf(settings, env), ...appConfig }
+  const served = serviceOptionsOf(settings, env)
+  const options = { ...served, ...appConfig, http: { ...served.http, showsBugs: false } }
   // A parent with an IPC channel owns this process; see local-process.ts.
   const stopRequested = Promise.race([signal.aborted || once(signal, 'abort'), once(process, 'disconnect')])
   const waiting = setTimeout(() => {

@@ -1,4 +1,5 @@
 // One WebSocket to one of several nodes, with reconnection and the table of open operations.
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { mayRetry } from '../../runtime/messaging/outage.ts'
 import { systemPlatform } from './platform.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -52,8 +53,6 @@ interface Pending {
 const reconnectDelayMsMax = 2_000
 
 const resumeDelayMs = 1_000
-/** Overload and outages. */
-const passing = /-(limited|unavailable|unreachable|lost|draining|busy|expired|cooling)$|^mailbox-full$/
 
 export class Connection {
   status: ClientStatus = 'connecting'
@@ -322,7 +321,7 @@ export class Connection {
       if (this.#pending.has(id)) pending.receiver.interrupted?.(cause)
     }
     pending.isSent = false
-    if (pending.isRenewed && (passing.test(fault.code) || mayRetry(fault))) return resumeLater(fault)
+    if (pending.isRenewed && (hasTrait(fault, 'resumable') || mayRetry(fault))) return resumeLater(fault)
     if (fault.code !== 'auth-required' || !pending.mayReauthenticate) return this.#take(id)?.fail(fault)
     const { cookieLogin } = this
     if (cookieLogin !== undefined && !pending.isRenewed && this.#caller === undefined) {

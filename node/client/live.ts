@@ -1,4 +1,5 @@
 // A value that the server keeps current: an entity's view, a query's result or a list of present clients.
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { applyPatch, sharingDecoder } from './patch.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { watchWindow } from './protocol.ts'
@@ -25,8 +26,6 @@ export const loading: LiveState<never> = {
 }
 
 const refusedDelayMs = { first: 1_000, longest: 30_000 }
-/** Faults that waiting does not cure, or that are costly to repeat. */
-const lasting = /^(auth-required|client-closed|connection-closed)$|-(invalid|unknown|too-large)$/
 
 /** Stays open until `close`. It starts again when the caller changes, and after a failure when the client reconnects. */
 export class Live<T> {
@@ -149,7 +148,8 @@ export class Live<T> {
         this.dropped()
         // The user may be invited, or a check that threw may work again. Each refusal is audited, so the tries become rarer.
         const delayMs = Math.min(refusedDelayMs.first * 1.5 ** this.#refusals++, refusedDelayMs.longest)
-        if (!lasting.test(error.code)) this.#nextTry = this.#connection.schedule(() => this.#open(), delayMs)
+        if (!hasTrait(error, 'lasting'))
+          this.#nextTry = this.#connection.schedule(() => this.#open(), delayMs)
         const { cookieLogin } = this.#connection
         if (error.code === 'auth-required' && cookieLogin !== undefined)
           this.#nextTry = this.#connection.schedule(() => (this.#nextTry = cookieLogin.poll()), delayMs)

@@ -53,7 +53,12 @@ async function load(session: DevSession): Promise<undefined> {
   // One thread starts fastest, and strict mode reports the payloads that could not cross threads.
   const defaults = { threads: settings.threads ?? '0', strict: true }
   const served = serviceOptionsOf({ ...settings, ...defaults }, process.env)
-  const options = { ...served, ...appConfig, adminToken: session.adminToken }
+  const options = {
+    ...served,
+    ...appConfig,
+    http: { ...served.http, showsBugs: true },
+    adminToken: session.adminToken,
+  }
   await checkApps(options)
   loaded = { session, options }
 }

@@ -5,6 +5,8 @@ import { decodeKey, entityPath } from '../../runtime/entity-key.ts'
 import { timeoutMsDefault } from '../../runtime/messaging/ask.ts'
 import { isPath } from '../../runtime/path.ts'
 import { validateMessage } from '../commands/actors/validate-message.ts'
+import { statusForUser } from '../workflows/user-status.ts'
+import { bodyOfWorkflow } from '../workflows/workflow.ts'
 import { acceptedFrom, answerAsk, readMessage, refuseKey } from './client-message.ts'
 import { topic } from '../patterns/topic.ts'
 import { encodeReply } from './value-codec.ts'
@@ -47,7 +49,14 @@ export class ActorGateway {
     }
     if (!isExposed)
       apps.access.audit({ caller, action, resource: path, details: { input: { actor: path, message } } })
-    return acceptedFrom(caller.id, request, runtime.host)
+    const accepted = acceptedFrom(caller.id, request, runtime.host)
+    const isUsersRun = isExposed && this.#isRun(path) && !apps.access.hasRole(caller, 'view')
+    return isUsersRun ? { ...accepted, redact: (reply) => statusForUser(reply, path) } : accepted
+  }
+
+  #isRun(path: string): boolean {
+    const definition = this.#knownDefinition(path)
+    return definition !== undefined && bodyOfWorkflow(definition) !== undefined
   }
 
   /** Sends a message that came over HTTP, and resolves with the body of the response. */

@@ -24,6 +24,8 @@ export const requestNameLengthMax = 4_096
 /** A message that has passed authorization. Its receiver applies the `accepts` schema. */
 export interface AcceptedMessage extends MessageRequest {
   readonly ref: Ref
+  /** Removes from a reply what its caller must not see. */
+  readonly redact?: (reply: unknown) => unknown
   readonly metadata: Readonly<Record<string, string>>
 }
 
@@ -54,7 +56,8 @@ export function askAccepted(accepted: AcceptedMessage, signal: CancelSignal | un
     idempotencyKey,
     retryKey,
   } = accepted
-  const convertReply = (reply: unknown): unknown => encodeReply(reply, accepted.codec)
+  const convertReply = (reply: unknown): unknown =>
+    encodeReply(accepted.redact?.(reply) ?? reply, accepted.codec)
   // A client that sends a key will retry, so its disconnection does not cancel the handler.
   const options =
     (idempotencyKey ?? retryKey) === undefined

@@ -1,5 +1,6 @@
 // What the routes and sockets of one server share.
 import type { Fault } from '../../runtime/fault.ts'
+import type { Caller } from '../commands/access.ts'
 import type { Node } from '../node.ts'
 import type { ActorGateway } from './actor-gateway.ts'
 import type { Authenticator } from './authenticator.ts'
@@ -22,8 +23,8 @@ export interface HttpContext {
   readonly cookieName: string
   /** The bearer token, or else the session cookie. */
   tokenOf(request: RequestSource): string | undefined
-  /** Converts an error for a response, and logs it if it is the server's fault. */
-  report(error: unknown): Fault
+  /** The fault to send for an error. Logs a failure of the service, and keeps the text of a bug from all but operators. */
+  report(error: unknown, caller?: Caller): Fault
 }
 
 /** Options of a route that needs no role or authorizes by itself. */

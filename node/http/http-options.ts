@@ -15,6 +15,11 @@ export const headersMsMax = 30_000
 export interface HttpOptions {
   /** `HOST:PORT` or `PORT`; default `127.0.0.1:7400`. Port 0 picks a free one. */
   readonly listen?: string | undefined
+  /**
+   * Whether callers without the role `view` get the text of a bug instead of a reference to the log. It is false under
+   * `troupe serve` and true under `troupe dev`. Default: false with the compatibility `0.5`, and true before.
+   */
+  readonly showsBugs?: boolean | undefined
   /** Paths of PEM files. */
   readonly tlsCert?: string | undefined
   readonly tlsKey?: string | undefined

@@ -5,9 +5,9 @@ import helmet from 'helmet'
 import { fastify } from 'fastify'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { logOf } from '../apps/apps.ts'
 import { policyDirectives } from '../front-end/front-end.ts'
 import { ActorGateway } from './actor-gateway.ts'
+import { faultReporter } from './fault-report.ts'
 import { addApiRoutes } from './routes/api-routes.ts'
 import { addBodyLimits } from './body-limits.ts'
 import { requestNameLengthMax } from './client-message.ts'
@@ -61,7 +61,7 @@ export async function openHttpServer(deps: HttpDeps): Promise<HttpServer> {
   await addCors(http, deps)
   addRequestChecks(http, context)
   addBodyLimits(http)
-  http.setErrorHandler((error, _, reply) => sendFault(reply, context.report(error)))
+  http.setErrorHandler((error, { caller }, reply) => sendFault(reply, context.report(error, caller)))
   http.setNotFoundHandler(async (request, reply) => {
     if ((await deps.frontEnd?.(reply)) !== true) sendNoRoute(http, request, reply)
     return await reply
@@ -87,7 +87,6 @@ function createContext(http: FastifyInstance, deps: HttpDeps): HttpContext {
   const { node, options, listener } = deps
   const guard = new RequestGuard(options, deps.origins, node.runtime.host.clock)
   const gateway = new ActorGateway(node)
-  const log = logOf(node, 'http')
   // Browsers share cookies between ports. Nodes of one cluster should; unrelated services should not.
   const cookieName = `troupe_${node.cluster?.id.replaceAll(/\W/g, '').slice(-12) ?? new URL(listener.url).port}`
   return {
@@ -104,15 +103,7 @@ function createContext(http: FastifyInstance, deps: HttpDeps): HttpContext {
         ? http.parseCookie(cookie)[cookieName]
         : undefined
     },
-    report(error) {
-      const fault = toFault(error)
-      if (statusOf(fault) === 500)
-        log.error(fault.message, {
-          code: fault.code,
-          stack: Error.isError(fault.cause) ? fault.cause.stack : undefined,
-        })
-      return fault
-    },
+    report: faultReporter(deps),
   }
 }
 

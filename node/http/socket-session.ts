@@ -1,6 +1,7 @@
 // Serves one client of the WebSocket API: calls, messages, streams with flow control, subscriptions and live data.
 import { once } from 'node:events'
 import { Fault } from '../../runtime/fault.ts'
+import { quotesBug } from '../../runtime/faults/bug-text.ts'
 import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { renderOutput } from '../commands/description.ts'
 import { streamWindow, watchWindow } from '../client/protocol.ts'
@@ -44,6 +45,8 @@ interface OpenOperation {
   /** The caller whom the client expects. */
   readonly as: unknown
   readonly controller: Cancellation
+  /** Set once the token has been checked. */
+  caller?: Caller
   /** Stream records or patches that may be sent before the next acknowledgement. */
   credit: number
   resume?: (() => void) | undefined
@@ -179,7 +182,7 @@ export class SocketSession {
       this.send({
         type: 'error',
         id,
-        error: this.#context.report(signal.aborted ? signal.reason : error).toJSON(),
+        error: this.#context.report(signal.aborted ? signal.reason : error, operation.caller).toJSON(),
       })
     } finally {
       memory.release()
@@ -220,9 +223,11 @@ export class SocketSession {
     }
   }
 
-  async #admit({ id, token, as }: OpenOperation): Promise<Caller> {
+  async #admit(operation: OpenOperation): Promise<Caller> {
+    const { id, token, as } = operation
     const found = this.#context.authenticator.authenticate(token, this.#request)
     const caller = isThenable(found) ? await found : found
+    operation.caller = caller
     this.#wasAnonymous = caller.kind === 'anonymous'
     this.#context.guard.checkRate(caller, this.#request)
     const actual = caller.kind === 'anonymous' ? null : caller.id
@@ -326,7 +331,12 @@ export class SocketSession {
         for (const other of this.#operations.values())
           if (other.subject === path) other.controller.abort(fault)
       },
-      send: (frame) => this.send(frame),
+      send: (frame) =>
+        this.send(
+          frame.type === 'stale' && quotesBug(frame.error)
+            ? { ...frame, error: this.#context.report(Fault.from(frame.error), caller).toJSON() }
+            : frame,
+        ),
       offer: (members, drained) => this.#offer(operation, `{"id":${id},${members}}`, drained),
       stream: (records) => this.#sendStream(operation, caller, records),
       redirect: () => this.#socket.close(1013, 'the node has no contact with its cluster'),

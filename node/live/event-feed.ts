@@ -1,6 +1,7 @@
 // Reads one entity's events from a position, without gap or repeat, and waits for new ones.
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { forgottenName } from '../projections/recorded-event.ts'
 import { isOutage } from '../../runtime/messaging/outage.ts'
 import { unlessAborted } from '../../runtime/scheduling/timeout.ts'
@@ -158,7 +159,7 @@ async function readPatiently(
     try {
       return await unlessAborted(signal, records.read({ path: entity.path, from }))
     } catch (error) {
-      const mayPass = Fault.is(error) && /-(unavailable|unreachable|lost|busy|closed)$/.test(error.code)
+      const mayPass = Fault.is(error) && hasTrait(error, 'unreached')
       if (signal.aborted || !(mayPass || isOutage(error))) throw error
       stalled()
       await monitor.clock.sleep(retryMs, signal)

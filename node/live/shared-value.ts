@@ -1,4 +1,5 @@
 // Keeps the watchers of one value current. They share its reads, and those who see the same also share the patches.
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { ViewRound } from './view-round.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -12,8 +13,6 @@ const retryMs = 200
 const slowestRetryMs = 2_000
 /** The longest that sending a change keeps the thread busy. */
 const turnMs = 20
-/** No retry helps against these. After any other fault the watchers wait, and are told why. */
-const permanent = /^(query-|index-unknown$|journal-missing$|call-forbidden$)/
 
 export interface Source {
   /** Calls never overlap. */
@@ -91,7 +90,7 @@ export class SharedValue {
         const watchers = [...this.#current.keys(), ...this.#joining]
         // A query that was valid is refused because of the data, which may change again.
         const mayPass = this.#hasBeenRead && fault.code === 'query-invalid'
-        if (this.#source.isFinal?.(fault) ?? (permanent.test(fault.code) && !mayPass))
+        if (this.#source.isFinal?.(fault) ?? (hasTrait(fault, 'unwatchable') && !mayPass))
           for (const watcher of watchers) this.#fail(watcher, fault)
         else if (this.#clock.now() - outageSinceMs >= staleMs)
           for (const watcher of watchers.filter((one) => !warned.has(one))) {

@@ -133,7 +133,7 @@ async function callTool({ context, app, caller, signal }: Exchange, params: Fiel
       result: toolResult(command, await context.node.apps.call(command.name, input, { caller, signal })),
     }
   } catch (error) {
-    return { result: toolFailure(context.report(error)) }
+    return { result: toolFailure(context.report(error, caller)) }
   }
 }
 

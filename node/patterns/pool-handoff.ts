@@ -2,6 +2,7 @@
 // handled what it was sent before the resize.
 import { pingName } from '../../runtime/durable/system-messages.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { withoutMessageContext } from '../../runtime/lifecycle/hook.ts'
 import { timeoutMsMax } from '../../runtime/messaging/ask.ts'
 import { localRef } from '../../runtime/messaging/ref.ts'
@@ -96,7 +97,7 @@ export async function reachEndOfQueue(worker: Ref, isWanted: () => boolean): Pro
         )) === true
       )
     } catch (error) {
-      if (!Fault.is(error) || error.code.startsWith('actor-')) break
+      if (!Fault.is(error) || hasTrait(error, 'gone')) break
     }
   }
   return false

@@ -6,6 +6,7 @@ import { historyEvents, isActive, newHistory } from './history.ts'
 import { durableDelayMsMax } from '../../runtime/durable/timers/durable-timer.ts'
 import { indexWith, runDetails, runFields } from './summary.ts'
 import { WorkflowRun } from './run.ts'
+import { statusForUser } from './user-status.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ChildReport } from './child.ts'
 import type { Definition, Viewer } from '../../runtime/actor.ts'
@@ -78,8 +79,14 @@ export function defineWorkflow<
     index: index === undefined ? runFields : indexWith(index as never),
     ...(indexVersion !== undefined && { indexVersion }),
     ...(view && {
-      view: (history: History, viewer: Viewer) =>
-        history.runId === '' ? null : view(runDetails(history) as never, viewer),
+      view(history: History, viewer: Viewer) {
+        if (history.runId === '') return null
+        const details = runDetails(history)
+        const shown = viewer.roles.includes('view')
+          ? details
+          : statusForUser(details, `${name}/${history.id}`)
+        return view(shown as never, viewer)
+      },
     }),
     ...(accepts && { accepts: { ...accepts, ...(accepts.signal && { signal: keepingId(accepts.signal) }) } }),
     internal: [

@@ -29,7 +29,7 @@ export interface FaultRecord {
   readonly outcome?: FaultOutcome
   readonly cause?: Thrown
   /** Left out if the code implies it. Keep it when you copy a record, so that an app's fault is not read as Troupe's. */
-  readonly kind?: 'refusal' | 'presumed-outage' | 'bug'
+  readonly kind?: 'refusal' | 'bug'
 }
 
 /**

@@ -6,8 +6,8 @@ import { faultRowOf } from './fault-table.ts'
 /** `app-refusal` is an app's fault whose code must not be read as an outage. */
 export type FaultSource = 'troupe' | 'app' | 'app-refusal'
 
-/** `presumed-outage` is an app's fault that has the code of an outage. */
-export type RecordedKind = 'refusal' | 'presumed-outage' | 'bug'
+/** An outage is always implied by its code or its details. */
+export type RecordedKind = 'refusal' | 'bug'
 
 /** A fault, or a part of its record. */
 export interface FaultLike {
@@ -39,18 +39,17 @@ export function recordedKindOf(fault: FaultLike): { readonly kind?: RecordedKind
   const source = sourceOf(fault)
   if (source === 'app-refusal') return { kind: 'refusal' }
   if (source === 'troupe') return sourceWithoutKind(fault) === 'troupe' ? {} : { kind: 'bug' }
-  if (isPresumedOutage(fault.code)) return { kind: 'presumed-outage' }
+  if (isPresumedOutage(fault.code)) return {}
   const [kindOfCode = 'refusal'] = faultRowOf(fault.code) ?? []
   return kindOfCode === 'refusal' ? {} : { kind: 'refusal' }
 }
 
 export function isRecordedKind(value: unknown): value is RecordedKind {
-  return value === 'refusal' || value === 'presumed-outage' || value === 'bug'
+  return value === 'refusal' || value === 'bug'
 }
 
 function sourceOfRecord(record: FaultLike): FaultSource {
   if (record.kind === 'refusal') return 'app-refusal'
-  if (record.kind === 'presumed-outage') return 'app'
   return record.kind === 'bug' ? 'troupe' : sourceWithoutKind(record)
 }
 

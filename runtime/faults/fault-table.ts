@@ -21,10 +21,14 @@ export type FaultTrait =
   | 'unreadable'
   /** The request did not reach the owner of the data, so a reader looks for the owner again. */
   | 'unreached'
-  /** Not an outage, but a client opens a watch or a stream again as it does after one. */
+  /** A client opens a watch or a stream again, as it does after an outage that passes by itself. */
   | 'resumable'
   /** An index or a live copy has yet to catch up, so a watched read keeps its last value. */
   | 'lagging'
+  /** A watch of an entity or a query ends with it, instead of reading again. */
+  | 'unwatchable'
+  /** The actor does not run. */
+  | 'gone'
   /** A client does not try a watch again after this refusal. */
   | 'lasting'
   /** A service that fails to start with it needs other settings or code, and exits with 2. */
@@ -45,10 +49,10 @@ export const faultTable = {
   'access-denied': ['refusal', 403],
   'access-lost': ['refusal', 503, 'unreached', 'resumable', 'error'],
   'act-impossible': ['refusal', 400],
-  'actor-failed': ['outage', 400, 'ambiguous', 'error'],
-  'actor-killed': ['outage', 503, 'error'],
-  'actor-stopped': ['outage', 400, 'ambiguous'],
-  'actor-unknown': ['outage', 404, 'ambiguous', 'lasting'],
+  'actor-failed': ['outage', 400, 'ambiguous', 'error', 'gone'],
+  'actor-killed': ['outage', 503, 'error', 'gone'],
+  'actor-stopped': ['outage', 400, 'ambiguous', 'gone'],
+  'actor-unknown': ['outage', 404, 'ambiguous', 'lasting', 'gone'],
   'actor-volatile': ['bug', 400],
   'actors-full': ['refusal', 429],
   'address-invalid': ['refusal', 400, ...invalid],
@@ -77,7 +81,7 @@ export const faultTable = {
   'behaviour-unknown': ['bug', 404, 'lasting'],
   'books-unbalanced': ['refusal', 400],
   'call-failed': ['refusal', 400],
-  'call-forbidden': ['refusal', 403],
+  'call-forbidden': ['refusal', 403, 'unwatchable'],
   'call-invalid': ['refusal', 400, ...invalid],
   'call-unknown': ['refusal', 404, 'lasting'],
   'caller-changed': ['refusal', 400],
@@ -135,7 +139,7 @@ export const faultTable = {
   'downgrade-failed': ['refusal', 400],
   'durable-unnamed': ['bug', 400],
   'entities-full': ['outage', 429, 'error'],
-  'entity-cooling': ['outage', 503, 'error'],
+  'entity-cooling': ['outage', 503, 'error', 'resumable'],
   'entity-invalid': ['bug', 400, ...invalid],
   'entity-taken': ['refusal', 409],
   'entity-unhosted': ['outage', 503, 'error'],
@@ -180,7 +184,7 @@ export const faultTable = {
   'index-damaged': ['refusal', 500, 'unreadable', 'error'],
   'index-failed': ['refusal', 500, 'error', 'lagging'],
   'index-incomplete': ['bug', 503, 'lagging'],
-  'index-unknown': ['bug', 404, 'lasting'],
+  'index-unknown': ['bug', 404, 'lasting', 'unwatchable'],
   'inspector-unavailable': ['refusal', 503, 'unreached', 'resumable', 'error'],
   'jobs-full': ['refusal', 429],
   'join-crowded': ['refusal', 400],
@@ -197,7 +201,7 @@ export const faultTable = {
   'journal-fenced': ['outage', 503, 'journal', 'storage'],
   'journal-foreign': ['refusal', 400, 'journal', 'storage'],
   'journal-full': ['outage', 507, 'needsRepair', 'unwritable', 'journal', 'storage', 'error'],
-  'journal-missing': ['refusal', 409, 'journal', 'storage', 'unstartable'],
+  'journal-missing': ['refusal', 409, 'journal', 'storage', 'unstartable', 'unwatchable'],
   'journal-newer': ['refusal', 400, 'journal', 'storage'],
   'journal-proxy-busy': ['outage', 503, 'journal', 'storage'],
   'journal-unreachable': ['outage', 503, 'journal', 'storage', 'unreached', 'error'],
@@ -292,8 +296,8 @@ export const faultTable = {
   'projections-full': ['refusal', 429],
   'proposal-forbidden': ['refusal', 403],
   'quarantine-invalid': ['refusal', 400, ...invalid],
-  'query-invalid': ['bug', 400, ...invalid],
-  'query-too-large': ['bug', 413, 'lasting'],
+  'query-invalid': ['bug', 400, ...invalid, 'unwatchable'],
+  'query-too-large': ['bug', 413, 'lasting', 'unwatchable'],
   'queue-invalid': ['refusal', 400, ...invalid],
   'quorum-invalid': ['refusal', 400, ...invalid],
   'quorum-unreached': ['refusal', 400],

@@ -1,5 +1,6 @@
 // A cluster of each earlier release is upgraded, rolled back, upgraded again and finalized, under load.
 import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
@@ -13,6 +14,7 @@ const older = releaseFolder('ae06ed8')!
 const releases = [
   { version: '0.2.0', previous: releaseFolder('6582be52')!, previousLevel: 3, declinedStatus: 'failed' },
   { version: '0.3.0', previous: releaseFolder('cea627fa')!, previousLevel: 4, declinedStatus: 'paused' },
+  { version: '0.4.0', previous: releaseFolder('5cc15380')!, previousLevel: 5, declinedStatus: 'paused' },
 ]
 const names = ['a', 'b', 'c']
 
@@ -121,6 +123,29 @@ describe.skipIf(older === undefined || postgresBin() === undefined).each(['disks
         await load.progress()
         await expectSameBehaviour('finalized')
         await load.verify()
+      },
+    )
+
+    test.each([
+      ['0.3.0', '0.3', [releases[1]!]],
+      ['0.4.0 without finalizing', 'current', [releases[1]!, releases[2]!]],
+    ])(
+      'a cluster that has run %s continues with the compatibility %s',
+      async (_, expected, [first, ...later]) => {
+        await using server = await startStore()
+        await using cluster = new MixedCluster(server?.url)
+        for (const name of names) await cluster.start(name, first!.previous)
+        for (const release of [...later.map(({ previous }) => previous), 'current'])
+          for (const name of names) {
+            await cluster.stop(name)
+            await cluster.start(name, release)
+          }
+        await cluster.post('commands/cluster/finalize', {})
+        const file = join(temporaryFolder(), 'export.ndjson')
+        await cluster.post('commands/journal/export', { file })
+        expect(JSON.parse(readFileSync(file, 'utf8').split('\n')[0]!).compatibility ?? 'current').toBe(
+          expected,
+        )
       },
     )
 

@@ -169,7 +169,7 @@ export class LiveGateway {
         text: JSON.stringify(toExactJson([accepted.query, accepted.scope, accepted.hidden, viewer])),
       }
     }
-    const { type, query, scope, hidden, mayShow, text } = await accept(channel.caller)
+    const { type, query, scope, hidden, mayShow, redact, text } = await accept(channel.caller)
     const plan = planQuery(type, query, scope)
     if (plan.staleMs > 0 || plan.allowIncomplete)
       throw queryInvalid(
@@ -180,7 +180,7 @@ export class LiveGateway {
       name: `${type} ${text}`,
       compute: (dependencies) =>
         dependencies.query(type, plan, (dependsOn) =>
-          queries.query(type, query, { scope, hidden, mayShow, dependsOn }),
+          queries.query(type, query, { scope, hidden, mayShow, dependsOn }).then(redact),
         ),
     }
     await this.#watch(channel, (watcher) => {

@@ -169,7 +169,7 @@ async function streamResponse(
   await Promise.race([started.promise, finished])
   void finished.then(
     () => body.end(),
-    (error: unknown) => body.end(`${toJson({ error: context.report(error) })}\n`),
+    (error: unknown) => body.end(`${toJson({ error: context.report(error, caller) })}\n`),
   )
   // A quiet stream's client should not have to wait for its headers.
   reply.raw.once('pipe', () => reply.raw.flushHeaders())

@@ -1,0 +1,57 @@
+// Finds the text of a bug in a fault. The engine quotes the values that it has met, which can be anybody's data.
+import { isBug } from './app-faults.ts'
+import { Fault } from './fault-class.ts'
+import type { FaultRecord } from './fault-class.ts'
+
+/** How an error of the engine prints. Faults quote each other, as `entity-cooling` does, and only the text survives that. */
+const engineError = /\b(TypeError|ReferenceError|DataCloneError): /
+/** Apps also throw these on purpose. Only their stack tells, and it stays on the thread that threw. */
+const ambiguousError = /\b(RangeError|SyntaxError|URIError): /
+/** These codes can report an error that was thrown to refuse a request. A bug has `details.isBug`, or pauses its run. */
+const refusingCodes: ReadonlySet<string> = new Set(['handler-failed', 'step-failed', 'workflow-failed'])
+
+export function quotesBug(fault: Fault | FaultRecord): boolean {
+  const { code, message, details, cause } = fault
+  // These describe the caller's own input.
+  if (code === 'payload-refused' || code === 'request-invalid' || code === 'argument-invalid') return false
+  if (details?.['isBug'] === true || code === 'workflow-broken' || code === 'index-incomplete') return true
+  if (engineError.test(message)) return true
+  if (!ambiguousError.test(message)) return false
+  const isOriginal = [RangeError, SyntaxError, URIError].some((type) => cause instanceof type)
+  return isOriginal ? isBug(cause) : !refusingCodes.has(code)
+}
+
+/** For a text that has lost its fault. */
+export function mayQuoteBug(text: string): boolean {
+  return engineError.test(text) || ambiguousError.test(text)
+}
+
+/** These decide the HTTP status, and whether a client retries. */
+const keptDetails = ['status', 'isTransient', 'isOverload', 'retryAfterMs', 'failure', 'isBug']
+
+/** @param reference lets an operator find the text */
+export function withoutBugText(
+  { code, outcome, kind, details = {} }: FaultRecord,
+  reference: string,
+): FaultRecord {
+  const kept = Object.entries(details).filter(([name]) => keptDetails.includes(name))
+  return {
+    code,
+    message: hiddenText(reference),
+    hint: "Give this reference to the service's operator.",
+    details: { ...Object.fromEntries(kept), reference },
+    ...(outcome && { outcome }),
+    ...(kind && { kind }),
+  }
+}
+
+export function hiddenText(reference: string): string {
+  return `The service could not complete this (reference ${reference})`
+}
+
+/** An app's fault keeps its own text, but its record would also carry the message of the bug that it has caught. */
+export function withoutBugCause(fault: Fault): Fault {
+  const { cause, ...record } = fault.toJSON()
+  const isQuoted = cause !== undefined && mayQuoteBug(`${cause.name}: ${cause.message}`)
+  return isQuoted && !fault.message.includes(cause.message) ? Fault.from(record) : fault
+}
