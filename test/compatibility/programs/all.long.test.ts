@@ -1,4 +1,4 @@
-// Each release's manual, templates, examples and public tests run unedited on today's code. Build the package first.
+// Each release's manual, templates, examples and tests run unedited on today's code. Build the package first.
 import { globSync, mkdirSync, symlinkSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { root } from '../../../scripts/source-tree.ts'
@@ -31,7 +31,12 @@ describe.skipIf(!hasHistory).each(releases)('release $version', (release) => {
 
   test.each(['unit', 'integration'])('its %s tests', { timeout }, async (tier) => {
     using tree = new ReleaseTree(release)
-    const files = tree.publicTests().filter((path) => !notOnSource.test(path) && tierOf(path) === tier)
+    // The internals of 0.2.0 are too different, and integration tests start internal programs by their paths.
+    const isWide = tier === 'unit' && release.version !== '0.2.0'
+    const all = (isWide ? tree.tests() : tree.publicTests()).filter((path) => tierOf(path) === tier)
+    const files = all.filter((path) => !notOnSource.test(path))
+    if (isWide)
+      expect(files.filter((file) => !accepted.includes(file)).length / all.length).toBeGreaterThan(0.9)
     tree.useSource()
     expect((await expectOnlyAcceptedFailures(tree, files)).length).toBeGreaterThan(files.length)
   })
@@ -80,5 +85,20 @@ test.skipIf(!hasHistory)(
     }
     const { failed } = await tree.runTests(Object.keys(breaks), Object.values(breaks).join('|'))
     expect(Object.keys(failed).toSorted()).toEqual(Object.entries(breaks).map((parts) => parts.join(': ')))
+  },
+)
+
+test.skipIf(!hasHistory)(
+  'without the setting, the tests of 0.3.0 notice that failing messages are kept',
+  async () => {
+    using tree = new ReleaseTree({ ...releases[1]!, compatibility: '' })
+    tree.useSource()
+    const { failed } = await tree.runTests(['test/runtime/durable/reliable.test.ts'])
+    expect(Object.keys(failed).map((name) => name.split(': ')[1])).toEqual([
+      'a handler that fails on every attempt is quarantined, unblocking later messages',
+      'rejects stashing a reliable message',
+      'an unknown message becomes a dead letter without blocking later ones',
+      'to a non-durable actor retries a failing message up to the limit',
+    ])
   },
 )

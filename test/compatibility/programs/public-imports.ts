@@ -13,11 +13,12 @@ export const implementation =
  * Internal modules that only provide a test's surroundings, such as a simulated cluster. Without them, most tests of
  * workflows, queries and services would be left out.
  */
-export const harnessModules = [
+const harnessModules = [
   'node/cluster/local/local-nodes.ts',
   'node/cluster/local/local-process.ts',
   'node/journal/memory-journal.ts',
   'node/platform/system-clock.ts',
+  'node/platform/system/system-clock.ts',
   'runtime/contracts/random.ts',
   'runtime/entity-key.ts',
   'scenarios/testing/test-cluster.ts',

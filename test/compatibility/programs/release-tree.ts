@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { root } from '../../../scripts/source-tree.ts'
 import { userEnvironment } from '../../docs/program.ts'
-import { harnessModules, implementation, PublicImports } from './public-imports.ts'
+import { implementation, PublicImports } from './public-imports.ts'
+import { TodaysModules } from './todays-modules.ts'
 
 export interface Release {
   readonly version: string
@@ -16,13 +17,9 @@ export interface Release {
 
 export const releases: readonly Release[] = [
   { version: '0.2.0', commit: '6582be52', compatibility: '0.2' },
-  { version: '0.3.0', commit: 'cea627fa', compatibility: '' },
+  { version: '0.3.0', commit: 'cea627fa', compatibility: '0.3' },
+  { version: '0.4.0', commit: '5cc15380', compatibility: '' },
 ]
-
-/** Where a harness module of the releases is today. */
-const movedModules: Readonly<Record<string, string>> = {
-  'node/platform/system-clock.ts': 'node/platform/system/system-clock.ts',
-}
 
 export const hasHistory = releases.every(
   ({ commit }) => spawnSync('git', ['cat-file', '-e', commit], { cwd: root }).status === 0,
@@ -52,11 +49,12 @@ export class ReleaseTree implements Disposable {
     return join(this.folder, path)
   }
 
+  tests(): string[] {
+    return fs.globSync('test/**/*.test.ts', { cwd: this.folder }).toSorted()
+  }
+
   publicTests(): string[] {
-    return fs
-      .globSync('test/**/*.test.ts', { cwd: this.folder })
-      .filter((path) => this.#imports.needsOnlyPublic(path))
-      .toSorted()
+    return this.tests().filter((path) => this.#imports.needsOnlyPublic(path))
   }
 
   /** Makes this folder today's package, so `npm run build` must have run. */
@@ -71,13 +69,28 @@ export class ReleaseTree implements Disposable {
     )
   }
 
-  /** Uses today's source, because the harness modules are not in the package. */
+  /** Uses today's source, because the internal modules are not in the package. */
   useSource(): void {
     // A few tests start a program on the build.
     fs.symlinkSync(join(root, 'dist'), this.at('dist'))
+    const today = new TodaysModules(this.#release.commit)
+    const modules = fs.globSync(
+      implementation.map((part) => `${part}/**/*.ts`),
+      { cwd: this.folder },
+    )
+    const internal = modules.map((path) => {
+      const isPublic = (name: string) => this.#imports.exported.get(path)?.has(name) === true
+      return [path, today.statementsFor(path, fs.readFileSync(this.at(path), 'utf8'), isPublic)] as const
+    })
     this.#replaceImplementation((path) => join(root, path))
-    for (const path of harnessModules)
-      this.#write(path, `export * from ${JSON.stringify(join(root, movedModules[path] ?? path))}`)
+    this.#write(
+      'test/support/setup.ts',
+      `import ${JSON.stringify(join(import.meta.dirname, 'former-names.ts'))}`,
+      'a',
+    )
+    // An entry point gets no help, since a name that has left it is a break.
+    for (const [path, statements] of internal)
+      if (!this.#imports.entries.includes(path)) this.#write(path, statements.join('\n'), 'a')
   }
 
   /** Resolves with the program's output if it fails. */
@@ -138,8 +151,8 @@ export class ReleaseTree implements Disposable {
     fs.symlinkSync(locate('troupe.ts'), this.at('troupe.ts'))
   }
 
-  #write(path: string, text: string): void {
+  #write(path: string, text: string, flag = 'w'): void {
     fs.mkdirSync(dirname(this.at(path)), { recursive: true })
-    fs.writeFileSync(this.at(path), `${text}\n`)
+    fs.writeFileSync(this.at(path), `${text}\n`, { flag })
   }
 }

@@ -1,10 +1,11 @@
 // A few of each release's own tests, unedited, on today's source. all.long.test.ts runs the rest.
+import { globSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
 
-const files = [
-  'test/node/patterns/workflow/undoing.test.ts',
-  'test/node/patterns/workflow/operations.test.ts',
+const patterns = [
+  'test/node/{patterns/workflow,workflows}/undoing.test.ts',
+  'test/node/{patterns/workflow,workflows}/operations.test.ts',
   'test/node/queries/queries.test.ts',
   'test/runtime/durable/persist.test.ts',
   'test/runtime/messaging/ask.test.ts',
@@ -14,6 +15,9 @@ const withoutSlowTests = '^(?!.*agrees with a scan)'
 test.skipIf(!hasHistory).each(releases)('a sample of the tests of $version passes', async (release) => {
   using tree = new ReleaseTree(release)
   tree.useSource()
+  const files = globSync(patterns, { cwd: tree.folder })
+  expect(files).toHaveLength(patterns.length)
+  if (release.version !== '0.2.0') files.push('test/runtime/durable/reliable.test.ts')
   const { passed, failed } = await tree.runTests(files, withoutSlowTests)
   expect(failed).toEqual({})
   expect(new Set(passed.map((name) => name.split(':')[0]))).toEqual(new Set(files))
