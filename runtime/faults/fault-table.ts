@@ -17,6 +17,8 @@ export type FaultTrait =
   | 'journal'
   /** The disk or the database has failed, which says nothing about the entity that was being read. */
   | 'storage'
+  /** PostgreSQL has failed or refused, which is no concern of a node that reaches it through another. */
+  | 'database'
   /** Stored or received bytes cannot be decoded. */
   | 'unreadable'
   /** The request did not reach the owner of the data, so a reader looks for the owner again. */
@@ -358,14 +360,14 @@ export const faultTable = {
   'step-uncertain': ['refusal', 400, 'error'],
   'step-unrecorded': ['refusal', 400, 'error'],
   'stop-expired': ['refusal', 400, 'resumable'],
-  'store-busy': ['refusal', 503, 'storage', 'resumable'],
-  'store-denied': ['refusal', 403, 'storage'],
-  'store-failed': ['refusal', 400, 'storage'],
-  'store-invalid': ['refusal', 400, 'storage', ...invalid],
-  'store-newer': ['refusal', 400, 'storage'],
-  'store-rolled-back': ['refusal', 400, 'storage'],
-  'store-unavailable': ['outage', 503, 'storage', 'unreached', 'error'],
-  'store-unsupported': ['refusal', 400, 'storage'],
+  'store-busy': ['refusal', 503, 'storage', 'resumable', 'database'],
+  'store-denied': ['refusal', 403, 'storage', 'database'],
+  'store-failed': ['refusal', 400, 'storage', 'database'],
+  'store-invalid': ['refusal', 400, 'storage', ...invalid, 'database'],
+  'store-newer': ['refusal', 400, 'storage', 'database'],
+  'store-rolled-back': ['refusal', 400, 'storage', 'database'],
+  'store-unavailable': ['outage', 503, 'storage', 'unreached', 'error', 'database'],
+  'store-unsupported': ['refusal', 400, 'storage', 'database'],
   'stream-broken': ['refusal', 400],
   'stream-interrupted': ['refusal', 400, 'error'],
   'stream-malformed': ['refusal', 400, 'unreadable'],

@@ -4,6 +4,7 @@ import { isClaimedByUntrusted } from '../../../runtime/cluster/state/home.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { rpcMethod } from '../../rpc/rpc-table.ts'
 import { SqlJournalBackend } from '../journal/sql-journal-backend.ts'
 import { claimRejected } from '../journal/writer.ts'
@@ -130,9 +131,7 @@ export class JournalProxy {
 function withoutDetails(error: unknown): Fault {
   if (!Fault.is(error)) return failed()
   if (error.code === 'journal-fenced') return error
-  return error.code === 'council-unreachable' || error.code.startsWith('store-')
-    ? storeFault(error)
-    : failed()
+  return error.code === 'council-unreachable' || hasTrait(error, 'database') ? storeFault(error) : failed()
 }
 
 function storeFault({ code }: Fault): Fault {

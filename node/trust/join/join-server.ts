@@ -1,5 +1,6 @@
 // The join server: handles certificate requests for joins and renewals.
 import { Fault } from '../../../runtime/fault.ts'
+import { hasTrait } from '../../../runtime/faults/declaration.ts'
 import { readCertificate } from '../../../transports/libp2p/identity/certificate-reader.ts'
 import { verifyLeaf } from '../../../transports/libp2p/identity/verify-peer.ts'
 import { writeJoinResponse } from './join-response.ts'
@@ -120,7 +121,7 @@ export class JoinServer {
 
   #refuse(fault: Fault): Uint8Array {
     this.#count(fault.code)
-    const isInternal = internalCodes.has(fault.code) || fault.code.startsWith('store-')
+    const isInternal = internalCodes.has(fault.code) || hasTrait(fault, 'database')
     const { code, message, hint } = isInternal ? internalFault() : fault
     return writeJoinResponse({ kind: 'refused', code, message, hint })
   }
