@@ -2,6 +2,19 @@
 // A test is named by its file and the start of its name; a file named alone is not run. CHANGELOG.md names each difference.
 type Difference = readonly [test: string, wrongResult: string]
 
+const formatNumber = "No wrong result: it expects its own release's format number."
+
+/** Tests that describe the release itself, and not what a program can rely on. */
+const ofOwnRelease: readonly Difference[] = [
+  ['test/node/journal/log/log-damage.test.ts: identity a newer format is refused', formatNumber],
+  ['test/node/console/json.test.ts: cluster finalize answers', formatNumber],
+  ['test/node/cluster/consensus/cluster-version.test.ts: only finalize raises the level', formatNumber],
+  [
+    'test/actors/gateway/gateway.test.ts: accepts the flags that its hints',
+    'No wrong result: it searches the text of the source files.',
+  ],
+]
+
 export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
     [
@@ -50,9 +63,14 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ],
   ],
   '0.3.0': [
+    ...ofOwnRelease,
     [
-      'test/runtime/durable/many-peers.test.ts: 300 peers, three times over',
-      'No wrong result: it reads an internal field of the runtime, which has been renamed.',
+      'test/runtime/durable/transaction.test.ts: misuse gets a fault',
+      'No wrong result: a transaction had at most 16 entities, and now has up to 100.',
+    ],
+    [
+      'test/scenarios/chaos/reports.test.ts: reports a failed injection',
+      'The summary said "1 faults of 1 kinds".',
     ],
     [
       'test/actors/graph/vault-files.integration.test.ts: a copy over the same folder reverts nothing',
@@ -66,5 +84,9 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
       'test/scenarios/sim/simulate-app.integration.test.ts: code that cannot be repeated is named',
       'A simulation refused an app that reads the clock.',
     ],
+  ],
+  '0.4.0': [
+    ...ofOwnRelease,
+    ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
 }

@@ -1,15 +1,18 @@
-// Gives internal members the names by which the tests of earlier releases read them. Only those tests load it.
-import { EntityManager } from '../../../node/entities/entity-manager.ts'
-import { Durable } from '../../../runtime/durable/durable.ts'
+// Internal fields that have been renamed since a release's tests read them. Their names are all that is edited in a test.
+const renamed: readonly (readonly [former: RegExp, name: string])[] = [
+  [/\bduties\b/g, 'deliveryState'],
+  [/(?<=\.)residents\b/g, 'activations'],
+  [/\bspeaks\b(?! \w)/g, 'supportedLevel'],
+  [/(?<=(state|facts|mixed\)*)\.)language\b/g, 'formatLevel'],
+]
 
-const renamed = [
-  [Durable, 'duties', 'deliveryState'],
-  [EntityManager, 'residents', 'activations'],
-] as const
-
-for (const [{ prototype }, former, name] of renamed)
-  Object.defineProperty(prototype, former, {
-    get() {
-      return this[name]
-    },
-  })
+export function withTodaysNames(text: string): string {
+  const lines = text
+    .split('\n')
+    .map((line) =>
+      line.includes(" from '")
+        ? line
+        : renamed.reduce((edited, [former, name]) => edited.replaceAll(former, name), line),
+    )
+  return lines.join('\n')
+}

@@ -1,10 +1,11 @@
-// A release's files from git, with its implementation replaced by today's. Its programs and tests stay unedited.
+// A release's files from git, with its implementation replaced by today's. Its programs and expectations stay unedited.
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { root } from '../../../scripts/source-tree.ts'
 import { userEnvironment } from '../../docs/program.ts'
+import { withTodaysNames } from './former-names.ts'
 import { implementation, PublicImports } from './public-imports.ts'
 import { TodaysModules } from './todays-modules.ts'
 
@@ -83,11 +84,10 @@ export class ReleaseTree implements Disposable {
       return [path, today.statementsFor(path, fs.readFileSync(this.at(path), 'utf8'), isPublic)] as const
     })
     this.#replaceImplementation((path) => join(root, path))
-    this.#write(
-      'test/support/setup.ts',
-      `import ${JSON.stringify(join(import.meta.dirname, 'former-names.ts'))}`,
-      'a',
-    )
+    for (const path of fs.globSync('test/{node,runtime,properties}/**/*.ts', { cwd: this.folder }))
+      this.#write(path, withTodaysNames(fs.readFileSync(this.at(path), 'utf8')))
+    for (const path of fs.globSync('actors/*/assets/*.json', { cwd: root }))
+      fs.cpSync(join(root, path), this.at(path))
     // An entry point gets no help, since a name that has left it is a break.
     for (const [path, statements] of internal)
       if (!this.#imports.entries.includes(path)) this.#write(path, statements.join('\n'), 'a')
