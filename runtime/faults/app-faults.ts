@@ -5,6 +5,13 @@ import type { FaultTrait } from './fault-table.ts'
 
 /** The first match wins. */
 const statuses: readonly (readonly [RegExp, number])[] = [
+  // Release 0.4.0 gave an app's fault the status of Troupe's own with these codes.
+  [/^(option|message)-unknown$/, 400],
+  [/^(cluster-missing|journal-missing|reply-lost)$/, 409],
+  [/^(handler-failed|start-failed|key-reused)$/, 422],
+  [/^(command|request|disk|index|view)-failed$/, 500],
+  [/^(index-incomplete|shard-moved)$/, 503],
+
   [/^(auth|credentials)-/, 401],
   [/-(denied|forbidden)$/, 403],
   [/-unknown$/, 404],

@@ -22,14 +22,11 @@ export function declaredKindOf(fault: FaultLike): FaultKind {
 }
 
 export function declaredStatusOf(fault: FaultLike): number {
-  const row = faultRowOf(fault.code)
-  if (row === undefined) return appStatusOf(fault.code)
-  const [kind, status] = row
-  if (kind !== 'outage') return status
-  // The status of an outage would invite a retry.
-  const isFinal =
-    declaredKindOf(fault) === 'refusal' || (status === 503 && fault.details?.['isTransient'] === false)
-  return isFinal ? appStatusOf(fault.code) : status
+  const isOutage = declaredKindOf(fault) === 'outage'
+  const status = isOutage || sourceOf(fault) === 'troupe' ? faultRowOf(fault.code)?.[1] : undefined
+  // 503 would invite a retry.
+  const isFinal = isOutage && status === 503 && fault.details?.['isTransient'] === false
+  return status === undefined || isFinal ? appStatusOf(fault.code) : status
 }
 
 export function hasTrait(fault: FaultLike, trait: FaultTrait): boolean {

@@ -1,6 +1,6 @@
 // Remembers whether Troupe or an app made a fault, and carries that through its record.
 // This is no field of `Fault`, because apps subclass it and add fields of their own.
-import { isPresumedOutage } from './app-faults.ts'
+import { appStatusOf, isPresumedOutage } from './app-faults.ts'
 import { faultRowOf } from './fault-table.ts'
 
 /** `app-refusal` is an app's fault whose code must not be read as an outage. */
@@ -40,8 +40,9 @@ export function recordedKindOf(fault: FaultLike): { readonly kind?: RecordedKind
   if (source === 'app-refusal') return { kind: 'refusal' }
   if (source === 'troupe') return sourceWithoutKind(fault) === 'troupe' ? {} : { kind: 'bug' }
   if (isPresumedOutage(fault.code)) return {}
-  const [kindOfCode = 'refusal'] = faultRowOf(fault.code) ?? []
-  return kindOfCode === 'refusal' ? {} : { kind: 'refusal' }
+  const row = faultRowOf(fault.code)
+  const readsAlike = row === undefined || (row[0] === 'refusal' && row[1] === appStatusOf(fault.code))
+  return readsAlike ? {} : { kind: 'refusal' }
 }
 
 export function isRecordedKind(value: unknown): value is RecordedKind {

@@ -48,6 +48,11 @@ test("Troupe's faults have their declared kind, however they are worded", () => 
   }
 })
 
+test("an app's code keeps its status when Troupe begins to use that code", () => {
+  const faults = [Fault, TroupeFault].map((Class) => copy(new Class('connection-closed', 'Closed')))
+  expect(faults.map(statusOf)).toEqual([400, 403])
+})
+
 test('a record of an earlier release is read as that release read it', () => {
   const kindOf = (message) => declaredKindOf(Fault.from({ code: 'key-invalid', message, hint: 'Fix it.' }))
   expect(['Cannot ask', 'Wrong key'].map(kindOf)).toEqual(['bug', 'refusal'])
