@@ -27,14 +27,21 @@ export function mayQuoteBug(text: string): boolean {
 }
 
 /** These decide the HTTP status, and whether a client retries. */
-const keptDetails = ['status', 'isTransient', 'isOverload', 'retryAfterMs', 'failure', 'isBug']
+const keptDetails: ReadonlySet<string> = new Set([
+  'status',
+  'isTransient',
+  'isOverload',
+  'retryAfterMs',
+  'failure',
+  'isBug',
+])
 
 /** @param reference lets an operator find the text */
 export function withoutBugText(
   { code, outcome, kind, details = {} }: FaultRecord,
   reference: string,
 ): FaultRecord {
-  const kept = Object.entries(details).filter(([name]) => keptDetails.includes(name))
+  const kept = Object.entries(details).filter(([name]) => keptDetails.has(name))
   return {
     code,
     message: hiddenText(reference),
