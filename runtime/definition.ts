@@ -47,7 +47,10 @@ function compileHandler(name: string, run: Handler['run'], { spec, isAtomic }: H
   // Behind a gate, whatever a handler leaves behind must be attributed to its actor too.
   const isAsync = run.constructor.name === 'AsyncFunction' || spec.outputGate === true || isAtomic
   const isPlain =
-    !isGenerator && !isReadOnly && schema === undefined && (spec.interceptors ?? []).length === 0
+    !isGenerator &&
+    !isReadOnly &&
+    (schema ?? spec.creates) === undefined &&
+    (spec.interceptors ?? []).length === 0
   const mayWait = run.constructor.name !== 'Function'
   // What an entity puts into its state must not be shared with a sender in the same thread.
   const onCopy: Handler['run'] = (self, payload) => run(self, copyData(payload))
@@ -99,6 +102,7 @@ export class ActorDefinition {
   readonly isAtomic: boolean
   /** An entity with `connections` or `transient`. */
   readonly isRoom: boolean
+  readonly creates: ReadonlySet<string> | undefined
   /** Records between snapshots. */
   readonly snapshotEvery: number
   readonly readOnly: ReadonlySet<string>
@@ -131,6 +135,11 @@ export class ActorDefinition {
     this.readOnly = new Set(spec.readOnly)
     this.interceptors = [...(spec.interceptors ?? [])]
     this.resources = Object.entries<(self: Self) => unknown>(spec.resources ?? {})
+    if (isAtomic) checkList(name, 'creates', spec.creates, 'string')
+    this.creates = isAtomic && spec.creates !== undefined ? new Set(spec.creates) : undefined
+    for (const message of this.creates ?? [])
+      if (!this.understands(message) || this.readOnly.has(message))
+        refuse(name, `creates lists "${escapeText(message, 40)}", which has no handler or is read-only`)
     for (const message of this.readOnly)
       if (!this.understands(message))
         refuse(name, `readOnly lists "${escapeText(message, 40)}", which has no handler`)

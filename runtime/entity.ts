@@ -35,6 +35,8 @@ export type EntitySelf<S = unknown, E = {}, R = unknown, T = unknown> = RoomSelf
     persistAll(events: readonly EventOf<E>[]): void
     /** Deletes the entity's state, history and durable timers when the handler returns. */
     forget(): void
+    /** A new UUID. Each attempt of a stored or keyed message gets the same ones, so do not use it as a secret. */
+    uuid(): string
   } & ([keyof E] extends [never] ? { state: S } : { readonly state: Immutable<S> })
 
 const actorOnlyParts = ['behaviours', 'down', 'stopping'] as const
@@ -51,6 +53,7 @@ export interface EntitySpec<A extends unknown[], S, H, E, R, F, V, T = unknown> 
   | 'connections'
   | 'transient'
   | 'reopensOnUndo'
+  | 'creates'
 > {
   /** Each changes the state in place and returns nothing, or returns the new state. */
   readonly events?: { [K in keyof E]: (state: S, payload: E[K]) => NoInfer<S> | void }
@@ -65,6 +68,8 @@ export interface EntitySpec<A extends unknown[], S, H, E, R, F, V, T = unknown> 
   view?(state: NoInfer<S>, viewer: Viewer, transient: NoInfer<T>): V
   /** Resources that mirror the state. They are opened again when a message that has used `self.resources` is undone. */
   readonly reopensOnUndo?: readonly string[]
+  /** The messages that create an entity. Until one has succeeded, and after `forget`, others fail with `entity-unknown`. */
+  readonly creates?: readonly string[]
   /** Runs at each activation, all or nothing like a message. */
   started?(self: EntitySelf<S, E, R, T>): void | Promise<void>
   /** Runs before `started`. */

@@ -37,6 +37,7 @@ export const formatLevels = {
   commitCauses: 5,
   richQueries: 5,
   connections: 6,
+  recordedAsks: 6,
 
   // Workflows and queries
   workflowParentReports: 4,

@@ -25,6 +25,8 @@ import { completeReply, deferReply, forwardMessage } from './work/replies.ts'
 import { subscribe, unsubscribe } from './work/subscriptions.ts'
 import { cancelTask, checkTask, startTask } from './work/tasks.ts'
 import { warnOnce } from './diagnostics/warn-once.ts'
+import { noteEntityType } from './durable/keys/handler-asks.ts'
+import { uuidOf } from './durable/keys/digest.ts'
 import type { BroadcastOptions, Connection } from './connections.ts'
 import type { RoomContext } from './durable/room-context.ts'
 import type { VolatileEffect } from './durable/atomic/volatile-effect.ts'
@@ -121,6 +123,7 @@ export class ActorSelf implements Self {
     const { host } = alive(this, this.#cell)
     const path = entityPath(compiled(definition), key)
     servicesOf(host).registerEntity(compiled(definition))
+    noteEntityType(host, compiled(definition))
     return refAt(host, path) as Ref<never>
   }
 
@@ -192,6 +195,17 @@ export class ActorSelf implements Self {
 
   now(): number {
     return alive(this, this.#cell).host.clock.wall()
+  }
+
+  uuid(): string {
+    const cell = alive(this, this.#cell)
+    const message = currentMessage(cell)
+    const receipt = message?.origin?.receipt
+    const open = cell.atomic?.isOpenFor(message) === true ? cell.atomic.open : undefined
+    const { random } = cell.host
+    return uuidOf(
+      `${cell.path} ${receipt && open ? `${receipt.id} ${++open.uuids}` : randomId(random) + randomId(random)}`,
+    )
   }
 
   heartbeat(): void {

@@ -7,6 +7,7 @@ import { ActivationTable } from './activation-table.ts'
 import { ActivationQueue } from './activation-queue.ts'
 import { entityPath } from '../../runtime/entity-key.ts'
 import { StuckTable } from './stuck-table.ts'
+import { optionWarnings } from '../../runtime/definition-options.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { EntityOptions } from './entity-options.ts'
@@ -61,6 +62,9 @@ export class EntityManager {
     const isNew = !this.register.has(name)
     this.register.define(compiled(definition), options)
     if (isNew) {
+      const { isStrict, events } = this.#runtime.host
+      for (const warning of isStrict ? optionWarnings(compiled(definition)) : [])
+        events.emit('log', { path: name }, { level: 'warn', message: `The definition ${warning}` })
       this.#added(compiled(definition))
       this.defined(name)
     }

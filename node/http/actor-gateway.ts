@@ -10,6 +10,8 @@ import { bodyOfWorkflow } from '../workflows/workflow.ts'
 import { acceptedFrom, answerAsk, readMessage, refuseKey } from './client-message.ts'
 import { topic } from '../patterns/topic.ts'
 import { encodeReply } from './value-codec.ts'
+import { pingName } from '../../runtime/durable/system-messages.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Caller } from '../commands/access.ts'
 import type { Subject } from './live/delivery-guard.ts'
@@ -46,6 +48,9 @@ export class ActorGateway {
     if (action === 'tell') {
       const definition = this.#knownDefinition(path) ?? (await this.#fetchDefinition(path, signal))
       await validateMessage({ actor: path, definition, message, payload }, signal)
+      if (definition.creates?.has(message) === false)
+        await refAt(runtime.host, path).startAsk(pingName, 'exists', request.timeout ?? timeoutMsDefault)
+          .promise
     }
     if (!isExposed)
       apps.access.audit({ caller, action, resource: path, details: { input: { actor: path, message } } })

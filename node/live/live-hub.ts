@@ -12,6 +12,7 @@ import { StateReplica } from './state-replica.ts'
 import { Dependencies } from './dependencies.ts'
 import { countedView } from './counted-view.ts'
 import { ReplicaPool } from './replica-pool.ts'
+import { entityUnknown, isMissing } from '../../runtime/durable/existence.ts'
 import type { Loans } from './replica-pool.ts'
 import type { ChangeSources } from './dependencies.ts'
 import type { LazyQueries } from '../queries/lazy-queries.ts'
@@ -90,14 +91,15 @@ export class LiveHub implements ChangeSources {
         const replica = this.#replicaOf(entity)
         return {
           async read() {
-            const { version, state } = await replica.read()
+            const committed = await replica.read()
+            const { version, state } = committed
+            const view = (copy: unknown, viewer: Watcher['viewer']): unknown => {
+              if (isMissing(definition, committed)) throw entityUnknown(entity)
+              return definition.spec.view?.(copy, viewer)
+            }
             return {
               version,
-              valueFor: countedView(
-                host,
-                entity,
-                isolatedView((copy, viewer) => definition.spec.view?.(copy, viewer), state),
-              ),
+              valueFor: countedView(host, entity, isolatedView(view, state)),
             }
           },
         }

@@ -15,9 +15,17 @@ import { bodyOfWorkflow } from '../workflows/workflow.ts'
 import { findTable } from '../queries/index-catalog.ts'
 import { indexSignature } from '../queries/index-signature.ts'
 import { TypeFindings } from './findings.ts'
-import { indexProblem, loadProblem, outdatedRow, shapeProblems, viewProblem } from './state-checks.ts'
+import {
+  indexProblem,
+  loadProblem,
+  outdatedRow,
+  shapeProblems,
+  sizeProblem,
+  viewProblem,
+} from './state-checks.ts'
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
+import { optionWarnings } from '../../runtime/definition-options.ts'
 import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../runtime/contracts/journal.ts'
@@ -130,6 +138,9 @@ class ReleaseCheck {
   }
 
   findings(): ReleaseFinding[] {
+    for (const { definition } of this.#definitions.list())
+      for (const warning of optionWarnings(definition))
+        this.#checkOf(definition.name).found.note(`it ${warning}`)
     return [...this.#types]
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
       .flatMap(([type, { found, tables, readMs }]) => {
@@ -172,6 +183,7 @@ class ReleaseCheck {
         ? { level: 'warning', claim: 'have a random index value until "troupe migrate" stores it' }
         : indexed,
     )
+    add(sizeProblem(definition, replay.state, store.codec))
     add(viewProblem(definition, replay.state, entityKeyOf(id) ?? ''))
     const body = bodyOfWorkflow(definition)
     if (body === undefined) {

@@ -8,6 +8,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { indexFieldsMax } from '../queries/query-sql.ts'
+import { largeStateBytes } from '../../runtime/durable/state/stored-state.ts'
 import type { Viewer } from '../../runtime/actor.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -34,6 +35,21 @@ export function loadProblem(error: unknown): Problem {
 }
 
 const warning = (claim: string): Problem => ({ level: 'warning', claim })
+
+export function sizeProblem(
+  { keepsState, version }: ActorDefinition,
+  data: unknown,
+  codec: CommitCodec,
+): Problem | undefined {
+  if (
+    !keepsState ||
+    codec.encode({ state: { version, data } }, 'measure the state').length <= largeStateBytes
+  )
+    return undefined
+  return warning(
+    `have a state of more than ${largeStateBytes / 1_024} KiB, which each change stores whole (use events, or one entity for each item)`,
+  )
+}
 
 /** Only top-level fields get their defaults, and nothing converts a field whose type or name has changed. */
 export function* shapeProblems({ state, conversion, removed }: Replay, initial: unknown): Generator<Problem> {

@@ -13,6 +13,7 @@ import { hasEnded, memberOf, Members } from './members.ts'
 import { encodeMessage, RoomConnection } from './room-connection.ts'
 import { RoomSession } from './room-session.ts'
 import { RoomViews } from './room-views.ts'
+import { entityUnknown } from '../../runtime/durable/existence.ts'
 import type { Viewer } from '../../runtime/actor.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { BroadcastOptions, Connection } from '../../runtime/connections.ts'
@@ -331,7 +332,10 @@ class Room implements RoomContext, ConnectionOwner {
     const [cell, atomic] = [this.#cell, this.#atomic]
     if (!atomic.mayRead) return undefined
     const view = isolatedView<Viewer>(
-      (state, viewer) => cell.definition.spec.view?.(state, viewer, this.#transient?.value),
+      (state, viewer) => {
+        if (atomic.isMissing) throw entityUnknown(cell)
+        return cell.definition.spec.view?.(state, viewer, this.#transient?.value)
+      },
       atomic.open === undefined ? cell.state : atomic.stateFor(undefined),
     )
     return { version: this.#seq, valueFor: countedView(cell.host, cell, view) }

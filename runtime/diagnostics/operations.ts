@@ -4,6 +4,7 @@ import { onceName } from '../durable/system-messages.ts'
 import { callName } from '../messaging/call-message.ts'
 import { addDuration, emptyHistogram } from './handler-latency.ts'
 import { LoadMeter } from './load-meter.ts'
+import { roomName } from '../durable/room-context.ts'
 import type { Clock } from '../contracts/clock.ts'
 import type { FaultRecord } from '../fault.ts'
 import type { Message } from '../messaging/call-message.ts'
@@ -243,6 +244,10 @@ export function addFault({ faults }: OperationCounts, added: FaultCount): void {
 /** A call can wrap a keyed ask. A payload that this thread only relays is not decoded, and hides the name. */
 function operationName({ name, payload }: Message, wrappersLeft = 2): string | undefined {
   if (!name.startsWith('$')) return name
+  if (name === roomName) {
+    const request = Object(payload) as { readonly type?: string; readonly name?: string }
+    return request.type === 'join' ? 'connected' : request.name
+  }
   if (wrappersLeft === 0 || (name !== callName && name !== onceName)) return undefined
   const inner = Object(payload) as Message & { readonly window?: number }
   if (inner.window !== undefined) return undefined

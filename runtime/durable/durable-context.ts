@@ -106,10 +106,17 @@ export interface AtomicContext {
     | {
         readonly asks: { store(durable: DurableContext): Promise<void> } | undefined
         hasUsedResources: boolean
+        uuids: number
       }
     | undefined
   /** False while the running handler has applied events, before which no copy of the state was made. */
   readonly mayRead: boolean
+  /** Its definition has `creates`, and it has not been created. */
+  readonly isMissing: boolean
+  /** Call before a handler if there is `creates`. @returns whether the message creates the entity @throws {Fault} `entity-unknown` */
+  admit(envelope: Envelope): boolean
+  /** Appends a record that has nothing of the open message. */
+  appendAside(timers: NonNullable<Staged['timers']>): void
   /** Opens a message. @returns the gate that holds its outputs until it commits */
   begin(envelope: Envelope): Gate
   /** Appends the open message's one record. @returns a copy of the reply, or why the message must fail instead */
@@ -131,6 +138,7 @@ export interface AtomicContext {
 /** An entity's part in transactions. */
 export interface TransactionParticipant {
   readonly lock: { readonly description: string } | undefined
+  readonly prepared: object | undefined
   /** Takes a step of a transaction past the mailbox, if it can. */
   intercept(envelope: Envelope): boolean
   /** Takes the lock of a prepared transaction again. @returns the message that holds it */

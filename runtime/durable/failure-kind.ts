@@ -29,10 +29,9 @@ function hasBugCode(fault: Fault): boolean {
 /** What a handler's caller gets for a thrown value. For a bug, its details have `isBug` and the `line`. */
 export function handlerFault(error: unknown, name: string, path: string): Fault {
   const attempt = `Cannot handle "${name}" in "${path}"`
-  return Fault.wrap(
-    error,
-    'handler-failed',
-    attempt,
-    isBug(error) ? { isBug: true, line: thrownLine(error) } : undefined,
-  )
+  return Fault.wrap(error, 'handler-failed', attempt, bugDetails(error))
+}
+
+export function bugDetails(error: unknown): { isBug: true; line: string | undefined } | undefined {
+  return isBug(error) ? { isBug: true, line: thrownLine(error) } : undefined
 }

@@ -9,6 +9,16 @@ const heldOutputsMax = 1_024
 /** Gets the fault instead, if a record that it waited for is lost. */
 export type Output = (fault: Fault | undefined) => void
 
+export interface HandlerAsk {
+  readonly path: string
+  readonly name: string
+  readonly payload: unknown
+  /** The caller that its metadata names, or empty. */
+  readonly caller: string
+  /** It has an `idempotencyKey`. */
+  readonly hasOwnKey: boolean
+}
+
 /** Where code that runs for a durable actor hands in what it sends. */
 export interface Gate {
   hold(output: Output, described?: VolatileEffect): void
@@ -16,8 +26,8 @@ export interface Gate {
   copy<T>(value: T): T
   /** The gate for a request whose answer the sender awaits. @throws {Fault} `ask-after-change` */
   forRequest(attempt: string): OutputGate
-  /** The `retryKey` for an ask, if the handler that makes it may be undone and run again. */
-  keyFor?(ask: readonly [path: string, name: string, payload: unknown]): string | undefined
+  /** Sends an ask with a `retryKey`, if the handler that makes it may be undone and run again. Otherwise it does nothing. */
+  askOnce?(ask: HandlerAsk, send: (retryKey: string) => Promise<unknown>): Promise<unknown> | undefined
 }
 
 export class OutputGate implements Gate {

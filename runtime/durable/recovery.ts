@@ -46,6 +46,8 @@ export async function recoverActor(cell: Cell): Promise<void> {
   cell.self = self
   if (cell.definition.resources.length > 0) await openResources(cell)
   if (cell.incarnation !== incarnation) return
+  // The message that creates the entity runs these hooks.
+  if (durable.atomic?.isMissing === true) return await durable.settle(false)
   for (const name of ['recovered', 'started'] as const) {
     // Attribute the hook's sends to this actor.
     const envelope = new Envelope(cell, 'started', undefined, undefined, undefined)

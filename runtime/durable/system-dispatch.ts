@@ -19,6 +19,7 @@ import { receiveReliable } from './reliable/inbox.ts'
 import { receiveIdempotentAsk } from './keys/idempotent-ask.ts'
 import { expireKeys, isKeyExpiry, releaseKey } from './keys/key-expiry.ts'
 import { convert } from './state/convert.ts'
+import { entityUnknown } from './existence.ts'
 import type { Durable } from './durable.ts'
 import type { StuckRequest } from '../contracts/stuck.ts'
 import type { LockRequest } from './transaction/protocol.ts'
@@ -63,7 +64,9 @@ export function dispatchSystemMessage(
         releaseKey(cell, durable, envelope.payload)
       return 'taken'
     case pingName:
-      envelope.origin?.settle(undefined)
+      if (envelope.payload === 'exists' && cell.atomic?.isMissing === true)
+        envelope.origin?.refuse(entityUnknown(cell))
+      else envelope.origin?.settle(undefined)
       return 'taken'
     case arrivedName:
       durable?.outbox.write()

@@ -18,7 +18,7 @@ export const stuckName = '$stuck'
 export const convertName = '$convert'
 /** A workflow will not repeat the ask with this key, so the key may expire. */
 export const releaseName = '$release'
-/** Answered by every actor, after the messages before it. */
+/** Answered by every actor, after the messages before it. With the payload `exists`, a missing entity refuses it. */
 export const pingName = '$ping'
 
 /** Returns a durable actor to an earlier state, and is recorded with `revertedEvent`. */
@@ -62,6 +62,8 @@ export interface OnceMessage {
   readonly round?: number
   /** `retry` made the key, so nobody repeats it after a reply. */
   readonly isAutomatic?: boolean
+  /** Only asks whether the key has had an effect. */
+  readonly isProbe?: boolean
 }
 
 export interface ReminderPayload {

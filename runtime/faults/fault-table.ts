@@ -145,6 +145,7 @@ export const faultTable = {
   'entity-invalid': ['bug', 400, ...invalid],
   'entity-taken': ['refusal', 409],
   'entity-unhosted': ['outage', 503, 'error'],
+  'entity-unknown': ['refusal', 404],
   'erase-incomplete': ['refusal', 400],
   'erasure-unknown': ['refusal', 404, 'lasting'],
   'event-failed': ['bug', 400],

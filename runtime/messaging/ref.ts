@@ -105,8 +105,8 @@ export class LocalRef implements Ref {
       if (typeof name !== 'string') throw nameInvalid(this.path)
       const timeoutMs = timeoutOf(options)
       if (host.isStrict) checkPayload(host, `ask "${this.path}" for "${name}"`, payload)
-      const retryKey = host.hasGates ? gateOf(cause)?.keyFor?.([this.path, name, payload]) : undefined
-      if (retryKey !== undefined) options = { ...options, retryKey }
+      const keyed = cause?.origin?.receipt && this.#askOnce({ name, payload }, timeoutMs, cause, options)
+      if (keyed !== undefined) return keyed as Promise<never>
       // The caller's typed ref determines the reply type.
       if (options === undefined && inheritedMetadata(cause) === undefined)
         return this.#startAsk(name, payload, timeoutMs, cause).promise as Promise<never>
@@ -245,6 +245,19 @@ export class LocalRef implements Ref {
     const gate = gateOf(this.#host.current ?? contextMessage())
     gate?.hold((fault) => fault === undefined && action())
     return gate !== undefined
+  }
+
+  #askOnce(
+    message: Message,
+    timeoutMs: number,
+    cause: Envelope,
+    options: AskOptions | undefined,
+  ): Promise<unknown> | undefined {
+    const caller = options?.metadata?.['caller'] ?? cause.call?.metadata?.['caller'] ?? ''
+    const ask = { ...message, path: this.path, caller, hasOwnKey: options?.idempotencyKey !== undefined }
+    return gateOf(cause)?.askOnce?.(ask, (retryKey) =>
+      this.#askWithOptions(message, timeoutMs, cause, { ...options, retryKey }),
+    )
   }
 
   #askWithOptions(

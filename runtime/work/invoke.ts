@@ -59,9 +59,19 @@ function intercept(invocation: Invocation, payload: unknown, chain: readonly Int
 function runHandler(invocation: Invocation, payload: unknown): unknown {
   const { cell, self, envelope, handler } = invocation
   const { run, isGenerator } = handler
+  const isCreation = cell.definition.creates !== undefined && cell.atomic?.admit(envelope) === true
   if (envelope.call?.window !== undefined) return produce(invocation, run(self, payload))
   if (isGenerator) throw streamMisused(cell, envelope, 'its handler produces a stream')
-  return run(self, payload)
+  return isCreation ? withStartHooks(invocation, run(self, payload)) : run(self, payload)
+}
+
+/** The hooks were left out while the entity did not exist. They commit with its creation, so a crash cannot skip them. */
+async function withStartHooks({ cell, self }: Invocation, result: unknown): Promise<unknown> {
+  const reply: unknown = await result
+  if (cell.atomic?.isMissing === true) return reply
+  await cell.definition.spec.recovered?.(self, { seq: cell.extras.durable?.seq ?? 0 })
+  await cell.definition.spec.started?.(self)
+  return reply
 }
 
 async function produce({ cell, envelope }: Invocation, result: unknown): Promise<void> {

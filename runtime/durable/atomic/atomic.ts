@@ -17,6 +17,11 @@ import { MutationCheck } from './mutation-check.ts'
 import { isSystemTimer } from '../timers/durable-timer.ts'
 import { reopenAfterUndo } from '../../lifecycle/resources.ts'
 import { formatLevels } from '../../format-level.ts'
+import { behaviourOf } from '../../compatibility.ts'
+import { warnOnce } from '../../diagnostics/warn-once.ts'
+import { entityUnknown, isMissing } from '../existence.ts'
+import { indexFieldsOf } from '../state/index-fields.ts'
+import { largeStateBytes } from '../state/stored-state.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
@@ -38,6 +43,8 @@ interface StateChange {
   readonly isWhole?: boolean
   /** The new state as the handler has left it. The entity goes on with a copy, so `index` may have this object. */
   readonly retired?: unknown
+  /** What `index` has returned, if it has been called already. */
+  readonly fields?: NotedFields
 }
 
 export class Atomic implements AtomicContext, WriteMode {
@@ -88,6 +95,33 @@ export class Atomic implements AtomicContext, WriteMode {
 
   get isLocked(): boolean {
     return this.#cell.participant?.lock !== undefined
+  }
+
+  get isMissing(): boolean {
+    return this.#isMissingFor(this.open)
+  }
+
+  admit(envelope: Envelope): boolean {
+    const { creates, readOnly } = this.#cell.definition
+    const { name, call } = envelope
+    // Connections outlast `forget`, and each must still end.
+    if (name === 'disconnected' && call?.connection !== undefined) return false
+    const open = this.isOpenFor(envelope) ? this.open : undefined
+    const isNew = this.#isMissingFor(open)
+    if (isNew && creates?.has(name) !== true) throw entityUnknown(this.#cell)
+    if (open !== undefined && !readOnly.has(name) && (isNew || this.#log.willHaveData === false))
+      open.creates = true
+    return isNew
+  }
+
+  #isMissingFor(open: OpenMessage | undefined): boolean {
+    const { definition } = this.#cell
+    if (definition.creates === undefined || open?.creates === true) return false
+    const { willHaveData: hasData, owner, staging } = this.#log
+    return (
+      open?.forgets === true ||
+      isMissing(definition, { hasData, deliveryState: owner.deliveryState }, staging.ahead)
+    )
   }
 
   begin(envelope: Envelope): Gate {
@@ -199,6 +233,7 @@ export class Atomic implements AtomicContext, WriteMode {
     const open = this.#opened
     this.#beforeEvents()
     open.forgets = true
+    open.creates = false
     open.unseen = undefined
     open.events = undefined
     cell.state = cell.definition.spec.state?.(...cell.args)
@@ -216,8 +251,11 @@ export class Atomic implements AtomicContext, WriteMode {
   describeChange(): { readonly body: Uint8Array; readonly forgets: boolean } | undefined {
     const { open } = this
     if (open?.failure !== undefined) throw open.failure.error
-    const saved = open && this.#changedState()
+    const saved = open && (this.#changedState() ?? this.#createdState(open))
     if (open === undefined || (saved === undefined && !open.hasEffects)) return undefined
+    // A prepared change must be able to commit.
+    if ((saved ?? open.events) !== undefined && this.#mustBeIndexed)
+      indexFieldsOf(this.#cell.definition, copyData(this.#cell.state))
     const { id, staging, owner } = this.#log
     const { commit, body } = this.#recordOf({ events: open.events, saved }, staging.now)
     const encoded =
@@ -229,14 +267,16 @@ export class Atomic implements AtomicContext, WriteMode {
     const { open } = this
     if (open === undefined) return { reply: result }
     if (open.failure !== undefined) return open.failure
-    const { envelope, events, forgets } = open
+    const { envelope, forgets } = open
     let reply: unknown
     try {
       if (envelope.origin?.isAsk === true) reply = this.gate.copy(result)
       this.#checkHandler(open)
       const isUntouched = open.unseen !== undefined && Object.is(open.unseen.state, this.#cell.state)
       const retired = isUntouched ? undefined : this.#ownState()
-      const saved = isUntouched ? undefined : this.#changedState(retired)
+      const saved = (isUntouched ? undefined : this.#changedState(retired)) ?? this.#createdState(open)
+      const { events } = open
+      open.asks?.finish()
       const receipt = envelope.origin?.receipt
       // A timer, a reliable message or a workflow's step could take a refusal as final.
       if (
@@ -250,8 +290,13 @@ export class Atomic implements AtomicContext, WriteMode {
         receipt.stageReply?.(reply)
       }
       if (events !== undefined) this.#lent?.follow(this.#log.appendedSeq + 1, events)
-      this.#appendChange({ events, saved, forgets, retired: retired?.data })
-      this.#committed = saved ?? open.emptyState ?? this.#committed
+      const isChecked =
+        (saved ?? events) !== undefined &&
+        this.#mustBeIndexed &&
+        this.#cell.participant?.prepared === undefined
+      const fields = isChecked ? this.#indexFields(retired?.data, 'throw') : undefined
+      this.#appendChange({ events, saved, forgets, retired: retired?.data, fields })
+      if (this.#cell.definition.keepsState) this.#committed = saved ?? open.emptyState ?? this.#committed
       if (forgets || (saved ?? events) !== undefined) this.#view = undefined
     } catch (error) {
       this.#lent = undefined
@@ -289,8 +334,8 @@ export class Atomic implements AtomicContext, WriteMode {
     if (outcome !== undefined && 'error' in outcome) throw outcome.error
   }
 
-  write(record: NewRecord, done?: WriteDone, retired?: unknown): void {
-    new WriteAhead(this.#stored, this.gate, record, done).noteState(this.#indexFields(retired))
+  write(record: NewRecord, done?: WriteDone, { retired, fields }: StateChange = {}): void {
+    new WriteAhead(this.#stored, this.gate, record, done).noteState(fields ?? this.#indexFields(retired))
   }
 
   rewrite(): void {
@@ -314,25 +359,21 @@ export class Atomic implements AtomicContext, WriteMode {
 
   /** Appends the change with what is staged, unless both are empty. @throws {Fault} nothing was appended */
   #appendChange(change: StateChange): void {
-    const { events, saved, forgets = false, isWhole = forgets, retired } = change
+    const { events, saved, forgets = false, isWhole = forgets } = change
     const [log, stored] = [this.#log, this.#stored]
     if (log.fatalFault !== undefined) throw log.fatalFault
     if ((events ?? saved) === undefined && !forgets && log.staging.isEmpty) return
     const staged = log.owner.takeStaged()
     const cause = (events ?? saved) && this.#cause()
     if (!isWhole && !(this.#cell.definition.keepsState && stored.isWholeDue(saved, staged)))
-      return this.write(Object.assign(this.#recordOf(change, staged), { cause }), undefined, retired)
+      return this.write(Object.assign(this.#recordOf(change, staged), { cause }), undefined, change)
     // Keys and delivery marks outlast `forget`, so that a late duplicate is still recognized.
     const deliveryState = log.staging.deliveryStateAfter(staged) ?? {}
     const hasDeliveryState = Object.keys(deliveryState).length > 0
     const hasState = saved !== undefined || (!forgets && log.willHaveData !== false)
     const commit = hasState ? { state: stored.current(), ...deliveryState } : deliveryState
     const kind = hasState || hasDeliveryState ? 'whole' : 'end'
-    this.write(
-      { kind, commit, staged, body: hasDeliveryState ? undefined : saved, cause },
-      undefined,
-      retired,
-    )
+    this.write({ kind, commit, staged, body: hasDeliveryState ? undefined : saved, cause }, undefined, change)
     stored.snapshotSeq = log.appendedSeq
     if (forgets) stored.noteInitial()
   }
@@ -392,11 +433,32 @@ export class Atomic implements AtomicContext, WriteMode {
     this.#mutations?.check(`The handler "${envelope.name}"`, this.#cell.state)
   }
 
-  #indexFields(retired: unknown): NotedFields {
-    if (this.#cell.definition.spec.index === undefined) return undefined
-    const fields = this.#stored.indexFields(retired ?? this.#borrow())
+  get #mustBeIndexed(): boolean {
+    return (
+      this.#cell.definition.spec.index !== undefined && behaviourOf(this.#cell.host).undoesUnindexedChange
+    )
+  }
+
+  #indexFields(retired: unknown, onError: 'throw' | 'skip' = 'skip'): NotedFields {
+    const { definition } = this.#cell
+    if (definition.spec.index === undefined) return undefined
+    const state = retired ?? this.#borrow()
+    const fields = onError === 'throw' ? indexFieldsOf(definition, state) : this.#stored.indexFields(state)
     this.#takeBack('The function "index"')
+    if (fields === undefined && this.#log.willHaveData === true && !this.#mustBeIndexed)
+      warnOnce(
+        this.#cell,
+        `A message has stored a state for which "index" throws. With compatibility '0.5', such a message is undone.`,
+      )
     return fields
+  }
+
+  /** Makes a creating message that has changed nothing store the initial state: as such, or with an empty list of events. */
+  #createdState(open: OpenMessage): Uint8Array | undefined {
+    if (!open.creates) return undefined
+    if (this.#cell.definition.keepsState || open.forgets) return new Uint8Array(this.#encode())
+    open.events ??= []
+    return undefined
   }
 
   #borrow(): unknown {
@@ -438,6 +500,11 @@ export class Atomic implements AtomicContext, WriteMode {
     const before = this.open?.emptyState ?? this.#committed
     if (before === undefined) return undefined
     const bytes = this.#encode(state)
+    if (bytes.length > largeStateBytes && this.#cell.host.isStrict)
+      warnOnce(
+        this.#cell,
+        `The state has more than ${largeStateBytes / 1_024} KiB, and each change copies and stores all of it. Use events, or one entity for each item.`,
+      )
     return Buffer.compare(bytes, before) === 0 ? undefined : new Uint8Array(bytes)
   }
 

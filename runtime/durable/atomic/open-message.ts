@@ -2,12 +2,11 @@
 import { transactionInvalid } from '../transaction/protocol.ts'
 import { HandlerAsks } from '../keys/handler-asks.ts'
 import { Fault } from '../../fault.ts'
-import { briefKeySuffix } from '../../messaging/retry.ts'
 import type { Cell } from '../../cell.ts'
 import type { VolatileEffect } from './volatile-effect.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
 import type { Envelope } from '../../messaging/envelope.ts'
-import type { Gate, Output, OutputGate } from '../output-gate.ts'
+import type { Gate, HandlerAsk, Output, OutputGate } from '../output-gate.ts'
 
 export interface MessageOwner {
   readonly gate: OutputGate
@@ -28,6 +27,10 @@ export class OpenMessage implements Gate {
   /** The state at the message's start, until the handler first looks at it. */
   unseen: { readonly state: unknown } | undefined = undefined
   hasUsedResources = false
+  /** Calls of `self.uuid`. */
+  uuids = 0
+  /** The state must be stored even if it is unchanged, because that makes the entity exist. */
+  creates = false
   /** A saved state as `forget` left it, encoded. */
   emptyState: Uint8Array | undefined = undefined
   /** It has sent a reliable message or changed a durable timer. */
@@ -90,11 +93,9 @@ export class OpenMessage implements Gate {
     throw error
   }
 
-  keyFor(ask: readonly [path: string, name: string, payload: unknown]): string | undefined {
+  askOnce(ask: HandlerAsk, send: (retryKey: string) => Promise<unknown>): Promise<unknown> | undefined {
     const { origin, to } = this.envelope
-    if (origin?.receipt === undefined) return undefined
-    this.asks ??= new HandlerAsks(to as Cell, origin.receipt.id)
-    return this.asks.keyFor(ask) + (origin.receipt.isBrief === true ? briefKeySuffix : '')
+    return origin?.receipt && (this.asks ??= new HandlerAsks(to as Cell, origin.receipt)).ask(ask, send)
   }
 
   close(status: 'committed' | 'undone'): void {

@@ -9,6 +9,12 @@ export function digestOf(text: string): string {
   return process.getBuiltinModule('node:crypto').hash('sha256', text, 'base64url').slice(0, digestCharacters)
 }
 
+/** In the form of version 4, which schemas and databases accept. */
+export function uuidOf(seed: string): string {
+  const hex = Buffer.from(digestOf(seed), 'base64url').toString('hex')
+  return hex.replace(/^(.{8})(.{4}).(.{3}).(.{3})/, '$1-$2-4$3-8$4-')
+}
+
 /** Equal for payloads that differ only in the order of fields, or in fields that are undefined. */
 export function payloadDigest(payload: unknown): string {
   const parts: string[] = []

@@ -53,12 +53,17 @@ export function receiveIdempotentAsk(
   }
   const durable = cell.extrasIfAny?.durable
   if (durable === undefined) {
-    origin.refuse(volatile(cell, once.name))
+    if (once.isProbe === true) origin.settle(false)
+    else origin.refuse(volatile(cell, once.name))
     return 'taken'
   }
   const id = keyId(cell, once, outer.call?.metadata?.['caller'])
   const request = { ...once, origin, id, digest: payloadDigest(once.payload) }
   const proceed = (entries: readonly KeyEntry[]): Envelope | 'taken' => {
+    if (once.isProbe === true) {
+      origin.settle(entries.some((entry) => !('fault' in entry)))
+      return 'taken'
+    }
     if (!answerIfKnown(cell, request, entries))
       return new Envelope(
         cell,

@@ -205,6 +205,14 @@ export class DeliveryReceipt implements Origin, Receipt {
       Fault.is(error) &&
       error.code === 'handler-failed'
     if (isDeclined || isPassedOn) return 'refusal'
+    // Nobody waits for this refusal, so the message stays with its sender, which lists it.
+    if (
+      this.#cell.atomic?.isMissing === true &&
+      Fault.is(error) &&
+      error.code === 'entity-unknown' &&
+      !definition.creates?.has(name)
+    )
+      return 'bug'
     const kind = failureKind(error, directive)
     const isGivenUp =
       kind === 'bug' && directive === 'resume' && behaviourOf(this.#cell.host).givesUpFailingWork

@@ -21,6 +21,9 @@ const betweenWholes = { records: 64, bytes: 262_144 }
  */
 const earlySnapshot = { bytesMax: 32_768, bytesPerRecordMax: 512 }
 
+/** A state without events is copied and stored whole by each change. From this size, `dev` and `check` warn of that. */
+export const largeStateBytes = 262_144
+
 /** Null if the entity is left out of its index; undefined if the index has to find the fields by a replay. */
 export type NotedFields = IndexFields | null | undefined
 

@@ -7,6 +7,7 @@ import { Lock } from './lock.ts'
 import { decidedTimer, lockedName, lockName, preparedTimer, transactionAborted } from './protocol.ts'
 import { askStep } from './send-step.ts'
 import { reservationOf } from './reservation.ts'
+import { bugDetails } from '../failure-kind.ts'
 import type { Cell } from '../../cell.ts'
 import type { Origin, Postponed } from '../../messaging/envelope.ts'
 import type { Durable } from '../durable.ts'
@@ -84,7 +85,12 @@ export class Participant implements TransactionParticipant, LockOwner {
       (reply) => origin?.settle(reply),
       (error: unknown) =>
         origin?.refuse(
-          Fault.wrap(error, 'handler-failed', `Cannot continue a transaction in "${this.cell.path}"`),
+          Fault.wrap(
+            error,
+            'handler-failed',
+            `Cannot continue a transaction in "${this.cell.path}"`,
+            bugDetails(error),
+          ),
         ),
     )
   }

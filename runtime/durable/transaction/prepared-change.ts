@@ -28,6 +28,8 @@ export function redoChange(cell: Cell, durable: Durable, { body, forgets, effect
     // A downgrade has turned the events into their result.
     if (events === undefined && !definition.keepsState) return durable.replaceState(data)
     cell.state = data
+    if (definition.creates !== undefined && durable.atomic?.open !== undefined)
+      durable.atomic.open.creates = true
     durable.stored.noteInitial()
   }
   if (events !== undefined) void durable.atomic?.persist(events)

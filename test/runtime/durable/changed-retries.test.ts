@@ -1,0 +1,182 @@
+// With compatibility 0.5: retries whose asks differ, and messages that break the index.
+import { describe, expect, test } from 'vitest'
+import { z } from 'zod'
+import { defineApp, defineEntity, Fault } from 'troupe'
+import { startTestNode } from 'troupe/testing'
+import { Definitions } from '../../../node/modules/definitions.ts'
+import { checkRelease } from '../../../node/release/check-release.ts'
+import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+
+const invoice = defineEntity('invoice', {
+  state: () => ({ amount: 0 }),
+  index: (state) => state,
+  readOnly: ['read'],
+  on: {
+    issue({ state }, { amount }) {
+      if (amount < 0) throw new Fault('amount-wrong', 'No')
+      state.amount += amount
+    },
+    read: ({ state }) => state.amount,
+  },
+})
+const issue = (self, key, payload) => self.entity(invoice, key).ask('issue', { amount: 8, ...payload })
+
+/** The timer's first attempt ends in a bug or a crash, after its asks. */
+async function renewOnce(failure, asks) {
+  let attempts = 0
+  const member = defineEntity('member', {
+    state: () => ({}),
+    on: {
+      join: (self) => self.after(100, 'renew', undefined, { durable: true }),
+      async renew(self) {
+        await asks(self, ++attempts)
+        if (attempts === 1)
+          await (failure === 'crash' ? new Promise(() => {}) : Promise.reject(new TypeError('a bug')))
+      },
+    },
+  })
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const start = async () =>
+    (
+      await cluster.start('a', {
+        compatibility: '0.5',
+        apps: [defineApp({ name: 'club', entities: [member, invoice] })],
+      })
+    ).node
+  let node = await start()
+  await cluster.through(node.entity(member, 'ada').ask('join'))
+  await cluster.advance(2_000)
+  if (failure === 'crash') (cluster.kill('a'), (node = await start()))
+  await cluster.advance(15_000)
+  const { rows } = await cluster.through(node.query(invoice, { limit: 500 }))
+  const [stuck] = node.entityManager.stuck.itemsOf('member/ada')
+  return {
+    amounts: rows.map(({ fields }) => fields.amount),
+    fault: stuck?.fault,
+    timers: node.runtime.cellAt('member/ada').extras.durable.deliveryState.timers.size,
+  }
+}
+
+describe.each(['bug', 'crash'])('after a %s', (failure) => {
+  test.each([
+    ['receiver', 1, (self, attempt) => issue(self, `k${attempt}`)],
+    ['payload', 1, (self) => issue(self, 'k', { at: self.now() })],
+    [
+      'second receiver',
+      2,
+      async (self, attempt) => [await issue(self, 'k'), await issue(self, `k${attempt}`)],
+    ],
+  ])('a retry with another %s is stuck, and names the line and the remedy', async (_, count, asks) => {
+    expect(await renewOnce(failure, asks)).toMatchObject({
+      amounts: Array(count).fill(8),
+      fault: {
+        code: 'key-reused',
+        line: expect.stringMatching(/^changed-retries/),
+        message: expect.stringContaining('self.uuid()'),
+      },
+    })
+  })
+
+  test.each([
+    [
+      'ids from uuid',
+      70,
+      (self) => Promise.all(Array.from({ length: 70 }, () => issue(self, z.uuidv4().parse(self.uuid())))),
+    ],
+    [
+      'an added ask',
+      2,
+      (self, attempt) => Promise.all(['new', 'old'].slice(-attempt).map((key) => issue(self, key))),
+    ],
+    [
+      'another receiver after a refusal',
+      1,
+      (self, attempt) => issue(self, `k${attempt}`, attempt === 1 && { amount: -1 }).catch(() => {}),
+    ],
+    ['a caught fault', 1, (self, attempt) => issue(self, `k${attempt}`).catch(() => {})],
+  ])('a retry with %s completes, and leaves no timer', async (_, count, asks) => {
+    expect(await renewOnce(failure, asks)).toEqual({
+      amounts: Array(count).fill(8),
+      fault: undefined,
+      timers: 0,
+    })
+  })
+})
+
+test('only an ask that can change an entity costs a record, and uuid differs between messages', async () => {
+  await using node = await startTestNode({ compatibility: '0.5' })
+  const till = defineEntity('till', {
+    state: () => ({ id: '' }),
+    on: {
+      async sell(self, name) {
+        if (name !== undefined) await self.entity(invoice, 'k').ask(name, { amount: 1 })
+        return (self.state.id = self.uuid())
+      },
+    },
+  })
+  const [ids, seqs] = [new Set(), []]
+  for (const name of [undefined, 'read', 'issue']) {
+    ids.add(await node.entity(till, 'a').ask('sell', name, { idempotencyKey: `k ${name}` }))
+    seqs.push(node.runtime.cellAt('till/a').extras.durable.seq)
+  }
+  expect([ids.size, seqs]).toEqual([3, [1, 2, 4]])
+})
+
+function warningsOf(node) {
+  const warnings = []
+  node.runtime.host.events.follow(({ kind, detail }) => kind === 'log' && warnings.push(detail.message))
+  return warnings
+}
+
+describe.each([false, true])('a message that makes index throw, with events: %s', (hasEvents) => {
+  const bookmark = defineEntity('bookmark', {
+    state: () => ({ link: '' }),
+    ...(hasEvents && { events: { saved: (state, link) => void (state.link = link) } }),
+    index: ({ link }) => ({ site: new URL(link).host }),
+    on: {
+      save: (self, link) => void (hasEvents ? self.persist('saved', link) : (self.state.link = link)),
+      clear: (self) => self.forget(),
+    },
+  })
+
+  test('is undone, also as a part of a transaction', async () => {
+    await using node = await startTestNode({ compatibility: '0.5' })
+    const refs = ['a', 'b'].map((key) => node.entity(bookmark, key))
+    await refs[0].ask('save', 'https://tea.test')
+    await expect(refs[0].ask('save', 'typo')).rejects.toMatchObject({ code: 'handler-failed' })
+    for (const order of [refs, refs.toReversed()])
+      await expect(
+        node.transact(order, async (a, b) => [
+          await a.ask('save', 'https://x.test'),
+          await b.ask('save', 'typo'),
+        ]),
+      ).rejects.toMatchObject({ code: 'handler-failed', details: { isBug: true } })
+    expect((await node.query(bookmark, { allowIncomplete: false })).rows).toEqual([
+      { key: 'a', fields: { site: 'tea.test' } },
+    ])
+    await refs[0].ask('clear')
+  })
+
+  test('is stored with a warning by default', async () => {
+    await using node = await startTestNode()
+    const warnings = warningsOf(node)
+    await node.entity(bookmark, 'a').ask('save', 'typo')
+    expect(warnings.join()).toContain("With compatibility '0.5'")
+  })
+})
+
+test('strict mode and check warn of an unknown option and of a large state', async () => {
+  await using node = await startTestNode()
+  const warnings = warningsOf(node)
+  const note = defineEntity('note', {
+    create: ['write'],
+    state: () => ({ text: '' }),
+    on: { write: ({ state }) => void (state.text = 'x'.repeat(300_000)) },
+  })
+  await node.entity(note, 'a').ask('write')
+  const definitions = new Definitions()
+  await definitions.addApp(defineApp({ name: 'notes', entities: [note] }))
+  const findings = await checkRelease(definitions, [node.runtime.host.durability], node.runtime.host)
+  for (const text of [warnings.join(), findings.map((finding) => finding.text).join()])
+    expect([text.includes('Did you mean "creates"?'), text.includes('256 KiB')]).toEqual([true, true])
+})
