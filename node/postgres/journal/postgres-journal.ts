@@ -1,6 +1,7 @@
 // The journal of a trusted node of a PostgreSQL cluster, with the cluster-wide feed and timers.
 import { recordsAtOnceMax } from '../../../runtime/contracts/journal.ts'
 import { checkpointPrefix } from '../../journal/checkpoint-prefix.ts'
+import { readConnectionBudget } from '../connection-checks.ts'
 import { FeedTip } from './feed-tip.ts'
 import { limitOf } from './journal-backend.ts'
 import { replacesState } from '../../journal/past-state-policy.ts'
@@ -18,6 +19,7 @@ import type {
   WakeTime,
 } from '../../../runtime/contracts/journal.ts'
 import type { Fault } from '../../../runtime/fault.ts'
+import type { ConnectionBudget } from '../connection-checks.ts'
 import type { Database } from '../database.ts'
 import type { BatchRecord } from './journal-backend.ts'
 
@@ -101,6 +103,10 @@ export class PostgresJournal extends StoreJournal implements Journal {
   async changedIds(from: number, to: number, types: readonly string[]): Promise<readonly string[]> {
     this.checkOpen('read the journal')
     return await this.#backend.changedIds(from, to, types)
+  }
+
+  connectionBudget(): Promise<ConnectionBudget> {
+    return readConnectionBudget(this.#database)
   }
 
   async last(id: string): Promise<JournalRecord | undefined> {

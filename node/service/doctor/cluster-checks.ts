@@ -2,6 +2,7 @@
 import { newestFormatLevel } from '../../../runtime/format-level.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { defineCommand } from '../../apps/app-command.ts'
+import { connectionFindings } from './connection-checks.ts'
 import { findingsExitCode, findingsText } from './finding.ts'
 import { domainFindings } from './domain-checks.ts'
 import { lostWriteFindings } from './lost-writes.ts'
@@ -71,6 +72,7 @@ export const serviceCheck: AppCommand = defineCommand({
       ...findings,
       ...(await recoveryFindings(app.state as Recovery)),
       ...domainFindings(members, cluster?.councilClient.council.voters ?? []),
+      ...(await connectionFindings(node, members.length - untrusted.length)),
       ...formatFindings(node.formatLevel),
       ...lostWriteFindings(cluster?.facts),
     ]

@@ -1,0 +1,38 @@
+// Compares the connections that a cluster can open to PostgreSQL with the server's limit.
+import type { Node } from '../../node.ts'
+import type { Finding } from './finding.ts'
+
+const check = 'connections'
+/** The share of extra nodes that Kubernetes starts during a rollout, by default. */
+const rolloutShare = 0.25
+
+/** @param nodes those that connect to the database */
+export async function connectionFindings(
+  { runtime }: Pick<Node, 'runtime'>,
+  nodes: number,
+): Promise<Finding[]> {
+  const journal = runtime.host.durability?.journal
+  if (journal?.isShared !== true) return []
+  const { PostgresJournal } = await import('../../postgres/journal/postgres-journal.ts')
+  if (!(journal instanceof PostgresJournal)) return []
+  const budget = await journal.connectionBudget().catch((error: unknown) => error as Error)
+  if (budget instanceof Error) return [{ check, level: 'warning', message: budget.message }]
+  const { limit, perNode, route } = budget
+  if (route === 'pooled') {
+    const message = 'lease renewals go through a pooler, so all nodes pause while its pool is exhausted'
+    return [
+      {
+        check,
+        level: 'warning',
+        message,
+        hint: 'Add lease_url, a direct URL of the database, to the store URL.',
+      },
+    ]
+  }
+  const inRollout = perNode * (nodes + Math.ceil(nodes * rolloutShare))
+  const besides = route === 'direct' ? '' : " besides the pooler's"
+  const message = `the nodes open up to ${perNode * nodes} connections${besides}, or ${inRollout} during a rollout, and PostgreSQL allows ${limit}`
+  if (inRollout <= limit) return [{ check, level: 'ok', message }]
+  const hint = `Raise max_connections and any limit of the role or database${route === 'direct' ? ', or use PgBouncer in transaction mode' : ''}.`
+  return [{ check, level: 'warning', message, hint }]
+}
