@@ -15,7 +15,7 @@ export const member = defineEntity('member', {
   on: { visit: ({ state }) => ++state.visits },
 })
 const wide = defineQueue('wide', { concurrency: 100_000 })
-const job = defineWorkflow('job', async (flow) => {
+export const job = defineWorkflow('job', async (flow) => {
   for (const name of ['a', 'b', 'c']) await flow.step(name, () => 1)
 })
 const queuedJob = defineWorkflow('queued-job', (flow) => flow.step('work', () => 1), { queue: wide })

@@ -28,7 +28,7 @@ export const workloads: Workloads = {
       for (const [metric, operation] of Object.entries(operations)) {
         if (process.env['ROWS']?.split(',').includes(metric) === false) continue
         await cluster.run(operation, metric.endsWith('ask') ? keyCount : count)
-        report({ peer, metric, unit: 'messages', value: (await cluster.measure(operation, 300)).messages })
+        report({ peer, metric, unit: 'messages', value: await cluster.messagesOf(operation) })
       }
       const { perSecond } = await cluster.measure(operations['queued-run'], 2_000, Math.ceil(300 / count))
       report({ peer, metric: 'one queue', unit: 'runs per simulated s', value: perSecond })

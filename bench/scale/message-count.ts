@@ -1,6 +1,14 @@
 // Counts the messages that the nodes of this process send to other nodes.
+import { controlTags } from '../../node/cluster/peers/peer-wire.ts'
 import type { Node } from 'troupe'
 import type { Session } from '../../transports/session/session.ts'
+
+/** Heartbeats, gossip and probes follow timers instead of operations. */
+const periodicTags: ReadonlySet<unknown> = new Set([
+  controlTags.failure,
+  controlTags.groups,
+  controlTags.mesh,
+])
 
 let count = 0
 let isCounting = false
@@ -15,7 +23,7 @@ export function messagesSent(node: Node): number {
   const { write } = prototype
   prototype.write = function (lane, frame) {
     const isWritten = write.call(this, lane, frame)
-    if (isWritten) count += Math.max(1, frame.count)
+    if (isWritten && (frame.count > 0 || !periodicTags.has(frame.body[0]))) count += Math.max(1, frame.count)
     return isWritten
   }
   return count

@@ -1,10 +1,11 @@
 // An embedded cluster in simulated time, with links of 1 ms, instant disks and free CPU. Its counts are the same on any machine.
 import { TestCluster } from '../../scenarios/testing/test-cluster.ts'
+import { median } from '../quantile.ts'
 import { app } from './app.ts'
 import { messagesSent } from './message-count.ts'
 import type { App, Node } from 'troupe'
 
-const idleMs = 500
+const idleMs = 250
 
 export interface SimulatedCost {
   /** Per operation, less those of an idle cluster. */
@@ -44,6 +45,14 @@ export class SimulatedCluster extends TestCluster {
         }),
       ),
     )
+  }
+
+  /** The median of three runs, because every node reports its journal's position to the council every few seconds. */
+  async messagesOf(operation: Parameters<SimulatedCluster['run']>[0]): Promise<number> {
+    const counts: number[] = []
+    while (counts.length < 3)
+      counts.push((await this.measure(operation, 4 * this.running.length + 50)).messages)
+    return median(counts)
   }
 
   async measure(...work: Parameters<SimulatedCluster['run']>): Promise<SimulatedCost> {

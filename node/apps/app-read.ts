@@ -5,7 +5,8 @@ import { entityPath } from '../../runtime/entity-key.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { json, number, option, text } from '../commands/parameters.ts'
 import { liveHubOf } from '../live/live-hub.ts'
-import { planQuery, queryInvalid } from '../queries/query-plan.ts'
+import { throughOwnerChanges } from '../queries/owner-changes.ts'
+import { planQuery, queryInvalid, queryTimeoutMsDefault } from '../queries/query-plan.ts'
 import { defineCommand } from './app-command.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
 import { isCloneError } from '../live/lazy-copy.ts'
@@ -138,7 +139,9 @@ function readContext(
       count(1, 0)
       node.entities(definition)
       watched?.dependencies.entity(path)
-      return (await liveHubOf(node).stateOf({ definition: compiled(definition), key, path }, loans)) as never
+      const read = (): Promise<unknown> =>
+        liveHubOf(node).stateOf({ definition: compiled(definition), key, path }, loans)
+      return (await throughOwnerChanges(node.runtime.host.clock, queryTimeoutMsDefault, read)) as never
     },
   }
 }

@@ -11,6 +11,7 @@ import { WriteHealth } from './write-health.ts'
 import { repairLog } from './maintenance/log-repair.ts'
 import { PastStateExpiry } from './maintenance/past-state-expiry.ts'
 import { replacesState } from './past-state-policy.ts'
+import { RecentRecords } from './recent-records.ts'
 import type { SyncTimes } from './sync-timer.ts'
 import type { Impairment } from './write-health.ts'
 import type {
@@ -22,6 +23,7 @@ import type {
   JournalDamage,
   JournalHead,
   JournalRecord,
+  RecentRecord,
   PastStatePolicy,
   WakeTime,
 } from '../../runtime/contracts/journal.ts'
@@ -84,6 +86,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
   readonly #checkpointBytes: number
   readonly #tip = (): number => this.#log.tip
   readonly #purging = new Mutex()
+  readonly #recent = new RecentRecords()
   /** The last positions that were appended: of all records, and of each type given to `endOf`. */
   #lastPosition = 0
   readonly #lastOfType = new Map<string, number>()
@@ -189,7 +192,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
     record.position = position === 0 ? Infinity : position
     // The rejection is reported later, but the sequence number must be reusable now.
     if (position === 0) owner.undo(record, 'known')
-    else this.#noteAppend(append.id, position)
+    else this.#noteAppend(append, position)
   }
 
   endOf(type: string): number {
@@ -197,11 +200,17 @@ export class DiskJournal implements Journal, JournalMaintenance {
     return (this.#lastOfType.get(type) ?? 0) + 1
   }
 
-  #noteAppend(id: string, position: number): void {
+  recent(type: string, from: number): readonly RecentRecord[] | undefined {
+    return this.#recent.between(type, from, this.tip, this.endOf(type))
+  }
+
+  #noteAppend(append: Append, position: number): void {
+    const { id } = append
     this.#lastPosition = position
     if (this.#lastOfType.size === 0) return
     const type = id.slice(0, id.indexOf('/'))
     if (this.#lastOfType.has(type)) this.#lastOfType.set(type, position)
+    this.#recent.add(type, append, position)
   }
 
   release(id: string, epoch: number): void {
@@ -370,6 +379,7 @@ export class DiskJournal implements Journal, JournalMaintenance {
     if (fault !== undefined) {
       this.#tail.drop(record.size)
       this.#tail.untag(record)
+      this.#recent.clear()
     }
     try {
       owner.settle(record, fault)

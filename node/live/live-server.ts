@@ -48,8 +48,15 @@ export class LiveServer {
   async serve(request: LiveRequest): Promise<unknown> {
     if (request.type === 'changes') return await this.#log.poll(request.after, request.topics)
     if (request.type === 'presence') return [...(this.#present.get(request.path) ?? [])]
-    const [page] =
-      (await readCommitted(durabilityOf(this.#node).journal, this.#node.cluster, [request])) ?? []
+    const [{ cluster }, { journal }] = [this.#node, durabilityOf(this.#node)]
+    // A successor can write before this node has learned that its handoff has ended.
+    if (
+      cluster !== undefined &&
+      journal.isShared !== true &&
+      cluster.facts.shardOf(request.path)?.from === cluster.member
+    )
+      await cluster.councilClient.council.read()
+    const [page] = (await readCommitted(journal, cluster, [request])) ?? []
     if (page === undefined) throw liveUnavailable(request.path, 'its owner is changing')
     return page
   }

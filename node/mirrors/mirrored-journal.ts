@@ -9,6 +9,7 @@ import type {
   Journal,
   JournalHead,
   JournalRecord,
+  RecentRecord,
   WakeTime,
 } from '../../runtime/contracts/journal.ts'
 import type { FaultCode } from '../../runtime/fault.ts'
@@ -109,6 +110,10 @@ export class MirroredJournal implements Journal {
 
   endOf(type: string): number {
     return this.own.endOf?.(type) ?? Infinity
+  }
+
+  recent(type: string, from: number): readonly RecentRecord[] | undefined {
+    return this.own.recent?.(type, from)
   }
 
   onTip(listener: () => void): () => void {

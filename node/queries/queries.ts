@@ -11,7 +11,7 @@ import {
   usedFields,
 } from './query-plan.ts'
 import { decodeKey } from '../../runtime/entity-key.ts'
-import { hasTrait } from '../../runtime/faults/declaration.ts'
+import { mayPass, ownerRetryMs } from './owner-changes.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { queryTooLarge } from './index-reader.ts'
@@ -23,7 +23,6 @@ import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/qu
 import type { Matches } from './index-reader.ts'
 import type { Place, QueryPlan } from './query-plan.ts'
 
-const retryMs = 100
 const checkedAtOnce = 50
 /** Below the timeout of a call between nodes. */
 const attemptMsMax = 5_000
@@ -172,9 +171,8 @@ async function readParts(
       )
         return parts
     } catch (error) {
-      const mayPass = Fault.is(error) && (error.outcome === 'unknown' || hasTrait(error, 'unreached'))
-      if (!mayPass || clock.now() >= untilMs) throw error
-      await pause(clock, retryMs)
+      if (!mayPass(error) || clock.now() >= untilMs) throw error
+      await pause(clock, ownerRetryMs)
     }
   }
 }

@@ -59,6 +59,11 @@ export interface JournalRecord {
   readonly isCopy?: boolean | undefined
 }
 
+export interface RecentRecord extends Pick<JournalRecord, 'position' | 'id' | 'seq' | 'kind'> {
+  /** Null if it is large or a replica's. */
+  readonly body: Uint8Array | null
+}
+
 /** Write ownership of an actor's records. */
 export interface Claim {
   readonly epoch: number
@@ -179,6 +184,8 @@ export interface Journal {
   refreshTip?(): Promise<void>
   /** A position after all records whose IDs begin with `type/`. It is exact for those appended since the first call. */
   endOf?(type: string): number
+  /** A type's durable records from a position on, if they are still in memory. The first call starts keeping them. */
+  recent?(type: string, from: number): readonly RecentRecord[] | undefined
   /**
    * Whether durable records may be missing, through corruption or through tail damage that looks like a torn write.
    * Omitted if unknown.

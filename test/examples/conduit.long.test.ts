@@ -1,6 +1,8 @@
 // Runs RealWorld's own API suite against Conduit on each store.
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { createServer, request as forward } from 'node:http'
+import { once } from 'node:events'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
@@ -13,22 +15,46 @@ import { serveProcesses } from '../support/serve.ts'
 
 const collection = publicData('realworld/Conduit.postman_collection.json')
 
+/** Sends each request to the next node, so that a write is read back through another. */
+async function startBalancer(urls: string[]) {
+  let turn = 0
+  const server = createServer((request, response) => {
+    const { url, method, headers } = request
+    request.pipe(
+      forward(urls[turn++ % urls.length]! + url, { method, headers }, (reply) =>
+        reply.pipe(response.writeHead(reply.statusCode!, reply.headers)),
+      ),
+    )
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return server
+}
+
 test.skipIf(collection === undefined).for(['one node', 'three nodes', 'PostgreSQL'])(
   'the suite passes on %s',
   async (store, { skip }) => {
     skip(store === 'PostgreSQL' && postgresBin() === undefined)
     await using database = store === 'PostgreSQL' ? await startPostgres() : undefined
-    await using service = await serveProcesses({
+    const options = {
       count: store === 'three nodes' ? 3 : 1,
       apps: [join(root, 'examples/conduit/app.ts')],
       env: {
         CONDUIT_SECRET: 's'.repeat(32),
         ...(database && { TROUPE_STORE: database.url, TROUPE_CLUSTER_SECRET: secret }),
       },
-    })
-    const report = join(service.folder, 'report.json')
+    }
+    await using running = new AsyncDisposableStack()
+    const services = []
+    while (services.length < (database ? 3 : 1))
+      services.push(
+        running.use(
+          await serveProcesses({ ...options, args: database ? [`--name=n${services.length}`] : [] }),
+        ),
+      )
+    await using balancer = await startBalancer(services.flatMap(({ nodes }) => nodes.map(({ url }) => url)))
+    const report = join(services[0].folder, 'report.json')
     const variables = [
-      `APIURL=${service.nodes.at(-1)!.url}/api`,
+      `APIURL=http://127.0.0.1:${balancer.address().port}/api`,
       'USERNAME=ada',
       'EMAIL=ada@example.com',
       'PASSWORD=a long walk',

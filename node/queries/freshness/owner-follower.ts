@@ -107,18 +107,13 @@ export class OwnerFollower implements ChangeFollower {
     const next = Math.max(1, journal.tip)
     const changed = from === null ? [] : types.filter((type) => hasWrites(journal, type, from))
     const unlisted = { writes: [], overflowed: changed, next }
-    if (from === null || changed.length === 0 || next - from > scanned.records) return unlisted
-    const records: ChangedRecord[] = []
-    for (let position = from, bytes = 0; position < next;) {
-      const page = await journal.feed(position, { countMax: Math.min(recordsAtOnce, next - position) })
-      for (const record of page.records) {
-        bytes += record.body.byteLength
-        if (changed.includes(typeOf(record.id)) && layout.ownerOf(record.id) === member) records.push(record)
-      }
-      if (bytes > scanned.bytes || page.next <= position) return unlisted
-      position = page.next
-    }
-    return { ...writesOf(records, this.#deps), next }
+    if (from === null || changed.length === 0) return unlisted
+    const recent = changed.map((type) => journal.recent?.(type, from))
+    const records = recent.every((some) => some !== undefined)
+      ? recent.flat()
+      : await scan(journal, from, next)
+    const own = records?.filter(({ id }) => changed.includes(typeOf(id)) && layout.ownerOf(id) === member)
+    return own === undefined ? unlisted : { ...writesOf(own, this.#deps), next }
   }
 
   #checkOf(view: View, member: number): SharedCheck {
@@ -172,6 +167,20 @@ function ownersIn({ layout, owners }: View, type: string, scope: ReadScope): rea
   const found = layout.ownersOf(type, scope.paths)
   if (found !== undefined && scope.paths?.length !== 1) owners.set(scope, found)
   return found
+}
+
+/** The records of all types in a range; undefined if they are too many. */
+async function scan(journal: Journal, from: number, to: number): Promise<ChangedRecord[] | undefined> {
+  if (to - from > scanned.records) return undefined
+  const records: ChangedRecord[] = []
+  for (let position = from, bytes = 0; position < to;) {
+    const page = await journal.feed(position, { countMax: Math.min(recordsAtOnce, to - position) })
+    for (const { body } of page.records) bytes += body.byteLength
+    if (bytes > scanned.bytes || page.next <= position) return undefined
+    records.push(...page.records)
+    position = page.next
+  }
+  return records
 }
 
 /** Whether the journal may have a durable record of the type from this position on. */

@@ -6,7 +6,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { SqliteFile } from './sqlite-file.ts'
 import { SqliteThread } from './sqlite-thread.ts'
 import type { Change, ChangePage, IndexDatabase, SqlValue, Upsert } from '../index-database.ts'
-import type { Journal } from '../../../runtime/contracts/journal.ts'
+import type { Journal, RecentRecord } from '../../../runtime/contracts/journal.ts'
 import type { SqliteRequest } from './sqlite-file.ts'
 
 const recordsAtOnce = 5_000
@@ -55,6 +55,9 @@ export class SqliteDatabase implements IndexDatabase {
 
   async changes(type: string, from: number, to: number): Promise<ChangePage> {
     if ((this.#journal.endOf?.(type) ?? Infinity) <= from) return { changes: [], next: to }
+    const recent = this.#journal.recent?.(type, from)?.filter(({ position }) => position < to)
+    if (recent !== undefined)
+      return { changes: [...(changesByType(recent).get(type)?.values() ?? [])], next: to }
     if (this.#scan?.from !== from) this.#scan = { from, page: this.#read(from, to) }
     try {
       const { byType, next } = await this.#scan.page
@@ -84,14 +87,7 @@ export class SqliteDatabase implements IndexDatabase {
     const bytes = records.reduce((sum, { body }) => sum + body.byteLength, 1)
     const fitting = Math.ceil((bytesAtOnce * Math.max(1, records.length)) / bytes)
     this.#recordsInPage = Math.min(recordsAtOnce, fitting, this.#recordsInPage * 8)
-    const byType = new Map<string, Map<string, Change>>()
-    for (const { id, seq, position, kind } of records) {
-      if (kind === 'snapshot') continue
-      const type = id.slice(0, id.indexOf('/'))
-      const changes = byType.get(type) ?? new Map<string, Change>()
-      byType.set(type, changes.set(id, [id, seq, changes.get(id)?.[2] ?? position]))
-    }
-    return { byType, next }
+    return { byType: changesByType(records), next }
   }
 
   async #run(request: SqliteRequest): Promise<unknown[]> {
@@ -109,4 +105,15 @@ export class SqliteDatabase implements IndexDatabase {
       )
     }
   }
+}
+
+function changesByType(records: readonly RecentRecord[]): Map<string, Map<string, Change>> {
+  const byType = new Map<string, Map<string, Change>>()
+  for (const { id, seq, position, kind } of records) {
+    if (kind === 'snapshot') continue
+    const type = id.slice(0, id.indexOf('/'))
+    const changes = byType.get(type) ?? new Map<string, Change>()
+    byType.set(type, changes.set(id, [id, seq, changes.get(id)?.[2] ?? position]))
+  }
+  return byType
 }
