@@ -21,7 +21,7 @@ export class CardModel {
   type
   queries
   stored = new Map()
-  #random
+  readonly #random
 
   constructor(type, seed) {
     this.type = type
@@ -91,7 +91,7 @@ export class CardModel {
     }))
       .filter(({ key, fields }) => wanted?.includes(key) !== false && fields.rank >= (where.rank?.gte ?? 0))
       .filter(({ fields }) => where.tags === undefined || fields.tags.includes(where.tags.contains))
-      .toSorted((a, b) => (orderBy && a.fields.rank - b.fields.rank) || (a.key < b.key ? -1 : 1))
+      .toSorted((a, b) => (orderBy ? a.fields.rank - b.fields.rank : 0) || (a.key < b.key ? -1 : 1))
     if (sum) return { sum: rows.reduce((total, { fields }) => total + fields.rank, 0) }
     if (!groupBy)
       return { rows: rows.slice(0, limit), isComplete: true, ...(count && { total: rows.length }) }

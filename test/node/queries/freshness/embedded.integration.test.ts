@@ -169,7 +169,7 @@ test('writes to a type that nobody watches answer no poll', async () => {
     cluster,
     nodes: [{ node }],
   } = await start()
-  const [cards, meters] = [vi.fn(), vi.fn()]
+  const [cards, meters] = [vi.fn<() => void>(), vi.fn<() => void>()]
   const writeMeters = async () => {
     for (const key of keys) await cluster.through(node.entity(meter, key).ask('add'))
     await cluster.advance(20)

@@ -18,8 +18,8 @@ function watchAll(client, model) {
     ...queries.map((query) => client.watchQuery(type, query)),
   ]
   for (const watch of watches) watch.subscribe(() => {})
-  return () =>
-    expect
+  return async () =>
+    await expect
       .poll(() => watches.map(({ state }) => state.value))
       .toMatchObject([model.ranks, model.ranks[0] ?? 0, ...queries.map((query) => model.resultOf(query))])
 }
