@@ -1,5 +1,5 @@
 // The tests of a release that fail today on purpose, each with the wrong result that it expects.
-// A test is named by its file and the start of its name; a file named alone is not run. CHANGELOG.md names each difference.
+// A test is named by its file and the start of its name; a file named alone is not run. CHANGELOG.md names those that users notice.
 type Difference = readonly [test: string, wrongResult: string]
 
 const formatNumber = "No wrong result: it expects its own release's format number."
@@ -64,6 +64,19 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
   ],
   '0.3.0': [
     ...ofOwnRelease,
+    [
+      'test/node/journal/commit-codec.test.ts: rejects a body with one field too many',
+      'No wrong result: a record has gained that field.',
+    ],
+    ...[
+      'test/node/console/json.test.ts: there is a line for each command',
+      'test/node/console/json.test.ts: export answers',
+      'test/node/console/json.test.ts: migrate answers',
+      'test/node/console/json.test.ts: stuck ',
+      'test/node/commands/threads/where.test.ts: covers every command',
+      'test/node/console/parser/completion.test.ts: "  st" is completed',
+      'test/node/console/parser/completion.test.ts: without a word the first words',
+    ].map((name): Difference => [name, 'No wrong result: it lists all commands, and some have been added.']),
     [
       'test/runtime/durable/transaction.test.ts: misuse gets a fault',
       'No wrong result: a transaction had at most 16 entities, and now has up to 100.',

@@ -1,7 +1,6 @@
 // Internal fields that have been renamed since a release's tests read them. Their names are all that is edited in a test.
 const renamed: readonly (readonly [former: RegExp, name: string])[] = [
   [/\bduties\b/g, 'deliveryState'],
-  [/(?<=entityManager\.)residents\b/g, 'activations'],
   [/\bspeaks\b(?! \w)/g, 'supportedLevel'],
   [/(?<=(state|facts|mixed\)*)\.)language\b/g, 'formatLevel'],
 ]
