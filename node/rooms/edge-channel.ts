@@ -4,7 +4,7 @@
 import { outOfContext } from '../../runtime/context.ts'
 import { roomName } from '../../runtime/durable/room-context.ts'
 import { randomId } from '../../runtime/messaging/outgoing-call.ts'
-import { refAt } from '../../runtime/messaging/ref.ts'
+import { lookupRef, refAt } from '../../runtime/messaging/ref.ts'
 import { retryOn } from '../../runtime/messaging/retry.ts'
 import { AppClock } from '../platform/app-clock.ts'
 import { beatMs, edgeOf, rollCallMs } from './room-protocol.ts'
@@ -66,7 +66,7 @@ export class EdgeChannel {
     this.#host = host
     this.#clock = new AppClock(host.clock)
     this.#edge = edge
-    this.#ref = refAt(host, edge.slice(0, edge.indexOf(' ')))
+    this.#ref = lookupRef(host, edge.slice(0, edge.indexOf(' ')))
     this.#id = randomId(host.random)
     this.#onClosed = onClosed
     outOfContext(() => this.#clock.after(beatMs, () => this.#beat()))
