@@ -29,7 +29,7 @@ export async function upgradeTo(
   { node, percent, watchMs }: Canary,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const input = { canary: node, percent, watch: `${watchMs}ms`, yes: true }
+  const input = { canary: node, percent, watch: watchMs, yes: true }
   const report = await app.call<UpgradeReport>('cluster upgrade', input, { signal })
   signal.throwIfAborted()
   const [problem] = [
