@@ -50,6 +50,11 @@ export class TimedStop {
     return Math.max(0, this.#workUntilMs - this.#node.runtime.host.clock.now())
   }
 
+  /** Waits for a stage, but at most for that share of the remaining time. */
+  async forShare(share: number, stage: Promise<unknown> | undefined): Promise<void> {
+    if (stage !== undefined) await within(this.#node.runtime.host.clock, { ms: share * this.leftMs }, stage)
+  }
+
   /** Moves shards and roots away as their work ends. The node serves meanwhile. Idempotent. */
   handOver(): Promise<void> {
     return (this.#handover ??= this.#drain(this.#workUntilMs))

@@ -31,7 +31,7 @@ export const detached = 4096
 export const quiescePending = 8192
 /** Resources were disposed for a move, and must be reopened before any actor code runs. */
 export const resourcesClosed = 65536
-/** An entity that takes no further message until its node has decided whether its shard moves now. */
+/** Takes no further message until its node has decided whether it moves now. */
 export const heldForHandoff = 1048576
 export const blocked: number =
   resourcesClosed | heldForHandoff | busy | suspended | down | ended | killPending | paused | detached

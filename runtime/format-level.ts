@@ -16,6 +16,7 @@ export const formatLevels = {
   growingLeases: 6,
   sickNodeDrain: 6,
   servingHandoffs: 6,
+  pinnedShards: 6,
 
   // Backup
   backupPassphraseChange: 5,

@@ -5,7 +5,12 @@ import { systemPlatform } from './platform.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { CookieLogin } from './cookie-login.ts'
 import { Credentials } from './credentials.ts'
-import { heartbeatMs, socketPath } from './protocol.ts'
+import { pathOf } from './message-path.ts'
+import { NextSocket, socketUrl } from './next-socket.ts'
+import { PreviousSocket } from './previous-socket.ts'
+import { heartbeatMs } from './protocol.ts'
+import { TopicOverlap } from './topic-overlap.ts'
+import type { Socket } from './next-socket.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { Platform } from './platform.ts'
 import type { TokenCallback } from './credentials.ts'
@@ -32,7 +37,11 @@ export interface Receiver {
 }
 
 interface Pending {
+  readonly id: number
   text(): string
+  readonly operation: Operation
+  /** While a subscription moves to another socket. */
+  overlap?: TopicOverlap | undefined
   readonly receiver: Receiver
   /** A subscription is sent again after a reconnection or an outage. Other operations might take effect twice. */
   readonly isRenewed: boolean
@@ -53,6 +62,8 @@ interface Pending {
 const reconnectDelayMsMax = 2_000
 
 const resumeDelayMs = 1_000
+/** How long both sockets carry a moving subscription after the new node has confirmed it. */
+const overlapMs = 250
 
 export class Connection {
   status: ClientStatus = 'connecting'
@@ -70,7 +81,11 @@ export class Connection {
   readonly #options: ConnectOptions
   readonly #pending = new Map<number, Pending>()
   readonly #siblings: Connection[] = []
-  #socket: ReturnType<Platform['openSocket']> | undefined
+  /** Of a sibling: its own node, to which it returns, and the connection whose node stands in while that restarts. */
+  #home: { readonly url: URL; readonly main: Connection } | undefined
+  #socket: Socket | undefined
+  #next: NextSocket | undefined
+  #previous: PreviousSocket[] = []
   /** Fires when the node has been silent for too long, or when it is time to reconnect. */
   #timer: Alarm | undefined
   /** The token that the server has for the current socket. */
@@ -135,6 +150,7 @@ export class Connection {
   /** Opens a connection to one node, which shares this one's login and closes with it. */
   openSibling(url: string): Connection {
     const sibling = new Connection([url], this.#options, this.#credentials)
+    sibling.#home = { url: serviceUrl(url), main: this }
     this.#siblings.push(sibling)
     return sibling
   }
@@ -147,13 +163,23 @@ export class Connection {
     if (this.status === 'closed') throw clientClosed()
     const id = ++this.#lastId
     const isResumable = typeof operation === 'function'
-    const first = JSON.stringify({ ...(isResumable ? operation() : operation), id })
+    const initial = isResumable ? operation() : operation
+    const first = JSON.stringify({ ...initial, id })
     const text = (): string => (isResumable ? JSON.stringify({ ...operation(), id }) : first)
     const isRenewed = isResumable || operation.type === 'subscribe'
     if (this.#idlePath !== undefined && !isRenewed) throw needsPage(this.#idlePath)
     const isLogin = !isResumable && operation.type === 'call' && /^(login|register)$/.test(operation.name)
     const caller = isLogin ? undefined : this.#caller
-    const pending: Pending = { text, receiver, isRenewed, isResumable, caller, mayReauthenticate: true }
+    const pending: Pending = {
+      id,
+      text,
+      operation: initial,
+      receiver,
+      isRenewed,
+      isResumable,
+      caller,
+      mayReauthenticate: true,
+    }
     this.#pending.set(id, pending)
     if (this.status === 'open') this.#transmit(pending)
     else this.#awaitConnection(id, pending)
@@ -174,6 +200,7 @@ export class Connection {
   reconnect(): void {
     if (this.status === 'closed' || this.#idlePath !== undefined) return
     this.#forgetCaller()
+    for (const previous of this.#previous) previous.close()
     this.#lost('the login has changed', { keepsNode: true })
     for (const sibling of this.#siblings) sibling.reconnect()
     for (const listener of this.loginListeners) listener()
@@ -202,11 +229,15 @@ export class Connection {
   }
 
   cancel(id: number): void {
-    if (this.#take(id) !== undefined) this.send({ type: 'cancel', id })
+    if (this.#take(id) === undefined) return
+    for (const previous of this.#previous) previous.cancel(id)
+    this.send({ type: 'cancel', id })
   }
 
   send(frame: ClientFrame | SendFrame): void {
-    if (this.status === 'open') this.#socket?.send(JSON.stringify(frame))
+    const previous = 'count' in frame ? this.#previousWith(frame.id) : undefined
+    if (previous !== undefined) previous.socket.send(JSON.stringify(frame))
+    else if (this.status === 'open') this.#socket?.send(JSON.stringify(frame))
   }
 
   close(): void {
@@ -217,6 +248,7 @@ export class Connection {
       const receiver = this.#take(id)
       if (!isRenewed || isResumable) receiver?.fail(clientClosed())
     }
+    for (const previous of this.#previous) previous.close()
     this.#setStatus('closed')
     for (const sibling of this.#siblings) sibling.close()
   }
@@ -229,7 +261,7 @@ export class Connection {
   }
 
   #connect(): void {
-    const socket = this.platform.openSocket(`${this.url.replace(/^http/, 'ws')}${socketPath}`)
+    const socket = this.platform.openSocket(socketUrl(this.url))
     const ifCurrent = (handle: () => void): void => {
       if (this.#socket === socket) handle()
     }
@@ -245,6 +277,13 @@ export class Connection {
       if (refreshing === undefined) opened()
       else refreshing.then(opened, failed)
     })
+    this.#listen(socket)
+  }
+
+  #listen(socket: Socket): void {
+    const ifCurrent = (handle: () => void): void => {
+      if (this.#socket === socket) handle()
+    }
     socket.addEventListener('message', ({ data }) => ifCurrent(() => this.#receive(String(data))))
     socket.addEventListener('error', () => ifCurrent(() => this.#lost('it failed')))
     socket.addEventListener('close', ({ code, reason }) => {
@@ -257,34 +296,140 @@ export class Connection {
   #opened(): void {
     this.#sentToken = undefined
     this.#problem = undefined
-    for (const pending of this.#pending.values()) this.#transmit(pending)
+    for (const pending of this.#pending.values()) if (!this.#isOnPrevious(pending)) this.#transmit(pending)
     this.#expectWithin(3 * heartbeatMs)
     this.#setStatus('open')
   }
 
+  /** Begins or abandons a move to another node, as the latest heartbeat says. */
+  #steer(isLeaving: boolean): void {
+    const home = this.#home
+    const isAway = home !== undefined && this.#urls[0]?.href !== home.url.href
+    const candidates = (): URL[] => {
+      if (home !== undefined) return isLeaving ? [serviceUrl(home.main.url)] : [home.url]
+      return this.#urls.length === 1 ? this.#urls : this.otherUrls.map(serviceUrl)
+    }
+    this.#next?.cancel()
+    this.#next =
+      (isLeaving || isAway) && this.status === 'open'
+        ? new NextSocket(this.platform, candidates, (socket, url) => this.#moveTo(socket, url))
+        : undefined
+  }
+
+  /** Requests finish on the previous socket. Watches and subscriptions start again on the new one. */
+  #moveTo(socket: Socket, url: URL): void {
+    const previous = this.#retire(this.#socket as Socket)
+    for (const pending of this.#pending.values()) {
+      const { id, operation, isSent, isResumable, isRenewed } = pending
+      if (isSent !== true || this.#isOnPrevious(pending)) continue
+      if (isResumable) previous.socket.send(JSON.stringify({ type: 'cancel', id }))
+      else previous.add(id, actorOf(operation))
+      if (isRenewed && !isResumable) pending.overlap ??= new TopicOverlap()
+    }
+    const presences = [...this.#pending.values()].filter(({ operation }) => operation.type === 'presence')
+    const interruption = connectionLost(this.url, 'the client moves to another node')
+    if (this.#home === undefined) this.#index = this.#urls.findIndex(({ href }) => href === url.href)
+    else this.#urls[0] = url
+    this.#socket = socket
+    this.#listen(socket)
+    // The socket may have the token of a cookie that has been replaced by a login.
+    if (!this.#credentials.usesCookies) this.#authenticate()
+    this.#opened()
+    previous.closeIfUnused()
+    for (const { receiver } of presences) receiver.interrupted?.(interruption)
+  }
+
+  #retire(socket: Socket): PreviousSocket {
+    const { url } = this
+    const previous: PreviousSocket = new PreviousSocket(socket, {
+      schedule: (run, delayMs) => this.schedule(run, delayMs),
+      resend: (id) => {
+        const pending = this.#pending.get(id)
+        if (pending === undefined || pending.isRenewed) return this.#endOverlap(pending)
+        if (this.status === 'open') this.#transmit(pending)
+        else this.#awaitConnection(id, pending)
+      },
+      frameOf: (id) => {
+        const pending = this.#pending.get(id)
+        return pending && this.#frameOf(pending)
+      },
+      receive: (frame) => {
+        const pending = this.#pending.get(frame.id)
+        if (pending?.isRenewed !== true) this.#dispatch(frame)
+        else if (frame.type === 'error') this.#endOverlap(pending)
+        else if (frame.type === 'data') {
+          pending.overlap?.fromPrevious(frame)
+          pending.receiver.receive(frame)
+        }
+      },
+      closed: (lost) => {
+        this.#previous = this.#previous.filter((one) => one !== previous)
+        for (const pending of lost.flatMap((id) => this.#pending.get(id) ?? []))
+          if (pending.isRenewed) this.#endOverlap(pending)
+          else this.#take(pending.id)?.fail(connectionLost(url, 'its node has stopped'))
+      },
+    })
+    this.#previous.push(previous)
+    return previous
+  }
+
+  #endOverlap(pending: Pending | undefined): void {
+    const overlap = pending?.overlap
+    if (pending === undefined || overlap === undefined) return
+    for (const frame of overlap.previousEnded()) pending.receiver.receive(frame)
+    // Later messages may equal earlier ones without being repeats.
+    this.schedule(() => (pending.overlap = undefined), overlapMs)
+  }
+
+  #previousWith(id: number): PreviousSocket | undefined {
+    return this.#previous.find((previous) => previous.has(id))
+  }
+
+  #isOnPrevious({ id, isRenewed }: Pending): boolean {
+    return !isRenewed && this.#previousWith(id) !== undefined
+  }
+
   #authenticate(): void {
     this.#sentToken = this.#credentials.token
-    if (this.#socket?.readyState === WebSocket.OPEN)
-      this.#socket.send(JSON.stringify({ type: 'auth', token: this.#sentToken }))
+    for (const socket of [this.#socket, ...this.#previous.map((previous) => previous.socket)])
+      if (socket?.readyState === WebSocket.OPEN)
+        socket.send(JSON.stringify({ type: 'auth', token: this.#sentToken }))
   }
 
   #transmit(pending: Pending): void {
     if (this.#sentToken !== this.#credentials.token) this.#authenticate()
     pending.timer?.cancel()
+    const actor = this.#previous.length === 0 ? undefined : actorOf(pending.operation)
+    if (actor !== undefined && this.#previous.some((previous) => previous.holds(pending.id, actor)))
+      pending.isSent = false
+    else this.#socket?.send(this.#frameOf(pending))
+  }
+
+  /** Marks the operation as sent. */
+  #frameOf(pending: Pending): string {
     pending.isSent = true
     pending.token = this.#sentToken
     // A topic's messages are the same for all callers.
     const as = pending.isRenewed && !pending.isResumable ? undefined : pending.caller
-    this.#socket?.send(`${pending.text().slice(0, -1)},"as":${JSON.stringify(as ?? null)}}`)
+    return `${pending.text().slice(0, -1)},"as":${JSON.stringify(as ?? null)}}`
   }
 
   #receive(text: string): void {
     const frame = JSON.parse(text) as ServerFrame
     this.#failures = 0
     if (this.status === 'open') this.#expectWithin(3 * heartbeatMs)
-    if (frame.type === 'heartbeat') return this.#discover(frame.nodes ?? [])
+    if (frame.type !== 'heartbeat') return this.#dispatch(frame)
+    this.#discover(frame.nodes ?? [])
+    if (frame.started === undefined) this.#steer(frame.isLeaving === true)
+    else this.#lost('the node has sent its clients away', { started: frame.started })
+  }
+
+  #dispatch(frame: ServerFrame & { readonly id: number }): void {
     const pending = this.#pending.get(frame.id)
     if (pending === undefined) return
+    if (frame.type === 'data' && pending.overlap?.fromCurrent(frame) === false) return
+    if (frame.type === 'subscribed' && pending.overlap !== undefined)
+      this.schedule(() => this.#previousWith(frame.id)?.cancel(frame.id), overlapMs)
     if (frame.type === 'caller') return this.#identified(frame.id, pending, frame.caller ?? undefined)
     if (frame.type === 'error') return void this.#refused(frame.id, pending, Fault.from(frame.error))
     if (frame.type === 'result') this.#take(frame.id)
@@ -348,31 +493,43 @@ export class Connection {
     this.#timer = this.schedule(() => this.#lost(`no heartbeat for ${ms} ms`), ms)
   }
 
-  #lost(reason: string, { keepsNode = false }: { readonly keepsNode?: boolean } = {}): void {
-    const fault = new Fault('connection-lost', `The connection to ${this.url} was lost: ${reason}`, {
-      hint: 'The request may have taken effect. Retry it if that is safe, or use an idempotency key.',
-      outcome: 'unknown',
-    })
+  /** @param started if the node has said so, the only operations that it has started; the others are sent again */
+  #lost(
+    reason: string,
+    {
+      keepsNode = false,
+      started,
+    }: { readonly keepsNode?: boolean; readonly started?: readonly number[] } = {},
+  ): void {
+    const fault = connectionLost(this.url, reason)
     const cause = this.status === 'open' ? fault : unreachable(this.url, this.#problem)
     // A request that was refused for its login waits for the socket that replaces this one.
-    const ended = [...this.#pending].filter(
+    const own = [...this.#pending].filter(([, pending]) => !this.#isOnPrevious(pending))
+    const ended = own.filter(
       ([, { isRenewed, isSent }]) => isRenewed || (keepsNode ? isSent === true : this.status === 'open'),
     )
     this.#dropSocket()
     if (!keepsNode) this.#index++
+    // A sibling's unstarted requests cannot wait for its own node to return.
+    if (this.#home !== undefined && (started !== undefined || this.#urls[0]?.href !== this.#home.url.href))
+      this.#urls[0] = serviceUrl(this.#home.main.url)
     const rounds = Math.floor(this.#failures++ / this.#urls.length)
     const delayMs = Math.min(reconnectDelayMsMax, 100 * 2 ** rounds) * (0.5 + this.platform.random() / 2)
     this.#timer = this.schedule(() => this.#connect(), delayMs)
     this.#setStatus('connecting')
-    for (const [id, { isRenewed, receiver }] of ended)
-      if (!isRenewed) this.#take(id)?.fail(fault)
-      else if (this.#pending.has(id)) receiver.interrupted?.(cause)
+    for (const [id, pending] of ended) {
+      if (!this.#pending.has(id)) continue
+      if (pending.isRenewed) pending.receiver.interrupted?.(cause)
+      else if (started?.includes(id) === false) this.#awaitConnection(id, pending)
+      else this.#take(id)?.fail(fault)
+    }
   }
 
   #dropSocket(code?: number): void {
     const socket = this.#socket
     this.#socket = undefined
     this.#timer?.cancel()
+    this.#next?.cancel()
     socket?.close(code)
   }
 
@@ -381,6 +538,18 @@ export class Connection {
     this.status = status
     for (const listener of this.listeners) listener(status)
   }
+}
+
+function actorOf(operation: Operation): string | undefined {
+  const isMessage = operation.type === 'ask' || operation.type === 'tell' || operation.type === 'ask-stream'
+  return isMessage ? pathOf(operation.input) : undefined
+}
+
+function connectionLost(url: string, reason: string): Fault {
+  return new Fault('connection-lost', `The connection to ${url} was lost: ${reason}`, {
+    hint: 'The request may have taken effect. Retry it if that is safe, or use an idempotency key.',
+    outcome: 'unknown',
+  })
 }
 
 function isPath(url: string): boolean {

@@ -1,10 +1,9 @@
 // Chooses the connection for each message: the owner's, unless the message could overtake an earlier one.
-import { entityPath } from '../../runtime/entity-key.ts'
-import { isPath } from '../../runtime/path.ts'
+import { pathOf } from './message-path.ts'
 import { OwnerFinder } from './owner-finder.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import type { Connection, Receiver } from './connection.ts'
-import type { MessageOperation, MessageRequest } from './protocol.ts'
+import type { MessageOperation } from './protocol.ts'
 
 /** Bounds the memory of a client that only tells. */
 const pinsPerBucketMax = 64
@@ -78,16 +77,5 @@ export class MessageRouter {
         for (const [path, pin] of bucket.pins) if (pin.connection === connection) bucket.pins.delete(path)
       })
     })
-  }
-}
-
-/** The path that the server will use. It refuses an invalid one. */
-function pathOf({ path, key }: MessageRequest): string {
-  const [name = '', segment] = path.split('/')
-  try {
-    if (key !== undefined) return entityPath({ name: path }, key)
-    return isPath(path) ? path : entityPath({ name }, segment)
-  } catch {
-    return path
   }
 }

@@ -3,6 +3,8 @@ import type { FaultRecord } from '../../runtime/fault.ts'
 import type { Patch } from '../live/json-diff.ts'
 
 export const socketPath = '/api/v1/ws'
+/** Marks the socket of a client that is leaving another node. A node that is stopping or unhealthy refuses it. */
+export const movingQuery = 'moving'
 /** Stream records that the server sends ahead of the client's acknowledgements. */
 export const streamWindow = 64
 /** Patches that the server sends ahead of the acknowledgements. After that it skips changes, and then sends a snapshot. */
@@ -75,6 +77,8 @@ export type ClientFrame =
       readonly acks?: boolean
     })
   | { readonly type: 'auth'; readonly token: string | undefined }
+  /** The client has another socket now, and uses this one only to finish its requests in order. */
+  | { readonly type: 'moved' }
   | { readonly type: 'update'; readonly id: number; readonly value: unknown }
   | { readonly type: 'cancel'; readonly id: number }
   | { readonly type: 'ack'; readonly id: number; readonly count: number }
@@ -84,7 +88,14 @@ export type SendFrame = readonly [id: number, message: string, payload?: unknown
 
 /** An operation ends with exactly one `result` or `error`, unless the client cancels it. */
 export type ServerFrame =
-  | { readonly type: 'heartbeat'; readonly nodes?: readonly string[] | undefined }
+  | {
+      readonly type: 'heartbeat'
+      readonly nodes?: readonly string[] | undefined
+      /** The client should move to another node. This one keeps serving meanwhile. */
+      readonly isLeaving?: true | undefined
+      /** The socket closes now. Any unanswered operation that is not listed has not started, and may be sent again. */
+      readonly started?: readonly number[]
+    }
   | {
       readonly type: 'result' | 'data' | 'subscribed'
       readonly id: number

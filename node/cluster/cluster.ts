@@ -29,6 +29,8 @@ import { openShardHandoff } from './roots/open-shard-handoff.ts'
 import type { ShardHandoff } from './roots/shard-handoff.ts'
 import { MemberLifecycle } from './membership/member-lifecycle.ts'
 import { StaleLeases } from './membership/stale-leases.ts'
+import { CodeCatalogs } from './releases/code-catalogs.ts'
+import { HandlerSearch } from './releases/handler-search.ts'
 import { SelfDrain } from './membership/self-drain.ts'
 import { SelfCheck } from './membership/self-check.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -67,6 +69,10 @@ export class Cluster {
   readonly #voters: VoterManager
   /** @internal */
   readonly selfDrain: SelfDrain
+  /** @internal */
+  readonly catalogs: CodeCatalogs
+  /** @internal */
+  readonly handlerSearch: HandlerSearch
   /** Migration of roots between nodes. @internal */
   readonly moves: NodeMoves
   #tick: Alarm | undefined = undefined
@@ -140,6 +146,8 @@ export class Cluster {
     )
     this.#voters = new VoterManager({ clock, facts, council: () => councilClient.council })
     this.selfDrain = new SelfDrain(this, deps)
+    this.catalogs = new CodeCatalogs(this, deps)
+    this.handlerSearch = new HandlerSearch(this, deps)
     this.#watchChanges(deps)
     this.mirrors = openMirrors(this, {
       ...deps,
@@ -247,6 +255,12 @@ export class Cluster {
   /** @internal */
   get monitorDriver(): MonitorDriver | undefined {
     return this.#lifecycle.monitorDriver
+  }
+
+  /** False if this node knows that its clients would be no better off at another. @internal */
+  get othersMayServe(): boolean {
+    const hasOthers = [...this.facts.members()].some(({ name }) => name !== this.#deps.name)
+    return hasOthers && this.monitorDriver?.failureMonitor.isMajorityFrozen !== true
   }
 
   /** Number of roots that failed over to this node and have not started yet. @internal */
@@ -480,6 +494,7 @@ export class Cluster {
   #poll(): void {
     const { clock } = this.#deps
     this.#voters.reconcile()
+    void this.handlerSearch.reviewPins()
     this.peerNetwork.sendLeaderHints()
     this.#links.expireCalls(this.mayAct)
     this.#tick = clock.alarm(nextTickMs(clock.now(), votersEveryMs), () => this.#poll())

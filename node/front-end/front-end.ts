@@ -4,9 +4,11 @@ import { extname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Fault } from '../../runtime/fault.ts'
 import { appInvalid } from '../modules/loadable-app.ts'
+import { OtherBuilds } from './other-builds.ts'
 import { findFile, sendFile } from './static-files.ts'
 import type { IncomingMessage } from 'node:http'
 import type { FastifyReply } from 'fastify'
+import type { AppContext } from '../apps/app-context.ts'
 import type { AppWeb } from '../apps/app.ts'
 import type { RunningApp } from '../apps/apps.ts'
 
@@ -17,6 +19,8 @@ export interface FrontEndDeps {
   /** The other origins that the page may connect to. */
   origins(): readonly string[]
   readonly vitePort: number | undefined
+  /** In a cluster, the app through which nodes exchange their builds. */
+  readonly sharing?: AppContext | undefined
 }
 
 type Directives = Record<string, readonly string[]>
@@ -41,7 +45,7 @@ export function policyDirectives(origins: readonly string[]): Directives {
 /** Undefined if no app declares `web`. @throws {Fault} `app-invalid` */
 export async function openFrontEnd(
   apps: readonly RunningApp[],
-  { origins, vitePort }: FrontEndDeps,
+  { origins, vitePort, sharing }: FrontEndDeps,
 ): Promise<FrontEnd | undefined> {
   const [owner, second] = apps.filter(({ spec }) => spec.web !== undefined)
   if (owner?.spec.web === undefined) return undefined
@@ -59,6 +63,8 @@ export async function openFrontEnd(
   )
   if (vitePort === undefined && (await findFile(root, '/')) === undefined)
     owner.context.log.warn(`${unbuilt.message} in ${root}. ${unbuilt.hint}`)
+  const others = sharing && new OtherBuilds(sharing, root)
+  await others?.exchange()
 
   return async (reply) => {
     const { method, url, headers } = reply.request
@@ -79,7 +85,10 @@ export async function openFrontEnd(
     // A navigation to a path without a file belongs to the page's own router.
     const isNavigation =
       path === '/' || (headers.accept?.includes('text/html') === true && extname(path) !== '.html')
-    const file = (await findFile(root, path)) ?? (isNavigation ? await findFile(root, '/') : undefined)
+    const file =
+      (await findFile(root, path)) ??
+      others?.find(path) ??
+      (isNavigation ? await findFile(root, '/') : undefined)
     if (file === undefined && isNavigation) throw unbuilt
     if (file !== undefined) await sendFile(reply, file)
     return file !== undefined

@@ -57,6 +57,8 @@ export class MainServices implements NodeServices {
       }
       case 'move':
         return await node.move(request, request.to)
+      case 'seek-handler':
+        return (await node.cluster?.handlerSearch.seek(request)) ?? false
       case 'admin':
         return await this.#admin(request.method, request.args)
       case 'query':

@@ -17,6 +17,7 @@ import type { Caller } from '../commands/access.ts'
 import type { Subject } from './live/delivery-guard.ts'
 import type { Node } from '../node.ts'
 import type { AcceptedMessage } from './client-message.ts'
+import type { OtherReleases } from './other-releases.ts'
 import type { JsonObject } from './json.ts'
 
 /** The longest timeout of an ask. A stream without a timeout ends with its client or its actor. */
@@ -26,6 +27,7 @@ const neverAborted = new AbortController().signal
 type SentMessage = Pick<AcceptedMessage, 'path' | 'message' | 'payload'>
 
 export class ActorGateway {
+  otherReleases: OtherReleases | undefined
   readonly #node: Node
 
   constructor(node: Node) {
@@ -43,6 +45,12 @@ export class ActorGateway {
     const request = readMessage(body)
     const { path, message, payload } = request
     if (action === 'tell') refuseKey(request, 'a tell')
+    const lacking = this.otherReleases && this.#knownDefinition(path)
+    if (
+      lacking?.understands(message) === false &&
+      (await this.otherReleases?.check(lacking.name, message, { action, body, caller })) === true
+    )
+      return acceptedFrom(caller.id, request, runtime.host)
     const isExposed = caller.kind !== 'system' && (await this.#decide(action, request, caller)).length > 0
     // A tell has no reply that could carry the receiver's refusal, so it is also checked here.
     if (action === 'tell') {

@@ -6,6 +6,8 @@ import type { ActorGateway } from './actor-gateway.ts'
 import type { Authenticator } from './authenticator.ts'
 import type { HttpOptions } from './http-options.ts'
 import type { LiveGateway } from './live/live-gateway.ts'
+import type { ClientRelease } from './client-release.ts'
+import type { OtherReleases } from './other-releases.ts'
 import type { Listener } from './listener.ts'
 import type { RequestGuard, RequestSource } from './request-guard.ts'
 
@@ -18,6 +20,10 @@ export interface HttpContext {
   readonly authenticator: Authenticator
   readonly gateway: ActorGateway
   readonly live: LiveGateway
+  /** Absent in a simulation. */
+  readonly clients?: ClientRelease
+  /** Absent without a cluster. */
+  readonly otherReleases?: OtherReleases | undefined
   /** The URLs of the other nodes, if this one serves a front end that may connect to them. */
   readonly nodeUrls?: (() => readonly string[]) | undefined
   readonly cookieName: string

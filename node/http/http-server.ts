@@ -19,6 +19,8 @@ import { mount } from './mount/mount.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
 import { RequestGuard } from './request-guard.ts'
 import { addSessionRoutes } from './routes/session-routes.ts'
+import { OtherReleases } from './other-releases.ts'
+import { Peers } from '../apps/toolkit/peers.ts'
 import { SocketServer } from './socket-server.ts'
 import { countRoutes } from './routes/counted-routes.ts'
 import type { Server } from 'node:net'
@@ -30,7 +32,7 @@ import type { Mount, MountOptions } from './mount/mount-options.ts'
 
 export type HttpDeps = Pick<
   HttpContext,
-  'node' | 'options' | 'version' | 'listener' | 'authenticator' | 'nodeUrls'
+  'node' | 'options' | 'version' | 'listener' | 'authenticator' | 'nodeUrls' | 'clients'
 > & {
   /** The other origins whose pages may call the API. */
   readonly origins: () => readonly string[]
@@ -89,8 +91,18 @@ function createContext(http: FastifyInstance, deps: HttpDeps): HttpContext {
   const gateway = new ActorGateway(node)
   // Browsers share cookies between ports. Nodes of one cluster should; unrelated services should not.
   const cookieName = `troupe_${node.cluster?.id.replaceAll(/\W/g, '').slice(-12) ?? new URL(listener.url).port}`
-  return {
+  gateway.otherReleases =
+    node.cluster &&
+    new OtherReleases({
+      node,
+      peers: new Peers(node, '$gateway', listener.streamsEnding),
+      counts: listener.counts,
+      check: ({ action, body, caller }) => gateway.accept(action, body, caller),
+      report: (error, caller) => context.report(error, caller),
+    })
+  const context: HttpContext = {
     ...deps,
+    otherReleases: gateway.otherReleases,
     guard,
     cookieName,
     gateway,
@@ -105,6 +117,7 @@ function createContext(http: FastifyInstance, deps: HttpDeps): HttpContext {
     },
     report: faultReporter(deps),
   }
+  return context
 }
 
 async function addCors(http: FastifyInstance, { node, origins, frontEnd }: HttpDeps): Promise<void> {

@@ -2,22 +2,28 @@
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
-import { isIP } from 'node:net'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { isIP, Server as NetServer } from 'node:net'
+import { setImmediate as nextLoopTurn, setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../runtime/fault.ts'
 import { tunnelPath } from '../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import { serviceUnavailable } from './fault-status.ts'
 import { headersMsMax, keepAliveMs, listenAddress } from './http-options.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
+import { RequestQueue } from './request-queue.ts'
 import { addressOf } from './request-guard.ts'
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http'
-import type { AddressInfo, Server as NetServer } from 'node:net'
+import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TunnelUpgrade } from '../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import type { HttpOptions } from './http-options.ts'
 
 /** How long a shutdown waits for requests in progress. */
 export const requestDrainMsMax = 10_000
+
+/** Time for the request on a connection that was accepted just before the port closed. */
+const lastRequestsMs = 100
+const readinessPaths: ReadonlySet<string | undefined> = new Set(['/readyz', '/health'])
+const unqueuedPaths: ReadonlySet<string | undefined> = new Set([...readinessPaths, '/livez', '/metrics'])
 
 const serverOptions = {
   keepAliveTimeout: keepAliveMs,
@@ -37,9 +43,15 @@ export class Listener {
   readonly server: Server
   /** HTTP requests and WebSocket calls in progress, and completed requests by the first digit of their status. */
   readonly counts: { active: number; readonly completed: number[] } = { active: 0, completed: [] }
+  /** Apps' streams over WebSockets, which a stop with a deadline waits for. */
+  socketStreams = 0
+  readonly queue: RequestQueue | undefined = new RequestQueue()
   readonly #options: HttpOptions
   readonly #forwardedFrom: AddressInfo | undefined
   readonly #stopping = new AbortController()
+  readonly #streamsEnding = new AbortController()
+  /** Set once the node is leaving. It outlasts the port. */
+  #lastAddress: AddressInfo | undefined
   #handler: RequestListener | undefined
   #upgrades: UpgradeListener | undefined
   #tunnels: ((upgrade: TunnelUpgrade) => void) | undefined
@@ -65,14 +77,14 @@ export class Listener {
   /** The URL, unless a proxy or a wildcard address hides how other machines reach this node. */
   get publicUrl(): string | undefined {
     const { behindProxy, tlsCert, allowedHosts = [] } = this.#options
-    const isWildcard = ['0.0.0.0', '::'].includes((this.server.address() as AddressInfo).address)
+    const isWildcard = ['0.0.0.0', '::'].includes(this.#address.address)
     const isNamed = tlsCert !== undefined && allowedHosts.length > 0
     return behindProxy === true || (isWildcard && !isNamed) ? undefined : this.url
   }
 
   /** A wildcard address is shown as loopback. With TLS the first allowed host is used, which the certificate names. */
   get url(): string {
-    const { address, port } = this.#forwardedFrom ?? (this.server.address() as AddressInfo)
+    const { address, port } = this.#forwardedFrom ?? this.#address
     const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[address] ?? address
     const literal = host.includes(':') ? `[${host}]` : host
     const { tlsCert, allowedHosts = [] } = this.#options
@@ -84,6 +96,15 @@ export class Listener {
   /** Aborts when the shutdown begins. */
   get stopping(): AbortSignal {
     return this.#stopping.signal
+  }
+
+  /** Aborts when the apps' streams must end: with `stopping`, or at the stop's deadline if it has one. */
+  get streamsEnding(): AbortSignal {
+    return this.#streamsEnding.signal
+  }
+
+  get #address(): AddressInfo {
+    return this.#lastAddress ?? (this.server.address() as AddressInfo)
   }
 
   serve(handler: RequestListener): void {
@@ -99,13 +120,35 @@ export class Listener {
     this.#tunnels = accept
   }
 
-  /** Refuses new requests and waits for those in progress. Returns how many did not finish in time. */
-  async drain(): Promise<number> {
+  /** Fails the readiness probe and ends each connection after its next response, but keeps serving. */
+  beginLeaving(): void {
+    this.#lastAddress = this.#address
+  }
+
+  /** Closes the port. A proxy sends any request elsewhere after a refused connection, but no POST after a 503. */
+  async stopAccepting(): Promise<void> {
+    // The system resets connections that are not accepted yet, and there are fewest just after the loop has polled.
+    await nextLoopTurn()
+    // The HTTP server's own method would also close the connections whose request is on its way.
+    NetServer.prototype.close.call(this.server)
+    await sleep(lastRequestsMs)
+    this.server.closeIdleConnections()
+  }
+
+  /**
+   * Refuses new requests and waits for those in progress. Returns how many did not finish in time.
+   * @param timeoutMs with it, the apps' streams may finish too
+   */
+  async drain(timeoutMs?: number): Promise<number> {
+    const fault = serviceUnavailable('stopping')
+    const unfinished = (): number => this.counts.active + (timeoutMs === undefined ? 0 : this.socketStreams)
     this.#handler = undefined
-    this.#stopping.abort(serviceUnavailable('stopping'))
-    const deadlineMs = performance.now() + requestDrainMsMax
-    while (this.counts.active > 0 && performance.now() < deadlineMs) await sleep(10)
-    return this.counts.active
+    this.#stopping.abort(fault)
+    if (timeoutMs === undefined) this.#streamsEnding.abort(fault)
+    const deadlineMs = performance.now() + (timeoutMs ?? requestDrainMsMax)
+    while (unfinished() > 0 && performance.now() < deadlineMs) await sleep(10)
+    this.#streamsEnding.abort(fault)
+    return unfinished()
   }
 
   close(): void {
@@ -129,19 +172,13 @@ export class Listener {
       response.once('socket', () => queueMicrotask(() => this.handle(request, response)))
       return
     }
-    if (this.#handler === undefined) {
-      const status = this.stopping.aborted ? 'stopping' : 'starting'
-      const isLiveness = request.url === '/livez'
-      const body = JSON.stringify(
-        isLiveness ? { status: 'ok' } : { status, error: serviceUnavailable(status) },
-      )
-      response.writeHead(isLiveness ? 200 : 503, {
-        'content-length': Buffer.byteLength(body),
-        'content-type': 'application/json',
-        'retry-after': '1',
-        connection: 'close',
-      })
-      response.end(body)
+    const handler = this.#handler
+    const isLeaving = this.#lastAddress !== undefined
+    if (handler === undefined || isLeaving) response.setHeader('connection', 'close')
+    if (handler === undefined || (isLeaving && readinessPaths.has(request.url))) {
+      const status = isLeaving || this.stopping.aborted ? 'stopping' : 'starting'
+      if (request.url === '/livez') respond(response, 200, { status: 'ok' })
+      else respond(response, 503, { status, error: serviceUnavailable(status) })
       return
     }
     const { counts } = this
@@ -150,9 +187,28 @@ export class Listener {
       const digit = Math.floor(response.statusCode / 100)
       counts.active--
       counts.completed[digit] = (counts.completed[digit] ?? 0) + 1
+      // A request from before the stop has left its connection open.
+      if (this.stopping.aborted && !this.server.listening) this.server.closeIdleConnections()
     })
-    this.#handler(request, response)
+    let turn: Promise<void> | undefined
+    try {
+      if (!unqueuedPaths.has(request.url)) turn = this.queue?.admit(false)
+    } catch (error) {
+      return respond(response, 503, { error })
+    }
+    if (turn === undefined) handler(request, response)
+    else void turn.then(() => response.destroyed || handler(request, response))
   }
+}
+
+function respond(response: ServerResponse, status: number, content: object): void {
+  const body = JSON.stringify(content)
+  response.writeHead(status, {
+    'content-length': Buffer.byteLength(body),
+    'content-type': 'application/json',
+    'retry-after': '1',
+  })
+  response.end(body)
 }
 
 async function serverFor({ tlsCert, tlsKey }: HttpOptions): Promise<Server> {

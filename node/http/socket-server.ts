@@ -3,8 +3,8 @@ import { STATUS_CODES } from 'node:http'
 import { WebSocketServer } from 'ws'
 import { Fault } from '../../runtime/fault.ts'
 import { logOf } from '../apps/apps.ts'
-import { heartbeatMs, socketPath } from '../client/protocol.ts'
-import { requestInvalid, statusOf } from './fault-status.ts'
+import { heartbeatMs, movingQuery, socketPath } from '../client/protocol.ts'
+import { requestInvalid, serviceUnavailable, statusOf } from './fault-status.ts'
 import { limitFrames, limitValues } from './frame-limits.ts'
 import { bodyBytesMaxDefault } from './http-options.ts'
 import { socketBufferBytesMax, SocketSession } from './socket-session.ts'
@@ -63,7 +63,11 @@ export class SocketServer {
     guard.checkSource(request)
     const url = URL.parse(request.url ?? '', listener.url)
     if (url === null) throw requestInvalid('its URL is malformed')
+    const { clients } = this.#context
+    if (clients?.isStopping === true) throw serviceUnavailable('stopping')
     if (url.pathname === socketPath) {
+      if (url.searchParams.has(movingQuery) && clients?.welcomesMoves === false)
+        throw serviceUnavailable('not ready')
       guard.checkRate(await authenticator.authenticate(tokenOf(request), request), request)
       return (socket) => this.#openApi(socket, request)
     }
@@ -91,10 +95,11 @@ export class SocketServer {
     session.listen()
     limitFrames(socket, request.socket, () => session.isAnonymous())
     // Browsers cannot see pings, so the API also sends a frame.
-    const { nodeUrls } = this.#context
-    const beat = (): void => session.send({ type: 'heartbeat', nodes: nodeUrls?.() })
-    this.#monitor(socket, beat)
-    if (nodeUrls !== undefined) beat()
+    const { nodeUrls, clients } = this.#context
+    this.#monitor(socket, () => session.beat())
+    if (nodeUrls !== undefined) session.beat()
+    clients?.sessions.add(session)
+    socket.on('close', () => clients?.sessions.delete(session))
   }
 
   #monitor(socket: WebSocket, onHeartbeat?: () => void): void {

@@ -6,10 +6,12 @@ import { cancelledFault } from '../../runtime/scheduling/timeout.ts'
 import { renderOutput } from '../commands/description.ts'
 import { streamWindow, watchWindow } from '../client/protocol.ts'
 import { askAccepted, readName, receiverOf } from './client-message.ts'
-import { requestInvalid } from './fault-status.ts'
+import { requestInvalid, serviceUnavailable } from './fault-status.ts'
 import { asObject, checkDepth, checkNumbers, parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
 import { queryFor } from './query-gateway.ts'
+import { isForUsers } from './client-release.ts'
+import type { ReleasedSession } from './client-release.ts'
 import { pump } from './pump.ts'
 import { Reservation, ValueCounter, requestsFull, smallRequestBytes } from './request-memory.ts'
 import { encodeReply, readCodec } from './value-codec.ts'
@@ -45,6 +47,8 @@ interface OpenOperation {
   /** The caller whom the client expects. */
   readonly as: unknown
   readonly controller: Cancellation
+  /** A stop waits for requests and, if it has a deadline, for apps' streams. All else ends with the socket. */
+  awaited: 'request' | 'stream' | undefined
   /** Set once the token has been checked. */
   caller?: Caller
   /** Stream records or patches that may be sent before the next acknowledgement. */
@@ -65,7 +69,10 @@ interface OpenOperation {
   codec?: Codec | undefined
 }
 
-export class SocketSession {
+export class SocketSession implements ReleasedSession {
+  hasAppTraffic = false
+  /** `leaving`: the client is asked to move · `moved`: it only finishes its requests here. */
+  #phase: 'serving' | 'leaving' | 'moved' | 'disconnected' = 'serving'
   readonly #socket: WebSocket
   readonly #request: IncomingMessage
   readonly #context: HttpContext
@@ -91,6 +98,7 @@ export class SocketSession {
 
   listen(): void {
     this.#socket.on('message', (data: Buffer) => {
+      if (this.#phase === 'disconnected') return
       try {
         const values = new ValueCounter()
         // The memory of a small request is not counted.
@@ -106,10 +114,37 @@ export class SocketSession {
     })
     this.#socket.on('close', (code) => {
       // The client has been closed, or its page has been left.
-      const hasLeft = (code === 1000 || code === 1001) && !this.#context.listener.stopping.aborted
+      const hasLeft =
+        (code === 1000 || code === 1001) &&
+        this.#phase === 'serving' &&
+        !this.#context.listener.stopping.aborted
       if (hasLeft) for (const seat of this.#seats.values()) seat.leave('left')
       for (const { controller } of this.#operations.values()) controller.abort(cancelledFault())
     })
+  }
+
+  get isIdle(): boolean {
+    return this.#operations.values().every(({ awaited }) => awaited === undefined)
+  }
+
+  beat(): void {
+    this.send({
+      type: 'heartbeat',
+      nodes: this.#context.nodeUrls?.(),
+      isLeaving: this.#phase === 'leaving' || undefined,
+    })
+  }
+
+  setLeaving(isLeaving: boolean): void {
+    if (this.#phase !== (isLeaving ? 'serving' : 'leaving')) return
+    this.#phase = isLeaving ? 'leaving' : 'serving'
+    this.beat()
+  }
+
+  disconnect(reason: string): void {
+    this.#phase = 'disconnected'
+    this.send({ type: 'heartbeat', started: [...this.#operations.keys()] })
+    this.#socket.close(1013, reason)
   }
 
   async isAnonymous(): Promise<boolean> {
@@ -137,6 +172,7 @@ export class SocketSession {
 
   #receive(frame: JsonObject, size: FrameSize): void {
     const { type, id, token, count } = frame
+    if (type === 'moved') return void (this.#phase = 'moved')
     if (type === 'auth') {
       this.#token = typeof token === 'string' ? token : undefined
       return void this.#endForeign([...this.#operations.values()])
@@ -144,7 +180,7 @@ export class SocketSession {
     if (typeof id !== 'number' || !Number.isSafeInteger(id)) throw requestInvalid('"id" must be an integer')
     const open = this.#operations.get(id)
     if (type === 'cancel') {
-      this.#seats.get(id)?.leave('left')
+      if (this.#phase !== 'moved') this.#seats.get(id)?.leave('left')
       open?.controller.abort(cancelledFault())
     } else if (type === 'update') {
       if (open !== undefined) update(open, frame['value'])
@@ -158,7 +194,10 @@ export class SocketSession {
 
   async #serve(id: number, frame: JsonObject, { bytes, values }: FrameSize): Promise<void> {
     const { listener } = this.#context
+    const { type } = frame
+    const isAwaited = type === 'call' || type === 'ask' || type === 'tell' || type === 'query'
     const operation: OpenOperation = {
+      awaited: isAwaited ? 'request' : undefined,
       id,
       token: this.#token,
       as: frame['as'],
@@ -166,15 +205,19 @@ export class SocketSession {
       controller: new Cancellation(),
       credit: streamWindow,
     }
-    // A shutdown waits for single requests. Streams and subscriptions end with the socket.
-    const isAwaited = frame['type'] === 'call' || frame['type'] === 'ask' || frame['type'] === 'tell'
+    if (type !== 'call' && type !== 'stream') this.hasAppTraffic = true
     this.#operations.set(id, operation)
     if (isAwaited) listener.counts.active++
     const memory = new Reservation()
     try {
-      if (isAwaited) listener.stopping.throwIfAborted()
+      if (isAwaited) this.#refuseIfStopping()
+      if (type === 'ask-stream') this.#awaitStream(operation)
       if (this.#operations.size > socketOperationsMax) throw operationsFull()
       if (!memory.resize(bytes, values, this.#token === undefined && this.#wasAnonymous)) throw requestsFull()
+      const turn = listener.queue?.admit(type === 'call')
+      if (turn !== undefined) await turn
+      // A tell must not be lost because its client has closed the socket right after sending it.
+      if (turn !== undefined && !isAwaited) operation.controller.signal.throwIfAborted()
       const value = await this.#run(operation, frame)
       this.send({ type: 'result', id, value, codec: operation.codec })
     } catch (error) {
@@ -189,7 +232,26 @@ export class SocketSession {
       this.#operations.delete(id)
       this.#seats.delete(id)
       if (isAwaited) listener.counts.active--
+      if (operation.awaited === 'stream') listener.socketStreams--
     }
+  }
+
+  #refuseIfStopping(): void {
+    const { listener, clients } = this.#context
+    if (listener.stopping.aborted && this.#phase !== 'moved' && clients?.servesStragglers !== true)
+      listener.stopping.throwIfAborted()
+  }
+
+  #awaitStream(operation: OpenOperation): void {
+    this.#refuseIfStopping()
+    operation.awaited = 'stream'
+    this.#context.listener.socketStreams++
+  }
+
+  /** A stream or a watch cannot be forwarded, so its client moves, and a watch starts again there by itself. */
+  #redirectToOtherRelease(name: string): never {
+    this.setLeaving(true)
+    throw serviceUnavailable(`running a release without "${name}"`)
   }
 
   #run(operation: OpenOperation, frame: JsonObject): Promise<unknown> {
@@ -244,10 +306,19 @@ export class SocketSession {
   ): Promise<unknown> {
     const { runner } = this.#context.node.apps
     const caller = this.#context.guard.withAddress(await this.#admit(operation), this.#request)
+    const idempotencyKey = key === undefined ? undefined : readName('idempotencyKey', key)
+    const elsewhere = await this.#context.otherReleases?.findCommand(readName('name', name))
+    if (elsewhere !== undefined && render !== true) {
+      if (type !== 'call') this.#redirectToOtherRelease(readName('name', name))
+      return JSON.parse(await elsewhere({ body: input, caller, idempotencyKey }, operation.controller.signal))
+    }
     const command = await runner.find(readName('name', name))
+    if (isForUsers(command)) {
+      this.hasAppTraffic ||= runner.added.includes(command)
+      if (type === 'stream') this.#awaitStream(operation)
+    }
     const progress = (done: number, all: number): void =>
       this.send({ type: 'progress', id: operation.id, done, all })
-    const idempotencyKey = key === undefined ? undefined : readName('idempotencyKey', key)
     const options = { caller, progress, idempotencyKey, signal: operation.controller.signal }
     const shown = (data: unknown): unknown => (render === true ? renderOutput(command, data) : data)
     if (type === 'call') return shown(await runner.call(command, input, options))
@@ -317,6 +388,9 @@ export class SocketSession {
   async #serveLive(operation: OpenOperation, type: LiveType, input: JsonObject): Promise<void> {
     const { id, controller } = operation
     const caller = await this.#admit(operation)
+    const read = type === 'watch-read' ? readName('name', input['name']) : undefined
+    if (read !== undefined && (await this.#context.otherReleases?.findCommand(read)) !== undefined)
+      this.#redirectToOtherRelease(read)
     // A stream watches the token itself.
     const unwatch = type === 'events' ? undefined : this.#watchAccess(operation, caller)
     const channel: LiveChannel = {

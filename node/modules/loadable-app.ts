@@ -5,7 +5,11 @@ import type { ActorDefinition } from '../../runtime/definition.ts'
 /** A class, so that the loader can find it among a module's exports. */
 export abstract class LoadableApp {
   abstract readonly name: string
-  abstract readonly spec: { readonly requires?: readonly string[]; readonly filtersMessages?: boolean }
+  abstract readonly spec: {
+    readonly requires?: readonly string[]
+    readonly filtersMessages?: boolean
+    readonly commands?: readonly { readonly name: string }[]
+  }
   /** Every definition that the app names. */
   abstract readonly definitions: readonly ActorDefinition[]
 }

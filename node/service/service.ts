@@ -12,6 +12,8 @@ import { inspectorApp } from '../inspector/app.ts'
 import { startNode } from '../start-node.ts'
 import { telemetryApp } from '../telemetry/app.ts'
 import { packageVersion } from '../version.ts'
+import { ClientRelease } from '../http/client-release.ts'
+import { finishRequests } from './finish-requests.ts'
 import { serviceApp } from './service-app.ts'
 import { removeServiceFile, writeServiceFile } from './service-file.ts'
 import { temporaryFolder } from './temporary-folder.ts'
@@ -54,6 +56,9 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
       apps: [...identity, ...apps],
     }),
   )
+  // A reload must not wait for running work.
+  if (dev !== undefined) node.stopTimeoutMs = undefined
+  const clients = cleanup.adopt(new ClientRelease(node.cluster), (open) => open.close())
   const version = packageVersion()
   const endedSessions = new EndedSessions(data, node.cluster?.settings)
   const authenticator = new Authenticator(node.apps.access, token, endedSessions, node.runtime.host.clock)
@@ -73,7 +78,11 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
   if (dev !== undefined) authenticator.createLoginCode(dev.loginCode)
   const nodeOrigins = new NodeOrigins()
   const origins = (): string[] => [...new Set([...(http.corsOrigins ?? []), ...nodeOrigins.all])]
-  const frontEnd = await openFrontEnd(node.apps.running, { origins, vitePort: dev?.vitePort })
+  const frontEnd = await openFrontEnd(node.apps.running, {
+    origins,
+    vitePort: dev?.vitePort,
+    sharing: node.cluster && context,
+  })
   if (frontEnd !== undefined && node.cluster !== undefined)
     await nodeOrigins.share(context, listener.publicUrl)
   server = cleanup.adopt(
@@ -82,6 +91,7 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
       options: http,
       version,
       listener,
+      clients,
       authenticator,
       origins,
       frontEnd,
@@ -93,7 +103,7 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
   await node.apps.untilServing()
   await writeServiceFile(data, { url, token, pid: process.pid })
   cleanup.defer(async () => {
-    const unfinished = await listener.drain()
+    const unfinished = await finishRequests(node, listener, clients)
     if (unfinished > 0) logOf(node, 'http').warn(`Stopping with ${unfinished} requests still in progress`)
     if (node.cluster === undefined) await (context.state as Recovery).backup?.finish()
     await removeServiceFile(data)

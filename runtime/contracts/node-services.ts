@@ -7,6 +7,13 @@ import type { LifecycleNotice, MoveDestination, Subscription } from '../handler-
 
 /** Between threads, a definition is replaced with its name. */
 export type NodeRequest =
+  /** Answers whether the actor is moving to a node that has the handler. */
+  | {
+      readonly type: 'seek-handler'
+      readonly path: string
+      readonly definition: string
+      readonly message: string
+    }
   | { readonly type: 'entities'; readonly definition: string }
   | {
       readonly type: 'spawn'

@@ -37,6 +37,7 @@ import { logFailure } from '../diagnostics/log-failure.ts'
 import type { Fault } from '../fault.ts'
 import type { Self } from '../actor.ts'
 import type { Handler } from '../definition.ts'
+import { holdsForOtherCode } from '../messaging/unknown-message.ts'
 import type { Cell } from '../cell.ts'
 import type { Outcome, Postponed } from '../messaging/envelope.ts'
 
@@ -162,6 +163,7 @@ function handleWrapped(cell: Cell, queued: Envelope, handler: Handler, self: Sel
 
 /** A message without a handler may be a system message. */
 function handleUnknown(cell: Cell, envelope: Envelope): void {
+  if (cell.self !== undefined && holdsForOtherCode(cell, envelope)) return
   if (cell.self !== undefined && envelope.origin?.receipt !== undefined && !isCall(envelope)) {
     const error = deadLetterFault(envelope, 'message-unknown')
     awaitHandler(cell, envelope, settled(cell, envelope, { error }))

@@ -91,6 +91,7 @@ function isAllowed(
       return isOperator || (own !== undefined && facts.setting(entityKey(command.name) ?? '') !== undefined)
     case 'finalize':
     case 'shift':
+    case 'pin':
     case 'revoke':
     case 'pardon':
     case 'accept-loss':

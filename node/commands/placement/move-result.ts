@@ -29,6 +29,8 @@ export interface Moved {
   readonly stranded: FaultRecord | null
   /** Cancellation arrived after the move had committed. */
   readonly wasLate: boolean
+  /** For an entity that changes its node: its shard, and the types whose entities in that shard go along. */
+  readonly shard?: { readonly number: number; readonly types: readonly string[] }
 }
 
 export const notMoved: Pick<Moved, 'hasMoved' | 'pausedMs' | 'stranded' | 'wasLate'> = {

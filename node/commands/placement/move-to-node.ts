@@ -2,6 +2,7 @@
 import { requireCluster } from '../cluster/require-cluster.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { requireMember } from '../cluster/require-member.ts'
+import { moveEntity } from './move-entity.ts'
 import { notMoved } from './move-result.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import type { Moved } from './move-result.ts'
@@ -24,8 +25,18 @@ export async function moveToNode(
   { actor, to: name, timeout, dryRun }: NodeMoveInput,
   { signal, progress }: CommandContext,
 ): Promise<Moved> {
-  const { facts, moves } = requireCluster(node, `move ${actor} ${name}`)
-  const target = { node: requireMember(facts, name, 'move').name, deadlineMs: timeout }
+  const cluster = requireCluster(node, `move ${actor} ${name}`)
+  const { facts, moves } = cluster
+  const member = requireMember(facts, name, 'move')
+  const shard = cluster.isEntity(actor) && !cluster.knows(actor) ? facts.shardOf(actor) : undefined
+  if (shard !== undefined)
+    return await moveEntity(
+      node,
+      cluster,
+      { path: actor, shard, target: member, timeoutMs: timeout, isDryRun: dryRun },
+      signal,
+    )
+  const target = { node: member.name, deadlineMs: timeout }
   const { from: fromNode, to: toNode, ...plan } = await unlessAborted(signal, moves.plan(actor, target))
   const all = { ...plan, from: null, to: null, fromNode, toNode }
   if (dryRun || fromNode === toNode) return { ...all, ...notMoved }

@@ -31,7 +31,9 @@ export const move: Command<MoveInput, Moved> = defineCommand({
   risk: 'high',
   role: 'operate',
   parameters: {
-    actor: path('path of a root actor (one spawned by the node)'),
+    actor: path(
+      'path of a root actor (one spawned by the node), or of an entity, which takes its shard along',
+    ),
     to: nodeName('a thread number (see "threads") or a node name (see "nodes")'),
     timeout: optionOr(
       duration('how long to wait for running handlers; default 5s', { min: 1, max: 600_000 }),
@@ -55,7 +57,7 @@ export const move: Command<MoveInput, Moved> = defineCommand({
         'move-refused',
         `Cannot move "${input.actor}": it is a stored entity, which runs on the node that owns its shard`,
         {
-          hint: 'Use "drain" to move the shards of a node. An entity can change its thread only while it is in memory.',
+          hint: 'Name a node to move it there with its shard. An entity can change its thread only while it is in memory.',
         },
       )
     }

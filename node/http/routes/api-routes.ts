@@ -15,6 +15,7 @@ import { openApiDocument } from '../openapi/document.ts'
 import { idempotencyKeyOf, readName, withKey, withTrace } from '../client-message.ts'
 import { requestInvalid } from '../fault-status.ts'
 import { queryFor } from '../query-gateway.ts'
+import { isForUsers } from '../client-release.ts'
 import { pump } from '../pump.ts'
 import type { Recheck } from '../authenticator.ts'
 import type { Socket } from 'node:net'
@@ -48,8 +49,19 @@ export async function addApiRoutes(http: FastifyInstance, context: HttpContext):
     return (await runner.all()).map((command) => describeCommand(command, !added.includes(command)))
   })
   http.post<{ Params: { '*': string } }>('/commands/*', publicRoute, async (request, reply) => {
-    const command = await runner.find(request.params['*'].replaceAll('/', ' '))
-    return await runCommand(context, command, {}, reply)
+    const name = request.params['*'].replaceAll('/', ' ')
+    const elsewhere = await context.otherReleases?.findCommand(name)
+    if (elsewhere === undefined) return await runCommand(context, await runner.find(name), {}, reply)
+    const { query, headers, raw } = request
+    const caller = context.guard.withAddress(request.caller, raw)
+    const call = {
+      body: bodyOf(request),
+      query: { ...(query as JsonObject) },
+      caller,
+      idempotencyKey: idempotencyKeyOf(headers),
+    }
+    reply.header('cache-control', 'no-store').type('application/json')
+    return await elsewhere(call, connectionSignal(raw.socket))
   })
   for (const command of await runner.all()) {
     for (const { method, path, status = 200 } of restBindings(command, !runner.added.includes(command))) {
@@ -122,10 +134,15 @@ async function runCommand(
   const caller = context.guard.withAddress(request.caller, request.raw)
   reply.header('cache-control', 'no-store')
   if (command.answers === 'stream')
-    return await streamResponse(context, reply, async (signal) => ({
-      records: await runner.open(command, input, { caller, signal }),
-      recheck: (now) => runner.authorize(command, input, context.guard.withAddress(now, request.raw)),
-    }))
+    return await streamResponse(
+      context,
+      reply,
+      async (signal) => ({
+        records: await runner.open(command, input, { caller, signal }),
+        recheck: (now) => runner.authorize(command, input, context.guard.withAddress(now, request.raw)),
+      }),
+      isForUsers(command) ? context.listener.streamsEnding : context.listener.stopping,
+    )
   const controller = new AbortController()
   reply.raw.on('close', () => {
     if (!reply.raw.writableEnded) controller.abort()
@@ -144,10 +161,11 @@ async function streamResponse(
   context: HttpContext,
   reply: FastifyReply,
   open: (signal: AbortSignal) => Promise<{ records: AsyncIterable<unknown>; recheck: Recheck }>,
+  ending: AbortSignal = context.listener.streamsEnding,
 ): Promise<PassThrough> {
   const { caller, raw } = reply.request
   const controller = new AbortController()
-  const signal = AbortSignal.any([controller.signal, context.listener.stopping])
+  const signal = AbortSignal.any([controller.signal, ending])
   reply.raw.on('close', () => controller.abort(cancelledFault()))
   const { records, recheck } = await open(signal)
   const unwatch = context.authenticator.watch(

@@ -126,4 +126,8 @@ export const commandSchema: BinarySchema<commands.Command> = variants<commands.C
     23,
     record<commands.Finalize>({ type: constant('finalize'), level: uint(), lastMember: uint() }),
   ],
+  pin: [
+    24,
+    record<commands.PinShards>({ type: constant('pin'), shards, to: uint(), pin: optional(field.pin) }),
+  ],
 })

@@ -1,5 +1,6 @@
 // Commands that change the cluster state through the council's log. The proposer supplies all timestamps.
 import type { NodeKind, PeerId } from '../../contracts/transport.ts'
+import type { ShardPin } from '../state/cluster-facts.ts'
 import type { Decision } from '../state/decision.ts'
 import type { OnLoss } from '../state/home.ts'
 import type { Member } from '../state/member.ts'
@@ -155,6 +156,14 @@ export interface ShiftShards {
   readonly isReturning: boolean
 }
 
+/** Moves shards to a member and keeps them there. Without `pin`, it only ends their pins. */
+export interface PinShards {
+  readonly type: 'pin'
+  readonly shards: readonly ShardMark[]
+  readonly to: number
+  readonly pin?: ShardPin
+}
+
 /** Acquires a named lease until it is released or its holder ends. Idempotent for the holder. */
 export interface TakeLease {
   readonly type: 'lease'
@@ -236,6 +245,7 @@ export type Command =
   | PlaceEntityType
   | ShiftShards
   | Finalize
+  | PinShards
   | TakeLease
   | EndLease
   | SetSetting

@@ -8,7 +8,7 @@ import { settingsMax } from './coordination-handlers.ts'
 import { noteShards, rebalanceShards } from './member-end.ts'
 import { memberUnknown, refused } from './result.ts'
 import type { StateTables } from '../state/state-tables.ts'
-import type { PlaceEntityType, Shed, ShiftShards } from './command.ts'
+import type { PinShards, PlaceEntityType, Shed, ShiftShards } from './command.ts'
 import type { CommandResult } from './result.ts'
 
 export function placeEntityType(tables: StateTables, { name }: PlaceEntityType): CommandResult {
@@ -62,10 +62,22 @@ export function shiftShards(
 ): CommandResult {
   if (tables.members.get(to) === undefined) return memberUnknown(to)
   const changed = tables.shards.change(marks, (shard) => {
-    const { isReturning: _, ...rest } = shard
+    const { isReturning: _, pin: __, ...rest } = shard
     // A handoff that is under way may already have passed the downgrade.
     if (isReturning && shard.from !== 0) return shard
     return { ...rest, target: to, ...(isReturning && { isReturning }) }
+  })
+  rebalanceShards(tables)
+  for (const { shard } of changed) tables.emit({ type: 'replicas-changed', key: shardKey(shard) })
+  return { type: 'counted', count: changed.length }
+}
+
+export function pinShards(tables: StateTables, { shards: marks, to, pin }: PinShards): CommandResult {
+  if (tables.members.get(to) === undefined) return memberUnknown(to)
+  const changed = tables.shards.change(marks, (shard) => {
+    const { pin: _, ...rest } = shard
+    if (shard.isReturning === true) return shard
+    return pin === undefined ? rest : { ...rest, target: to, pin }
   })
   rebalanceShards(tables)
   for (const { shard } of changed) tables.emit({ type: 'replicas-changed', key: shardKey(shard) })

@@ -65,6 +65,7 @@ export class FailureDetector {
     peer.heard(awakeMs)
     switch (message.type) {
       case 'beat':
+        peer.isActing = message.isActing
         return peer.beat(message.sequence, message.lagMs, awakeMs)
       case 'grant':
         return

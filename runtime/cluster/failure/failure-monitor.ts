@@ -82,6 +82,13 @@ export class FailureMonitor {
     return this.#detector.peer(member)?.isMonitored === true
   }
 
+  /** Whether most of this node and its heartbeat peers are known to have no lease, as while their database restarts. */
+  get isMajorityFrozen(): boolean {
+    const peers = this.#detector.heartbeatPeers
+    const frozen = peers.filter(({ isActing, isSuspected }) => !isActing && !isSuspected)
+    return frozen.length + Number(!this.lease.isValid) >= quorumOf(peers.length + 1)
+  }
+
   /** Starts heartbeats and monitoring. */
   start(): void {
     this.#tick ??= this.#next()

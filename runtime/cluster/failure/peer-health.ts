@@ -31,6 +31,8 @@ export class PeerHealth {
   sequence = 0
   /** Whether it is a heartbeat peer; only then is silence meaningful. */
   isMonitored = false
+  /** Whether its last heartbeat said that it holds a lease. */
+  isActing = true
   /** When it was last probed. */
   probedMs: number = -Infinity
 

@@ -1,7 +1,8 @@
 // Decides which members may own a group of shards, and which group a new entity type joins.
 import { isOpen, isTrusted, keepsJournal } from '../state/member.ts'
 import { versionIn } from './hosting.ts'
-import { shardGroupsMax } from './shard-of.ts'
+import { groupOf, shardGroupsMax } from './shard-of.ts'
+import type { ClusterFacts, Shard } from '../state/cluster-facts.ts'
 import type { Member } from '../state/member.ts'
 import type { ShardGroups } from './shard-of.ts'
 
@@ -26,6 +27,18 @@ export function shardHosts(members: Iterable<Member>, types: readonly string[]):
 /** The member's versions of the types as `name@version`, without the first version, which all code can read. */
 export function releaseOf({ hosts }: Pick<Member, 'hosts'>, types: readonly string[]): string[] {
   return types.filter((type) => versionIn(hosts, type) > 1).map((type) => `${type}@${versionIn(hosts, type)}`)
+}
+
+/** A pin never changes a shard's versions; only `cluster upgrade` and `cluster rollback` do that on request. */
+export function mayPin(
+  facts: ClusterFacts,
+  { shard, needs = [], isReturning }: Shard,
+  member: Member,
+): boolean {
+  const types = typesIn(facts.shardGroups, groupOf(shard))
+  const isHost = shardHosts(facts.members(), types).some(({ number }) => number === member.number)
+  const needed = releaseOf({ hosts: needs }, types)
+  return isHost && isReturning !== true && releaseOf(member, types).join() === needed.join()
 }
 
 /** A type shares a group only with types that the same members have, so that it does not move other entities. */

@@ -30,7 +30,7 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
     eligible.includes(target) ? target : (candidates[index]?.[0] ?? 0),
   )
   const releases = new Map(eligible.map((member) => [member, releaseOf(member)]))
-  const targets = allocateByRelease(shards, preferred, releases)
+  const targets = allocateAroundPins(shards, preferred, releases)
   return shards.map((before, index) => {
     const wanted = targets[index] ?? 0
     const inSync = candidates[index] ?? []
@@ -42,7 +42,9 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
     const needs = raiseNeeds(before.needs ?? noNeeds, releaseOf(owner))
     // Only the member that was asked to can downgrade the records.
     const isReturning = before.isReturning === true && isLiving(writer) && wanted !== writer && wanted !== 0
-    const isPlaced = owner === before.owner && from === before.from && target === before.target
+    const pin = wanted === (before.target ?? before.owner) ? before.pin : undefined
+    const isPlaced =
+      pin === before.pin && owner === before.owner && from === before.from && target === before.target
     if (isPlaced && needs === (before.needs ?? noNeeds) && isReturning === (before.isReturning === true))
       return before
     return {
@@ -53,11 +55,35 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
       ...(target === undefined ? {} : { target }),
       ...(needs.length > 0 && { needs }),
       ...(isReturning && { isReturning }),
+      ...(pin !== undefined && { pin }),
     }
   })
 }
 
 const noNeeds: Release = []
+
+/**
+ * Balances the shards that are not pinned. While some are pinned for a handler, the others stay where they are too,
+ * because balancing would send the newer code's shards to the older code, from where they would have to return.
+ */
+function allocateAroundPins(
+  shards: readonly Shard[],
+  preferred: readonly number[],
+  releases: ReadonlyMap<number, Release>,
+): number[] {
+  if (shards.every(({ pin }) => pin === undefined)) return allocateByRelease(shards, preferred, releases)
+  const mayStay = (shard: Shard): boolean => {
+    const release = releases.get(shard.target ?? shard.owner)
+    return release !== undefined && unmetNeeds(shard, release) === 0
+  }
+  const isRollout = shards.some((shard) => shard.pin === 'handler' && mayStay(shard))
+  const stays = shards.map((shard) => (isRollout || shard.pin !== undefined) && mayStay(shard))
+  const isFree = (_: unknown, index: number): boolean => stays[index] !== true
+  const allocated = allocateByRelease(shards.filter(isFree), preferred.filter(isFree), releases)
+  return shards.map(({ owner, target = owner }, index) =>
+    stays[index] === true ? target : (allocated.shift() ?? 0),
+  )
+}
 
 function mustComplete(
   { owner, from }: Shard,

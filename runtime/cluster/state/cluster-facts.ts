@@ -27,7 +27,12 @@ export interface Shard {
   readonly needs?: readonly string[]
   /** It goes back to older code on request: its writer downgrades the stored entities before the handoff. */
   readonly isReturning?: boolean
+  /** Why it stays with its target or owner, for as long as that member is up, instead of being balanced. */
+  readonly pin?: ShardPin
 }
+
+/** `operator`: it was moved by a command · `handler`: an entity needed a handler that other members lack. */
+export type ShardPin = 'operator' | 'handler'
 
 export interface ClusterFacts extends ReplicaFacts {
   /** Increases with every member change except load. */

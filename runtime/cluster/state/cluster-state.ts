@@ -1,6 +1,6 @@
 // The replicated cluster state: a deterministic state machine over commands.
 import { endLease, setSetting, takeLease } from '../commands/coordination-handlers.ts'
-import { placeEntityType, shed, shiftShards } from '../commands/shard-handlers.ts'
+import { pinShards, placeEntityType, shed, shiftShards } from '../commands/shard-handlers.ts'
 import { shardOf } from '../placement/shard-of.ts'
 import { claimHomes, rehomeHomes, releaseHomes, settleHomes } from '../commands/home-handlers.ts'
 import { StateTables } from './state-tables.ts'
@@ -180,6 +180,8 @@ function perform(tables: StateTables, command: Command): CommandResult {
   switch (command.type) {
     case 'join':
       return join(tables, command)
+    case 'pin':
+      return pinShards(tables, command)
     case 'finalize':
       return finalize(tables, command)
     case 'update':

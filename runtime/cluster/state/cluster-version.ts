@@ -16,6 +16,7 @@ const since: Readonly<Partial<Record<Command['type'], number>>> = {
   'place-type': 3,
   shift: 3,
   finalize: 3,
+  pin: 6,
 }
 
 /** The lowest version that supports a command. */

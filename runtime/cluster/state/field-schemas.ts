@@ -7,6 +7,7 @@ import { ascii, bytes, flag, list, optional, number, record, text, uint, enumOf 
 import { importedTypesMax } from './replica-set.ts'
 import type { Decision, DecisionFact, MemberEnd } from './decision.ts'
 import type { Home, HomeSite, OnLoss } from './home.ts'
+import type { ShardPin } from './cluster-facts.ts'
 import type { MemberStatus } from './member.ts'
 import type { BinarySchema } from '../../bytes/schema.ts'
 import type { NodeKind } from '../../contracts/transport.ts'
@@ -74,6 +75,7 @@ export const wallMs: BinarySchema<number> = number(
 )
 
 export const kind: BinarySchema<NodeKind> = enumOf<NodeKind>('initial', 'trusted', 'local', 'proxy')
+export const pin: BinarySchema<ShardPin> = enumOf<ShardPin>('operator', 'handler')
 export const status: BinarySchema<MemberStatus> = enumOf<MemberStatus>('joining', 'up', 'draining')
 export const memberEnd: BinarySchema<MemberEnd> = enumOf<MemberEnd>(
   'removed',

@@ -2,6 +2,7 @@
 import { describeThrown } from '../../thrown.ts'
 import { Fault } from '../../fault.ts'
 import { invariant } from '../../invariant.ts'
+import { formatLevels } from '../../format-level.ts'
 import { leasesMax, settingsMax } from '../commands/coordination-handlers.ts'
 import { ClusterState } from './cluster-state.ts'
 import { decisionsMax } from './decision.ts'
@@ -24,7 +25,7 @@ import type { Home } from './home.ts'
 import type { Member } from './member.ts'
 
 /** Each cluster version writes the newest format that all of its members can read. */
-const formats = { withoutReplicas: 3, withoutGroups: 4, current: 5 } as const
+const formats = { withoutReplicas: 3, withoutGroups: 4, withoutPins: 5, current: 6 } as const
 
 interface Snapshot {
   readonly view: number
@@ -83,7 +84,8 @@ export function snapshotState({ ledger: tables }: ClusterState): Uint8Array {
 
 function formatAt(formatLevel: number): keyof typeof schemas {
   if (formatLevel < replicaSetsVersion) return formats.withoutReplicas
-  return formatLevel < shardGroupsVersion ? formats.withoutGroups : formats.current
+  if (formatLevel < shardGroupsVersion) return formats.withoutGroups
+  return formatLevel < formatLevels.pinnedShards ? formats.withoutPins : formats.current
 }
 
 /** @throws {Fault} `snapshot-malformed` */
@@ -190,8 +192,10 @@ const shardFields: Fields<Shard> = {
   target: optional(uint()),
   needs: optional(field.hosts),
   isReturning: optional(flag),
+  pin: optional(field.pin),
 }
-const versionless = { ...shardFields, needs: constant(undefined), isReturning: constant(undefined) }
+const unpinned = { ...shardFields, pin: constant(undefined) }
+const versionless = { ...unpinned, needs: constant(undefined), isReturning: constant(undefined) }
 
 const fields: Fields<Snapshot> = {
   view: uint(),
@@ -213,6 +217,7 @@ const fields: Fields<Snapshot> = {
 
 const schemas = {
   [formats.current]: record<Snapshot>(fields),
+  [formats.withoutPins]: record<Snapshot>({ ...fields, shards: list(record<Shard>(unpinned), shardsMax) }),
   [formats.withoutGroups]: record<Snapshot>({
     ...fields,
     shards: list(record<Shard>(versionless), shardCount),

@@ -24,6 +24,7 @@ import {
 import { askStep } from './send-step.ts'
 import { invariant } from '../../invariant.ts'
 import { handlerFault } from '../failure-kind.ts'
+import { seekHandler } from '../../messaging/unknown-message.ts'
 import { Reservation } from './reservation.ts'
 import { logFailure } from '../../diagnostics/log-failure.ts'
 import { Operation } from '../../diagnostics/operations.ts'
@@ -175,6 +176,8 @@ export class Lock {
       { wrapper, metadata: this.request.metadata },
     )
     const handler = cell.behaviour.find(name)
+    if (handler === undefined && (await seekHandler(cell, name)) === true)
+      throw transactionAborted(`"${cell.path}" is moving to a node that has the handler "${name}"`, true)
     if (handler === undefined || self === undefined) throw deadLetterFault(envelope, 'message-unknown')
     this.#enter('changing')
     noteGate(cell, envelope)

@@ -40,7 +40,7 @@ function planText(plan: Moved, style: Style): string {
 function movedText(moved: Moved, style: Style): string {
   const { pausedMs, stranded, wasLate } = moved
   const { ok, more } = style.characters
-  const done = `${style.paint('good', `${ok} moved`)} ${routeText(moved, style)}, paused for ${timeText(pausedMs ?? 0)}`
+  const done = `${style.paint('good', `${ok} moved`)} ${routeText(moved, style)}${pausedMs === null ? '' : `, paused for ${timeText(pausedMs)}`}`
   const late = 'too late to cancel: the move had already committed'
   const notes = [
     ...(wasLate ? [late] : []),
@@ -63,7 +63,9 @@ function endsOf({ from, to, fromNode, toNode }: Moved, style: Style): readonly [
 }
 
 /** `3 actors, 12 messages, about 1.2 KiB`. */
-function weightText({ actors, messages, bytes }: Moved): string {
+function weightText({ actors, messages, bytes, shard }: Moved): string {
+  if (shard !== undefined)
+    return `shard ${shard.number}, with about one in 256 entities of ${shard.types.join(', ')}`
   const mail = messages === 0 ? '' : `, ${messages} message${messages === 1 ? '' : 's'}`
   return `${actors} actor${actors === 1 ? '' : 's'}${mail}, about ${sizeText(bytes)}`
 }

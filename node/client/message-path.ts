@@ -1,0 +1,15 @@
+// The receiver of a client's message.
+import { entityPath } from '../../runtime/entity-key.ts'
+import { isPath } from '../../runtime/path.ts'
+import type { MessageRequest } from './protocol.ts'
+
+/** The path that the server will use. It refuses an invalid one. */
+export function pathOf({ path, key }: MessageRequest): string {
+  const [name = '', segment] = path.split('/')
+  try {
+    if (key !== undefined) return entityPath({ name: path }, key)
+    return isPath(path) ? path : entityPath({ name }, segment)
+  } catch {
+    return path
+  }
+}

@@ -1,0 +1,30 @@
+// The first part of a service's stop: its clients and actors leave, and the requests in progress finish.
+import { hasConnectedTarget } from '../cluster/moves/drain.ts'
+import type { ClientRelease } from '../http/client-release.ts'
+import type { Listener } from '../http/listener.ts'
+import type { Node } from '../node.ts'
+
+/** @returns how many requests did not finish in time */
+export async function finishRequests(
+  node: Node,
+  listener: Listener,
+  clients: ClientRelease,
+): Promise<number> {
+  const stop = node.beginTimedStop()
+  if (stop === undefined) return await listener.drain()
+  const { cluster } = node
+  if (cluster !== undefined && hasConnectedTarget(cluster)) {
+    listener.beginLeaving()
+    const released = clients.releaseAll(stop.leftMs / 3)
+    // This node's requests may need handlers that no other node has, so it keeps its shards until they are done.
+    const lacking = await cluster.catalogs.whichPeersLackHandlers()
+    const isLastOfRelease = lacking.length > 0 && !lacking.includes(false)
+    const handover = isLastOfRelease ? undefined : stop.handOver()
+    // Shards with long work move later, and a request that arrives just before the deadline could not finish.
+    await Promise.all([released, stop.forShare(1 / 8, handover)])
+    await listener.stopAccepting()
+    await stop.forShare(1 / 8, listener.drain(stop.leftMs))
+    void stop.handOver()
+  }
+  return await listener.drain(stop.leftMs)
+}

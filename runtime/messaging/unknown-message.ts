@@ -1,0 +1,60 @@
+// During a rollout, another node may have the handler that this one lacks. The message then stays at the head of its
+// mailbox while the actor moves there, which keeps every sender's order.
+import { detached, ended, heldForHandoff } from '../cell-flags.ts'
+import { onceName, reliableName } from '../durable/system-messages.ts'
+import { callName } from './call-message.ts'
+import type { Cell } from '../cell.ts'
+import type { Message } from './call-message.ts'
+import type { Envelope } from './envelope.ts'
+
+/** For this long after a search has failed, the actor refuses that message at once. */
+const failedSearchKeptMs = 1_000
+const wrappersNestedMost = 3
+const failedSearches = new WeakMap<Cell, { readonly name: string; readonly untilMs: number }>()
+
+/** Call with a message that has just left the mailbox. @returns whether it was put back to wait */
+export function holdsForOtherCode(cell: Cell, envelope: Envelope): boolean {
+  // An unwrapped message was checked together with its wrapper.
+  if (cell.host.remoting === undefined || (envelope.call ?? envelope.origin?.receipt) !== undefined)
+    return false
+  const search = seekHandler(cell, innerNameOf(envelope))
+  if (search === undefined) return false
+  cell.mailbox.unshift(envelope)
+  cell.flags |= heldForHandoff
+  void search.then(() => {
+    cell.flags &= ~heldForHandoff
+    if ((cell.flags & (ended | detached)) === 0) cell.wake()
+  })
+  return true
+}
+
+/**
+ * Asks the node to move the actor to code that has the handler.
+ * @returns whether the actor is moving; undefined if the message should be handled or refused here
+ */
+export function seekHandler(cell: Cell, name: string): Promise<boolean> | undefined {
+  const { host, definition, path } = cell
+  if (host.remoting === undefined || name.startsWith('$') || definition.understands(name)) return undefined
+  const failed = failedSearches.get(cell)
+  if (failed?.name === name && host.clock.now() < failed.untilMs) return undefined
+  return host.services
+    ?.call({ type: 'seek-handler', path, definition: definition.name, message: name })
+    .catch(() => false)
+    .then((isMoving) => {
+      if (isMoving !== true)
+        failedSearches.set(cell, { name, untilMs: host.clock.now() + failedSearchKeptMs })
+      return isMoving === true
+    })
+}
+
+function innerNameOf(outer: Message): string {
+  let { name, payload } = outer
+  for (let depth = 0; depth < wrappersNestedMost; depth++) {
+    if (name !== callName && name !== onceName && name !== reliableName) break
+    const inner = payload as Partial<Message> | null | undefined
+    if (typeof inner?.name !== 'string') break
+    name = inner.name
+    payload = inner.payload
+  }
+  return name
+}

@@ -1,0 +1,83 @@
+// A message that only a newer release knows moves its actor there, and `move` takes an entity to another node.
+import { defineActor, defineApp, defineEntity, defineWorkflow, workflowResult } from 'troupe'
+import { expect, test } from 'vitest'
+import { restoreState, snapshotState } from '../../../../runtime/cluster/state/state-snapshot.ts'
+import { Bank, stores } from '../membership/bank.ts'
+
+const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
+
+function release(...names) {
+  const on = Object.fromEntries(names.map((name) => [name, ({ state }) => (state.marks += name)]))
+  const spec = { state: () => ({ marks: '' }), on: { ...on, where: ({ node }) => node.name } }
+  const [card, desk] = [defineEntity('card', spec), defineActor('desk', spec)]
+  const errand = defineWorkflow('errand', (flow, key) => flow.ask(card, key, names.at(-1)))
+  return {
+    card,
+    desk,
+    errand,
+    apps: [defineApp({ name: 'cards', entities: [card, errand], actors: [desk] })],
+  }
+}
+
+const [first, second] = [release('a'), release('a', 'b')]
+const shardsOf = ({ cluster }) =>
+  cluster.facts.shards().filter(({ owner }) => owner === cluster.member).length
+
+async function startMixed(cluster) {
+  const nodes = [...(await cluster.startAll(['n1', 'n2'], first)), await cluster.start('n3', second)]
+  await cluster.advance(2_000)
+  return nodes.map(({ node }) => node)
+}
+
+test.each(stores)(
+  '%s: new messages take effect in order, and the shards balance afterwards',
+  async (store) => {
+    await using cluster = new Bank(store)
+    const [old, , next] = await startMixed(cluster)
+    await cluster.through(old.spawn(first.desk, { name: 'desk', place: { node: 'n1' } }))
+    await cluster.advance(500)
+    const card = (key) => next.entity(second.card, key)
+    const replies = [...keys.map(card), next.find('desk')].map((ref) => {
+      for (const name of 'aba') ref.tell(name)
+      return ref.ask('b')
+    })
+    expect(new Set(await cluster.through(Promise.all(replies)))).toEqual(new Set(['abab']))
+    const wrapped = keys.flatMap((key) => [
+      card(`keyed-${key}`).ask('b', undefined, { idempotencyKey: key }),
+      next.transact([card(`locked-${key}`)], (one) => one.ask('b'), { retry: true }),
+    ])
+    expect(new Set(await cluster.through(Promise.all(wrapped)))).toEqual(new Set(['b']))
+    const runs = keys.map((key) => next.entity(second.errand, key))
+    await cluster.through(Promise.all(runs.map((run, index) => run.ask('start', `run-${index}`))))
+    expect(await cluster.through(Promise.all(runs.map((run) => workflowResult(run))), 5_000)).toContain('b')
+    await expect(cluster.through(card('k0').ask('c'))).rejects.toMatchObject({ code: 'message-unknown' })
+    expect(shardsOf(next)).toBeGreaterThan(90)
+
+    for (const name of ['n1', 'n2']) {
+      await cluster.through(cluster.stop(name))
+      await cluster.start(name, second)
+    }
+    await cluster.advance(5_000)
+    expect(cluster.running.map(shardsOf).toSorted()).toEqual([85, 85, 86])
+  },
+)
+
+test.each(stores)('%s: a moved entity stays on its node until that leaves', async (store) => {
+  await using cluster = new Bank(store)
+  const [node] = await startMixed(cluster)
+  const ask = (name) => cluster.through(node.entity(first.card, 'k').ask(name))
+  const move = (to) => cluster.through(node.apps.call('move', { actor: 'card/k', to, yes: true }))
+  await ask('a')
+  for (const to of ['n1', 'n3', 'n2']) {
+    expect(await move(to)).toMatchObject({ toNode: to, shard: { types: ['card'] } })
+    expect(await ask('where')).toBe(to)
+  }
+  await cluster.startAll(['n4', 'n5'], first)
+  await cluster.advance(5_000)
+  expect(await ask('where')).toBe('n2')
+  expect(restoreState(snapshotState(node.cluster.facts)).shardOf('card/k').pin).toBe('operator')
+  await cluster.through(node.cluster.drain(2))
+  await expect(move('n2')).rejects.toMatchObject({ code: 'move-refused' })
+  await cluster.advance(2_000)
+  expect([await ask('a'), node.cluster.facts.shardOf('card/k').pin]).toEqual(['aa', undefined])
+})
