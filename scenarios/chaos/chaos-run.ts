@@ -1,5 +1,7 @@
 // Runs a cluster under load, injects the scheduled faults, and checks the resulting log.
 import { ChaosCluster } from './members/chaos-cluster.ts'
+import { availabilityOf } from './report/availability.ts'
+import type { Availability } from './report/availability.ts'
 import { checkLiveness } from './check-liveness.ts'
 import { checkRollbacks, withoutRolledBack } from './check-rollbacks.ts'
 import { checkBlast } from '../testing/checkers/check-blast.ts'
@@ -58,6 +60,7 @@ export interface DoneStep extends ChaosStep {
   readonly trouble?: string
   /** In an attached run: the app's operations that failed from the fault's start until the recovery. */
   readonly appFailures?: readonly string[]
+  readonly availability?: Availability
 }
 
 export interface ChaosOutcome {
@@ -128,6 +131,8 @@ class ChaosRun {
     const silent = await cluster.audit(redeliveryTimeoutMs)
     cluster.note({ type: 'quiet', atMs: machineMs() })
     const { log } = cluster
+    for (const { fault, trouble } of this.#done)
+      if (fault === 'bad-release' && trouble !== undefined) problems?.push(trouble)
     const judgements = [
       ...judgeRun(withoutRolledBack(log), { askTickMs }),
       ...checkRollbacks(log, cluster.ledgers),
@@ -137,7 +142,10 @@ class ChaosRun {
       checkRecovery(convergence, silent, plan),
       ...(problems === undefined ? [] : [judgeApp(problems)]),
     ]
-    return { log, done: this.#done, judgements, convergence }
+    const done = this.#done.map((step): DoneStep =>
+      Object.assign(step, { availability: availabilityOf(log, step.number) }),
+    )
+    return { log, done, judgements, convergence }
   }
 
   /** Starts each fault at its scheduled time, or as soon as its lane is free. */

@@ -48,8 +48,10 @@ export async function resolveRunConfig(
   const seed = input.seed ?? drawn
   const named = plan.steps?.map(({ fault }) => fault) ?? plan.faults
   const hasStore = input.store !== undefined
-  const wanted = catalogue.filter(({ name, store }) =>
-    named.length === 0 ? store !== (hasStore ? 'excluded' : 'required') : named.includes(name),
+  const wanted = catalogue.filter(({ name, store, isOptIn }) =>
+    named.length === 0
+      ? isOptIn !== true && store !== (hasStore ? 'excluded' : 'required')
+      : named.includes(name),
   )
   const unavailable = await unavailableOf(wanted, plan, input.loopback, hasStore)
   if (input.require && unavailable.length > 0) throw unavailableFault(unavailable)

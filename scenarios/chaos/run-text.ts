@@ -1,4 +1,5 @@
 // Formats the console summary of a chaos run.
+import { availabilityText } from './report/availability.ts'
 import { countsOf } from './report/chaos-report.ts'
 import { tableLines } from '../../node/commands/format/columns.ts'
 import type { Column } from '../../node/commands/format/columns.ts'
@@ -53,6 +54,12 @@ export function runText(answer: RunSummary, style: Style): string {
       .filter(({ verdict }) => verdict.holds === false)
       .flatMap(({ checker, verdict }) => `${checker}: ${verdict.reason}`.split('\n', 40))
       .map((line) => style.safe(line, 2_000)),
+    ...done
+      .filter(({ availability }) => typeof availability?.afterwards === 'number')
+      .map(
+        ({ number, fault, availability }) =>
+          `writes within 1 s during fault ${number}, ${fault}: ${availabilityText(availability)}`,
+      ),
     ...troubles,
     ...done.flatMap(({ number, fault, on, appFailures = [] }) =>
       appFailures.map((line) => style.safe(`during fault ${number}, ${fault} on ${on}: ${line}`, 500)),

@@ -5,6 +5,7 @@ export const usage = `npm run sim -- [--seeds N] [--from N]     runs N seeds (de
 npm run sim -- --replay SEED [--only N,…] runs one seed, with only these faults, and writes its history
 
   --busy           all clients use the same few actors, three times as often: provokes routing races
+  --sick           adds slow syncs, repeated pauses and saturation, and checks that the other nodes stay fast
   --transactions   transactions mixed with plain asks, which must be strictly serializable
   --database       the nodes share a database, which becomes unavailable and loses its last commits
   --no-shrink      does not minimize the faults of a failing seed
@@ -29,6 +30,7 @@ export interface SimRequest {
   /** Whether the nodes share a database. */
   readonly isDatabase: boolean
   readonly hasTransactions?: boolean
+  readonly hasSickNodes?: boolean
   readonly isTwice: boolean
   /** Stop at the first failing seed. */
   readonly isFirst: boolean
@@ -54,6 +56,7 @@ export function readArguments(args: readonly string[]): Arguments {
     busy: flag,
     database: flag,
     transactions: flag,
+    sick: flag,
     twice: flag,
     first: flag,
     json: flag,
@@ -74,6 +77,7 @@ export function readArguments(args: readonly string[]): Arguments {
       isBusy: values.busy,
       isDatabase: values.database,
       ...(values.transactions && { hasTransactions: true }),
+      ...(values.sick && { hasSickNodes: true }),
       isTwice: values.twice,
       isFirst: values.first,
       shrinks: !values['no-shrink'] && !values.database,

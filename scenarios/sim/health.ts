@@ -1,4 +1,5 @@
 // Checks that a simulated cluster has converged: members up, views equal, failovers complete, routes settled.
+import { sickMemberOf } from '../../runtime/cluster/state/sick-member.ts'
 import { voterIdOf } from '../../node/cluster/consensus/voter-id.ts'
 import type { ClusterNode, TestCluster } from '../testing/test-cluster.ts'
 
@@ -17,13 +18,15 @@ export function isConverged({ running }: TestCluster, nodeCount: number): boolea
 function isUp(node: ClusterNode, nodeCount: number, view: number | undefined): boolean {
   const { facts, mayAct, takingOver, councilClient } = node.cluster
   const members = [...facts.members()]
+  // A node that has drained itself waits out its probation, while the others serve everything.
+  const sick = sickMemberOf(facts)
   return (
     mayAct &&
-    node.cluster.health.status === 'ok' &&
+    node.cluster.health.status === (node.cluster.member === sick ? 'draining' : 'ok') &&
     takingOver === 0 &&
     facts.view === view &&
     facts.memberCount === nodeCount &&
-    members.every(({ status }) => status === 'up') &&
+    members.every(({ status, number }) => status === 'up' || number === sick) &&
     // A voter that is not a member reduces fault tolerance.
     councilClient.council.voters.every((voterId) =>
       members.some(({ peer }) => voterIdOf(peer) === voterId),

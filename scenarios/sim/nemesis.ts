@@ -1,5 +1,8 @@
 // Injects and heals the scheduled faults in a simulated cluster.
 import { seededRandom } from '../../runtime/contracts/random.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
+import { convertBack, rollBack, rollOut } from '../testing/app/roll-release.ts'
+import type { RollingCluster } from '../testing/app/roll-release.ts'
 import { diskHook } from './disk-faults.ts'
 import { isConverged } from './health.ts'
 import { nodeMoveSteps } from '../../node/cluster/moves/move-step.ts'
@@ -24,6 +27,8 @@ export class Nemesis {
   readonly frozen = new Set<string>()
   /** Nodes that load the newer modules on restart. */
   readonly upgraded = new Set<string>()
+  /** Resolves once a second release has been rolled out and back, with what went wrong. */
+  rolledBack: Promise<string | undefined> | undefined
   readonly outside = new Set<InjectedFault>()
   readonly #deps: NemesisDeps
   readonly #open = new Map<Heal, InjectedFault>()
@@ -125,6 +130,14 @@ export class Nemesis {
         return this.#lose(injected, victim)
       case 'freeze':
         return this.#freeze(victim)
+      case 'pauses':
+        return this.#repeatPauses(victim, { pausedMs: 2_500, runningMs: 2_500 })
+      case 'saturated':
+        return this.#repeatPauses(victim, { pausedMs: 9, runningMs: 1 })
+      case 'sync-slow':
+        return this.#slowSyncs(victim)
+      case 'second-release':
+        return this.#secondRelease()
       case 'disk-slow':
       case 'disk-full':
       case 'disk-failing':
@@ -259,6 +272,55 @@ export class Nemesis {
     this.frozen.add(name)
     cluster.freeze(name)
     return () => this.#thaw(name)
+  }
+
+  #repeatPauses(
+    name: string,
+    { pausedMs, runningMs }: { readonly pausedMs: number; readonly runningMs: number },
+  ): Heal {
+    const { clock } = this.#deps.cluster
+    let thaw: Heal | undefined
+    const toggle = (): void => {
+      thaw?.()
+      thaw = thaw === undefined ? this.#freeze(name) : undefined
+      alarm = clock.alarm(clock.now() + (thaw === undefined ? runningMs : pausedMs), toggle)
+    }
+    let alarm = clock.alarm(clock.now(), toggle)
+    return () => {
+      alarm.cancel()
+      thaw?.()
+    }
+  }
+
+  #slowSyncs(name: string): Heal | undefined {
+    const { cluster } = this.#deps
+    const disk = cluster.diskOf(name)
+    const running = cluster.running.find((one) => one.name === name)
+    if (disk === undefined || running === undefined) return undefined
+    const slow = diskHook('disk-slow', running.clock, 2_000)
+    disk.hook = (operation) => (operation.op === 'sync' ? slow(operation) : undefined)
+    return () => void (disk.hook = undefined)
+  }
+
+  /** The rollback begins once the fault is healed and every node runs the release. */
+  #secondRelease(): Heal {
+    const { cluster, names } = this.#deps
+    const healed = Promise.withResolvers<void>()
+    const rolling: RollingCluster = {
+      names,
+      replace: async (name, isSecondRelease) => {
+        if (isSecondRelease) this.upgraded.add(name)
+        else this.upgraded.delete(name)
+        this.#stop(name)?.()
+        do await pause(cluster.clock, 500)
+        while (!isConverged(cluster, names.length))
+      },
+      convertBack: (name) => convertBack(cluster.node(name).node),
+    }
+    this.rolledBack = Promise.all([rollOut(rolling), healed.promise])
+      .then(() => rollBack(rolling))
+      .then(() => undefined, String)
+    return healed.resolve
   }
 
   #thaw(name: string): void {

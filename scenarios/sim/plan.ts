@@ -1,6 +1,6 @@
 // Generates a simulation's topology and fault schedule from a seed. The workload uses a separate random stream.
 import { driftMax } from '../../runtime/cluster/failure/timing.ts'
-import { injectedFaultKinds, outageKinds } from './injected-fault.ts'
+import { injectedFaultKinds, outageKinds, sickKinds } from './injected-fault.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { mirroredFrom } from '../../runtime/cluster/placement/next-mirrors.ts'
 import type { InjectedFault, InjectedFaultKind } from './injected-fault.ts'
@@ -89,6 +89,22 @@ export function generatePlan(seed: number | string, overrides: PlanOptions = {})
     troubleMs,
     mishaps: losesJournal ? withLoss(mishaps, drawLoss(random.fork('loss'), of)) : mishaps,
     outage: nodes.length >= mirroredFrom ? drawOutage(random.fork('outage'), of) : undefined,
+  }
+}
+
+/** Adds a slow node to a plan's faults, and makes another the lasting fault. */
+export function withSickNodes(plan: Plan): Plan {
+  const random = seededRandom(`sick ${plan.seed}`)
+  const draw = (atMs: number, forMs: number): InjectedFault => {
+    const kind = sickKinds[random.integer(sickKinds.length)] ?? 'pauses'
+    return { kind, atMs, forMs, whom: random.integer(plan.nodes.length), other: 0, flavour: 'drop' }
+  }
+  const mishaps = [...plan.mishaps, draw(random.integer(plan.troubleMs / 2), plan.troubleMs / 2)]
+  return {
+    ...plan,
+    journal: 'disk',
+    mishaps: mishaps.toSorted((a, b) => a.atMs - b.atMs),
+    outage: plan.nodes.length >= mirroredFrom ? draw(0, 3_600_000) : undefined,
   }
 }
 

@@ -6,7 +6,7 @@ import type { SimRequest } from './arguments.ts'
 
 type ReportOptions = Pick<
   SimRequest,
-  'seeds' | 'isJson' | 'isReplay' | 'isBusy' | 'isDatabase' | 'hasTransactions'
+  'seeds' | 'isJson' | 'isReplay' | 'isBusy' | 'isDatabase' | 'hasTransactions' | 'hasSickNodes'
 >
 
 /** Violations printed per seed. */
@@ -91,6 +91,10 @@ export class Report {
   }
 
   get #kind(): string {
+    return this.#workload + (this.#options.hasSickNodes === true ? '--sick ' : '')
+  }
+
+  get #workload(): string {
     if (this.#options.isDatabase) return '--database '
     if (this.#options.hasTransactions === true) return '--transactions '
     return this.#options.isBusy ? '--busy ' : ''

@@ -3,7 +3,7 @@ import { TransactionWorkload } from './workloads/transaction-workload.ts'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { busyProfile, RandomWorkload, defaultProfile } from './workloads/random-workload.ts'
-import { generatePlan } from './plan.ts'
+import { generatePlan, withSickNodes } from './plan.ts'
 import { numbersOf, selectFaults, shrinkRun } from './shrink.ts'
 import { runDatabaseSimulation } from './database/database-run.ts'
 import { runLineText } from '../testing/history/run-log.ts'
@@ -18,7 +18,15 @@ const usualFolder = join(tmpdir(), 'troupe-sim')
 export interface SeedOptions extends Partial<
   Pick<
     SimRequest,
-    'only' | 'isBusy' | 'isDatabase' | 'hasTransactions' | 'isTwice' | 'isFirst' | 'isReplay' | 'folder'
+    | 'only'
+    | 'isBusy'
+    | 'isDatabase'
+    | 'hasTransactions'
+    | 'hasSickNodes'
+    | 'isTwice'
+    | 'isFirst'
+    | 'isReplay'
+    | 'folder'
   >
 > {
   /** Plan overrides. */
@@ -53,8 +61,9 @@ export async function minimalFaults(
   return numbersOf(plan, (await shrinkRun(outcome, (fewer) => run(fewer, options))).plan)
 }
 
-function planOf(seed: number, { wishes: overrides, only }: SeedOptions): Plan {
-  return selectFaults(generatePlan(seed, { nodesMin: 1, ...overrides }), only)
+function planOf(seed: number, { wishes: overrides, only, hasSickNodes }: SeedOptions): Plan {
+  const plan = generatePlan(seed, { nodesMin: 1, ...overrides })
+  return selectFaults(hasSickNodes === true ? withSickNodes(plan) : plan, only)
 }
 
 function run(plan: Plan, { isBusy, isDatabase, hasTransactions }: SeedOptions): Promise<Outcome> {

@@ -6,6 +6,8 @@ import { ReplicaChecker } from './replica-checker.ts'
 import { isHealthy, describeCluster } from './health.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { judgeRun } from '../testing/judge-run.ts'
+import { sickKinds } from './injected-fault.ts'
+import type { InjectedFault } from './injected-fault.ts'
 import { Nemesis } from './nemesis.ts'
 import { installDeterminismGuard } from './determinism-guard.ts'
 import { RunRecorder } from './run-recorder.ts'
@@ -27,6 +29,12 @@ const convergenceTimeoutMs = 90_000
 const aftermathMs = 12_000
 /** While a quorum and a current copy exist, every entity accepts a write again within this time after a node fails. */
 export const recoveryMsMax = 20_000
+/** How much longer writes may take once the others have taken over from a slow node. */
+const timelyMs = 1_000
+/** A node with a more recent pause does not count as a healthy peer. */
+const symptomsKeptMs = 61_000
+/** Covers the doubled probation of a node that was sick before. */
+const probationsMs = 300_000
 /** Interval between comparisons of the state replicas. */
 const checkIntervalMs = 100
 /** Retry delay after a failed node start. */
@@ -158,6 +166,8 @@ class Simulation implements Arena {
     this.isCalm = true
     this.#nemesis.healAll()
     await this.#advanceAndCheck(aftermathMs)
+    const releaseProblem = this.#nemesis.rolledBack && (await cluster.through(this.#nemesis.rolledBack))
+    if (releaseProblem !== undefined) this.flaw(releaseProblem)
     await cluster.through(playing, overtimeMs)
     await this.#awaitHealthy('after healing')
     await this.#checkLiveness()
@@ -194,6 +204,7 @@ class Simulation implements Arena {
   async #checkLiveness(): Promise<void> {
     const { outage } = this.plan
     if (outage === undefined || this.#story.probe === undefined) return
+    if (sickKinds.some((kind) => kind === outage.kind)) return await this.#checkAvailability(outage)
     const victim = this.#nemesis.beginOutage(outage)
     if (victim === undefined) return
     const untilMs = this.cluster.clock.now() + recoveryMsMax
@@ -205,6 +216,37 @@ class Simulation implements Arena {
       )
     this.#nemesis.healAll()
     await this.#advanceAndCheck(aftermathMs)
+    await this.#awaitHealthy(`after ${outage.kind} on ${victim}`)
+  }
+
+  /** One node stays slow: soon the others must write as fast as before. Then it must take work again by itself. */
+  async #checkAvailability(outage: InjectedFault): Promise<void> {
+    const { cluster, plan } = this
+    const isWell = (): boolean =>
+      cluster.running.every(
+        ({ cluster: { health, selfDrain }, clock }) =>
+          health.status === 'ok' && clock.now() - selfDrain.meter.lastSymptomMs > symptomsKeptMs,
+      )
+    const healthy = cluster.running.filter(({ name }) => name !== plan.nodes[outage.whom % plan.nodes.length])
+    const timeProbe = async (): Promise<number> => {
+      const sinceMs = cluster.clock.now()
+      await cluster.through(Promise.resolve(this.#story.probe?.(this, healthy, sinceMs + recoveryMsMax)))
+      return cluster.clock.now() - sinceMs
+    }
+    await cluster.until(isWell, probationsMs)
+    await this.#advanceAndCheck(aftermathMs)
+    const usualMs = await timeProbe()
+    const victim = this.#nemesis.beginOutage(outage)
+    if (victim === undefined) return
+    for (const untilMs = cluster.clock.now() + recoveryMsMax; cluster.clock.now() < untilMs;)
+      await timeProbe()
+    const lateMs = Math.max(await timeProbe(), await timeProbe()) - usualMs
+    if (lateMs > timelyMs)
+      this.flaw(
+        `C-LIVE: ${recoveryMsMax} ms into ${outage.kind} on ${victim}, writes take ${lateMs} ms longer`,
+      )
+    this.#nemesis.healAll()
+    await cluster.until(isWell, probationsMs)
     await this.#awaitHealthy(`after ${outage.kind} on ${victim}`)
   }
 

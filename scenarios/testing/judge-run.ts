@@ -179,6 +179,7 @@ const others: ReadonlySet<RunLine['type']> = new Set<OtherLine['type']>([
   'fault',
   'letters',
   'acknowledged',
+  'request',
   'stumbled',
   'moving',
   'quarantined',

@@ -4,6 +4,7 @@ import { createServer } from 'node:http'
 import { defineApp } from '../../../node/apps/app.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { patchFetchDispatcher, patchHttpAgents } from '../../sim/substitutes/outgoing-http.ts'
+import { secondReleaseVariable } from '../../testing/app/roll-release.ts'
 import { loadAppTest } from '../../testing/app/app-test.ts'
 import { fetchOver } from '../../testing/app/http-messages.ts'
 import { watchTransactions } from '../../testing/app/node-work.ts'
@@ -23,7 +24,11 @@ export async function appsUnderTest(url: string, folder: string): Promise<{ app:
     fetchOver(() => sockets.connect('services'), request, request.url)
   patchHttpAgents(undo, send, () => clock)
   patchFetchDispatcher(undo, send)
-  const { app } = await loadAppTest(url)
+  const {
+    app: first,
+    options: { badRelease },
+  } = await loadAppTest(url)
+  const app = secondReleaseVariable in process.env && typeof badRelease === 'object' ? badRelease : first
   const identity = defineApp({
     name: 'identity',
     start: ({ node }) => serveTest(node, sockets),

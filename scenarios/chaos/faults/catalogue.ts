@@ -6,6 +6,7 @@ import { networkFaults } from './network-faults.ts'
 import { nodeFaults } from './node-faults.ts'
 import { outageFaults } from './outage-faults.ts'
 import { emulationFaults } from './emulation-faults.ts'
+import { sickFaults } from './sick-faults.ts'
 import type { ChaosFault } from './chaos-fault.ts'
 
 export const catalogue: readonly ChaosFault[] = [
@@ -16,6 +17,7 @@ export const catalogue: readonly ChaosFault[] = [
   ...networkFaults,
   ...emulationFaults,
   ...loadFaults,
+  ...sickFaults,
 ]
 
 export function faultNamed(name: string): ChaosFault | undefined {

@@ -35,6 +35,8 @@ export interface ChaosFault {
   /** Minimum cluster size and worker threads per node. */
   readonly nodesMin?: number
   readonly threadsMin?: number
+  /** It occurs only in a plan that names it. */
+  readonly isOptIn?: boolean
   begin(target: Target): Promise<Undo>
 }
 

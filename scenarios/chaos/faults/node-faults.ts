@@ -1,4 +1,6 @@
 // Process faults: kills, stops, pauses and rapid restarts.
+import { rollBack, rollOut } from '../../testing/app/roll-release.ts'
+import type { RollingCluster } from '../../testing/app/roll-release.ts'
 import { nothingToUndo } from './chaos-fault.ts'
 import type { ChaosFault, Target, Undo } from './chaos-fault.ts'
 
@@ -57,6 +59,28 @@ export const nodeFaults: readonly ChaosFault[] = [
     async begin({ cluster, victim }) {
       await stopped({ cluster, victim }, false)
       return () => cluster.restart(victim)
+    },
+  },
+  {
+    name: 'bad-release',
+    tells: "rolls the app's second release out to all nodes, then back",
+    lane: 'nodes',
+    aims: ['all'],
+    lastsMs: [2_000, 4_000],
+    nodesMin: 3,
+    needs: [],
+    isOptIn: true,
+    async begin({ cluster }) {
+      const rolling: RollingCluster = {
+        names: cluster.names,
+        async replace(victim, isSecondRelease) {
+          await stopped({ cluster, victim }, false)
+          await cluster.restart(victim, { isSecondRelease })
+        },
+        convertBack: (name) => cluster.member(name).ask({ do: 'convert-back' }),
+      }
+      await rollOut(rolling)
+      return () => rollBack(rolling)
     },
   },
   {

@@ -22,6 +22,7 @@ export class DatabaseRelay implements Disposable {
   readonly #servers: Server[] = []
   /** Both sides of each connection, with its host. */
   readonly #sockets = new Map<Socket, number>()
+  readonly #nodeSides = new WeakSet<Socket>()
   readonly #cutHosts = new Set<number>()
 
   private constructor(endpoint: DatabaseEndpoint, folder: string) {
@@ -50,6 +51,23 @@ export class DatabaseRelay implements Disposable {
     for (const [socket, owner] of this.#sockets) if (owner === host) socket.cork()
   }
 
+  /** Passes the database's responses on only once in each period. @returns a function that ends this */
+  slowDown(periodMs: number): () => void {
+    let held: Socket[] = []
+    const release = (): void => held.forEach((socket) => socket.uncork())
+    const hold = (): void => {
+      release()
+      held = [...this.#sockets.keys()].filter((socket) => this.#nodeSides.has(socket))
+      for (const socket of held) socket.cork()
+    }
+    const timer = setInterval(hold, periodMs).unref()
+    hold()
+    return () => {
+      clearInterval(timer)
+      release()
+    }
+  }
+
   heal(): void {
     this.#cutHosts.clear()
     for (const socket of this.#sockets.keys()) socket.uncork()
@@ -65,6 +83,7 @@ export class DatabaseRelay implements Disposable {
     const database = endpoint.host.startsWith('/')
       ? connect(socketPathOf(endpoint))
       : connect({ ...endpoint, noDelay: true })
+    this.#nodeSides.add(node)
     for (const socket of [node, database]) {
       this.#sockets.set(socket, host)
       socket.on('close', () => this.#sockets.delete(socket))

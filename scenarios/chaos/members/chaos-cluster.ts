@@ -117,7 +117,10 @@ export class ChaosCluster implements AsyncDisposable {
   }
 
   /** Restarts a node with its existing keys. */
-  async restart(name: string, changes: Pick<MemberPlan, 'isUpgraded'> = {}): Promise<MemberProcess> {
+  async restart(
+    name: string,
+    changes: Pick<MemberPlan, 'isUpgraded' | 'isSecondRelease'> = {},
+  ): Promise<MemberProcess> {
     const known = this.#configs.get(name)
     if (known === undefined) throw new Error(`${name} never ran`)
     const member = await this.#begin(known.host, { ...known.sketch, ...changes })

@@ -1,5 +1,6 @@
 // Executes load faults inside a member process.
 import { Fault } from '../../../runtime/fault.ts'
+import { convertBack } from '../../testing/app/roll-release.ts'
 import { machineMs } from './machine-clock.ts'
 import { threadCrasher } from './thread-crasher.ts'
 import type { Node } from '../../../node/node.ts'
@@ -12,6 +13,10 @@ export type LoadRequest =
   | { readonly do: 'poison'; readonly root: string }
   /** Blocks the main event loop. */
   | { readonly do: 'stall'; readonly ms: number }
+  /** Blocks each turn of the main event loop briefly. It answers at once. */
+  | { readonly do: 'saturate'; readonly ms: number }
+  /** Runs `cluster rollback`. */
+  | { readonly do: 'convert-back' }
   /** Allocates and discards memory. */
   | { readonly do: 'hog'; readonly ms: number }
   /** Offsets the wall clock. */
@@ -39,6 +44,10 @@ export async function injectLoad(request: LoadRequest, node: Node): Promise<unkn
       while (machineMs() < untilMs);
       return undefined
     }
+    case 'saturate':
+      return void saturate(request.ms)
+    case 'convert-back':
+      return await convertBack(node)
     case 'hog':
       return await hog(request.ms)
     case 'skew':
@@ -74,6 +83,15 @@ async function tour(
     }
   }
   return { moved, refused }
+}
+
+async function saturate(ms: number): Promise<void> {
+  const never = new Int32Array(new SharedArrayBuffer(4))
+  for (const untilMs = machineMs() + ms; machineMs() < untilMs;) {
+    // Waiting instead of computing leaves the machine's cores to the other nodes.
+    Atomics.wait(never, 0, 0, 10)
+    await new Promise((resolve) => setImmediate(resolve))
+  }
 }
 
 async function hog(ms: number): Promise<void> {

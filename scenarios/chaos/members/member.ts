@@ -2,6 +2,8 @@
 import { createInterface } from 'node:readline'
 import { joinCluster, foundCluster, makeToken } from '../../../node/trust/trust-commands.ts'
 import { connectToJoinServer } from '../../../node/cluster/security/join-client.ts'
+import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
+import { secondReleaseVariable } from '../../testing/app/roll-release.ts'
 import { MessageWorkload } from './message-workload.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { siblingModuleUrl } from './program-args.ts'
@@ -42,6 +44,8 @@ export interface MemberPlan {
     | undefined
   /** Whether it runs version 2 of the volatile entity type. */
   readonly isUpgraded?: boolean
+  /** Whether it runs the `badRelease` of the app under test. */
+  readonly isSecondRelease?: boolean
   /** On first start: create the cluster, or join it with a token. */
   readonly trust?: 'found' | { readonly token: string }
 }
@@ -85,6 +89,7 @@ process.on('uncaughtException', (error) => {
   process.exit(1)
 })
 process.env[incarnationVariable] = plan.life
+if (plan.isSecondRelease === true) process.env[secondReleaseVariable] = 'yes'
 if (plan.databaseRoute !== undefined) connectThroughRelay(plan.databaseRoute)
 await setUpTrust()
 const node = await startNode({
@@ -145,7 +150,9 @@ function watch({ runtime }: Node, here: Cluster): void {
   const status = (): void => {
     const members = [...here.facts.members()]
     const leader = members.find(({ peer }) => voterIdOf(peer) === councilClient.council.leader)?.name
-    const up = members.filter((one) => one.status === 'up').map(({ name }) => name)
+    const up = members
+      .filter((one) => one.status === 'up' || one.number === sickMemberOf(here.facts))
+      .map(({ name }) => name)
     const homes = [...here.facts.homes()].map(({ top, member }) => [top, here.facts.member(member)?.name])
     const ways = [...here.peerNetwork.peers.connections].map(({ peer, line: { session } }) => [
       peer,

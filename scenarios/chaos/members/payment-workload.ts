@@ -42,10 +42,21 @@ export class PaymentWorkload {
     const payer = findLedger(this.#node, by)
     const to = findLedger(this.#node, ledgers[Math.floor(count / ledgers.length) % ledgers.length] ?? '')
     const id = `${this.#node.name}-${process.pid} ${count}`
+    const sinceMs = this.#clock.now()
+    const ended = (isOk: boolean): void =>
+      logEvent({
+        type: 'request',
+        from: this.#node.name,
+        isOk,
+        tookMs: Math.round(this.#clock.now() - sinceMs),
+      })
     const paid = payer.ask('pay', { id, to }, { timeoutMs: payMsMax }).then(
-      () => logEvent({ type: 'acknowledged', id, by }),
+      () => {
+        logEvent({ type: 'acknowledged', id, by })
+        ended(true)
+      },
       // The outcome is unknown.
-      () => undefined,
+      () => ended(false),
     )
     this.#open.add(paid)
     void paid.finally(() => this.#open.delete(paid))

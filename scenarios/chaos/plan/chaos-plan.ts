@@ -101,6 +101,29 @@ export const builtInPlans: readonly ChaosPlan[] = [
   },
   defaultPlan,
   {
+    ...defaultPlan,
+    name: 'sick',
+    threads: 0,
+    lastsMs: 360_000,
+    healMs: 60_000,
+    // The two faults that drain a node are further apart than its probation.
+    steps: [
+      'disk-stays-slow',
+      'saturate',
+      'kill',
+      'host-lost',
+      'deafen',
+      'database-cut',
+      'database-slow',
+      'pauses',
+    ].map((fault, index) => ({
+      atMs: 2_000 + index * 45_000,
+      fault,
+      on: { 'database-slow': 'all', pauses: 'leader' }[fault] ?? 'follower',
+      lastsMs: 30_000,
+    })),
+  },
+  {
     name: 'long',
     nodes: 5,
     threads: 1,

@@ -1,6 +1,7 @@
 // Renders a self-contained, accessible HTML report with light and dark themes.
 import { countsOf, holdsOf } from './chaos-report.ts'
 import { htmlStyle } from './html-style.ts'
+import { availabilityText } from './availability.ts'
 import { escapeMarkup } from './escape-markup.ts'
 import { timelineOf } from './timeline.ts'
 import type { ChaosReport } from './chaos-report.ts'
@@ -107,7 +108,7 @@ function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): 
   const began = new Map(rows.flatMap(({ segments }) => segments.map((one) => [one.number, one] as const)))
   const lines = done
     .toSorted((a, b) => a.number - b.number)
-    .map(({ number, fault, victims, trouble, appFailures = [] }) => {
+    .map(({ number, fault, victims, availability, trouble, appFailures = [] }) => {
       const segment = began.get(number)
       const [from, until] = [segment?.fromMs ?? 0, segment?.untilMs ?? 0]
       const during = blackouts.filter((one) => one.fromMs - startMs < until && one.untilMs - startMs > from)
@@ -118,11 +119,23 @@ function faults({ done, blackouts }: ChaosReport, { startMs, rows }: Timeline): 
         victims.join(' '),
         seconds(until - from),
         silence,
+        availabilityText(availability),
         ...(isTroubled ? [[trouble ?? [], appFailures].flat().join('; ')] : []),
       ]
       return `<tr id="fault-${number}" tabindex="-1"><th scope="row">${number} ${fault}</th>${cells.map((cell) => `<td>${escapeMarkup(cell)}</td>`).join('')}</tr>`
     })
-  return table(['Fault', 'At', 'On', 'Lasted', 'Longest outage', ...(isTroubled ? ['Trouble'] : [])], lines)
+  return table(
+    [
+      'Fault',
+      'At',
+      'On',
+      'Lasted',
+      'Longest outage',
+      'Writes within 1 s',
+      ...(isTroubled ? ['Trouble'] : []),
+    ],
+    lines,
+  )
 }
 
 function unavailable({ unavailable: all }: ChaosReport): string {

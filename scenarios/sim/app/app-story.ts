@@ -45,7 +45,11 @@ export class AppStory<A extends App, S> implements Story, Disposable {
   }
 
   nodeOptions(isUpgraded: boolean): ClusterNodeOptions {
-    const { newer = this.#app, config = {} } = this.#options
+    const {
+      badRelease,
+      newer = typeof badRelease === 'object' ? badRelease : this.#app,
+      config = {},
+    } = this.#options
     const app = isUpgraded ? newer : this.#app
     return { apps: [identityStub, ...this.#required, app], config: { [app.name]: config } }
   }
@@ -109,7 +113,10 @@ export class AppStory<A extends App, S> implements Story, Disposable {
     ])
     note(arena, 'the check begins')
     const member = arena.cluster.node('a')
-    const node = this.#options.newer === undefined ? member.node : anyVersionNode(member.node)
+    const node =
+      this.#options.newer === undefined && typeof this.#options.badRelease !== 'object'
+        ? member.node
+        : anyVersionNode(member.node)
     if (
       !(await this.#attempt('check', checkTimeoutMs, () =>
         this.#options.check?.({ ...this.#simulation, node }),

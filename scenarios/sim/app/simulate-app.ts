@@ -58,7 +58,9 @@ async function runSeeds<A extends App, S>(app: A, options: SimulateAppOptions<A,
   const { seeds = 10, from = 1, only, shrinkMs = 30_000 } = options
   // The HTTP server is slow to load, and other users of the test kit do not need it.
   const { AppStory } = await import('./app-story.ts')
-  const required = await loadRequiredApps([app, options.newer ?? app])
+  const required = await loadRequiredApps(
+    [app, options.newer, options.badRelease].filter((one) => typeof one === 'object'),
+  )
   const play = async (plan: Plan): Promise<Outcome> => {
     using story = new AppStory(app, options, required)
     return await runSimulation(plan, story)
@@ -88,7 +90,10 @@ function problemWith<A extends App, S>(app: unknown, options: SimulateAppOptions
   const unknown = Object.keys(options).find((name) => !optionNames.includes(name))
   if (unknown !== undefined) return `there is no option "${unknown}"`
   const { only = [], allowStuck = [], badRelease = false } = options
-  if (typeof badRelease !== 'boolean') return '"badRelease" is not true or false'
+  if (typeof badRelease !== 'boolean' && !(badRelease instanceof App))
+    return '"badRelease" is not true or false, or a second release of the app'
+  if (badRelease instanceof App && options.newer !== undefined)
+    return 'both "newer" and "badRelease" are apps'
   if (!Array.isArray(allowStuck) || allowStuck.some((one) => typeof one !== 'string'))
     return '"allowStuck" is not a list of types and paths'
   if (!Array.isArray(only) || !only.every(Number.isInteger)) return '"only" is not a list of integers'
@@ -121,14 +126,17 @@ function planOf(
     for (const one of plan.mishaps) Object.assign(one, { atMs: one.atMs - shiftMs })
     return plan
   }
-  const inside = clusterKinds.filter(() => random.next() < 0.4)
+  // No node fails during the rollout, so that any failed request is due to the release.
+  const rollsOut = badRelease instanceof App && seed % 2 === 1
+  const inside = clusterKinds.filter(() => random.next() < 0.4 && !rollsOut)
   const plan = draw(seed, newer === undefined ? inside : [...inside, 'upgrade', 'upgrade'])
   const outside = draw(
     `outside ${seed}`,
     [...outsideKinds, ...(hasRooms ? socketKinds : [])].filter(() => random.next() < 0.6),
   )
   // Only every other seed has one, because a run that it pauses sits out the other faults.
-  const releases = badRelease && seed % 2 === 0 ? [drawBadRelease(random, troubleMs)] : []
+  const releases = badRelease === true && seed % 2 === 0 ? [drawBadRelease(random, troubleMs)] : []
+  if (rollsOut) releases.push({ ...drawBadRelease(random, firstFaultMsMax), kind: 'second-release' })
   return {
     ...plan,
     mishaps: [...plan.mishaps, ...outside.mishaps, ...releases].toSorted((a, b) => a.atMs - b.atMs),

@@ -109,7 +109,7 @@ export class SimulatedUsers implements Disposable {
       live: new LiveGateway(node),
       authenticator: testAuthenticator(node, (token) => this.logins.authenticate(token)),
       guard: { checkRate: ignore, trustsOrigin: () => true, withAddress: (caller: Caller) => caller },
-      listener: { stopping: new AbortController().signal, counts: { active: 0 } },
+      listener: { stopping: new AbortController().signal, socketStreams: 0, counts: { active: 0 } },
       tokenOf: ({ headers }: RequestSource) => /^Bearer (.+)/.exec(headers.authorization ?? '')?.[1],
       report: toFault,
     } as unknown as HttpContext

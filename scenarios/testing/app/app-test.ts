@@ -46,8 +46,11 @@ export interface SimulateAppOptions<A extends App = App, S = undefined> {
   readonly only?: readonly number[]
   /** The next version, to which nodes are upgraded one at a time. */
   readonly newer?: App
-  /** Adds a fault: a handler of an entity or a step throws for a while, and is then fixed. Default false. */
-  readonly badRelease?: boolean
+  /**
+   * True adds a fault: a handler of an entity or a step throws for a while, and is then fixed. A second release of the
+   * app is instead rolled out to all nodes and back. Default false.
+   */
+  readonly badRelease?: boolean | App
   /** Entity types or paths that may end with stuck work, paused by a bug or, for a type, unindexed. Default: none. */
   readonly allowStuck?: readonly string[]
   /** The app's configuration. */

@@ -28,6 +28,8 @@ export async function openTestServer(node: Node, authenticate: Authenticate): Pr
   const listener = {
     url: 'http://localhost',
     stopping: new AbortController().signal,
+    streamsEnding: new AbortController().signal,
+    socketStreams: 0,
     counts: { active: 0 },
     serve: (handler: TestServer['onRequest']) => (server.onRequest = handler),
     serveUpgrades: (handler: TestServer['onUpgrade']) => (server.onUpgrade = handler),

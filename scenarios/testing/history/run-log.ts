@@ -56,6 +56,15 @@ export interface DeliveriesLine {
   readonly taken: readonly MessageId[]
 }
 
+/** A write of the workload has ended. */
+export interface RequestLine {
+  readonly type: 'request'
+  /** The name of the node that sent it. */
+  readonly from: string
+  readonly isOk: boolean
+  readonly tookMs: number
+}
+
 /** A durable actor acknowledged a send, which must stay in its `sent` list. */
 export interface AcknowledgedLine {
   readonly type: 'acknowledged'
@@ -118,6 +127,7 @@ export type OtherLine =
   | FaultLine
   | DeliveriesLine
   | AcknowledgedLine
+  | RequestLine
   | FailedAttemptLine
   | MoveLine
   | QuarantinedLine

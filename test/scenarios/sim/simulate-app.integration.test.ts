@@ -140,3 +140,19 @@ test('a check that fails without a fault shows the end of the timeline', async (
   })
   await expect(failing).rejects.toThrow('word50')
 })
+
+test('a second release is rolled out and back under the workload', async () => {
+  const releases = []
+  const [first, second] = [1, 2].map((release) =>
+    appWith(({ state }) => (releases.push(release), ++state.count)),
+  )
+  await simulateApp(first, {
+    seeds: 1,
+    badRelease: second,
+    async workload({ as, sleep }) {
+      const counter = as('ada').entity('counter', 'main')
+      for (let count = 1; !releases.includes(2) || releases.at(-1) === 2; count++, await sleep(150))
+        expect(await counter.ask('add', undefined, { retry: true })).toBe(count)
+    },
+  })
+})

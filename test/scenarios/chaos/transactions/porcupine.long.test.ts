@@ -1,4 +1,4 @@
-// Porcupine checks transactions and plain asks of three processes under SIGKILL and partitions, on both cluster stores.
+// Porcupine checks transactions and plain asks of three processes under SIGKILL, partitions and slowness, on both cluster stores.
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -9,9 +9,11 @@ import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { Namespaces } from '../../../../scenarios/chaos/hosts/namespaces.ts'
 import { RunDatabase } from '../../../../scenarios/chaos/hosts/run-database.ts'
+import { faultNamed } from '../../../../scenarios/chaos/faults/catalogue.ts'
+import type { PostgresServer } from '../../../support/postgres.ts'
 import { ChaosCluster } from '../../../../scenarios/chaos/members/chaos-cluster.ts'
 import { postgresBin, startPostgres } from '../../../support/postgres.ts'
-import { goModuleFolder, offlineEnv } from '../../../support/programs.ts'
+import { debianProgram, goModuleFolder, offlineEnv } from '../../../support/programs.ts'
 import { requireNamespaces } from '../in-namespaces.ts'
 import { startClients } from './clients.ts'
 import type { Operation } from './clients.ts'
@@ -20,12 +22,17 @@ const names = ['n1', 'n2', 'n3']
 const databaseHost = 4
 /** Longer than a lease and an unprepared lock. */
 const partitionMs = 6_000
+/** Long enough for a node to drain itself. */
+const sickMs = 15_000
 const relay = `net.createServer({ noDelay: true }, (client) =>
   stream.pipeline(client, net.connect(process.argv[1]), client, () => {})).listen(5432, console.log)`
 
 /** The nodes reach the server through a host of their network, so that a partition cuts them off from it too. */
-async function startDatabase(net: Namespaces, cleanup: AsyncDisposableStack): Promise<RunDatabase> {
-  const server = cleanup.use(await startPostgres())
+async function startDatabase(
+  net: Namespaces,
+  server: PostgresServer,
+  cleanup: AsyncDisposableStack,
+): Promise<RunDatabase> {
   const [row] = await server.query('show data_directory')
   const socket = join(String(row!['data_directory']), `.s.PGSQL.${server.port}`)
   await once(net.run(databaseHost, ['-e', relay, socket]).stdout, 'data')
@@ -35,7 +42,17 @@ async function startDatabase(net: Namespaces, cleanup: AsyncDisposableStack): Pr
   return database
 }
 
-function faultsOf(cluster: ChaosCluster, net: Namespaces): [string, () => Promise<void>][] {
+/** Reads go on meanwhile, as they do while a sync is slow. */
+function stallRenewals({ database }: ChaosCluster): string {
+  const schema = new URL(database!.store.url).searchParams.get('schema')
+  return `lock ${schema}.leases in share mode; select pg_sleep(1.5)`
+}
+
+function faultsOf(
+  cluster: ChaosCluster,
+  net: Namespaces,
+  database?: PostgresServer,
+): [string, () => Promise<void>][] {
   const kill = async (...victims: string[]) => {
     await Promise.all(victims.map((name) => cluster.kill(name)))
     await sleep(2_000)
@@ -46,7 +63,22 @@ function faultsOf(cluster: ChaosCluster, net: Namespaces): [string, () => Promis
     await cluster.restart(name)
   }
   const healLater = () => sleep(partitionMs).then(() => net.heal())
+  const sicken = async (fault: string, victim: string) => {
+    const target = { cluster, victim, victims: [victim], random: seededRandom(1), lastsMs: sickMs }
+    const undo = await faultNamed(fault)!.begin(target)
+    await sleep(sickMs)
+    await undo()
+  }
+  const slowCommits = async () => {
+    for (let round = 0; round < 10; round++) await database!.query(stallRenewals(cluster))
+  }
+  const cutDatabase = () => Promise.all([1, 2, 3].map((host) => net.cut(host, databaseHost))).then(healLater)
   return [
+    ['slow syncs', database === undefined ? () => sicken('disk-stays-slow', 'n2') : slowCommits],
+    ...(database === undefined ? [] : [['no database', cutDatabase]]),
+    ['saturate n3', () => sicken('saturate', 'n3')],
+    ['lose the host of n2', () => sicken('host-lost', 'n2')],
+    ['pause n1 repeatedly', () => sicken('pauses', 'n1')],
     ...names.flatMap((name, at): ReturnType<typeof faultsOf> => [
       [`kill ${name}`, () => kill(name)],
       [`isolate ${names.at(at - 1)}`, () => net.isolate(cluster.hostOf(names.at(at - 1)!)).then(healLater)],
@@ -80,6 +112,7 @@ test.for(['replicas', 'PostgreSQL'])(
     const cwd = goModuleFolder('porcupine-1.3.1', 'github.com/anishathalye/porcupine@v1.3.1')
     context.skip(cwd === undefined, 'Go is not installed')
     context.skip(store === 'PostgreSQL' && postgresBin() === undefined, 'PostgreSQL is not installed')
+    context.skip(debianProgram('strace') === undefined, 'strace is not installed')
     const check = (history: readonly Operation[]) =>
       execFileSync('go', ['run', join(import.meta.dirname, 'porcupine-check.go')], {
         cwd,
@@ -91,7 +124,8 @@ test.for(['replicas', 'PostgreSQL'])(
     await using cleanup = new AsyncDisposableStack()
     const net = cleanup.use(await Namespaces.open(databaseHost))
     const { folder, prefix } = net.record
-    const database = store === 'PostgreSQL' ? await startDatabase(net, cleanup) : undefined
+    const server = store === 'PostgreSQL' ? cleanup.use(await startPostgres()) : undefined
+    const database = server && (await startDatabase(net, server, cleanup))
     const workload = { apps: [join(import.meta.dirname, 'lists-app.ts')], config: { lists: { folder } } }
     const cluster = cleanup.use(new ChaosCluster(net, { threads: 1, database, workload }))
     for (const [at, name] of names.entries()) await cluster.start(name, at + 1)
@@ -108,7 +142,7 @@ test.for(['replicas', 'PostgreSQL'])(
       await expect.poll(() => clients.haveProgressed(from), options).toBe(true)
     }
     await progress('start')
-    for (const [name, inject] of faultsOf(cluster, net)) {
+    for (const [name, inject] of faultsOf(cluster, net, server)) {
       await inject()
       await progress(name)
     }

@@ -1,0 +1,92 @@
+// Lasting faults that make a node or the database slow instead of stopping it.
+import { ProcessControl } from '../hosts/process-control.ts'
+import { netOf, nothingToUndo } from './chaos-fault.ts'
+import type { ChaosFault } from './chaos-fault.ts'
+
+const pauseMs = 2_500
+
+const lasting = {
+  lane: 'nodes',
+  aims: ['leader', 'follower'],
+  lastsMs: [30_000, 32_000],
+  nodesMin: 3,
+  needs: [],
+  isOptIn: true,
+} as const
+
+export const sickFaults: readonly ChaosFault[] = [
+  {
+    ...lasting,
+    name: 'disk-stays-slow',
+    tells: 'delays each disk sync by 2 s for half a minute',
+    needs: ['strace'],
+    store: 'excluded',
+    begin: ({ cluster, victim }) =>
+      new ProcessControl(cluster.testbed.record, cluster.member(victim).pid).inject(
+        'fdatasync,fsync:delay_enter=2000000',
+      ),
+  },
+  {
+    ...lasting,
+    name: 'pauses',
+    tells: 'stops the process for 2.5 s of every 5 s',
+    async begin({ cluster, victim }) {
+      const member = cluster.member(victim)
+      let turns = 0
+      const toggle = (): unknown => member.signal(turns++ % 2 === 0 ? 'SIGSTOP' : 'SIGCONT')
+      const timer = setInterval(toggle, pauseMs).unref()
+      toggle()
+      return async () => {
+        clearInterval(timer)
+        member.signal('SIGCONT')
+      }
+    },
+  },
+  {
+    ...lasting,
+    name: 'saturate',
+    tells: 'blocks each turn of the main event loop for 10 ms',
+    async begin({ cluster, victim, lastsMs: ms }) {
+      await cluster.member(victim).ask({ do: 'saturate', ms })
+      return nothingToUndo
+    },
+  },
+  {
+    ...lasting,
+    name: 'host-lost',
+    tells: 'kills a node whose machine then answers no packets',
+    needs: ['namespaces'],
+    async begin({ cluster, victim }) {
+      await netOf(cluster).isolate(cluster.hostOf(victim))
+      await cluster.kill(victim)
+      return async () => {
+        await netOf(cluster).heal()
+        await cluster.restart(victim)
+      }
+    },
+  },
+  {
+    ...lasting,
+    name: 'database-slow',
+    tells: 'delays each statement by up to 1.2 s',
+    aims: ['all'],
+    nodesMin: 1,
+    needs: ['namespaces'],
+    store: 'required',
+    async begin({ cluster }) {
+      const end = cluster.testbed.databaseRelay?.slowDown(1_200)
+      return async () => end?.()
+    },
+  },
+  {
+    ...lasting,
+    name: 'database-cut',
+    tells: 'cuts one node off from the database, but not from its peers',
+    needs: ['namespaces'],
+    store: 'required',
+    async begin({ cluster, victim }) {
+      cluster.testbed.databaseRelay?.cut(cluster.hostOf(victim))
+      return async () => cluster.testbed.databaseRelay?.heal()
+    },
+  },
+]
