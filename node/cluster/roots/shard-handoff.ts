@@ -37,6 +37,7 @@ export interface ShardPauses {
 interface Handoff {
   readonly shard: number
   readonly sinceMs: number
+  readonly isReturning: boolean
   phase: 'pausing' | 'serving' | 'releasing'
   nextAttemptMs: number
   /** From when a releasing shard's entities are stopped if they cannot be passivated. */
@@ -121,7 +122,10 @@ export class ShardHandoff {
       stopMs: nowMs + handoffGraceMsMax,
     } as const
     this.#handoffs = new Map(
-      due.map(({ shard }) => [shard, this.#handoffs.get(shard) ?? { ...fresh, shard }]),
+      due.map(({ shard, isReturning = false }) => [
+        shard,
+        this.#handoffs.get(shard) ?? { ...fresh, shard, isReturning },
+      ]),
     )
     return due
   }
@@ -132,7 +136,8 @@ export class ShardHandoff {
     const pauses = isForced ? undefined : this.#deps.pauses?.()
     const active = this.#activeShards(this.#due())
     for (const handoff of this.#handoffs.values())
-      if (pauses === undefined || !active.has(handoff.shard)) handoff.phase = 'releasing'
+      if (pauses === undefined || !active.has(handoff.shard) || this.#isOverdue(handoff))
+        handoff.phase = 'releasing'
     const open = [...this.#handoffs.values()].filter(({ phase }) => phase !== 'releasing')
     if (pauses === undefined || open.length === 0) return
 
@@ -160,6 +165,11 @@ export class ShardHandoff {
     }
     await pauses.finish(handoffs.filter(({ phase }) => phase === 'releasing').map(({ shard }) => shard))
     pauses.reopened()
+  }
+
+  /** A release that is being rolled back must not keep its shards by hanging. */
+  #isOverdue({ sinceMs, isReturning }: Handoff): boolean {
+    return isReturning && this.#deps.clock.now() - sinceMs >= handoffGraceMsMax
   }
 
   #requestFor({ shard, sinceMs }: Handoff): PauseRequest {
