@@ -269,6 +269,7 @@ class InFlight {
   readonly envelope: Envelope | undefined
   progressMs: number | undefined = undefined
   hasWritten: boolean
+  fail: ((error: unknown) => void) | undefined = undefined
 
   /** @param flags the cell's; a write that began before the handler's first `await` is still committing */
   constructor(envelope: Envelope | undefined, sinceMs: number | undefined, flags: number) {
@@ -370,6 +371,15 @@ export class Cell implements Runnable, Addressable {
   get hasStored(): boolean {
     if (this.definition.isAtomic) return false
     return (this.#extras?.durable?.seq ?? 0) > (this.#inFlight?.fromSeq ?? Infinity)
+  }
+
+  /** Set while a handler's own promise is pending. It ends the handler as if that promise had been rejected. */
+  get failHandler(): ((error: unknown) => void) | undefined {
+    return this.#inFlight?.fail
+  }
+
+  set failHandler(fail: (error: unknown) => void) {
+    if (this.#inFlight !== undefined) this.#inFlight.fail = fail
   }
 
   clearInFlight(): void {

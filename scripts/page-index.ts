@@ -18,7 +18,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Recipes',
     'recipes/',
-    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user shared-editor chargers',
+    'payments webhooks tenants unique-names uploads rate-limits nightly-job deleting-a-user moving-entities shared-editor chargers',
   ],
   [
     'Operate',

@@ -9,6 +9,7 @@ tests:
       - { series: 'troupe_impaired{job="troupe"}', values: '0x90' }
       - { series: 'troupe_index_failed_entities{job="troupe"}', values: '0x90' }
       - { series: 'troupe_stuck_items{job="troupe"}', values: '0x90' }
+      - { series: 'troupe_hung_items{job="troupe"}', values: '0x90' }
       - { series: 'troupe_operations_total{operation="(rule)",outcome="ok"}', values: '0+60x90' }
       - { series: 'troupe_operations_total{operation="(rule)",outcome="refused"}', values: '0+60x90' }
       - { series: 'troupe_operations_total{operation="(rule)",outcome="error"}', values: '0+1x90' }
@@ -34,6 +35,7 @@ tests:
       - { series: 'troupe_impaired{job="troupe"}', values: '1x90' }
       - { series: 'troupe_index_failed_entities{job="troupe"}', values: '1x90' }
       - { series: 'troupe_stuck_items{job="troupe"}', values: '1x90' }
+      - { series: 'troupe_hung_items{job="troupe"}', values: '1x90' }
       - { series: 'troupe_operations_total{operation="(rule)",outcome="refused"}', values: '0+60x90' }
       - { series: 'troupe_operations_total{operation="(route)",outcome="error"}', values: '0+60x90' }
       - { series: 'troupe_disk_free_bytes{job="troupe",folder="journal"}', values: '5x90' }
@@ -59,6 +61,7 @@ tests:
           - { labels: '{alertname="TroupeNodeImpaired"}', value: 1 }
           - { labels: '{alertname="TroupeEntitiesUnindexed"}', value: 1 }
           - { labels: '{alertname="TroupeWorkStuck"}', value: 1 }
+          - { labels: '{alertname="TroupeWorkHung"}', value: 1 }
           - { labels: '{alertname="TroupeOperationFailing"}', value: 1 }
           - { labels: '{alertname="TroupeRuleDeniesAll"}', value: 1 }
           - { labels: '{alertname="TroupeDiskLow"}', value: 1 }

@@ -54,6 +54,13 @@ groups:
         annotations:
           summary: 'Stored work on {{ $labels.instance }} waits for a fix of the app'
           description: '"troupe stuck ls" shows the line that throws. The work continues after a fix or a rollback.'
+      - alert: TroupeWorkHung
+        expr: troupe_hung_items > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A handler or a workflow step on {{ $labels.instance }} does not end'
+          description: '"troupe stuck ls" lists it, with any queue that it blocks, and "troupe stuck retry --id" ends it.'
       - alert: TroupeEntitiesUnindexed
         expr: troupe_index_failed_entities > 0
         labels: { severity: warning }

@@ -117,8 +117,16 @@ export class Live<T> {
     await new Promise<void>((resolve) => void this.#answered.push(resolve))
   }
 
-  /** Sees each frame of the operation first. @internal */
-  protected received(_frame: ServerFrame): void {}
+  /** @internal */
+  protected accepted(_value: unknown, _isConnection?: boolean): void {}
+
+  /** @internal */
+  protected delivered(_json: unknown): void {}
+
+  /** @internal */
+  protected sendUpdate(value: unknown): void {
+    this.#connection.send({ type: 'update', id: this.#id, value })
+  }
 
   /** The server no longer has the operation. @internal */
   protected dropped(): void {}
@@ -172,8 +180,9 @@ export class Live<T> {
   }
 
   #receive(frame: ServerFrame): void {
-    this.received(frame)
-    if (frame.type === 'stale') this.#stall(Fault.from(frame.error))
+    if (frame.type === 'subscribed') this.accepted(frame.value, frame.isConnection)
+    else if (frame.type === 'data') this.delivered(frame.value)
+    else if (frame.type === 'stale') this.#stall(Fault.from(frame.error))
     else if (frame.type === 'patch') {
       const answered = this.#answered.splice(0)
       this.#refusals = 0

@@ -5,7 +5,6 @@ import { Live } from './live.ts'
 import { presenceCharactersMax } from './protocol.ts'
 import type { AnyProtocol } from '../../runtime/actor.ts'
 import type { Connection } from './connection.ts'
-import type { ServerFrame } from './protocol.ts'
 
 type PayloadOf<F> = F extends (...payload: infer A) => unknown ? A : never
 
@@ -78,18 +77,19 @@ export class Presence<D> extends Live<readonly PresentClient<D>[]> {
   /** Replaces this client's data. @throws {Fault} `payload-unencodable` `request-invalid` */
   update(data: D): void {
     this.#input.data = encodeData(data)
-    this.#connection.send({ type: 'update', id: this.operationId, value: this.#input.data })
+    this.sendUpdate(this.#input.data)
   }
 
   /** @internal */
-  protected override received(frame: ServerFrame): void {
-    if (frame.type === 'subscribed') {
-      this.id = frame.value as string
-      if (frame.isConnection === true) this.#admitted = frame.id
-    } else if (frame.type === 'data') {
-      const message = this.#decode(frame.value)
-      for (const listener of this.#listeners) listener(message as never)
-    }
+  protected override accepted(id: unknown, isConnection = false): void {
+    this.id = id as string
+    if (isConnection) this.#admitted = this.operationId
+  }
+
+  /** @internal */
+  protected override delivered(json: unknown): void {
+    const message = this.#decode(json)
+    for (const listener of this.#listeners) listener(message as never)
   }
 
   /** @internal */

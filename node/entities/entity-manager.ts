@@ -8,6 +8,7 @@ import { ActivationQueue } from './activation-queue.ts'
 import { entityPath } from '../../runtime/entity-key.ts'
 import { StuckTable } from './stuck-table.ts'
 import { optionWarnings } from '../../runtime/definition-options.ts'
+import { HungTable } from './hung-table.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Runtime } from '../../runtime/runtime.ts'
 import type { EntityOptions } from './entity-options.ts'
@@ -20,6 +21,8 @@ export class EntityManager {
   readonly activations: ActivationTable
   /** Also has the stuck work of actors that are not entities. */
   readonly stuck: StuckTable
+  /** @internal */
+  readonly hung: HungTable
   readonly #runtime: Runtime
   readonly #added: (definition: ActorDefinition) => void
   #isThreaded = false
@@ -37,6 +40,7 @@ export class EntityManager {
     runtime.host.asks.failureOf = (path) => this.cooldowns.failureOf(path)
     this.register = new EntityTypeRegistry(residentMax)
     this.stuck = new StuckTable(runtime.host)
+    this.hung = new HungTable(runtime.host)
     this.waiting = new ActivationQueue(runtime.host)
     this.activations = new ActivationTable(runtime.host)
   }

@@ -5,6 +5,7 @@ import { containStrayErrors, tolerateUncaught } from '../platform/stray-errors.t
 import { SubscriptionHub } from './subscription-hub.ts'
 import { drainMicrotasks } from '../platform/drain-microtasks.ts'
 import { openRoom } from '../rooms/room.ts'
+import { hangMonitorOf } from '../entities/hang-monitor.ts'
 import type { NodeRequest, NodeServices } from '../../runtime/contracts/node-services.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { MoveDestination } from '../../runtime/handler-api.ts'
@@ -29,6 +30,7 @@ export class MainServices implements NodeServices {
   readonly openRoom: NodeServices['openRoom'] = openRoom
   readonly tolerate: NodeServices['tolerate'] = tolerateUncaught
   readonly drainMicrotasks: NodeServices['drainMicrotasks'] = drainMicrotasks
+  readonly hangs: NodeServices['hangs']
   readonly #node: ServedNode
   readonly #hub: SubscriptionHub
   #localGroups: GroupsApi | undefined
@@ -36,6 +38,7 @@ export class MainServices implements NodeServices {
   constructor(node: ServedNode) {
     containStrayErrors()
     this.#node = node
+    this.hangs = hangMonitorOf(node.runtime.host)
     this.#hub = new SubscriptionHub(node, () => this.#groups)
   }
 
@@ -69,6 +72,8 @@ export class MainServices implements NodeServices {
       case 'stuck':
         if (request.report === undefined) return node.entityManager.stuck.itemsOf(request.path)
         return node.entityManager.stuck.report(request.path, request.report)
+      case 'hung':
+        return node.entityManager.hung.report(request.items, request.ended)
       case 'join':
         return this.#groups.join(request.group, request)
       case 'leave':

@@ -4,6 +4,9 @@ import { tolerateUncaught } from '../platform/stray-errors.ts'
 import { LifecycleFeed } from './lifecycle-feed.ts'
 import { drainMicrotasks } from '../platform/drain-microtasks.ts'
 import { openRoom } from '../rooms/room.ts'
+import { hangMonitorOf } from '../entities/hang-monitor.ts'
+import { WithheldWork } from '../threads/recovery/withheld-work.ts'
+import type { Suspicions } from '../threads/recovery/withheld-work.ts'
 import type { NodeRequest, NodeServices } from '../../runtime/contracts/node-services.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Definitions } from '../modules/definitions.ts'
@@ -13,6 +16,8 @@ export class WorkerServices implements NodeServices {
   readonly openRoom: NodeServices['openRoom'] = openRoom
   readonly tolerate: NodeServices['tolerate'] = tolerateUncaught
   readonly drainMicrotasks: NodeServices['drainMicrotasks'] = drainMicrotasks
+  readonly hangs: NodeServices['hangs']
+  readonly withheld: WithheldWork
   readonly #endpoint: Endpoint
   readonly #definitions: Definitions
   readonly #feed: LifecycleFeed
@@ -20,6 +25,8 @@ export class WorkerServices implements NodeServices {
 
   constructor(endpoint: Endpoint, definitions: Definitions) {
     this.#endpoint = endpoint
+    this.hangs = hangMonitorOf(endpoint.runtime.host)
+    this.withheld = new WithheldWork((method, attempt) => endpoint.control(0, method, attempt))
     this.#definitions = definitions
     this.#feed = new LifecycleFeed(
       endpoint.runtime,
@@ -42,6 +49,7 @@ export class WorkerServices implements NodeServices {
 
   handleNotification(method: string, input: unknown): void {
     if (method === 'lifecycle-feed') this.#feed.setEnabled(input === true)
+    else if (method === 'suspicions') this.withheld.suspicions = input as Suspicions
   }
 
   async #notify(request: NodeRequest): Promise<void> {

@@ -1,4 +1,5 @@
 // Loads actor definitions from modules and looks them up by name.
+import { importPinned } from './pinned-code.ts'
 import { pathToFileURL } from 'node:url'
 import { resolve } from 'node:path'
 import { ActorDefinition, compiled } from '../../runtime/definition.ts'
@@ -193,7 +194,7 @@ export class Definitions {
   async #import(file: string, url: string): Promise<Record<string, unknown>> {
     const tries = this.#failed.get(url) ?? 0
     try {
-      return await importUserModule(tries === 0 ? url : `${url}?try=${tries}`)
+      return await importPinned(tries === 0 ? url : `${url}?try=${tries}`, importUserModule)
     } catch (error) {
       this.#failed.set(url, tries + 1)
       throw await loadFault(file, url, error)

@@ -7,6 +7,7 @@ import { compiledModules } from './typescript/module-kinds.ts'
 import { belongsToOtherLoader, isRequire } from './typescript/other-loaders.ts'
 import { resolveTypeScript } from './typescript/resolve-hook.ts'
 import { isTypeScript } from './typescript/source.ts'
+import { noteResolved } from './pinned-code.ts'
 import type { ModuleHooks, ResolveHookSync } from 'node:module'
 
 // Sources and build have the same layout and differ only in the extension.
@@ -73,5 +74,6 @@ const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
     ? resolveOwn(specifier, context)
     : resolveTypeScript(specifier, context, resolveOwn)
   if (!isDelegated && isTypeScript(resolved.url)) loadHook ??= module.registerHooks({ load: loadTypeScript })
+  noteResolved(specifier, context.parentURL, resolved.url)
   return { ...resolved, shortCircuit: true }
 }

@@ -4,7 +4,7 @@ import { setImmediate, setTimeout } from 'node:timers/promises'
 /** A worker inside a native call cannot answer. */
 const answerMsMax = 1_000
 
-export type Interrupt = 'runningActor'
+export type Interrupt = 'runningActor' | 'waitingWork'
 
 /** Call it in the worker. The function runs in the middle of whatever code the worker is executing. */
 export function onInterrupt(name: Interrupt, run: () => string | undefined | void): void {

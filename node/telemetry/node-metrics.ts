@@ -41,6 +41,11 @@ export async function nodeMetrics(node: Node): Promise<AppMetric[]> {
       node.entityManager.stuck.count,
     ),
     metric(
+      'hung_items',
+      'Handlers and workflow steps that have run for too long.',
+      node.entityManager.hung.list().length,
+    ),
+    metric(
       'index_waiting_entities',
       'Entities that an index has yet to take in.',
       backlogs.map(({ type, waiting, failed = 0 }) => ({

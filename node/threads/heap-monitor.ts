@@ -34,8 +34,8 @@ export interface MonitoredHeap {
   usedMiB(): Promise<number | undefined>
   /** Asks the thread to passivate that share of its entities and collect garbage. It reports through `collected`. */
   collect(share: number): void
-  /** Ends the thread, and may be called repeatedly. The main thread has none. */
-  full?(limitMiB: number): void
+  /** Ends the thread, and may be called repeatedly. The main thread has none. `isBlocked`: it has not collected. */
+  full?(limitMiB: number, isBlocked?: boolean): void
 }
 
 interface HeapCheck {
@@ -203,7 +203,8 @@ export class HeapMonitor {
     const limitMiB = heap.full === undefined ? Infinity : this.#limitMiB(heap, holdsMiB)
     const excessMiB = holdsMiB - limitMiB
     check.overMs = excessMiB > 0 ? (check.overMs ?? nowMs) : undefined
-    if (excessMiB > excessMiBMax || nowMs - (check.overMs ?? nowMs) >= collectMsMax) heap.full?.(limitMiB)
+    if (excessMiB > excessMiBMax || nowMs - (check.overMs ?? nowMs) >= collectMsMax)
+      heap.full?.(limitMiB, true)
     else if (check.share === undefined && (excessMiB > 0 || this.#isCollectionDue(heap, check))) {
       check.askedMs = nowMs
       heap.collect((check.share = 0))

@@ -20,10 +20,13 @@ import {
   memoryFullFault,
   terminatedFault,
 } from './recovery/thread-faults.ts'
+import { setTimeout } from 'node:timers/promises'
+import type { Interrupt } from '../platform/interrupts.ts'
 import type { MessagePort } from 'node:worker_threads'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type {
+  Culprit,
   Thread,
   ThreadListener,
   ThreadRequest,
@@ -43,6 +46,9 @@ import type {
 
 /** Space for young objects in a thread's heap, in MiB. */
 export const youngMiBMax = 48
+
+/** How long a thread whose heap is full may go on growing while it is examined. */
+const leakSearchMs = 500
 
 export interface SystemThreadsOptions {
   /** For the wires on this side. */
@@ -110,6 +116,7 @@ class SystemThread implements Thread, MonitoredHeap {
   readonly #turns = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT))
   /** The first failure; later ones are consequences. */
   #why: Fault | undefined = undefined
+  #culprit: Culprit | undefined = undefined
   #isGone = false
 
   constructor(deps: ThreadDeps, lost: (why: Fault) => void) {
@@ -121,11 +128,10 @@ class SystemThread implements Thread, MonitoredHeap {
     this.wire = openThreadWire(own, clock, { spinMs })
     const { originMs } = new SystemClock()
     const start = { request, end: theirs, spinMs, originMs, turns: this.#turns, body }
-    let culprit: string | undefined
     const channel = startWithChannel(
       (port) => withOwnHeapLimit(() => startWorker({ ...start, port })),
       (posted: ThreadCollection | ThreadCulprit) => {
-        if ('culprit' in posted) culprit = posted.culprit
+        if ('culprit' in posted) this.#culprit = posted.culprit
         else watch.collected(this, posted.leftMiB, posted.hasEntities)
       },
     )
@@ -141,7 +147,7 @@ class SystemThread implements Thread, MonitoredHeap {
       this.#isGone = true
       watch.remove(this)
       this.wire.cut()
-      lost(blamedOn(this.#why ?? exitedFault(this.id, exitCode), culprit))
+      lost(blamedOn(this.#why ?? exitedFault(this.id, exitCode), this.#culprit))
     })
     watch.add(this)
   }
@@ -165,9 +171,13 @@ class SystemThread implements Thread, MonitoredHeap {
     }
   }
 
-  async runningActor(): Promise<string | undefined> {
-    const path = await interruptWorker(this.#worker.threadId, 'runningActor')
-    return typeof path === 'string' ? path : undefined
+  runningActor(): Promise<Culprit | undefined> {
+    return this.#examine('runningActor')
+  }
+
+  async #examine(interrupt: Interrupt): Promise<Culprit | undefined> {
+    const json = await interruptWorker(this.#worker.threadId, interrupt)
+    return typeof json === 'string' ? (JSON.parse(json) as Culprit) : undefined
   }
 
   isPaused(): Promise<boolean> {
@@ -192,9 +202,18 @@ class SystemThread implements Thread, MonitoredHeap {
     this.#port.postMessage({ share } satisfies ThreadCollectionRequest, [])
   }
 
-  full(limitMiB: number): void {
-    this.#why ??= memoryFullFault(this.id, Math.max(0, Math.floor(limitMiB)))
-    void this.#worker.terminate()
+  full(limitMiB: number, isBlocked = false): void {
+    if (this.#why !== undefined) return
+    this.#why = memoryFullFault(this.id, Math.max(0, Math.floor(limitMiB)))
+    void Promise.race([this.#findLeak(isBlocked), setTimeout(leakSearchMs, undefined, { ref: false })]).then(
+      () => this.#worker.terminate(),
+    )
+  }
+
+  /** In a thread that still yields, any actor may be running. Stored work can be suspected, since its trial clears it. */
+  async #findLeak(isBlocked: boolean): Promise<void> {
+    this.#culprit =
+      (isBlocked ? await this.#examine('runningActor') : undefined) ?? (await this.#examine('waitingWork'))
   }
 
   #give(id: number, end: ThreadWireEnd): void {

@@ -20,6 +20,8 @@ import { Respawner } from './recovery/respawner.ts'
 import { ThreadRpcHandler } from '../rpc/thread-handler.ts'
 import { RootSpawner } from './directory/root-spawner.ts'
 import { createActivator } from './directory/entity-activation.ts'
+import { WorkTrials } from './recovery/work-trials.ts'
+import type { StoredAttempt } from '../../runtime/contracts/stuck.ts'
 import type { ShardGroups } from '../../runtime/cluster/placement/shard-of.ts'
 import type { LocalRef } from '../../runtime/messaging/ref.ts'
 import type { LinkRpcHandler } from '../../transports/rpc/link-rpc.ts'
@@ -52,6 +54,8 @@ export class ThreadCoordinator {
   readonly #deps: ThreadCoordinatorDeps
   readonly #handler: ThreadRpcHandler
   readonly threadMoves: ThreadMoves
+  /** @internal */
+  readonly trials: WorkTrials
   readonly #respawner: Respawner
   readonly #losses: ThreadLossHandler
   /** Undefined on a node without a journal. */
@@ -118,7 +122,16 @@ export class ThreadCoordinator {
       isHosted: (definition) => this.#loader.isHosted(definition),
       leave: (thread, order) => this.call(thread, 'leave', order),
     })
-    this.#losses = new ThreadLossHandler({ ...shared, returns, isStopping: () => this.#isStopping })
+    const isStopping = (): boolean => this.#isStopping
+    this.trials = new WorkTrials({
+      ...shared,
+      homes: directory.homes,
+      isPinned: (path) => deps.entities.register.find(path)?.definition.spec.moves === false,
+      isStopping,
+      tell: (thread, suspicions) => rootHost.endpoint.control(thread, 'suspicions', suspicions),
+      move: (path, slot) => this.move(path, slot),
+    })
+    this.#losses = new ThreadLossHandler({ ...shared, returns, trials: this.trials, isStopping })
   }
 
   /** Resolves once the workers have read the earlier responses. Does not wait long for a busy one. */
@@ -143,6 +156,7 @@ export class ThreadCoordinator {
     return new WorkerPool(deps.threads, deps.runtime.host, options, {
       started: (thread) => {
         this.rootHost.endpoint.link(thread.id, thread.wire)
+        this.trials.threadStarted(thread.id)
         this.workerStarted?.(thread.id)
       },
       lost: (member, why) => void this.#losses.handle(member, why),
@@ -368,13 +382,15 @@ export class ThreadCoordinator {
   /** Retires a dedicated thread once it is empty. */
   #emptied(thread: number): void {
     const member = this.workerPool.member(thread)
-    if (member?.kind === 'dedicated' && !member.isLost) this.workerPool.retire(member)
+    if (member?.kind === 'dedicated' && !member.isLost && !member.isForTrials) this.workerPool.retire(member)
   }
 
   #handleNotification(thread: number, method: string, input: unknown): void {
     if (method !== 'ready') {
       if (method === 'journal-release')
         this.#journal?.release(input as ThreadNotifications['journal-release'])
+      else if (method === 'work-withheld') this.trials.withheld(input as StoredAttempt)
+      else if (method === 'trial-began') this.trials.began(input as StoredAttempt)
       else if (method === 'log') this.#deps.log?.write(input as LogRecord)
       else this.directory.handleNotification(method, input)
       return

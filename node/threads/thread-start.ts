@@ -1,5 +1,5 @@
 // A worker's startup data and its `postMessage` protocol.
-import type { ThreadRequest } from '../../runtime/contracts/threads.ts'
+import type { Culprit, ThreadRequest } from '../../runtime/contracts/threads.ts'
 import type { ThreadWireEnd } from '../../transports/thread/thread-wire-ends.ts'
 
 /** Given to the worker at its start. */
@@ -30,9 +30,9 @@ export interface ThreadCollection {
   readonly hasEntities: boolean
 }
 
-/** Posted by an exiting worker: the path of the actor whose code ended it. */
+/** Posted by an exiting worker: the actor whose code ended it. */
 export interface ThreadCulprit {
-  readonly culprit: string
+  readonly culprit: Culprit
 }
 
 /** Posted to the worker: a wire to another thread. */

@@ -9,10 +9,14 @@ import { forwardImportedFiles } from '../modules/imported-files.ts'
 import { registerModuleHooks } from '../modules/module-hooks.ts'
 import { compilingListeners } from '../modules/typescript/compile.ts'
 import { onInterrupt } from '../platform/interrupts.ts'
-import { containRejection, containStrayErrors, currentOwner } from '../platform/stray-errors.ts'
+import { containRejection, containStrayErrors } from '../platform/stray-errors.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
 import { SystemRandom } from '../platform/system/system-random.ts'
 import { shrinkHeap } from './system-heap.ts'
+import { lineInStack } from '../../runtime/diagnostics/stack-head.ts'
+import { hangMonitorOf } from '../entities/hang-monitor.ts'
+import { restorePinnedCode } from '../modules/pinned-code.ts'
+import { runningCulprit, storedWorkOf } from './recovery/culprit.ts'
 import type { Endpoint } from './endpoint.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -38,6 +42,7 @@ export async function bootstrapWorker(loadDefaultBody: () => Promise<ThreadBody>
   process.on('unhandledRejection', (reason) => {
     if (!containRejection(reason) && !inside.containUnowned(reason)) throw reason
   })
+  restorePinnedCode()
   registerModuleHooks()
   forwardImportedFiles()
   // Only SystemThreads starts workers with this entry, and it gives them a ThreadStart.
@@ -81,11 +86,18 @@ class WorkerContext implements ThreadInside {
 
   hosting(host: Host): void {
     this.#host = host
-    const running = (): string | undefined => host.current?.to.path ?? currentOwner()?.path
-    onInterrupt('runningActor', running)
+    onInterrupt('runningActor', () => {
+      const culprit = runningCulprit(host)
+      // The first two frames are those of the interrupt.
+      const frames = new Error('interrupted').stack?.split('\n').slice(3) ?? []
+      return culprit && JSON.stringify({ ...culprit, line: lineInStack(frames.join('\n')) })
+    })
+    onInterrupt('waitingWork', () =>
+      JSON.stringify(hangMonitorOf(host).waitingMessages().map(storedWorkOf).find(Boolean)),
+    )
     // An uncaught exception and `process.exit` both get here in the context of the code that caused them.
     process.once('exit', () => {
-      const culprit = running()
+      const culprit = runningCulprit(host)
       if (culprit !== undefined) this.#start.port.postMessage({ culprit } satisfies ThreadCulprit, [])
     })
   }

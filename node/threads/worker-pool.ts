@@ -60,6 +60,10 @@ export class PoolWorker {
   /** When it became ready, on the main thread's clock. */
   readyMs: number | undefined = undefined
   isLost = false
+  /** A dedicated thread that `WorkTrials` owns. It is kept while it is empty, and not replaced. */
+  isForTrials = false
+  /** Applies if it is below the pool's limit. */
+  stallMs: number | undefined = undefined
   pongs = 0
   stall: StallState
   usage: ThreadUsage
@@ -104,6 +108,10 @@ export class WorkerPool {
     this.#options = options
     this.#events = events
     this.#limits = stallLimits(options.threadStallMs)
+  }
+
+  get stallMs(): number {
+    return this.#limits.stallMs
   }
 
   get members(): PoolWorker[] {
@@ -196,6 +204,7 @@ export class WorkerPool {
 
   /** Gives a lost thread's slot to the spare and starts a new spare. */
   replace(lost: PoolWorker): void {
+    if (lost.isForTrials) return
     this.replaced++
     // Do not restart a spare that never became ready: it would fail again.
     if (lost.slot === 0) {
@@ -272,7 +281,22 @@ export class WorkerPool {
   #checkAll(): void {
     const { clock, timers } = this.#host
     for (const member of this.members) this.#check(member)
-    if (!this.#isStopped) timers.add(this.#nextCheck, clock.now() + this.#limits.lookMs)
+    const lookMs = Math.min(
+      this.#limits.lookMs,
+      ...this.members.map((member) => this.#limitsOf(member).lookMs),
+    )
+    if (!this.#isStopped) timers.add(this.#nextCheck, clock.now() + lookMs)
+  }
+
+  /** Gives one thread a shorter stall limit, or with undefined the pool's again. */
+  limitStall(member: PoolWorker, stallMs: number | undefined): void {
+    member.stallMs = stallMs
+    this.#host.timers.remove(this.#nextCheck)
+    this.#checkAll()
+  }
+
+  #limitsOf({ stallMs = Infinity }: PoolWorker): StallLimits {
+    return stallMs < this.#limits.stallMs ? stallLimits(stallMs) : this.#limits
   }
 
   #check(member: PoolWorker): void {
@@ -289,7 +313,7 @@ export class WorkerPool {
       pongs,
       isLoading: !isReady || usage.isCompiling === true,
     }
-    const { stall, verdict, silentMs } = detectStall(member.stall, sample, this.#limits)
+    const { stall, verdict, silentMs } = detectStall(member.stall, sample, this.#limitsOf(member))
     member.stall = stall
     if (verdict === 'ping') void this.#ping(member)
     if (verdict === 'stalled') void this.terminate(member, stalledFault(member, silentMs))

@@ -1,6 +1,6 @@
 // Interface through which handlers in any thread reach their node.
 import type { Clock } from './clock.ts'
-import type { StuckReport } from './stuck.ts'
+import type { HungItem, StoredAttempt, StuckFault, StuckReport } from './stuck.ts'
 import type { ActorDefinition } from '../definition.ts'
 import type { IndexUpdate } from './query.ts'
 import type { LifecycleNotice, MoveDestination, Subscription } from '../handler-api.ts'
@@ -35,6 +35,7 @@ export type NodeRequest =
       readonly name: string
       readonly subscription: Subscription
     }
+  | { readonly type: 'hung'; readonly items: readonly HungItem[]; readonly ended: readonly string[] }
   | { readonly type: 'unsubscribe'; readonly path: string; readonly name: string }
   | { readonly type: 'lifecycle'; readonly notices: readonly LifecycleNotice[] }
 
@@ -43,6 +44,10 @@ export interface NodeServices {
   registerEntity(definition: ActorDefinition): void
   /** Takes a `Cell` and its `Durable`, and returns a `RoomContext`. Those types import this one. */
   openRoom(cell: never, durable: never): unknown
+  /** Takes each `Cell` whose handler has returned a promise. */
+  readonly hangs: { watchHandler(cell: never): void }
+  /** In a worker: tells why stored work must not run in this thread. */
+  readonly withheld?: { check(attempt: StoredAttempt): StuckFault | undefined }
   /** Runs a request on the main thread. */
   call(request: NodeRequest): Promise<unknown>
   /** Resolves when all code that only awaits settled promises has run. */

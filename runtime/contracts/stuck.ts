@@ -36,3 +36,28 @@ export type StuckRequest =
   /** An operator's request, `isForced`, also reaches an actor that has crashed on the item three times. */
   | { readonly action: 'retry'; readonly isForced: boolean }
   | { readonly action: 'discard'; readonly item: Pick<StuckItem, 'kind' | 'key' | 'number'> }
+
+/** A reliable message or a durable timer that is about to be handled. */
+export interface StoredAttempt {
+  readonly path: string
+  /** The name of the handler. */
+  readonly name: string
+  /** That of its receipt. */
+  readonly id: string
+  /** The actor that stores the work: for a message, its sender. */
+  readonly holder: string
+  /** An operator has asked for this attempt. */
+  readonly isForced: boolean
+}
+
+/** A handler or a workflow step that is still running, long after its start. */
+export interface HungItem {
+  readonly id: string
+  readonly kind: 'handler' | 'step'
+  readonly path: string
+  readonly name: string
+  /** The queue in which the step or its run holds a slot. */
+  readonly queue?: string | undefined
+  /** Its start or its last progress, as Unix time. */
+  readonly sinceMs: number
+}

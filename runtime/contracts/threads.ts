@@ -58,8 +58,8 @@ export interface Thread {
   /** Connects two workers with a wire. */
   connect(other: Thread): void
   usage(): ThreadUsage
-  /** The path of the actor whose code is running, if that can be found out. Meant for a stalled thread. */
-  runningActor?(): Promise<string | undefined>
+  /** The actor whose code is running, or its path, if that can be found out. Meant for a stalled thread. */
+  runningActor?(): Promise<Culprit | string | undefined>
   /** Whether a debugger holds the thread at a breakpoint. */
   isPaused?(): Promise<boolean>
   /** Terminates the thread and resolves when it has exited; `lost` reports `thread-terminated`. */
@@ -86,4 +86,14 @@ export interface ThreadInside {
   hosting?(host: Host): void
   /** Increments `turns` as a heartbeat. Cheap, but not meant for every message. */
   turn(): void
+}
+
+/** The code that has ended a thread. */
+export interface Culprit {
+  readonly actor: string
+  /** For a reliable message or a durable timer: its handler, and the id of its receipt. */
+  readonly handler?: string
+  readonly work?: string
+  /** Such as `model.ts:41`. */
+  readonly line?: string | undefined
 }

@@ -126,7 +126,8 @@ function handle(cell: Cell, envelope: Envelope, wrapped?: Handler): void {
     result = handler.isAsync ? inNewContextOf(envelope, run, self) : run(self, envelope.payload)
     if ((typeof result === 'object' || typeof result === 'function') && isThenable(result)) {
       host.current = undefined
-      awaitHandler(cell, envelope, result)
+      cell.failHandler = awaitHandler(cell, envelope, result)
+      host.services?.hangs.watchHandler(cell as never)
       return
     }
   } catch (error) {
@@ -212,36 +213,42 @@ function isCall({ name, payload }: Envelope): boolean {
   return name === callName && parseCall(payload) !== undefined
 }
 
-function awaitHandler(cell: Cell, envelope: Envelope, result: PromiseLike<unknown>): void {
+/** Returns a function that fails the handler early. Its own outcome is then ignored. */
+function awaitHandler(
+  cell: Cell,
+  envelope: Envelope,
+  result: PromiseLike<unknown>,
+): (error: unknown) => void {
   envelope.call?.cancellable?.track()
   cell.flags |= busy
   cell.host.latencies?.suspend(cell)
   cell.setInFlight(envelope, cell.host.scheduler.recordMs)
   const { incarnation } = cell
-  whenSettled(
-    result,
-    (reply) => {
-      if (cell.incarnation !== incarnation) return
-      if ((cell.flags & committing) === 0) resume(cell, envelope, reply)
-      else if (finishWrites(cell, envelope, reply)) {
-        cell.flags &= ~busy
-        cell.clearInFlight()
-        if (!runIdleCallback(cell)) cell.wake()
-      }
-    },
-    (error) => {
-      if (cell.incarnation !== incarnation) return
-      if (isUnsettled(cell)) {
-        awaitHandler(cell, envelope, settled(cell, envelope, { error }))
-        return
-      }
-      const thrown = afterStoredWrites(cell, error)
+  let hasFailed = false
+  const complete = (reply: unknown): void => {
+    if (cell.incarnation !== incarnation || hasFailed) return
+    if ((cell.flags & committing) === 0) resume(cell, envelope, reply)
+    else if (finishWrites(cell, envelope, reply)) {
       cell.flags &= ~busy
       cell.clearInFlight()
-      failed(cell, envelope, thrown)
       if (!runIdleCallback(cell)) cell.wake()
-    },
-  )
+    }
+  }
+  const fail = (error: unknown): void => {
+    if (cell.incarnation !== incarnation || hasFailed) return
+    hasFailed = true
+    if (isUnsettled(cell)) {
+      awaitHandler(cell, envelope, settled(cell, envelope, { error }))
+      return
+    }
+    const thrown = afterStoredWrites(cell, error)
+    cell.flags &= ~busy
+    cell.clearInFlight()
+    failed(cell, envelope, thrown)
+    if (!runIdleCallback(cell)) cell.wake()
+  }
+  whenSettled(result, complete, fail)
+  return fail
 }
 
 /** Completes a handler that returned while writes are pending. @returns whether the next message may start at once */

@@ -3,6 +3,8 @@ import { crashedFault, terminatedFault } from '../../node/threads/recovery/threa
 import { invariant } from '../../runtime/invariant.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { ThreadClock } from './thread-clock.ts'
+import { runningCulprit } from '../../node/threads/recovery/culprit.ts'
+import type { Culprit } from '../../runtime/contracts/threads.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -77,6 +79,15 @@ export class MemoryThreads implements Threads {
     this.#thread(id).clock.freeze()
   }
 
+  /** Called by a handler in place of an endless loop: freezes its thread, if that is one of these. @internal */
+  block(host: Host): void {
+    const id = this.alive.find((one) => this.hostOf(one) === host)
+    if (id === undefined) return
+    const culprit = runningCulprit(host)
+    this.#thread(id).runningActor = () => Promise.resolve(culprit)
+    this.freeze(id)
+  }
+
   /** Resumes a thread and runs its queued work in order. */
   thaw(id: number): void {
     this.#thread(id).clock.thaw()
@@ -90,6 +101,7 @@ export class MemoryThreads implements Threads {
 }
 
 class MemoryThread implements Thread {
+  runningActor?: () => Promise<Culprit | undefined>
   readonly id: number
   readonly wire: Wire
   readonly clock: ThreadClock

@@ -21,6 +21,13 @@ export function nodeFindings(context: ActorContext): Finding[] {
       `Stored work on ${node} has met a bug and waits for a fix (items: ${stuckItems}). "stuck ls" shows the errors`,
       { severity: 'critical' },
     )
+  for (const [queue = '', steps] of Map.groupBy(sample.blockingSteps ?? [], (step) => step.queue))
+    add(
+      'work-stuck',
+      'stuckItems',
+      `Hung steps hold slots of the queue ${queue}, such as "${steps[0]?.name}" of ${steps[0]?.path}. "stuck ls" lists them`,
+      { subject: queue, value: steps.length },
+    )
   if (unindexed > 0)
     add(
       'entities-unindexed',

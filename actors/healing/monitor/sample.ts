@@ -14,6 +14,7 @@ export interface Sample extends Hotspots {
   readonly latencies?: NodeLatencies['definitions']
   readonly pools: ReadonlyMap<string, PoolStatus>
   readonly slowness?: NodeStatistics['slowness']
+  readonly blockingSteps?: NodeStatistics['blockingSteps']
   readonly checks: readonly CheckResult[]
   /** Slots of the worker threads. */
   readonly workers: readonly number[]

@@ -90,6 +90,7 @@ export class Sampler implements Disposable {
       exhausted,
       pools,
       slowness: statistics.slowness,
+      blockingSteps: statistics.blockingSteps,
       checks: [...this.#checks.values()],
       workers: statistics.threads.map(({ slot }) => slot).filter((slot) => slot > 0),
       silentThreads,

@@ -86,6 +86,10 @@ export const nodeStatistics: NodeQuery<NodeStatistics> = {
       silentThreads: silent,
       threadsReplaced: node.coordinator?.workerPool.replaced ?? 0,
       stuckItems: node.entityManager.stuck.count,
+      blockingSteps: node.entityManager.hung
+        .list()
+        .filter(({ queue }) => queue !== undefined)
+        .slice(0, 100),
       unindexed: unindexedOf(node),
       ...clusterStatistics(node),
     }

@@ -15,6 +15,8 @@ import { keepTasksProbe, nodeKeepTasks } from '../repair/keep-tasks.ts'
 import { endHungProbe, nodeEndHung } from '../repair/hung-handlers.ts'
 import { nodePrepared, preparedProbe } from './prepared-transactions.ts'
 import { loadProbe, nodeLoad } from './load.ts'
+import { endItemProbe } from '../repair/hung-items.ts'
+import { nodeTypePaths } from '../journal/type-paths.ts'
 import type { AnyProbe } from '../probes/probe.ts'
 import type { NodeQuery } from './node-query.ts'
 
@@ -22,6 +24,7 @@ export const statisticsProbes: readonly AnyProbe[] = [
   actorsProbe,
   countersProbe,
   endHungProbe,
+  endItemProbe,
   guardsProbe,
   hotspotsProbe,
   keepTasksProbe,
@@ -38,6 +41,7 @@ export const statisticsProbes: readonly AnyProbe[] = [
 export const nodeQueries: readonly NodeQuery<unknown>[] = [
   nodeActors,
   nodeEndHung,
+  nodeTypePaths,
   nodeEntityOutcomes,
   nodeKeepTasks,
   nodeLatencies,

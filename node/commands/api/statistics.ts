@@ -1,4 +1,5 @@
 // The statistics that `node.admin` returns. Counters are cumulative: compute a rate from two readings.
+import type { HungItem } from '../../../runtime/contracts/stuck.ts'
 import type { FaultCount, OperationCounts } from '../../../runtime/diagnostics/operations.ts'
 import type { LeaseStatistics } from '../../cluster/membership/lease-pauses.ts'
 import type { ActorStatus, ActorView } from '../../../runtime/diagnostics/inspect.ts'
@@ -57,6 +58,8 @@ export interface NodeStatistics extends MessageCounters {
   readonly threadsReplaced: number
   /** Stored work that waits for the fix of a bug. Absent from a node before version 0.4.0. */
   readonly stuckItems?: number
+  /** The first hung steps that hold a slot of a queue. */
+  readonly blockingSteps?: readonly HungItem[]
   /** Entities that cannot be indexed, as of an earlier reading. Absent from a node before version 0.4.0. */
   readonly unindexed?: number
   /** Payload bytes by the node that has sent them, since its connection opened. */

@@ -3,7 +3,7 @@ import { lockForErasure } from './lock-for-erasure.ts'
 import { actorOfStream } from '../../../runtime/durable/keys/key-archive.ts'
 import { checkCancelled } from '../../journal/maintenance/compactor.ts'
 import { defineCommand } from '../define.ts'
-import { duration, flag, nodeName, option, optionOr, path, repeated } from '../parameters.ts'
+import { count, duration, flag, nodeName, option, optionOr, path, repeated } from '../parameters.ts'
 import { endSubtree } from '../../journal/end-subtree.ts'
 import { escapeText } from '../../../runtime/escape.ts'
 import { execute } from '../dispatch/execute.ts'
@@ -14,6 +14,7 @@ import { kill } from '../actors/kill.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
+import { pathsOfType } from './type-paths.ts'
 import type { Command } from '../define.ts'
 import type { EndedStreams } from '../../journal/end-subtree.ts'
 import type { Erasure } from '../../mirrors/erasure/erasure-log.ts'
@@ -21,11 +22,15 @@ import type { ErasureProgress, Erasures } from '../../mirrors/erasure/erasures.t
 import type { MainContext } from '../context.ts'
 
 const pollMs = 100
+/** Erasures that run together share one pass over a journal. */
+const erasedAtOnce = 200
 
 export interface EraseInput {
   readonly actor: string
   readonly status: boolean
   readonly children: boolean
+  readonly all: boolean
+  readonly expect: number | undefined
   readonly retired: readonly string[]
   readonly timeout: number
 }
@@ -38,6 +43,12 @@ export interface Erased extends ErasureProgress {
   readonly children?: readonly string[]
   /** The child runs that were not erased, because they do not name it as their parent. */
   readonly kept?: readonly string[]
+  /** With `all`: the type's entities, and the first of their paths. */
+  readonly entities?: {
+    readonly count: number
+    readonly examples: readonly string[]
+    readonly isDryRun: boolean
+  }
 }
 
 export const erase: Command<EraseInput, Erased> = defineCommand({
@@ -51,27 +62,78 @@ export const erase: Command<EraseInput, Erased> = defineCommand({
     actor: path('actor path'),
     status: flag('erase nothing new; report the last erasure of this path'),
     children: flag('of a workflow run, also erase the runs that it started'),
+    all: flag('the path is an entity type or a workflow; without --expect, only count its entities'),
+    expect: option(
+      count('with --all: erase the entities if there are exactly this many', { min: 1, max: 1e9 }),
+    ),
     retired: repeated(option(nodeName('a former node whose disk is destroyed'))),
     timeout: optionOr(duration('how long to wait for the other nodes', { min: 1, max: 3_600_000 }), 60_000),
   },
-  examples: ['erase account/ada', 'erase account/ada --status --retired berlin'],
+  examples: [
+    'erase account/ada',
+    'erase account/ada --status --retired berlin',
+    'erase coupon --all',
+    'erase coupon --all --expect 120',
+  ],
   view: async () => (await import('../views/journal/erase.ts')).erase,
   async run(input, context) {
     if (!isPath(input.actor)) throw nothingStored(input.actor)
-    if (!input.status) {
-      await context.node.apps.beforeErasure?.(input.actor)
-      await withoutService(context, 'prepareOfflineErasure', input.actor)
-    }
-    if (!input.children || input.status) return await eraseOne(input, context)
-    const { levels, kept } = await (
-      await import('../workflows/child-runs.ts')
-    ).childRuns(context.node, input.actor)
-    // The deepest go first, so that a repeated command still finds the rest.
-    for (const level of levels.toReversed())
-      await Promise.all(level.map((actor) => eraseOne({ ...input, actor }, context)))
-    return { ...(await eraseOne(input, context)), children: levels.flat(), kept }
+    if (input.all ? input.status || input.children : input.expect !== undefined)
+      throw new Fault(
+        'argument-invalid',
+        'Cannot erase: --expect needs --all, which takes neither --status nor --children',
+        {
+          hint: 'Erase each type of child runs with a command of its own.',
+        },
+      )
+    return await (input.all ? eraseType : eraseActor)(input, context)
   },
 })
+
+/** The count from the dry run guards against a mistyped name, and against a type that is still in use. */
+async function eraseType(input: EraseInput, context: MainContext): Promise<Erased> {
+  const { actor: type, expect } = input
+  const paths = await pathsOfType(context.node, type)
+  const entities = { count: paths.length, examples: paths.slice(0, 3), isDryRun: expect === undefined }
+  if (expect !== undefined && expect !== paths.length)
+    throw new Fault(
+      'delete-conflict',
+      `Cannot erase all of "${type}": it has ${paths.length} entities, not ${expect}`,
+      {
+        hint: 'Nothing was erased. Make sure that the type is no longer used, and repeat the command without --expect.',
+      },
+    )
+  const results: Erased[] = []
+  while (results.length < (expect ?? 0)) {
+    checkCancelled(context.signal, `erase the rest of "${type}"`)
+    const batch = paths.slice(results.length, results.length + erasedAtOnce)
+    results.push(...(await Promise.all(batch.map((actor) => eraseActor({ ...input, actor }, context)))))
+    context.progress?.(results.length, paths.length)
+  }
+  return {
+    path: type,
+    entities,
+    isComplete: !entities.isDryRun && results.every(({ isComplete }) => isComplete),
+    erasedOn: [...new Set(results.flatMap(({ erasedOn }) => erasedOn))],
+    pending: [...new Map(results.flatMap(({ pending }) => pending).map((one) => [one.node, one])).values()],
+    absent: [...new Set(results.flatMap(({ absent }) => absent))],
+  }
+}
+
+async function eraseActor(input: EraseInput, context: MainContext): Promise<Erased> {
+  if (!input.status) {
+    await context.node.apps.beforeErasure?.(input.actor)
+    await withoutService(context, 'prepareOfflineErasure', input.actor)
+  }
+  if (!input.children || input.status) return await eraseOne(input, context)
+  const { levels, kept } = await (
+    await import('../workflows/child-runs.ts')
+  ).childRuns(context.node, input.actor)
+  // The deepest go first, so that a repeated command still finds the rest.
+  for (const level of levels.toReversed())
+    await Promise.all(level.map((actor) => eraseOne({ ...input, actor }, context)))
+  return { ...(await eraseOne(input, context)), children: levels.flat(), kept }
+}
 
 async function eraseOne(input: EraseInput, context: MainContext): Promise<Erased> {
   const unlock = input.status ? undefined : await lockForErasure(context.node, input.actor)

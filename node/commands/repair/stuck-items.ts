@@ -44,10 +44,14 @@ export interface StuckLine {
 
 type Entry = readonly [holder: string, item: ListedItem]
 
-export function matchingItems({ entityManager }: CommandNode, { path, id }: StuckFilter): Entry[] {
+/** An operator may give an entity's key as it is. */
+export function encodedPath(path: string | undefined): string | undefined {
   const [name = '', ...key] = path?.split('/') ?? []
-  const encoded =
-    path === undefined || isPath(path) || key.length === 0 ? path : entityPath({ name }, key.join('/'))
+  return path === undefined || isPath(path) || key.length === 0 ? path : entityPath({ name }, key.join('/'))
+}
+
+export function matchingItems({ entityManager }: CommandNode, { path, id }: StuckFilter): Entry[] {
+  const encoded = encodedPath(path)
   return entityManager.stuck
     .entries()
     .filter(([holder, item]) =>
@@ -101,6 +105,7 @@ export async function actOnItems(
       signal.throwIfAborted()
       const request: StuckRequest = action === 'retry' ? { action, isForced: true } : { action, item }
       const name = { message: stuckName, timer: stuckName, cron: 'resolveStuck', run: 'retry' }[item.kind]
+      await node.coordinator?.trials.interrupt(holder)
       const { promise } = refAt(node.runtime.host, holder).startAsk(name, request, requestTimeoutMs)
       if ((await promise) !== false) count++
     }

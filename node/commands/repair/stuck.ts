@@ -4,6 +4,8 @@ import { defineCommand } from '../define.ts'
 import { acrossNodes, count, option, optional, optionOr, path, text } from '../parameters.ts'
 import { actOnItems, describeItem, matchingItems } from './stuck-items.ts'
 import { mayRetry } from '../../../runtime/messaging/outage.ts'
+import { endHung, matchingHung } from './hung-items.ts'
+import type { HungLine } from './hung-items.ts'
 import type { Command } from '../define.ts'
 import type { StuckFilter, StuckLine } from './stuck-items.ts'
 
@@ -13,6 +15,8 @@ export interface StuckList {
   /** The oldest first. */
   readonly items: readonly StuckLine[]
   readonly total: number
+  /** Handlers and steps that are still running after a long time, the oldest first. `total` does not count them. */
+  readonly hung?: readonly HungLine[]
   /** Entities that have lately failed, such as in their upgrade. Work for them waits too, but is not itemized. */
   readonly failing?: readonly { readonly path: string; readonly message: string }[]
 }
@@ -32,7 +36,8 @@ const selection = {
 
 export const stuckLs: Command<Selection & { readonly limit: number }, StuckList> = defineCommand({
   name: 'stuck ls',
-  summary: 'List the reliable messages, timers, runs and cron occurrences that have met a bug.',
+  summary:
+    'List the reliable messages, timers, runs and cron occurrences that have met a bug, and hung handlers and steps.',
   details:
     'They stay stored, and continue by themselves after a fix or a rollback. After a restart, an item is listed once it has failed again.',
   role: 'operate',
@@ -54,6 +59,10 @@ export const stuckLs: Command<Selection & { readonly limit: number }, StuckList>
       return {
         items: items.slice(0, limit),
         total,
+        ...hungPart(
+          parts.flatMap(({ data }) => data.hung ?? []),
+          limit,
+        ),
         ...failingPart(
           parts.flatMap(({ data }) => data.failing ?? []),
           limit,
@@ -79,10 +88,15 @@ export const stuckLs: Command<Selection & { readonly limit: number }, StuckList>
     return {
       items,
       total: matching.length - lines.length + items.length,
+      ...hungPart(matchingHung(node, input), input.limit),
       ...failingPart([...failing], input.limit),
     }
   },
 })
+
+function hungPart(hung: readonly HungLine[], limit: number): Pick<StuckList, 'hung'> {
+  return hung.length === 0 ? {} : { hung: hung.toSorted((a, b) => a.sinceMs - b.sinceMs).slice(0, limit) }
+}
 
 function failingPart(failing: NonNullable<StuckList['failing']>, limit: number): Pick<StuckList, 'failing'> {
   return failing.length === 0 ? {} : { failing: failing.slice(0, limit) }
@@ -91,13 +105,14 @@ function failingPart(failing: NonNullable<StuckList['failing']>, limit: number):
 export const stuckActions: readonly Command[] = [
   actionCommand('retry', {
     summary: 'Try stuck work again now.',
-    details: 'Use it after a fix that needed no restart, such as a corrected setting or entity.',
+    details:
+      'Use it after a fix that needed no restart, such as a corrected setting or entity. With the --id of a hung handler or step, it fails that attempt.',
     risk: 'medium',
   }),
   actionCommand('discard', {
     summary: 'Give up stuck work for good.',
     details:
-      'The messages behind a discarded one continue, and a periodic timer or cron job goes on with its next time. An attempt that is under way may still succeed.',
+      'The messages behind a discarded one continue, and a periodic timer or cron job goes on with its next time. An attempt that is under way may still succeed. With the --id of a hung handler, it refuses that message.',
     risk: 'high',
   }),
 ]
@@ -122,7 +137,8 @@ function actionCommand(
         throw new Fault('argument-invalid', 'Cannot discard stuck work: neither a path nor --id is given', {
           hint: 'Take one from "stuck ls".',
         })
-      return { action, count: await actOnItems(node, action, matchingItems(node, input), signal) }
+      const acted = await actOnItems(node, action, matchingItems(node, input), signal)
+      return { action, count: acted + (await endHung(node, action, input, signal)) }
     },
   })
 }

@@ -90,7 +90,8 @@ export class ThreadMoves {
     const member = slot === 0 ? undefined : workerPool.inSlot(slot)
     const target = slot === 0 ? 0 : member?.id
     if (target === undefined) throw threadUnknown(path, slot)
-    if (member?.kind === 'dedicated' && target !== entry.thread) throw dedicatedTo(path, slot)
+    if (member?.kind === 'dedicated' && !member.isForTrials && target !== entry.thread)
+      throw dedicatedTo(path, slot)
     const { definition } = entry.order
     if (target !== 0 && target !== entry.thread && !isHosted(definition)) throw unhosted(path, definition)
     return { entry, target }

@@ -13,8 +13,11 @@ export function isProjectFile(url: string): boolean {
   return url.startsWith('file:') && !url.startsWith(ownFolder) && !url.includes('/node_modules/')
 }
 
+/** In a worker: the text that the main thread has loaded, for the files that have changed since. */
+export const pinnedSources: Map<string, string> = new Map()
+
 export function readSource(file: string): string {
-  return readFileSync(file, 'utf8').replace(/^\uFEFF/, '')
+  return (pinnedSources.get(file) ?? readFileSync(file, 'utf8')).replace(/^\uFEFF/, '')
 }
 
 /** Undefined if the file needs more than stripping, or has an error, which the compiler then reports. */

@@ -1,5 +1,6 @@
 // Handles the loss of a thread: settles its moves, notifies the other threads, and respawns or ends its roots.
 import { NODE_LOST } from '../../../runtime/lifecycle/exit.ts'
+import type { WorkTrials } from './work-trials.ts'
 import type { WorkerPool, PoolWorker } from '../worker-pool.ts'
 import type { Fault } from '../../../runtime/fault.ts'
 import type { NodeDirectory } from '../directory/node-directory.ts'
@@ -15,6 +16,7 @@ export interface ThreadLossHandlerDeps {
   readonly workerPool: WorkerPool
   readonly rootHost: RootHost
   readonly returns: Respawner
+  readonly trials: WorkTrials
   /** Undefined on a node without a journal. */
   readonly journal: JournalServer | undefined
   /** Roots are not respawned during shutdown. */
@@ -40,6 +42,7 @@ export class ThreadLossHandler {
   async handle(member: PoolWorker, why: Fault): Promise<void> {
     const { host, directory, workerPool, returns } = this.#deps
     host.events.emit('thread-lost', { path: `thread ${member.slot}` }, why)
+    const isExplained = this.#deps.trials.threadLost(member, why)
     const entries = this.#lostRoots(member)
     this.#notifyLoss(member)
     // Moving roots are handled when their move finishes.
@@ -49,7 +52,7 @@ export class ThreadLossHandler {
       return
     }
     workerPool.replace(member)
-    await returns.recover(staying, member, why)
+    await returns.recover(staying, member, why, isExplained)
   }
 
   /** The roots still hosted on the thread when it was lost. */

@@ -34,11 +34,12 @@ export class Respawner {
     this.#deps = deps
   }
 
-  /** Resolves when each root has respawned or ended. */
+  /** Resolves when each root has respawned or ended. @param isExplained the blame lies with stored work */
   async recover(
     entries: readonly HomeEntry[],
     lost: Pick<PoolWorker, 'kind' | 'slot'>,
     why: Fault,
+    isExplained: boolean = false,
   ): Promise<void> {
     const culprit = why.details?.['actor']
     const roots = entries.map(({ top: rootPath, restart, losses, isEntity }) => ({
@@ -51,7 +52,7 @@ export class Respawner {
     }))
     const decided = decideAfterLoss(roots, {
       nowMs: this.#deps.host.clock.now(),
-      isBlameless: why.code === 'thread-terminated',
+      isBlameless: isExplained || why.code === 'thread-terminated',
       hasQuarantine: true,
     })
     const acts = decided.flatMap((decision, index) => {

@@ -2,6 +2,7 @@
 import { Fault } from '../../../runtime/fault.ts'
 import { describeThrown } from '../../../runtime/thrown.ts'
 import { stackHead } from '../../../runtime/diagnostics/stack-head.ts'
+import type { Culprit } from '../../../runtime/contracts/threads.ts'
 import type { FaultCode } from '../../../runtime/fault.ts'
 
 /** An uncaught exception or unhandled rejection. */
@@ -42,12 +43,14 @@ export function terminatedFault(thread: number): Fault {
 }
 
 /** Names the actor whose code ended the thread, in the message and as `details.actor`. */
-export function blamedOn(fault: Fault, actor: string | undefined): Fault {
-  if (actor === undefined) return fault
+export function blamedOn(fault: Fault, given: Culprit | string | undefined): Fault {
+  if (given === undefined) return fault
+  const culprit = typeof given === 'string' ? { actor: given } : given
+  const handler = culprit.handler === undefined ? '' : ` in its handler "${culprit.handler}"`
   const { code, message, hint, details, cause } = fault
-  return new Fault(code as FaultCode, `${message}, while running "${actor}"`, {
+  return new Fault(code as FaultCode, `${message}, while running "${culprit.actor}"${handler}`, {
     hint,
-    details: { ...details, actor },
+    details: { ...details, ...culprit },
     ...(cause !== undefined && { cause }),
   })
 }

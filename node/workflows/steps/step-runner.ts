@@ -22,6 +22,7 @@ import { brokenRetryMs } from '../../patterns/code-id.ts'
 import { afterFailure, stepFault, thrownBy, unrecorded } from './step-failure.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { beginAttempt } from './step-report.ts'
+import { watchingForHang } from './step-hang.ts'
 import type { AttemptEvidence } from './step-failure.ts'
 import type { ChildReport } from '../child.ts'
 import type { StepContext } from '../types.ts'
@@ -378,7 +379,9 @@ export class StepRunner {
       run: history.ticket === undefined || step.target !== undefined ? undefined : key,
     }
     const task = (signal: AbortSignal): Promise<unknown> =>
-      keepingSlot(self, slots, { signal, dueMs }, () => body(signal))
+      keepingSlot(self, slots, { signal, dueMs }, () =>
+        watchingForHang(self, { request, number, stopped: signal }, body),
+      )
     // Whoever woke the run, it acts as the caller that started it.
     const { [parentMetadata]: _, [ancestorsMetadata]: __, ...metadata } = history.metadata ?? {}
     const usedFlow = (call: string): void =>

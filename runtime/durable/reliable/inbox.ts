@@ -89,12 +89,22 @@ export class Inbox implements ReliableInbox {
   }
 
   /**
-   * Each crash of an actor uses up its restart budget, so its stuck work is not run again by this activation, or only
-   * rarely if its error may pass.
+   * Why stored work is stuck without another attempt. A worker withholds what may cost it its thread. And each crash of
+   * an actor uses up its restart budget, so its stuck work is not run again by this activation, or only rarely if its
+   * error may pass.
    * @param periodMs allows one attempt in each period
    */
-  withheldFor(key: string, periodMs = Infinity): StuckFault | undefined {
-    const { definition, host } = this.#cell
+  withheldFor(
+    { key, name }: Mark,
+    holder: string,
+    isForced = false,
+    periodMs = Infinity,
+  ): StuckFault | undefined {
+    const { definition, host, path } = this.#cell
+    const danger = host.isEntity(this.#cell)
+      ? host.services?.withheld?.check({ path, name, id: key, holder, isForced })
+      : undefined
+    if (danger !== undefined || isForced) return danger
     const tried = definition.isAtomic ? undefined : this.tries.get(key)
     const waitMs = tried?.mayPass === true ? Math.min(periodMs, stuckRetryMsBounds.max) : periodMs
     return tried !== undefined && host.clock.now() - tried.atMs < waitMs ? tried.stuck : undefined
@@ -240,8 +250,9 @@ function receiveInOrder(
     return 'taken'
   }
   const mark = new ReliableMark(cell, message)
-  const withheld = message.isForced === true ? undefined : inbox.withheldFor(mark.key)
+  const withheld = inbox.withheldFor(mark, from, message.isForced)
   if (withheld !== undefined) {
+    mark.noteTried()
     mark.stuck(withheld)
     return 'taken'
   }
@@ -290,7 +301,11 @@ class ReliableMark implements Mark {
   failed(outage: Fault | undefined): void {
     if (outage === undefined) return
     this.#cell.self?.log.warn(`A reliable message is retried: ${outage.message}`)
-    // Later messages then report no gap, which would make the sender repeat this one without a delay.
+    this.noteTried()
+  }
+
+  /** Later messages then report no gap, which would make the sender repeat this one without a delay. */
+  noteTried(): void {
     const { tries } = this.#inbox
     if (!tries.has(this.key)) tries.set(this.key, { count: 0, atMs: 0, stuck: undefined, mayPass: false })
   }

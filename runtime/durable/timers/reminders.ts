@@ -118,7 +118,7 @@ export class Reminders implements TimerEntry, ReminderHandler {
       return 'taken'
     }
     const [inbox, mark] = [inboxOf(cell), new ReminderMark(this, this.#durable, timer)]
-    const withheld = firing.isForced === true ? undefined : inbox.withheldFor(mark.key, timer.periodMs)
+    const withheld = inbox.withheldFor(mark, cell.path, firing.isForced, timer.periodMs)
     if (withheld !== undefined) {
       this.stall(timer, withheld)
       return 'taken'

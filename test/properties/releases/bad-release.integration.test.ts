@@ -7,3 +7,11 @@ test.each(seedsFor(storeKinds))('on $kind, seed $seed', async ({ kind, seed }) =
   await using store = simulatedStore(kind, seed)
   await playBadRelease(store, seed)
 })
+
+test.each(seedsFor(storeKinds))(
+  'with bugs that do not throw, on $kind, seed $seed',
+  async ({ kind, seed }) => {
+    await using store = simulatedStore(kind, seed)
+    await playBadRelease(store, seed, true)
+  },
+)

@@ -1,52 +1,22 @@
 // Generated apps go through a good, a broken and a good release, with kills. All acknowledged work takes effect once.
 import { expect } from 'vitest'
-import { z } from 'zod'
-import { defineApp, defineEntity, defineWorkflow } from 'troupe'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
 
-const breaks = ['throws', 'throws after its change', 'renamed', 'stricter schema', 'unstorable', 'asks late']
+const silentBreaks = ['loops', 'breaks its index', 'hangs', 'asks a random key', 'loops']
+const thrownBreaks = [
+  'throws',
+  'throws after its change',
+  'renamed',
+  'stricter schema',
+  'unstorable',
+  'asks late',
+]
 const handlers = ['h0', 'h1', 'h2']
 const keys = ['a', 'b', 'c', 'd']
 
-function release(hasEvents: boolean, broken: Record<string, string>) {
-  const add = (self, id) => void (hasEvents ? self.persist('added', id) : self.state.ids.push(id))
-  const [on, accepts] = [{}, {}]
-  for (const name of handlers) {
-    const how = broken[name]
-    accepts[how === 'renamed' ? `${name}New` : name] = how === 'stricter schema' ? z.number() : z.string()
-    on[how === 'renamed' ? `${name}New` : name] = async (self, id) => {
-      if (how !== 'throws') add(self, how === 'unstorable' ? () => id : id)
-      if (how?.startsWith('throws')) self.state.missing.field = id
-      if (how === 'asks late') await self.entity(list, 'other').ask('ids')
-    }
-  }
-  const list: any = defineEntity('list', {
-    state: () => ({ ids: [] as string[] }),
-    ...(hasEvents && { events: { added: (state, id) => void state.ids.push(id) } }),
-    accepts,
-    on: {
-      ...on,
-      tell: (self, { to, name, id }) => self.entity(list, to).tell(name, id, { reliable: true }),
-      timer: (self, { name, id, ms }) => self.after(ms, name, id, { durable: true, key: id }),
-      ids: ({ state }) => state.ids,
-    },
-  } as never)
-  const job = defineWorkflow('job', async (flow: any, { kind, from, to, name, id, ms }) => {
-    await flow.sleep('wait', ms)
-    if (kind === 'ask') return await flow.ask(list, to, name, id)
-    return await flow.transact(
-      'both',
-      [
-        [list, from],
-        [list, to],
-      ],
-      (...both) => Promise.all(both.map((one) => one.ask(name, id))),
-    )
-  })
-  return { list, job, app: defineApp({ name: 'lists', entities: [list, job] }) }
-}
-
-export async function playBadRelease(store, seed: number) {
+/** With `isSilent`, the bugs are those that need a worker thread or compatibility 0.5. */
+export async function playBadRelease(store, seed: number, isSilent = false) {
+  const breaks = isSilent ? silentBreaks : thrownBreaks
   const random = seededRandom(`bad release ${seed}`)
   const pick = <T>(all: readonly T[]) => all[random.integer(all.length)]!
   const requests: any[] = []
@@ -70,8 +40,14 @@ export async function playBadRelease(store, seed: number) {
   const hasEvents = random.next() < 0.5
   const refused: any[] = []
   for (const faults of [{}, broken, {}]) {
-    current = release(hasEvents, faults)
-    await store.deploy(current.app)
+    const url = new URL(
+      `release-app.ts?${encodeURIComponent(JSON.stringify([hasEvents, faults]))}`,
+      import.meta.url,
+    ).href
+    const options = isSilent ? { load: [url], threads: 1, compatibility: '0.5' } : undefined
+    current = await import(url)
+    current.loops.block = store.block
+    await store.deploy(current.app, undefined, options)
     for (const request of refused.splice(0)) await send(request)
     for (let count = 0; count < 24; count++) {
       const request = {
@@ -86,11 +62,13 @@ export async function playBadRelease(store, seed: number) {
       await send(request).catch((error) =>
         faults === broken ? refused.push(request) : Promise.reject(error),
       )
-      if (count === 12) await store.deploy(current.app, [pick(store.names)])
+      if (count === 12) await store.deploy(current.app, [pick(store.names)], options)
     }
     if (faults !== broken) continue
-    await store.advance(10_000)
-    expect(countStuck()).toBeGreaterThan(0)
+    await store.advance(isSilent ? 35_000 : 10_000)
+    expect(
+      countStuck() + store.nodes().flatMap((node) => node.entityManager.hung.list()).length,
+    ).toBeGreaterThan(0)
   }
   await store.advance(70_000)
 
@@ -111,4 +89,8 @@ export async function playBadRelease(store, seed: number) {
   for (const { id } of requests.filter((one) => ['ask', 'transact'].includes(one.kind)))
     expect(await ask('job', id, 'status')).toMatchObject({ status: 'completed' })
   expect(countStuck()).toBe(0)
+  const invoiced = []
+  for (let key = 0; key < (isSilent ? 8 : 0); key++)
+    invoiced.push(...(await ask('invoices', `k${key}`, 'ids')))
+  expect(invoiced).toEqual([...new Set(invoiced)])
 }

@@ -25,9 +25,10 @@ export function simulatedStore(kind: (typeof storeKinds)[number], seed: number) 
     nodes: () => cluster.running.map(({ node }) => node),
     through: <T>(work: Promise<T>) => cluster.through(work, 600_000),
     advance: (ms: number) => cluster.advance(ms),
+    block: (host) => cluster.running.forEach(({ threads }) => threads.block(host)),
     /** Kills these nodes, and starts them with the app. */
-    async deploy(app, some = names) {
-      const options = { apps: [app] }
+    async deploy(app, some = names, options = { apps: [app] }) {
+      await cluster.load(options.load ?? [])
       const isFirst = cluster.running.length === 0
       for (const name of isFirst ? [] : some) cluster.kill(name)
       if (isFirst) await cluster.startAll(names, options)

@@ -1,18 +1,22 @@
 // Console output for the `stuck` commands.
 import { valueLine } from '../../format/value.ts'
+import type { HungLine } from '../../repair/hung-items.ts'
 import type { Style } from '../../format/style.ts'
 import type { View } from '../../format/view.ts'
 import type { StuckLine } from '../../repair/stuck-items.ts'
 import type { StuckActed, StuckList } from '../../repair/stuck.ts'
 
 export const stuckLs: View<StuckList> = {
-  print({ items, total, failing = [] }, style) {
+  print({ items, total, failing = [], hung = [] }, style) {
     const failures = failing.map(({ path, message }) =>
       style.paint(
         'bad',
         style.safe(`${path} has failed lately, so work for it may be waiting: ${message}`, 600),
       ),
     )
+    failures.push(...hung.flatMap((item) => hungLines(item, style)))
+    if (hung.length > 0)
+      failures.push('To end a hung handler or step, use "stuck retry --id ID" or "stuck discard --id ID".')
     if (total === 0)
       return (
         failures.join('\n') ||
@@ -40,5 +44,13 @@ function itemLines(item: StuckLine, style: Style): string[] {
     ...(payload === null ? [] : [`  payload  ${valueLine(payload, style, 200)}`]),
     `  error    ${style.paint('bad', style.safe(error, 500))}`,
     ...(line === null ? [] : [`  line     ${style.safe(line, 200)}`]),
+  ]
+}
+
+function hungLines({ id, kind, name, path, queue, sinceMs }: HungLine, style: Style): string[] {
+  return [
+    `${id}  ${style.paint('strong', style.safe(`hung ${kind} "${name}" of ${path}`, 300))}`,
+    `  since    ${new Date(sinceMs).toISOString()}`,
+    ...(queue === undefined ? [] : [`  blocks   a slot of ${style.safe(queue, 200)}`]),
   ]
 }

@@ -1,0 +1,134 @@
+// Notices the handlers and workflow steps of a thread that wait without end, and reports them to the node's `HungTable`.
+import { outOfContext } from '../../runtime/context.ts'
+import { Fault } from '../../runtime/fault.ts'
+import { AppClock } from '../platform/app-clock.ts'
+import type { Cell, Host } from '../../runtime/cell.ts'
+import type { HungItem, StuckRequest } from '../../runtime/contracts/stuck.ts'
+import type { Envelope } from '../../runtime/messaging/envelope.ts'
+
+/** How long a handler or a step may run without progress before it is listed as hung, unless its definition has `stuckMs`. */
+export const hungMsDefault = 30_000
+export const hangCheckMs = 1_000
+
+export interface RunningStep extends Pick<HungItem, 'path' | 'name' | 'queue'> {
+  /** Fails this attempt as if it had timed out. */
+  end(): void
+}
+
+interface Hang {
+  readonly item: HungItem
+  end(action: StuckRequest['action']): void
+}
+
+const monitors = new WeakMap<Host, HangMonitor>()
+
+export function hangMonitorOf(host: Host): HangMonitor {
+  const monitor = monitors.get(host) ?? new HangMonitor(host)
+  monitors.set(host, monitor)
+  return monitor
+}
+
+export class HangMonitor {
+  readonly #host: Host
+  /** Removing a cell after each message would slow asynchronous handlers, so the next check does that. */
+  readonly #cells = new Set<Cell>()
+  /** With their start on the monotonic clock. */
+  readonly #steps = new Map<RunningStep, number>()
+  /** By the message or step, as of the last check. */
+  #hangs = new Map<object, Hang>()
+  #isScheduled = false
+
+  constructor(host: Host) {
+    this.#host = host
+  }
+
+  /** The cell's handler has returned a promise. */
+  watchHandler(cell: Cell): void {
+    this.#cells.add(cell)
+    if (!this.#isScheduled) this.#schedule()
+  }
+
+  /** Returns a function to call when the attempt has ended. */
+  watchStep(step: RunningStep): () => void {
+    this.#steps.set(step, this.#host.clock.now())
+    if (!this.#isScheduled) this.#schedule()
+    return () => void this.#steps.delete(step)
+  }
+
+  /** The messages whose handlers are waiting, the oldest first. */
+  waitingMessages(): Envelope[] {
+    const cells = [...this.#cells]
+      .filter(isWaiting)
+      .toSorted((a, b) => (a.busySinceMs ?? 0) - (b.busySinceMs ?? 0))
+    return cells.flatMap(({ current }) => current ?? [])
+  }
+
+  /** Returns whether the item was still hanging in this thread. */
+  end(id: string, action: StuckRequest['action']): boolean {
+    this.#check()
+    const hang = this.#hangs.values().find(({ item }) => item.id === id)
+    hang?.end(action)
+    this.#check()
+    return hang !== undefined
+  }
+
+  #schedule(): void {
+    const due = (): void => {
+      this.#isScheduled = false
+      this.#check()
+      if (this.#cells.size + this.#steps.size > 0) this.#schedule()
+    }
+    this.#isScheduled = true
+    outOfContext(() => new AppClock(this.#host.clock).after(hangCheckMs, due))
+  }
+
+  #check(): void {
+    const { clock, random, services } = this.#host
+    const [known, nowMs] = [this.#hangs, clock.now()]
+    const note = (
+      key: object,
+      startMs: number,
+      facts: Omit<HungItem, 'id' | 'sinceMs'>,
+      end: Hang['end'],
+    ): void => {
+      const item = known.get(key)?.item ?? {
+        ...facts,
+        id: random.next().toString(16).slice(2),
+        sinceMs: clock.wall() - (nowMs - startMs),
+      }
+      this.#hangs.set(key, { item, end })
+    }
+    this.#hangs = new Map()
+    for (const cell of this.#cells) {
+      const { current, progressMs = nowMs, definition } = cell
+      if (current === undefined || !isWaiting(cell)) this.#cells.delete(cell)
+      else if (nowMs - progressMs >= (definition.spec.stuckMs ?? hungMsDefault))
+        note(current, progressMs, { kind: 'handler', path: cell.path, name: current.name }, (action) =>
+          endHandler(cell, action),
+        )
+    }
+    for (const [step, startMs] of this.#steps)
+      if (nowMs - startMs >= hungMsDefault)
+        note(step, startMs, { kind: 'step', path: step.path, name: step.name, queue: step.queue }, () =>
+          step.end(),
+        )
+    if (known.size + this.#hangs.size === 0) return
+    const items = Array.from(this.#hangs.values(), ({ item }) => item)
+    const ended = [...known].filter(([key]) => !this.#hangs.has(key)).map(([, { item }]) => item.id)
+    services?.call({ type: 'hung', items, ended }).catch(() => undefined)
+  }
+}
+
+/** A stream lasts for as long as its reader wants. */
+function isWaiting(cell: Cell): boolean {
+  return cell.isBusy && cell.failHandler !== undefined && cell.current?.call?.window === undefined
+}
+
+/** A refusal ends stored work, and an error leaves it to be retried. Only a restart stops an actor's code from going on. */
+function endHandler(cell: Cell, action: StuckRequest['action']): void {
+  const message = `An operator has ended the hung handler "${cell.current?.name}" of "${cell.path}"`
+  const refusal = new Fault('command-cancelled', message, {
+    hint: 'Its changes are undone, but not its calls to other services.',
+  })
+  cell.failHandler?.(action === 'discard' && cell.definition.isAtomic ? refusal : new TypeError(message))
+}
