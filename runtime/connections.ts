@@ -3,7 +3,7 @@
 export interface ConnectionOptions {
   /** How long a lost client may take to return before `disconnected` runs; default 20,000. */
   readonly graceMs?: number
-  /** A socket that answers no ping for this long is lost. At least 300; by default, and at most, a minute. */
+  /** A socket that answers no ping for this long is lost. 300 to 60,000; by default about a minute. */
   readonly silenceMs?: number
   /** Size of a client's frame; default 1 MiB. */
   readonly frameBytesMax?: number

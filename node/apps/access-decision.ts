@@ -177,14 +177,14 @@ export async function decideQuery(node: AppNode, caller: Caller, type: string): 
 export async function inTime<T>(timers: Timers, limitMs: number, decision: T | PromiseLike<T>): Promise<T> {
   if (!isThenable(decision)) return decision
   const late = Promise.withResolvers<never>()
-  const alarm = timers.alarm(timers.now() + limitMs, () =>
-    late.reject(
-      new Fault('service-unavailable', `Cannot check the access within ${limitMs} ms`, {
-        hint: "Retry, or look at what the app's rule waits for.",
-      }),
-    ),
-  )
+  const alarm = timers.alarm(timers.now() + limitMs, () => late.reject(checkTooSlow(limitMs)))
   return await Promise.race([decision, late.promise]).finally(() => alarm.cancel())
+}
+
+export function checkTooSlow(limitMs: number): Fault {
+  return new Fault('service-unavailable', `Cannot check the access within ${limitMs} ms`, {
+    hint: "Retry, or look at what the app's rule waits for.",
+  })
 }
 
 function allRules({ apps }: AppNode): readonly Rule[] {

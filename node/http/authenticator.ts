@@ -1,5 +1,5 @@
 // Turns tokens into callers: the administrator token, its browser sessions, and the tokens of the auth provider.
-import { inTime } from '../apps/access-decision.ts'
+import { checkTooSlow } from '../apps/access-decision.ts'
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { Fault } from '../../runtime/fault.ts'
 import { anonymous } from '../commands/access.ts'
@@ -33,13 +33,11 @@ export class Authenticator {
   readonly #adminToken: Buffer
   /** Unused login codes and when they expire. */
   readonly #loginCodes = new Map<string, number>()
-  readonly #clock: Clock
   readonly #ended: EndedSessions
   readonly #checks: LoginChecks
   #lastExpiresMs = 0
 
   constructor(access: Access, adminToken: string, ended: EndedSessions, clock: Clock) {
-    this.#clock = clock
     this.#ended = ended
     this.#checks = new LoginChecks(clock, checkMs, ({ token, request }) => this.authenticate(token, request))
     this.#access = access
@@ -62,20 +60,32 @@ export class Authenticator {
 
   /** Calls `revoked` when the token stops being valid or loses a role, or `recheck` throws. Returns a function that stops watching. */
   watch(login: Login, caller: Caller, revoked: (fault: Fault) => void, recheck: Recheck): () => void {
-    const check = async (now: Caller): Promise<unknown> => {
-      if (
-        now.id === caller.id &&
-        now.kind === caller.kind &&
-        caller.roles.every((role) => now.roles.includes(role))
-      )
-        return await recheck(now)
-      throw new Fault('auth-required', 'Cannot continue: the token has expired, or its access was revoked', {
-        hint: 'Log in again.',
-      })
+    let isChecking = false
+    const check = async (finding: Promise<Caller>): Promise<void> => {
+      // A check has time until the next one begins.
+      if (isChecking) revoked(checkTooSlow(checkMs))
+      isChecking = true
+      try {
+        const now = await finding
+        if (
+          now.id !== caller.id ||
+          now.kind !== caller.kind ||
+          !caller.roles.every((role) => now.roles.includes(role))
+        )
+          throw new Fault(
+            'auth-required',
+            'Cannot continue: the token has expired, or its access was revoked',
+            {
+              hint: 'Log in again.',
+            },
+          )
+        await recheck(now)
+      } catch (error) {
+        revoked(Fault.wrap(error, 'request-failed', 'Cannot check the token'))
+      }
+      isChecking = false
     }
-    const fail = (error: unknown): void =>
-      revoked(Fault.wrap(error, 'request-failed', 'Cannot check the token'))
-    return this.#checks.add(login, (now) => void inTime(this.#clock, checkMs, now.then(check)).catch(fail))
+    return this.#checks.add(login, (finding) => void check(finding))
   }
 
   /** The cookie for a token. The administrator token itself is never stored in a browser. */

@@ -1,6 +1,6 @@
 // Repeats the login check of open operations. Those with the same request and token, as on one socket, share each check.
-import { AppClock } from '../platform/app-clock.ts'
-import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+import { PeriodicCalls } from './periodic-calls.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Caller } from '../commands/access.ts'
 import type { RequestSource } from './request-guard.ts'
 
@@ -14,18 +14,16 @@ type Listener = (caller: Promise<Caller>) => void
 
 interface Group {
   readonly listeners: Set<Listener>
-  next: Alarm
+  readonly stop: () => void
 }
 
 export class LoginChecks {
   readonly #groups = new WeakMap<RequestSource, Map<string | undefined, Group>>()
-  readonly #clock: AppClock
-  readonly #everyMs: number
+  readonly #calls: PeriodicCalls
   readonly #authenticate: (login: Login) => Caller | Promise<Caller>
 
   constructor(clock: Clock, everyMs: number, authenticate: (login: Login) => Caller | Promise<Caller>) {
-    this.#clock = new AppClock(clock)
-    this.#everyMs = everyMs
+    this.#calls = new PeriodicCalls(clock, everyMs)
     this.#authenticate = authenticate
   }
 
@@ -38,18 +36,17 @@ export class LoginChecks {
     group.listeners.add(listener)
     return () => {
       if (!group.listeners.delete(listener) || group.listeners.size > 0) return
-      group.next.cancel()
+      group.stop()
       byToken.delete(token)
     }
   }
 
   #start(login: Login): Group {
     const due = (): void => {
-      group.next = this.#clock.after(this.#everyMs, due)
       const caller = Promise.try(() => this.#authenticate(login))
       for (const listener of group.listeners) listener(caller)
     }
-    const group: Group = { listeners: new Set(), next: this.#clock.after(this.#everyMs, due) }
+    const group: Group = { listeners: new Set(), stop: this.#calls.add(due) }
     return group
   }
 }

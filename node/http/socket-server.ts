@@ -9,6 +9,7 @@ import { limitFrames, limitValues } from './frame-limits.ts'
 import { bodyBytesMaxDefault } from './http-options.ts'
 import { socketBufferBytesMax, SocketSession } from './socket-session.ts'
 import { acceptSocket } from './socket-endpoints.ts'
+import { PeriodicCalls } from './periodic-calls.ts'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
@@ -18,17 +19,21 @@ import type { HttpContext } from './http-context.ts'
 export const socketsMaxDefault = 10_000
 /** Unanswered pings after which a WebSocket is closed. */
 const missedPingsMax = 12
+/** Heartbeat frames keep the API's sockets open, so one that has answered skips this many pings. */
+const skippedPings = 2
 
 export class SocketServer {
   /** Clients that were disconnected for reading too slowly. */
   dropped = 0
   readonly #context: HttpContext
   readonly #server: WebSocketServer
+  readonly #heartbeats: PeriodicCalls
   readonly #protocols = new WeakMap<IncomingMessage, string>()
 
   constructor(context: HttpContext) {
     const { listener, options } = context
     this.#context = context
+    this.#heartbeats = new PeriodicCalls(context.node.runtime.host.clock, heartbeatMs)
     this.#server = new WebSocketServer({
       noServer: true,
       handleProtocols: ([first], request) => this.#protocols.get(request) ?? first ?? false,
@@ -103,15 +108,16 @@ export class SocketServer {
   }
 
   #monitor(socket: WebSocket, onHeartbeat?: () => void): void {
-    let missedPings = 0
-    const timer = setInterval(() => {
+    const answered = onHeartbeat === undefined ? 0 : -skippedPings
+    let missedPings = answered
+    const stop = this.#heartbeats.add(() => {
       if (socket.bufferedAmount > socketBufferBytesMax) this.#dropSlow(socket)
       else if (++missedPings > missedPingsMax) socket.terminate()
-      else socket.ping()
+      else if (missedPings > 0) socket.ping()
       onHeartbeat?.()
-    }, heartbeatMs)
-    socket.on('pong', () => (missedPings = 0))
-    socket.on('close', () => clearInterval(timer))
+    })
+    socket.on('pong', () => (missedPings = answered))
+    socket.on('close', stop)
     // `ws` has already closed the socket with a code that names the protocol error.
     socket.on('error', () => undefined)
   }

@@ -91,6 +91,5 @@ test.skipIf(!hasChromium)("the entity's page lists its connections", async () =>
   await using inspector = await openInspector(service, 'actor?path=hall/a')
   await inspector.page.getByRole('tab', { name: 'Connections' }).click()
   await inspector.page.getByRole('row', { name: /bob online/ }).waitFor()
-  await inspector.screenshot('/tmp/rooms-inspector.png')
   expect([...inspector.errors, ...(await inspector.axe())]).toEqual([])
 })

@@ -101,7 +101,6 @@ describe.each(['embedded', 'postgres'])('on the %s store', (store) => {
     }
     const bothScore = () => Promise.all([seesScoring(ada, 'bob'), seesScoring(bob, 'ada')])
     await bothScore()
-    await ada.screenshot({ path: '/tmp/rooms-arena.png' })
     for (const fault of faultsOf(nodes, store, 'match/final')) {
       const node = await fault()
       await bothScore()
