@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { applyPatch, sharingDecoder } from '../../../node/client/patch.ts'
-import { diff } from '../../../node/live/json-diff.ts'
+import { compactDiff, diff } from '../../../node/live/json-diff.ts'
 
 /** Few keys and leaves, so that two values have much in common. */
 const { json } = fc.letrec((tie) => ({
@@ -29,6 +29,20 @@ test('a patch turns one value into the other, with the order of its keys, and le
       expect(JSON.stringify(before)).toBe(oldText)
     }),
     { numRuns: 3_000 },
+  )
+})
+
+test('so does a compact patch, whether or not the value keeps its shape', () => {
+  const tick = fc.record({ players: fc.tuple(json, fc.record({ x: json })), rest: json })
+  fc.assert(
+    fc.property(tick, tick, (...pair) => {
+      const texts = pair.map((value) => JSON.stringify(value))
+      const [before, after] = texts.map((text) => JSON.parse(text))
+      const patch = compactDiff(before, after)
+      const patched = patch === undefined ? before : applyPatch(before, JSON.parse(JSON.stringify(patch)))
+      expect([JSON.stringify(before), JSON.stringify(patched)]).toEqual(texts)
+    }),
+    { numRuns: 1_000 },
   )
 })
 

@@ -75,15 +75,42 @@ export const narrow = defineEntity('narrow', {
   on: { frame: (self, text) => (self.state.count++, self.connection.send(text)) },
 })
 
+/** Has no connections, and its access rule asks it. */
+export const club = defineEntity('club', {
+  state: () => ({ banned: [], last: '' }),
+  events: {
+    said: (state, text) => void (state.last = text),
+    banned: ({ banned }, id) => void banned.push(id),
+  },
+  view: ({ last }) => last,
+  readOnly: ['admits'],
+  on: {
+    admits: ({ state }, id) => !state.banned.includes(id),
+    ban: (self, id) => self.persist('banned', id),
+    async say(self, text) {
+      self.persist('said', text)
+      await topic(self.path).publish(self, text)
+    },
+  },
+})
+
 const open = { role: 'user', presence: true }
 export const app = defineApp({
   name: 'halls',
-  entities: [{ definition: hall, idleMs: 4_000 }, { definition: race, idleMs: 4_000 }, narrow],
+  entities: [{ definition: hall, idleMs: 4_000 }, { definition: race, idleMs: 4_000 }, narrow, club],
   auth: () => ({ authenticate: (id) => ({ id, kind: 'user', roles: [] }) }),
   access: {
     hall: { ...open, watch: true, events: ['said'], topic: true, messages: ['say', 'whoAmI', 'connected'] },
     race: { ...open, watch: true, messages: ['draw'] },
     narrow: open,
+    club: {
+      role: 'user',
+      watch: true,
+      events: ['said'],
+      topic: true,
+      messages: ['say'],
+      allows: ({ caller, key, entity }) => entity(club, key).ask('admits', caller.id),
+    },
   },
   sockets: {
     '/halls/:key': { entity: hall },
