@@ -136,3 +136,4 @@ export type {
 export { defineRead } from './node/apps/app-read.ts'
 export type { ReadContext, ReadSpec } from './node/apps/app-read.ts'
 export type { Enlisted, Transact, TransactOptions } from './runtime/actor.ts'
+export type { AppMove } from './node/modules/loadable-app.ts'

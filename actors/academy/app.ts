@@ -12,7 +12,7 @@ import { nodeOperations } from './commands/node-commands.ts'
 import { config } from './config.ts'
 import { grader, graderPath } from './course/grader.ts'
 import { store, storePath } from './store/store.ts'
-import { isTrusted } from './world/nodes.ts'
+import { confineLaptops } from './service/confinement.ts'
 import type { App, AppMetric } from 'troupe'
 import type { Coordinator } from './service/coordinator.ts'
 
@@ -26,9 +26,6 @@ const operations = [
   ...accountOperations,
   ...moderationOperations,
 ]
-
-/** Learners' nodes must not message or stop these actors. */
-const protectedPaths = /^(academy|identity|ledger|ledger-tile)(\/|$)/
 
 export const app: App = defineApp({
   name: 'academy',
@@ -45,10 +42,7 @@ export const app: App = defineApp({
   },
   filtersMessages: true,
   async start(context) {
-    context.cluster.messageFilters?.set(
-      'academy',
-      (message) => isTrusted(message) || !protectedPaths.test(message.path),
-    )
+    confineLaptops(context)
     const { Service } = await import('./service/service.ts')
     const service = new Service(
       context,
@@ -58,6 +52,8 @@ export const app: App = defineApp({
     return service
   },
   stop: ({ state }) => state.stop(),
+  pathOf: (name, { state }) => state.pathOf(name),
+  move: (move, { state }) => state.move(move),
   commands: [registerCommand, watchCommand, ...operations.map(({ command }) => command)],
   metrics: ({ state }) => (state.coordinator === undefined ? [] : metrics(state.coordinator)),
   pages: [

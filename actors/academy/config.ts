@@ -7,6 +7,9 @@ export const config = {
     param.choice('role of self-registered users', ['player', 'developer', 'closed']),
     'player',
   ),
+  laptops: param.option(
+    param.choice("whether local nodes may message other apps' actors", ['confined', 'open']),
+  ),
   entities: param.option(param.text('folder of entity files; default DATA/apps/academy/entities')),
   credits: param.optionOr(param.count('credits of a new user', { min: 0, max: 100_000 }), 100),
   billingMs: param.optionOr(

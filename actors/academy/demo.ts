@@ -2,6 +2,8 @@
 import type { DemoContext } from 'troupe'
 import type { NodeSummary } from './world/views.ts'
 
+export const config = { laptops: 'confined' }
+
 const greeter = `function onStart() {
   say('Hello!')
 }

@@ -61,7 +61,7 @@ export class Poller {
     const decide = compileMessagePolicy(policy)
     filters?.set('governance', (message) => {
       const isAllowed = decide(message).effect === 'allow'
-      if (!isAllowed) this.deniedMessages += 1
+      if (!isAllowed && message.isProbe !== true) this.deniedMessages += 1
       return isAllowed
     })
   }

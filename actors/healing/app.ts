@@ -1,9 +1,7 @@
 // Declares the healing app: a supervised monitor and loop on every node, and one store.
-import { defineActor, defineApp } from 'troupe'
+import { defineApp } from 'troupe'
 import { startHeartbeat } from './alerts/heartbeat.ts'
-import { notifier } from './alerts/notifier.ts'
 import { OutageWatch } from './alerts/outage-watch.ts'
-import { analyzer } from './analyze/analyzer.ts'
 import { controlCommands } from './commands/control.ts'
 import { healthCommands } from './commands/health.ts'
 import { incidentCommands } from './commands/incidents.ts'
@@ -12,7 +10,7 @@ import { messageCommands } from './commands/messages.ts'
 import { silenceCommands } from './commands/silences.ts'
 import { configTable } from './config.ts'
 import { addActorActions } from './execute/actor-actions.ts'
-import { executor, runStep } from './execute/executor.ts'
+import { runStep } from './execute/executor.ts'
 import { addGuardActions } from './execute/guard-actions.ts'
 import { addNodeActions } from './execute/node-actions.ts'
 import { addServiceActions } from './execute/service-actions.ts'
@@ -21,24 +19,12 @@ import { addUpgradeAction } from './execute/upgrade.ts'
 import { messagePayload } from './knowledge/message-payload.ts'
 import { store, storePath } from './knowledge/store.ts'
 import { monitor } from './monitor/monitor.ts'
-import { planner } from './plan/planner.ts'
+import { nodeActor, nodesPath, pathOfName, refuseStageMove, stages, supervised } from './node-actor.ts'
 import { budgetUsed } from './plan/policy.ts'
 import { createProvider } from './providers/registry.ts'
 import { Service } from './service.ts'
 import type { App, AppMetric } from 'troupe'
 import type { StepRequest } from './execute/executor.ts'
-
-const supervised = { restart: 'permanent', backoff: { minMs: 500, maxMs: 30_000 } } as const
-const stages = { analyzer, planner, executor, notifier }
-
-const nodeSupervisor = defineActor('healing-node', {
-  moves: false,
-  started(self) {
-    self.spawn(monitor, { name: 'monitor', ...supervised })
-    for (const [name, stage] of Object.entries(stages)) self.spawn(stage, { name, ...supervised })
-  },
-  on: {},
-})
 
 export const app: App = defineApp({
   name: 'healing',
@@ -48,7 +34,7 @@ export const app: App = defineApp({
   entities: [messagePayload],
   // On the main thread, a faulty actor in a worker cannot block its own repair.
   singletons: { [storePath]: { definition: store, place: 'main', ...supervised } },
-  perNode: { 'healing/node': { definition: nodeSupervisor, place: 'main' } },
+  perNode: { [nodesPath]: { definition: nodeActor, place: 'main' } },
   config: configTable,
   async start(context): Promise<Service> {
     const service = new Service(context)
@@ -64,6 +50,8 @@ export const app: App = defineApp({
   },
   stop: ({ state }) => state.provider?.close?.(),
   erase: ({ path, isSubtree }, { state }) => eraseMessages(state, path, isSubtree),
+  pathOf: (name, { state }) => pathOfName(name, state),
+  move: refuseStageMove,
   commands: [
     ...healthCommands,
     ...incidentCommands,

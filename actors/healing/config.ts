@@ -27,6 +27,9 @@ export const configTable = {
   cooldownMs: duration('time before an action is repeated on a subject', 60_000),
   idleMs: duration('idle time before scaling in', 300_000),
   budget: count('low-risk actions per hour, until a vote sets it', 10, 0, healingBudgetMax),
+  choiceMs: param.option(
+    param.duration('time in which voters choose among several repairs', { min: 1_000, max: 86_400_000 }),
+  ),
   leakBytes: count('state size from which steady growth is a leak', 16 * 2 ** 20),
   heapGrowthBytes: count("growth of a thread's heap that counts as a leak", 256 * 2 ** 20),
   stuckMs: duration('time after which a handler is stuck', 30_000),

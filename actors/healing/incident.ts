@@ -25,6 +25,8 @@ export interface Attempt {
   /** Unique across clusters. It is also the ID of its proposal. */
   readonly id: string
   readonly option: Option
+  /** The options among which voters are choosing, or all of which they have rejected. */
+  readonly candidates?: readonly Option[] | undefined
   readonly phase: Phase | 'done'
   readonly outcome?: Outcome
   readonly approval: 'budget' | 'vote' | 'operator'
@@ -91,7 +93,8 @@ export function activeAttempt({ attempts }: Incident): Attempt | undefined {
 }
 
 export function wasTried({ attempts }: Incident, { action, args }: Option, isRepeatable: boolean): boolean {
-  return attempts.some(({ option, outcome }) => {
+  return attempts.some(({ option, outcome, candidates = [] }) => {
+    if (outcome === 'rejected' && candidates.some((one) => one.action === action)) return true
     if (option.action !== action || outcome === 'cancelled') return false
     // Only an action that did no harm is tried again.
     return outcome !== 'ineffective' || (!isRepeatable && isDeepStrictEqual(option.args, args))
@@ -117,6 +120,16 @@ export function beginAttempt(
     {},
     entry,
   )
+}
+
+/** A node of an earlier release ignores the candidates, and puts the first to a vote. */
+export function beginChoice(incident: Incident, candidates: readonly Option[], atMs: number): Incident {
+  const text = `Voters choose among: ${candidates.map(({ title }) => title).join('; ')}`
+  const begun = beginAttempt(incident, candidates[0] as Option, 'vote', { atMs, event: 'proposed', text })
+  return {
+    ...begun,
+    attempts: [...incident.attempts, { ...(begun.attempts.at(-1) as Attempt), candidates }],
+  }
 }
 
 export function updateAttempt(incident: Incident, change: Partial<Attempt>, entry: TimelineEntry): Incident {

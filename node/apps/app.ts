@@ -4,6 +4,7 @@ import { rulesOf } from './access-rules.ts'
 import { compiled } from '../../runtime/definition.ts'
 import { checkPath } from '../../runtime/path.ts'
 import { appInvalid, LoadableApp } from '../modules/loadable-app.ts'
+import type { AppMove } from '../modules/loadable-app.ts'
 import type { Compatibility } from '../../runtime/compatibility.ts'
 import { socketProblem } from './app-socket.ts'
 import type { AppSocket, EntitySocket } from './app-socket.ts'
@@ -140,6 +141,10 @@ export interface AppSpec<C = unknown, S = unknown, D = ConfigSpec> {
     actor: { readonly path: string; readonly isSubtree: boolean },
     app: AppContext<C, NoInfer<S>>,
   ): boolean | Promise<boolean>
+  /** The path of the actor that `info` and `move` should use for a name that is no actor's path. */
+  pathOf?(name: string, app: AppContext<C, NoInfer<S>>): string | undefined | Promise<string | undefined>
+  /** Carries out the command `move` for a root that the app places itself. Returns false for others; throws to refuse. */
+  move?(move: AppMove, app: AppContext<C, NoInfer<S>>): boolean | Promise<boolean>
   /** Supplies the node's authentication, replacing that of an earlier app. */
   auth?(app: AppContext<C, NoInfer<S>>): AuthProvider | Promise<AuthProvider>
 }
@@ -170,6 +175,8 @@ const specKeys: readonly string[] = [
   'audit',
   'auditIntent',
   'erase',
+  'pathOf',
+  'move',
   'auth',
 ] satisfies (keyof AppSpec)[]
 
@@ -197,6 +204,14 @@ export class App<E = unknown, K = unknown> extends LoadableApp {
     const declared = [...this.entities, ...this.singletons.values(), ...this.perNode.values()]
     const all = [...(spec.actors ?? []), ...declared.map(({ definition }) => definition)]
     this.definitions = all.map((definition) => compiled(definition))
+  }
+
+  /** @internal */
+  samplePaths(): (readonly [string, ActorDefinition])[] {
+    return [
+      ...this.entities.map(({ definition }) => [`${definition.name}/sample`, compiled(definition)] as const),
+      ...Array.from(this.singletons, ([path, { definition }]) => [path, compiled(definition)] as const),
+    ]
   }
 }
 

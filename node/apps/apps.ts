@@ -22,6 +22,7 @@ import { ClusterView } from './toolkit/cluster-view.ts'
 import { Peers } from './toolkit/peers.ts'
 import { repeat } from './toolkit/timing.ts'
 import { runCounted } from './counted-command.ts'
+import type { AppMove, NameResolver } from '../modules/loadable-app.ts'
 import type { Log } from '../../runtime/actor.ts'
 import type { AppNode } from './app-node.ts'
 import type { NodeOptions } from '../node-options.ts'
@@ -94,6 +95,23 @@ export class Apps {
 
   /** Throws to refuse an erasure that could not be completed. @internal */
   beforeErasure: ((path: string) => Promise<void>) | undefined = undefined
+
+  /** @internal */
+  get nameResolvers(): NameResolver[] {
+    return this.running
+      .filter(({ spec }) => spec.pathOf !== undefined)
+      .map(
+        ({ spec, context }) =>
+          (name) =>
+            spec.pathOf?.(name, context),
+      )
+  }
+
+  /** Returns whether an app places that root itself. @internal */
+  async moveOwn(move: AppMove): Promise<boolean> {
+    for (const { spec, context } of this.running) if ((await spec.move?.(move, context)) === true) return true
+    return false
+  }
 
   /** Runs the apps' `erase` hooks. Returns whether any had a copy. @internal */
   async eraseCopies(path: string, isSubtree: boolean): Promise<boolean> {

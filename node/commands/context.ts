@@ -15,6 +15,7 @@ import type { RootOptions } from '../node-options.ts'
 import type { NodeAudit } from '../threads/message-counters.ts'
 import type { ThreadCoordinator } from '../threads/thread-coordinator.ts'
 import type { AnySignature } from './signature.ts'
+import type { AppMove, NameResolver } from '../modules/loadable-app.ts'
 
 export interface CommandContext {
   /** Aborted when the caller cancels. */
@@ -58,6 +59,8 @@ export interface CommandNode extends ThreadContext {
   readonly projections: Projections
   readonly apps: {
     readonly beforeErasure: ((path: string) => Promise<void>) | undefined
+    readonly nameResolvers: readonly NameResolver[]
+    moveOwn(move: AppMove): Promise<boolean>
     eraseCopies(path: string, isSubtree: boolean): Promise<boolean>
   }
   find(path: string): Ref | undefined

@@ -19,6 +19,7 @@ export interface Command<I = unknown, D = unknown, X = never> extends AnySignatu
   /** The schema of an app command's result, or of each record. */
   readonly result?: StandardSchemaV1 | undefined
   readonly across?: FanOut<I, D> | StreamFanOut<I, D>
+  readonly acceptsNames?: true
   where?(input: I): Routing<D> | StreamRouting<D>
   subject?(input: I): string | undefined
   /** The input must come from `inputOf`. */
@@ -63,6 +64,8 @@ export type Declaration<I, D> = Omit<CommandMetadata, 'risk' | 'examples'> &
   Presentation<I, D> &
   Execution<I, D> & {
     readonly parameters?: Parameters<I>
+    /** Its parameter `actor` may also be a name that an app resolves. */
+    readonly acceptsNames?: true
     /** When it runs in a main thread: the actor whose node should run it. */
     subject?(input: I): string | undefined
   }

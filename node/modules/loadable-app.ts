@@ -2,6 +2,16 @@
 import { Fault } from '../../runtime/fault.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 
+/** An operator's request to move a root to another node. */
+export interface AppMove {
+  readonly path: string
+  readonly node: string
+  /** Only check it. Every move begins with such a call. */
+  readonly isDryRun: boolean
+}
+
+export type NameResolver = (name: string) => string | undefined | Promise<string | undefined>
+
 /** A class, so that the loader can find it among a module's exports. */
 export abstract class LoadableApp {
   abstract readonly name: string
@@ -12,6 +22,8 @@ export abstract class LoadableApp {
   }
   /** Every definition that the app names. */
   abstract readonly definitions: readonly ActorDefinition[]
+  /** Each singleton, and one entity of each type. @internal */
+  abstract samplePaths(): (readonly [path: string, definition: ActorDefinition])[]
 }
 
 export function appInvalid(

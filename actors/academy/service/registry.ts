@@ -175,7 +175,7 @@ export class Registry {
       ),
       publicKey:
         this.#world.nodes.get(peer)?.publicKey ??
-        (cluster.isStandalone
+        (cluster.isStandalone || this.#world.clock.isSimulated
           ? ''
           : Buffer.from(peerIdFromString(peer).publicKey?.raw ?? []).toString('hex')),
     }))

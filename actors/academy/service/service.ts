@@ -4,6 +4,7 @@ import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Fault, withRetry } from 'troupe'
 import { clusterKey } from 'troupe/identity'
+import { avatarPath } from '../avatar/protocol.ts'
 import { Signer, savePublicKey } from '../avatar/signing.ts'
 import { storePath } from '../store/store.ts'
 import { fail, messageOf } from '../text.ts'
@@ -11,13 +12,15 @@ import { classWithCode } from '../world/classes.ts'
 import { entityTypes } from '../world/records.ts'
 import { Coordinator, unavailable } from './coordinator.ts'
 import { applyFiles, readFiles, scanFolder } from './entity-files.ts'
+import { findAvatarPath, moveAvatar } from './operator-moves.ts'
 import { serveJoinTokens } from './registry.ts'
 import { uploadUsage } from './upstream.ts'
-import type { AppContext, FaultRecord } from 'troupe'
+import type { AppContext, AppMove, FaultRecord } from 'troupe'
 import type { Config } from '../config.ts'
 import type { Principal } from '../world/world.ts'
 import type { FolderFile } from './entity-files.ts'
 
+const system = { id: 'system', isAdmin: true }
 const publicKeySetting = 'academy.key'
 /** The coordinator has closed, or its node is still starting the app or fetching the cluster key. */
 const outageCodes = new Set(['academy-unavailable', 'call-unknown', 'key-unavailable'])
@@ -58,7 +61,13 @@ export class Service {
 
   constructor(app: AppContext<Config>, handlers: Iterable<readonly [string, RequestHandler]>) {
     this.#app = app
-    this.#handlers = new Map([...handlers, ['load files', loadFiles], ['find class', findClass]])
+    this.#handlers = new Map([
+      ...handlers,
+      ['load files', loadFiles],
+      ['find class', findClass],
+      ['find avatar', findAvatarPath],
+      ['move avatar', moveAvatar],
+    ])
   }
 
   async start(): Promise<void> {
@@ -122,6 +131,17 @@ export class Service {
     )
     if (response.fault !== undefined) throw Fault.from(response.fault)
     return response.result
+  }
+
+  /** @throws {Fault} `avatar-unknown` */
+  async pathOf(name: string): Promise<string | undefined> {
+    return name.includes('/') ? undefined : ((await this.request('find avatar', system, name)) as string)
+  }
+
+  async move(move: AppMove): Promise<boolean> {
+    if (!move.path.startsWith(avatarPath(''))) return false
+    await this.request('move avatar', system, move)
+    return true
   }
 
   /** A node that is rejoining has no member record, and its requests wait. */
@@ -218,7 +238,7 @@ export class Service {
     const origin =
       config.entities === undefined ? node.name : `${node.name}-${hash('sha256', folder).slice(0, 8)}`
     const input = { origin, files: await readFiles(folder, paths) }
-    const problems = (await this.request('load files', { id: 'system', isAdmin: true }, input)) as string[]
+    const problems = (await this.request('load files', system, input)) as string[]
     for (const problem of problems) this.#app.log.warn(problem)
     this.#loadedFingerprint = fingerprint
   }

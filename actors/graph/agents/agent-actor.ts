@@ -14,6 +14,7 @@ function runnerOf(key: string): AgentRunner {
 }
 
 export const agentActor = defineActor('graph-agent', {
+  moves: false,
   state: (key: string) => ({ key }),
   resources: { sandbox: (self) => runnerOf(self.state.key).load() },
   on: {

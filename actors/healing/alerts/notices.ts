@@ -30,7 +30,9 @@ export function alertsOf(
   }
   if (closedMs !== undefined) return [firing, { ...firing, status: 'resolved' }]
   if (status !== 'escalated' && status !== 'voting') return [firing]
-  const need = status === 'voting' ? `Vote on ${attempts.at(-1)?.id}` : 'An operator is needed'
+  const { id: proposal, candidates } = attempts.at(-1) ?? {}
+  const vote = candidates === undefined ? `Vote on ${proposal}` : `Choose among ${proposal}-*`
+  const need = status === 'voting' ? vote : 'An operator is needed'
   return [firing, { ...firing, update: lastRequestOf(timeline), title: `${need}: ${summary}` }]
 }
 

@@ -11,6 +11,7 @@ import { diagnose } from './root-cause.ts'
 import { ServiceLevels } from './service-levels.ts'
 import { OperationFeed } from './operation-feed.ts'
 import { ServiceErrors } from './service-errors.ts'
+import { loadWeights, saveWeights } from './stored-weights.ts'
 import type { Finding } from '../finding.ts'
 import type { MonitorReport } from '../monitor/monitor.ts'
 import type { Service } from '../service.ts'
@@ -19,6 +20,7 @@ import type { ClusterReading } from './cluster-rules.ts'
 import type { Weights } from './forecaster.ts'
 
 const roundsPerAverage = 60
+const roundsPerSave = 5 * roundsPerAverage
 
 interface Knowledge {
   readonly feed: OperationFeed
@@ -35,6 +37,7 @@ class Analyzer implements Stage {
   readonly #guards: GuardLeases
   #busy = { atMs: Infinity, nodes: 0 }
   #managed: string[] | undefined
+  #hasWeights = false
   #isListing = false
   #round = 0
 
@@ -46,6 +49,10 @@ class Analyzer implements Stage {
 
   async run(atMs: number): Promise<void> {
     const service = this.#service
+    if (!this.#hasWeights && service.app.cluster.isTrusted) {
+      service.forecaster.import(await loadWeights(service.store))
+      this.#hasWeights = true
+    }
     if (!service.isLeader) {
       service.latest = undefined
       this.#busy.nodes = 0
@@ -74,6 +81,7 @@ class Analyzer implements Stage {
       memberCount: trustedNodes.length,
       lost: service.app.cluster.lost(),
       untrusted,
+      isProviderFull: nodes.some(({ isProviderFull }) => isProviderFull === true),
       managed: this.#managed,
       poolSizes: view.poolSizes,
       expectedLoad,
@@ -106,7 +114,7 @@ class Analyzer implements Stage {
       findings,
       diagnoses: diagnose(findings),
     }
-    if (++this.#round % roundsPerAverage === 0 && trustedNodes.length > 1) await this.#averageModels()
+    if (++this.#round % roundsPerAverage === 0) await this.#averageModels()
   }
 
   async #load(open: readonly Finding[]): Promise<Knowledge> {
@@ -165,11 +173,12 @@ class Analyzer implements Stage {
 
   /** A node that does not respond takes part in the next round. */
   async #averageModels(): Promise<void> {
-    const { peers, trustedNodes } = this.#service
+    const { peers, store, trustedNodes } = this.#service
     const mean = averageWeights(
       await fulfilled(trustedNodes.map((name) => peers.call<Weights>(name, 'weights'))),
     )
     await fulfilled(trustedNodes.map((name) => peers.call(name, 'set-weights', mean)))
+    if (this.#round % roundsPerSave === roundsPerAverage) await saveWeights(store, mean)
   }
 }
 

@@ -14,6 +14,7 @@ export interface ClusterReading {
   /** The nodes that were untrusted when they were last seen. */
   readonly untrusted?: ReadonlySet<string>
   readonly managed: readonly string[] | undefined
+  readonly isProviderFull?: boolean
   readonly poolSizes: ReadonlyMap<string, PoolSize>
   /** For how long the load would have fitted on fewer nodes. */
   readonly idleForMs: number
@@ -89,14 +90,16 @@ function imbalance(
 }
 
 function capacityFindings(
-  { nodes, leader, managed, memberCount, idleForMs, expectedLoad }: ClusterReading,
+  { nodes, leader, managed, memberCount, idleForMs, expectedLoad, isProviderFull = false }: ClusterReading,
   config: Config,
 ): Finding[] {
   const demand = demandOf(nodes, expectedLoad)
   const base = { subject: 'cluster', node: leader, series: 'load' }
   if (demand * 100 > config.loadPercent) {
-    const remedies = managed !== undefined && memberCount < config.nodesMax ? [{ action: 'add-node' }] : []
-    const summary = `The cluster's current or forecast load is ${percent(demand)}`
+    const canGrow = managed !== undefined && memberCount < config.nodesMax && !isProviderFull
+    const remedies = canGrow ? [{ action: 'add-node' }] : []
+    const obstacle = isProviderFull ? ', and the provider has no capacity for another node' : ''
+    const summary = `The cluster's current or forecast load is ${percent(demand)}${obstacle}`
     return [{ ...base, kind: 'cluster-overload', severity: 'warning', summary, value: demand, remedies }]
   }
   const node = managed?.at(-1)

@@ -1,4 +1,6 @@
 // Forecasts load with a linear model W that all series share, plus a low-rank adapter B·A for each series.
+// Each series gets the forecast of whichever method has lately been closest, including two naive ones.
+import { PreviousDay } from './previous-day.ts'
 
 /** Series for which a node keeps a forecast adapter. */
 const forecastSeriesMax = 128
@@ -9,6 +11,11 @@ const inputs = lags + 4
 const rank = 2
 const sharedRate = 0.001
 const adapterRate = 0.01
+const newErrorWeight = 0.02
+
+/** A tie goes to the earlier one. */
+const methods = ['adapted', 'shared', 'last', 'yesterday'] as const
+type Method = (typeof methods)[number]
 
 /** Row-major weights by name: `shared`, and `A SERIES` and `B SERIES` for each adapter. */
 export type Weights = ReadonlyMap<string, Float64Array>
@@ -20,18 +27,31 @@ interface Example {
   readonly scale: number
 }
 
+interface Prediction {
+  readonly example: Example
+  readonly forecasts: Readonly<Record<Method, number[]>>
+}
+
 interface SeriesModel {
   readonly a: Float64Array
   readonly b: Float64Array
   readonly values: number[]
   /** Examples whose future is not complete yet. */
-  readonly pending: Example[]
+  readonly pending: Prediction[]
+  /** The moving average of each method's absolute error. */
+  readonly errors: Record<Method, number>
+  readonly day: PreviousDay
+  lastMs?: number
   forecast: number[]
 }
 
 export class Forecaster {
   /** Which weights learn. */
   readonly trains = { shared: true, adapters: true }
+  /** Set it to use one method for every series. */
+  method: 'best' | 'adapted' | 'shared' | 'last' | 'yesterday' = 'best'
+  /** For the adapters of series that have not been observed yet. */
+  #imported: Weights = new Map()
   readonly #shared = new Float64Array(horizon * inputs)
   readonly #series = new Map<string, SeriesModel>()
 
@@ -41,15 +61,25 @@ export class Forecaster {
   }
 
   /** Learns from a sample and returns the next `horizon` values. A value that is not finite is skipped. */
-  observe(name: string, value: number): readonly number[] {
+  observe(name: string, value: number, atMs?: number): readonly number[] {
     const model = this.#modelOf(name, value)
     if (model === undefined) return this.latest(name)
     model.values.push(value)
     model.values.shift()
     const example = exampleOf(model.values)
-    if (model.pending.push(example) > horizon) this.#train(model, model.pending.shift() as Example)
-    const { outputs } = this.#forward(model, example)
-    model.forecast = outputs.map((output) => example.centre + output * example.scale)
+    if (model.pending.length === horizon) {
+      const oldest = model.pending.shift() as Prediction
+      recordErrors(model, oldest)
+      this.#train(model, oldest.example)
+    }
+    const { shared, outputs } = this.#forward(model, example)
+    const unscaled = (output: number): number => example.centre + output * example.scale
+    const last = outputs.map(() => value)
+    const yesterday = atMs === undefined ? last : followDay(model, value, atMs)
+    const forecasts = { adapted: outputs.map(unscaled), shared: shared.map(unscaled), last, yesterday }
+    model.pending.push({ example, forecasts })
+    const best = methods.reduce((one, other) => (model.errors[other] < model.errors[one] ? other : one))
+    model.forecast = forecasts[this.method === 'best' ? best : this.method]
     return model.forecast
   }
 
@@ -61,12 +91,15 @@ export class Forecaster {
     return structuredClone(this.#weights())
   }
 
-  /** Replaces the weights that this node has. */
+  /** Replaces the weights. An adapter takes effect once its series is observed. */
   import(weights: Weights): void {
-    for (const [name, own] of this.#weights()) {
-      const given = weights.get(name)
-      if (given?.length === own.length && given.every(Number.isFinite)) own.set(given)
-    }
+    this.#imported = weights
+    for (const [name, own] of this.#weights()) this.#adopt(name, own)
+  }
+
+  #adopt(name: string, own: Float64Array): void {
+    const given = this.#imported.get(name)
+    if (given?.length === own.length && given.every(Number.isFinite)) own.set(given)
   }
 
   #weights(): Weights {
@@ -78,17 +111,20 @@ export class Forecaster {
   #modelOf(name: string, value: number): SeriesModel | undefined {
     if (!Number.isFinite(value)) return undefined
     const model = this.#series.get(name) ?? newModel(value)
-    this.#series.delete(name)
+    if (!this.#series.delete(name)) {
+      this.#adopt(`A ${name}`, model.a)
+      this.#adopt(`B ${name}`, model.b)
+    }
     this.#series.set(name, model)
     if (this.#series.size > forecastSeriesMax) this.#series.delete(this.#series.keys().next().value as string)
     return model
   }
 
-  #forward({ a, b }: SeriesModel, { features }: Example): { hidden: number[]; outputs: number[] } {
+  #forward({ a, b }: SeriesModel, { features }: Example): Record<'hidden' | 'shared' | 'outputs', number[]> {
     const hidden = multiply(a, features)
     const adapted = multiply(b, hidden)
-    const outputs = multiply(this.#shared, features).map((output, step) => output + (adapted[step] as number))
-    return { hidden, outputs }
+    const shared = multiply(this.#shared, features)
+    return { hidden, shared, outputs: shared.map((output, step) => output + (adapted[step] as number)) }
   }
 
   /** One step of gradient descent on the absolute error, smoothed near zero. */
@@ -136,8 +172,29 @@ function newModel(value: number): SeriesModel {
     b,
     values: Array.from({ length: lags }, () => value),
     pending: [],
+    errors: { adapted: 0, shared: 0, last: 0, yesterday: 0 },
+    day: new PreviousDay(),
     forecast: [],
   }
+}
+
+function recordErrors({ values, errors }: SeriesModel, { forecasts }: Prediction): void {
+  const actual = values.slice(-horizon)
+  for (const method of methods) {
+    const error = forecasts[method].reduce(
+      (sum, value, step) => sum + Math.abs(value - (actual[step] as number)),
+      0,
+    )
+    errors[method] += newErrorWeight * (error - errors[method])
+  }
+}
+
+/** Adds a sample, and returns what followed at this time yesterday. On the first day, it repeats the sample. */
+function followDay(model: SeriesModel, value: number, atMs: number): number[] {
+  const stepMs = atMs - (model.lastMs ?? atMs)
+  model.lastMs = atMs
+  model.day.add(atMs, value)
+  return Array.from({ length: horizon }, (_, step) => model.day.before(atMs + (step + 1) * stepMs) ?? value)
 }
 
 function exampleOf(values: readonly number[]): Example {

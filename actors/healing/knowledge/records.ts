@@ -16,6 +16,7 @@ export interface Records {
   readonly silence: Silence
   readonly guard: Guard
   readonly baseline: StoredBaseline
+  readonly forecast: readonly (readonly [matrix: string, weights: readonly number[]])[]
   readonly failures: UsualFailures
   /** By node name. The cluster does not keep the kind of a member that it has lost. */
   readonly untrusted: true

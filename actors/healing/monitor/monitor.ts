@@ -11,6 +11,7 @@ import type { Anomaly, History, SeriesData } from './history.ts'
 
 export interface MonitorReport extends NodeHealth {
   readonly hasProvider: boolean
+  readonly isProviderFull?: boolean | undefined
 }
 
 export interface SeriesReport extends SeriesData {
@@ -48,7 +49,12 @@ export const monitor = defineActor('healing-monitor', {
           if (mayExist && (await service.node.admin.actor(path)) !== undefined) state.terminated.remove(path)
         }
         const findings = [...health.findings, ...state.terminated.findings(sample.node)]
-        state.report = { ...health, findings, hasProvider: service.provider !== undefined }
+        state.report = {
+          ...health,
+          findings,
+          hasProvider: service.provider !== undefined,
+          isProviderFull: service.provider?.isFull?.(),
+        }
       } catch (error) {
         service.warn('Cannot sample the node', errorText(error))
       }

@@ -54,7 +54,7 @@ export class Observer {
     const active = actors.filter((one) => !one.latest.isPool && one.rate('succeeded') + one.latest.queued > 0)
     const forecasts = new Map<string, number>()
     for (const [path, { pending }] of sample.pools)
-      forecasts.set(path, this.#forecast(`actor ${path} queued`, pending))
+      forecasts.set(path, this.#forecast(`actor ${path} queued`, pending, atMs))
     const context = { config: this.#config, sample, history, active, forecasts }
     this.#findings = this.#confirmation.next([
       ...actors.flatMap((actor) => actorFindings(actor, context)),
@@ -69,7 +69,7 @@ export class Observer {
       isComplete: sample.silentThreads.length === 0,
       gauges,
       load,
-      loadForecast: Math.min(1, this.#forecast('load', load)),
+      loadForecast: Math.min(1, this.#forecast('load', load, atMs)),
       busyRoots: [...new Set(busy.map(({ latest }) => latest.root))],
       taskFreeRoots: busy.filter(({ latest }) => latest.hasTasks === false).map(({ latest }) => latest.root),
       pools: this.#pools(sample, forecasts),
@@ -123,8 +123,8 @@ export class Observer {
     })
   }
 
-  #forecast(series: string, value: number): number {
-    return Math.max(0, this.#forecaster.observe(series, value).at(-1) ?? 0)
+  #forecast(series: string, value: number, atMs: number): number {
+    return Math.max(0, this.#forecaster.observe(series, value, atMs).at(-1) ?? 0)
   }
 
   #metricFindings(rule: MetricRule, { node, atMs }: Sample): Finding[] {

@@ -7,6 +7,7 @@ import { monitor } from '../monitor/monitor.ts'
 import { isWithin } from '../monitor/usual-range.ts'
 import { stagePath } from '../service.ts'
 import { defineStage } from '../stage.ts'
+import { followChoice } from './choice.ts'
 import { attachProfile, extendEvidence } from './evidence.ts'
 import { rankOptions } from './options.ts'
 import { planRepair, planRequest } from './policy.ts'
@@ -163,12 +164,14 @@ class Planner implements Stage {
       budget: view.budget,
       cooldownMs,
       history,
+      offersChoice: config.choiceMs !== undefined,
       actions,
     })
     return next === incident ? incident : { ...next, ...diagnosis }
   }
 
   async #followVote(incident: Incident, attempt: Attempt, atMs: number): Promise<Incident> {
+    if (attempt.candidates !== undefined) return followChoice(this.#service.app, incident, attempt, atMs)
     const { status, text } = await voteOn(this.#service.app, incident, attempt)
     if (status === 'open') return incident.waitingFor === text ? incident : { ...incident, waitingFor: text }
     const decided = { ...incident, waitingFor: undefined }

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault, Mutex, replaceFile } from 'troupe'
 import { Fields, settingInvalid } from '../../shared/fields.ts'
+import { MachineCpuGauge } from '../monitor/system-gauges.ts'
 import { waitFor } from '../wait-for.ts'
 import { isAlive, runTroupe, startTroupe, stopProcess } from './local-process.ts'
 import type { AppContext } from 'troupe'
@@ -11,11 +12,14 @@ import type { ManagedNode, NodeProvider, RestartRequest } from './provider.ts'
 /** How long a node of the local provider may take to start. */
 const providerStartMsMax = 180_000
 
+const fullCpuShare = 0.9
+
 interface LocalOptions {
   /** The arguments of `troupe serve` for each release. */
   readonly releases: Readonly<Record<string, readonly string[]>>
   readonly release: string
   readonly isAttached: boolean
+  readonly ignoresCpu: boolean
   /** Undefined with a PostgreSQL store, where nodes enrol with the cluster secret. */
   readonly clusterFolder: string | undefined
   readonly passphraseArgs: readonly string[]
@@ -37,7 +41,14 @@ interface Inventory {
 
 /** Undefined on every node but the one that the setting names. */
 export function openLocalProvider(settings: unknown, app: AppContext): NodeProvider | undefined {
-  const fields = new Fields('provider', settings, ['type', 'node', 'releases', 'release', 'attached'])
+  const fields = new Fields('provider', settings, [
+    'type',
+    'node',
+    'releases',
+    'release',
+    'attached',
+    'ignoresCpu',
+  ])
   const releases = fields.table('releases', (table, name) => table.texts(name))
   const release = fields.choice('release', Object.keys(releases))
   const { enrolment } = app.cluster
@@ -50,6 +61,7 @@ export function openLocalProvider(settings: unknown, app: AppContext): NodeProvi
     releases,
     release,
     isAttached: fields.flag('attached'),
+    ignoresCpu: fields.flag('ignoresCpu'),
     clusterFolder: enrolment.folder,
     passphraseArgs,
   })
@@ -59,6 +71,7 @@ class LocalProvider implements NodeProvider {
   readonly #app: AppContext
   readonly #options: LocalOptions
   readonly #file: string
+  readonly #cpu = new MachineCpuGauge()
   readonly #inventory: Inventory
   /** A call that is repeated after a failover must see the result of the first. */
   readonly #mutex = new Mutex()
@@ -72,6 +85,10 @@ class LocalProvider implements NodeProvider {
       ? (JSON.parse(readFileSync(this.#file, 'utf8')) as Inventory)
       : empty
     if (this.#inventory.version !== 1) throw this.#fault(`${this.#file} was written by a newer version`)
+  }
+
+  isFull(): boolean {
+    return !this.#options.ignoresCpu && this.#cpu.read() > fullCpuShare
   }
 
   list(): Promise<ManagedNode[]> {

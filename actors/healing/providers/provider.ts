@@ -32,5 +32,7 @@ export interface NodeProvider {
   remove(name: string, signal: AbortSignal): Promise<void>
   /** Replaces a node's process and keeps its name and data. */
   restart(name: string, request: RestartRequest, signal: AbortSignal): Promise<void>
+  /** Called with each sample. While it is true, the loop proposes no further node. */
+  isFull?(): boolean
   close?(): Promise<void>
 }

@@ -75,6 +75,13 @@ export function IncidentView({ id }: { id: string }): ReactNode {
 function Waiting({ incident: { attempts, waitingFor } }: Props): ReactNode {
   const voting = attempts.find(({ phase }) => phase === 'voting')
   if (voting === undefined) return waitingFor !== undefined && <Notice tone="info">{waitingFor}.</Notice>
+  if (voting.candidates !== undefined)
+    return (
+      <Notice tone="warn">
+        Voters are choosing among {voting.candidates.length} repairs.{' '}
+        <Link page="proposals">Open the proposals</Link>
+      </Notice>
+    )
   return (
     <Notice tone="warn">
       “{voting.option.title}” needs a vote.{' '}

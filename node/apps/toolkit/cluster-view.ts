@@ -1,9 +1,12 @@
 // What an app may know and change about its cluster. A standalone node appears as a cluster of one.
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { Fault } from '../../../runtime/fault.ts'
+import { exposuresOf } from './exposures.ts'
+import type { Exposure } from './exposures.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { Settings } from '../../cluster/consensus/coordination.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
+import type { Definitions } from '../../modules/definitions.ts'
 import type { JoinTokens } from '../../cluster/security/join-tokens.ts'
 import type { MessageFilters } from '../../cluster/security/message-filters.ts'
 
@@ -34,6 +37,7 @@ export interface Enrolment {
 export interface ClusterViewDeps {
   readonly name: string
   readonly cluster: Cluster | undefined
+  readonly definitions?: Definitions
   readonly clusterFiles: Pick<Enrolment, 'folder' | 'passphraseFile'> | undefined
   readonly storeEnvironment: Enrolment['environment']
   readonly journalUpkeep?: { checkWrites?(): { readonly fault: Fault } | undefined } | undefined
@@ -147,6 +151,12 @@ export class ClusterView {
   /** Undefined on a standalone node, which receives no messages from others. */
   get messageFilters(): Pick<MessageFilters, 'set' | 'delete' | 'senders'> | undefined {
     return this.#node.cluster?.messageFilters
+  }
+
+  /** The untrusted members that this node's filters let reach an app's entities or singletons. */
+  exposures(): Exposure[] {
+    const { cluster, definitions } = this.#node
+    return cluster === undefined || definitions === undefined ? [] : exposuresOf(cluster, definitions)
   }
 
   /** Undefined on a node that cannot admit others. */

@@ -21,6 +21,8 @@ export interface RemoteMessage extends SendingNode {
   readonly path: string
   /** The name that the sender used, or `$stop` or `$kill`. */
   readonly message: string
+  /** Nothing was sent: a diagnosis asks what the answer would be. */
+  readonly isProbe?: boolean
 }
 
 /** Runs on the main thread. Anything but `true`, and an exception, denies the message. */
@@ -85,8 +87,12 @@ export class MessageFilters implements InboundFilter {
     return this.#filters.size > 0 && wrapperNames.includes(name)
   }
 
-  #accepts(sender: Member, path: string, message: string): boolean {
-    const remote = { path, message, ...this.#describe(sender) }
+  wouldAllow(sender: Member, path: string, message: string): boolean {
+    return this.#accepts(sender, path, message, { isProbe: true })
+  }
+
+  #accepts(sender: Member, path: string, message: string, marks?: Pick<RemoteMessage, 'isProbe'>): boolean {
+    const remote = { path, message, ...this.#describe(sender), ...marks }
     try {
       return this.#filters.values().every((filter) => Object.is(filter(remote), true))
     } catch {

@@ -6,6 +6,7 @@ import { runRemote } from './command-client.ts'
 import { askThread, gather, queryOf, servingThreads } from './gather.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
 import { locatedAt } from './location.ts'
+import { byPathOrName } from './other-names.ts'
 import { inMain } from './routing.ts'
 import { readStored } from './stored-entity.ts'
 import type { StoredEntity } from './stored-entity.ts'
@@ -39,6 +40,19 @@ export interface Incomplete {
  * @throws {Fault} the command's faults; `thread-lost` with an unknown outcome for a mutating command
  */
 export function executeOnNode<I, D>(
+  node: CommandNode,
+  command: Command<I, D>,
+  input: I,
+  context: CommandContext,
+): D | Promise<D> {
+  if (command.acceptsNames !== true || context.isRemote === true || node.apps.nameResolvers.length === 0)
+    return route(node, command, input, context)
+  return byPathOrName(node, (input as { actor: string }).actor, (actor) =>
+    route(node, command, { ...input, actor }, context),
+  )
+}
+
+function route<I, D>(
   node: CommandNode,
   command: Command<I, D>,
   input: I,

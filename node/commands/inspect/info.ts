@@ -57,7 +57,10 @@ export const info: Command<InfoInput, Info> = defineCommand({
   summary: "Show an actor's definition, messages, options and counters.",
   risk: 'low',
   role: 'view',
-  parameters: { actor: path('actor path') },
+  parameters: {
+    actor: path("actor path, or an app's name for an actor, such as that of a node or an avatar"),
+  },
+  acceptsNames: true,
   examples: ['info clicks'],
   runsIn: 'threads',
   where: ({ actor }) => ({

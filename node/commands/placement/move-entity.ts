@@ -79,7 +79,8 @@ function obstacleTo(
 ): Fault | undefined {
   const refused = (why: string, hint: string): Fault =>
     new Fault('move-refused', `Cannot move "${path}" to "${target.name}": ${why}`, { hint })
-  if (node.entityManager.register.find(path)?.definition.isDurable === false)
+  const definition = node.entityManager.register.find(path)?.definition
+  if (definition?.isDurable === false && definition.spec.state !== undefined)
     return refused(
       'it is an entity that stores nothing, so it would lose its state',
       'Make it durable, or drain its node.',

@@ -37,10 +37,14 @@ export async function moveToNode(
       signal,
     )
   const target = { node: member.name, deadlineMs: timeout }
+  const byApp = (isDryRun: boolean): Promise<boolean> =>
+    unlessAborted(signal, node.apps.moveOwn({ path: actor, node: member.name, isDryRun }))
+  const isPlacedByApp = await byApp(true)
   const { from: fromNode, to: toNode, ...plan } = await unlessAborted(signal, moves.plan(actor, target))
   const all = { ...plan, from: null, to: null, fromNode, toNode }
   if (dryRun || fromNode === toNode) return { ...all, ...notMoved }
   if (plan.whyNot !== null) throw Fault.from(plan.whyNot)
+  if (isPlacedByApp) return { ...all, ...notMoved, hasMoved: await byApp(false) }
   // Wait for the outcome even after cancellation: the move either aborts or has already committed.
   const { from: _, to: __, pausedMs, ...moved } = await moves.move(actor, target, { signal, progress })
   const roundedMs = Math.round(pausedMs * 1_000) / 1_000

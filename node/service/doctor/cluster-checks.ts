@@ -73,6 +73,10 @@ export const serviceCheck: AppCommand = defineCommand({
       ...(await recoveryFindings(app.state as Recovery)),
       ...domainFindings(members, cluster?.councilClient.council.voters ?? []),
       ...(await connectionFindings(node, members.length - untrusted.length)),
+      // The academy lets its users add nodes. Otherwise an operator has chosen each untrusted member.
+      ...(node.apps.has('academy') ? app.cluster.exposures() : []).map(({ message, hint }) =>
+        warning('access', message, hint),
+      ),
       ...formatFindings(node.formatLevel),
       ...lostWriteFindings(cluster?.facts),
     ]

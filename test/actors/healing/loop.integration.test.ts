@@ -236,3 +236,14 @@ test('refuses bad requests and unsigned changes', async () => {
     /checks\[0\]: expected either url or pidFile/,
   )
 })
+
+test("a node's name leads to its actor, which reports its health", async () => {
+  await using loop = await startHealing({ mode: 'observe' })
+  const { name } = loop.node
+  const { path } = await loop.call('info', { actor: name })
+  const reports = (status) =>
+    eventually(async () => expect(await loop.node.lookup(path).ask('status')).toMatchObject(status))
+  await reports({ name, health: 'ok', load: expect.any(Number), runsLoop: true })
+  pressure(loop)
+  await reports({ health: 'warning', problems: [expect.stringContaining('pressure')] })
+})

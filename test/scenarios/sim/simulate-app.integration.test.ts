@@ -149,6 +149,7 @@ test('a second release is rolled out and back under the workload', async () => {
   await simulateApp(first, {
     seeds: 1,
     badRelease: second,
+    setup: () => void (releases.length = 0),
     async workload({ as, sleep }) {
       const counter = as('ada').entity('counter', 'main')
       for (let count = 1; !releases.includes(2) || releases.at(-1) === 2; count++, await sleep(150))

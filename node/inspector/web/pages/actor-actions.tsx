@@ -61,19 +61,13 @@ function MoveDialog({
   const cluster = useFeed<ClusterView>('inspector cluster')
   const place = useCommand<ActorStatistics>('inspector actor', { actor })
   const form = (current: ActorStatistics, view: ClusterView): ReactNode => {
-    const options = destinations(current, view, isEntity)
-    if (isEntity && options.length === 0)
-      return (
-        <Notice>
-          An entity runs on the node that has its shard. To move it, drain that node under Cluster.
-        </Notice>
-      )
+    const options = destinations(current, view)
     if (options.length === 0) return <Notice>There is no other node or thread to move to.</Notice>
     const move = async ({ to }: { to: string }): Promise<void> => {
       const moved = await call<Moved>('move', { actor: current.root, to })
-      toast(
-        `Moved ${plural(moved.actors, 'actor')} to ${moved.toNode ?? `thread ${to}`}, paused for ${formatDuration(moved.pausedMs ?? 0)}`,
-      )
+      const what = moved.shard === undefined ? plural(moved.actors, 'actor') : `shard ${moved.shard.number}`
+      const pause = moved.pausedMs === null ? '' : `, paused for ${formatDuration(moved.pausedMs)}`
+      toast(`Moved ${what} to ${moved.toNode ?? `thread ${to}`}${pause}`)
       onClose()
     }
     return (
@@ -81,6 +75,7 @@ function MoveDialog({
         <p>
           The root <strong>{current.root}</strong> moves with its descendants, state, mailboxes and timers.
         </p>
+        {isEntity && <p>An entity takes the other entities of its shard along to another node.</p>}
         <Field label="Destination" name="to" options={options} />
       </Form>
     )
@@ -97,12 +92,11 @@ function MoveDialog({
 function destinations(
   { node, thread }: ActorStatistics,
   { nodes }: ClusterView,
-  isEntity: boolean,
 ): { value: string; label: string }[] {
   const threads = nodes.find(({ name }) => name === node)?.statistics?.threads ?? []
   return [
     ...nodes
-      .filter(({ name, status }) => !isEntity && name !== node && status === 'up')
+      .filter(({ name, status }) => name !== node && status === 'up')
       .map(({ name }) => ({ value: name, label: `Node ${name}` })),
     ...threads
       .filter(({ slot }) => slot !== thread)

@@ -1,0 +1,25 @@
+// Lets a command take an app's own name for an actor, such as that of a node or an avatar.
+import { expired, within } from '../../../runtime/scheduling/timeout.ts'
+import { isUnknown } from './actor-home.ts'
+import type { CommandNode } from '../context.ts'
+
+const lookupMs = 3_000
+
+/** An actor with that path comes first. An app that cannot answer leaves the actor unknown. */
+export async function byPathOrName<D>(
+  node: CommandNode,
+  name: string,
+  run: (path: string) => D | Promise<D>,
+): Promise<D> {
+  try {
+    return await run(name)
+  } catch (error) {
+    if (!isUnknown(error)) throw error
+    for (const pathOf of node.apps.nameResolvers) {
+      const asked = Promise.try(pathOf, name).catch(() => undefined)
+      const path = await within(node.runtime.host.clock, { ms: lookupMs }, asked)
+      if (path !== expired && path !== undefined) return await run(path)
+    }
+    throw error
+  }
+}
