@@ -38,8 +38,10 @@ await using demo = await startDemo({
   log: () => {},
 })
 await demo.seeded
+await using browser = await openInspector({ url: demo.loginUrl, token: demo.token }, 'tour')
+// The page of incidents would be empty otherwise.
+await browser.page.getByRole('button', { name: 'Leak memory' }).click()
 await sleep(warmUpMs)
-await using browser = await openInspector({ url: demo.loginUrl, token: demo.token })
 await browser.page.setViewportSize({ width: 1_280, height: 760 })
 for (const [name, { route, prepare }] of Object.entries(images)) {
   if (wanted.length > 0 && !wanted.includes(name)) continue

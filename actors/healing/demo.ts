@@ -1,8 +1,10 @@
-// Seeds the demo with a runbook, a cache that starts to leak every few minutes, and a crash loop that no move ends.
+// Seeds the demo with a runbook and a cache. The tour makes the cache leak, and starts a crash loop that no move ends.
 import { randomBytes } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
 import { defineActor } from 'troupe'
 import type { DemoContext } from 'troupe'
+
+export const config = { budget: 20 }
 
 const runbook = `# Memory leak in the thumbnail cache
 
@@ -13,10 +15,7 @@ If the leak returns within minutes, roll back the last release.
 export const thumbnailCache = defineActor('thumbnail-cache', {
   isDisposable: true,
   state: () => ({ thumbnails: [] as Uint8Array[], evicts: true }),
-  started(self) {
-    self.every(500, 'render')
-    self.after(600_000, 'stopEvicting')
-  },
+  started: (self) => self.every(500, 'render'),
   on: {
     render({ state }) {
       // The second bound protects the demo while healing is switched off.
@@ -43,7 +42,4 @@ export async function seed({ call }: DemoContext): Promise<void> {
   await call('healing runbook add', { name: 'thumbnail-leak', file: runbook })
   await call('load', { file: fileURLToPath(import.meta.url) })
   await call('spawn', { definition: 'thumbnail-cache', path: 'thumbnails' })
-  await call('tell', { actor: 'thumbnails', message: 'stopEvicting' })
-  await call('spawn', { definition: 'price-feed', path: 'price-feed' })
-  await call('healing budget', { budget: 20 })
 }

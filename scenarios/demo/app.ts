@@ -1,13 +1,20 @@
-// The demo's app: it opens the shop, and has a tour page from which a node can be killed.
+// The demo's app: it opens the shop, and has a tour page from which things can be broken.
 import { defineActor, defineApp, defineCommand, param } from 'troupe'
 import { release, startTransfer, transfer, wallet } from './bank.ts'
 import { customer, departments, inventory, payments, shop } from './shop.ts'
+
+const pauseMs = 1_500
 
 const killSwitch = defineActor('kill-switch', {
   on: {
     /** Replies before the process ends. */
     arm: (self) => self.after(300, 'fire'),
     fire: () => void process.kill(process.pid, 'SIGKILL'),
+    stutter(self) {
+      for (const turn of [0, 1, 2])
+        self.after(300 + 3 * turn * pauseMs, 'pause', undefined, { key: `pause-${turn}` })
+    },
+    pause: () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMs),
   },
 })
 
@@ -19,7 +26,7 @@ export const app = defineApp({
   actors: [shop, payments, inventory, ...departments],
   entities: [customer, wallet, transfer, release],
   start: (context) => context.every(2_000, 'start a transfer', () => startTransfer(context.node)),
-  perNode: { 'demo/kill-switch': killSwitch },
+  perNode: { 'demo/kill-switch': { definition: killSwitch, place: 'main' } },
   pages: [
     {
       id: 'tour',
@@ -57,6 +64,13 @@ export const app = defineApp({
         await context.clock.sleep(3_000)
         await context.call('stuck retry', { path: 'transfer' })
       },
+    }),
+    defineCommand({
+      name: 'demo slow',
+      summary: "Pause a node's main thread three times.",
+      role: 'admin',
+      parameters: { name: param.nodeName('node name') },
+      run: ({ name }, { node }) => node.lookup(killSwitch, `demo/kill-switch/${name}`).ask('stutter'),
     }),
     defineCommand({
       name: 'demo kill',

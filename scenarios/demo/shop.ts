@@ -100,7 +100,7 @@ const checkout = defineActor('checkout', {
 
 /** Generates the traffic. */
 const visitors = defineActor('visitors', {
-  state: () => ({ orders: 0, phase: 0 }),
+  state: () => ({ orders: 0, phase: 0, hasSwiss: false }),
   started(self) {
     self.state.phase = self.random() * 2 * Math.PI
     self.every(200, 'browse')
@@ -108,6 +108,7 @@ const visitors = defineActor('visitors', {
     self.every(9_000 + Math.round(self.random() * 6_000), 'advertise')
   },
   on: {
+    admitSwiss: (self, hasSwiss: boolean) => void (self.state.hasSwiss = hasSwiss),
     browse(self) {
       const views = 50 + 25 * Math.sin(self.now() / 5_000 + self.state.phase) + 15 * self.random()
       const pages = self.lookup(catalog, sibling(self.path, 'catalog'))
@@ -116,7 +117,7 @@ const visitors = defineActor('visitors', {
     buy(self) {
       const offers = Object.entries(prices)
       const [item, amount] = offers[Math.floor(self.random() * offers.length)] as [string, number]
-      const isSwiss = self.path.startsWith('shop/europe') && ++self.state.orders % 8 === 2
+      const isSwiss = self.state.hasSwiss && ++self.state.orders % 8 === 2
       const buyer = String(1_001 + Math.floor(self.random() * customers))
       self
         .lookup(checkout, sibling(self.path, 'checkout'))

@@ -78,7 +78,7 @@ export async function startDemo({ port, only, log, signal: interrupted }: DemoOp
   return {
     token,
     seeded,
-    loginUrl: `${url}${login.pathname}${login.search}`,
+    loginUrl: `${url}${login.pathname}${login.search}#/tour`,
     [Symbol.asyncDispose]: () => cleanup.disposeAsync(),
   }
 }

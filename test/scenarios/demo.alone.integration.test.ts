@@ -14,7 +14,7 @@ async function runDemo(...args: string[]) {
   let output = ''
   for (const stream of [demo.stdout, demo.stderr]) stream.on('data', (chunk) => (output += chunk))
   await expect.poll(() => output, patient).toContain('Ctrl-C')
-  const url = /http:\S+code=\w+/.exec(output)![0]
+  const url = /http:\S+code=[\w#/]+/.exec(output)![0]
   return { demo, url, output: () => output }
 }
 
@@ -29,6 +29,8 @@ test.skipIf(!hasChromium)(
     const charges = async () => Number(await page.locator('.json-number').first().textContent())
 
     await page.goto(url)
+    await page.getByRole('button', { name: 'Send Swiss orders' }).click()
+    await open('Overview')
     await see('3 nodes up')
     await open('payments')
     await page.getByRole('alert').getByText('no exchange rate for CHF').waitFor()
@@ -78,19 +80,31 @@ test.skipIf(!hasChromium)(
   },
 )
 
-test.skipIf(!hasChromium)('seeds every family and opens every page', async () => {
-  const { url, output } = await runDemo()
-  await expect
-    .poll(() => output().match(/is ready|seeding failed/g) ?? [], patient)
-    .toHaveLength(globSync('actors/*/demo.ts').length)
-  expect(output()).not.toContain('seeding failed')
-  await using ui = await openInspector({ url, token: /the token (\S+)/.exec(output())![1] })
-  for (const link of await ui.page.getByRole('navigation', { name: 'Pages' }).getByRole('link').all()) {
-    const route = (await link.getAttribute('href'))!.slice(2)
-    await ui.goto(route)
-    expect(ui.errors, route).toEqual([])
-  }
-})
+test.skipIf(!hasChromium)(
+  'seeds every family, opens every page, and moves and kills their actors',
+  async () => {
+    const { url, output } = await runDemo()
+    await expect
+      .poll(() => output().match(/is ready|seeding failed/g) ?? [], patient)
+      .toHaveLength(globSync('actors/*/demo.ts').length)
+    expect(output()).not.toContain('seeding failed')
+    await using ui = await openInspector({ url, token: /the token (\S+)/.exec(output())![1] })
+    for (const link of await ui.page.getByRole('navigation', { name: 'Pages' }).getByRole('link').all()) {
+      const route = (await link.getAttribute('href'))!.slice(2)
+      await ui.goto(route)
+      expect(ui.errors, route).toEqual([])
+    }
+
+    const { page } = ui
+    await ui.goto('tour')
+    for (const [index, noun] of ['loop', 'voter', 'avatar'].entries()) {
+      await page.getByRole('button', { name: 'Move to n2' }).nth(index).click()
+      await page.getByText(`The ${noun} is on n2`).waitFor()
+      await page.getByRole('button', { name: `Kill the ${noun}` }).click()
+      await page.getByText(`Killed the ${noun}`).waitFor()
+    }
+  },
+)
 
 test('names the choices for an unknown family', () => {
   const { status, stderr } = spawnSync(process.execPath, [...program, '--only', 'nothing'], {

@@ -7,7 +7,7 @@
  * @typedef {object} Functions
  * @property {(type: unknown, props: object | null, ...children: unknown[]) => unknown} h
  * @property {(command: string, input: object) => Promise<unknown>} call
- * @property {(command: string, input: object, options: object) => { data?: { nodes?: NodeRow[] } }} useCommand
+ * @property {(command: string, input: object, options: object) => { data?: { nodes?: NodeRow[], homes?: Home[] } }} useCommand
  */
 
 /** @param {Components & Functions} kit */
@@ -32,20 +32,36 @@ export default function createTour({
   /** @type {(text: string, page: string, params: object) => unknown} */
   const link = (text, page, params) => h(Link, { page, params }, text)
 
-  /** @type {(node: NodeRow, index: number, all: NodeRow[]) => unknown} */
-  const killButton = ({ name }, _index, all) =>
-    h(
-      Button,
-      {
-        key: name,
-        danger: true,
-        requires: 'admin',
-        disabled: all.length < 3,
-        success: `Killed ${name}`,
-        onClick: () => call('demo kill', { name }),
-      },
-      `Kill ${name}`,
+  /** @type {(text: string, success: string, onClick: () => Promise<unknown>, more?: object) => unknown} */
+  const button = (text, success, onClick, more) => h(Button, { key: text, requires: 'admin', success, onClick, ...more }, text)
+  const danger = { danger: true }
+  /** @type {(payload: boolean) => () => Promise<unknown>} */
+  const admitSwiss = (payload) => () => call('tell', { actor: 'shop/europe/visitors', message: 'admitSwiss', payload })
+
+  /** @type {(verb: string, done: string, all: NodeRow[]) => unknown} */
+  const nodeButtons = (verb, done, all) =>
+    all.map(({ name }) =>
+      button(`${verb} ${name}`, `${done} ${name}`, () => call(`demo ${verb.toLowerCase()}`, { name }), { ...danger, disabled: all.length < 3 }),
     )
+
+  /** @type {(noun: string, actor: string, all: NodeRow[], wake?: () => Promise<unknown>) => unknown} */
+  const actorButtons = (noun, actor, all, wake) => [
+    ...all.map(({ name: to }) =>
+      button(`Move to ${to}`, `The ${noun} is on ${to}`, () => call('move', { actor, to, timeout: 30_000 })),
+    ),
+    button(`Kill the ${noun}`, `Killed the ${noun}`, async () => {
+      await wake?.()
+      const { path } = /** @type {{ path: string }} */ (await call('info', { actor }))
+      await call('kill', { actor: path })
+    }, danger),
+  ]
+
+  /** A voter is in memory only after it has had something to decide. */
+  const holdVote = async () => {
+    const proposal = { title: 'Try something reversible', payload: { isReversible: true } }
+    const { id } = /** @type {{ id: string }} */ (await call('proposal create', proposal))
+    await call('proposal show', { id, wait: true })
+  }
 
   /** @type {{ title: string, cell: (home: Home) => unknown }[]} */
   const columns = [
@@ -62,7 +78,7 @@ export default function createTour({
     h(Table, {
       label: 'Placement',
       columns,
-      rows: homes.filter(({ path }) => /^(shop|payments|inventory)/.test(path)),
+      rows: homes.filter(({ path }) => /^(shop|payments|inventory|healing\/store|academy\/avatars)/.test(path)),
     })
 
   return function Tour() {
@@ -71,6 +87,8 @@ export default function createTour({
     const reachable = nodes
       .filter(({ link: state }) => state !== 'down')
       .toSorted((a, b) => a.name.localeCompare(b.name))
+    /** @type {(start: string) => boolean} */
+    const has = (start) => homes.data?.homes?.some(({ path }) => path.startsWith(start)) === true
     return h(
       Page,
       { title: 'Demo tour', description: 'Three processes on this machine run a shop with live traffic' },
@@ -78,9 +96,13 @@ export default function createTour({
         Grid,
         { min: 490 },
         step(
-          '1. Find the crashing actor',
-          'One actor fails every few seconds. Open it to read why.',
-          link('Show actors by restarts', 'actors', { sort: 'restarts' }),
+          '1. Crash an actor',
+          'Orders in Swiss francs make one actor fail every few seconds. Open it to read why.',
+          [
+            button('Send Swiss orders', 'Swiss orders are arriving', admitSwiss(true), danger),
+            button('Stop them', 'Swiss orders have stopped', admitSwiss(false)),
+            h(Link, { key: 'show', page: 'actors', params: { sort: 'restarts' } }, 'Show actors by restarts'),
+          ],
         ),
         step(
           '2. Move it',
@@ -90,7 +112,7 @@ export default function createTour({
         step(
           '3. Kill a node',
           'Its actors recover on the others, and it restarts after 20 seconds.',
-          reachable.map(killButton),
+          nodeButtons('Kill', 'Killed', reachable),
         ),
         step(
           '4. Follow an order',
@@ -101,27 +123,8 @@ export default function createTour({
           '5. Break a release',
           'Transfers begin to fail. The overview turns red, and Logs names the line. After the fix, every waiting transfer completes.',
           [
-            h(
-              Button,
-              {
-                key: 'break',
-                danger: true,
-                requires: 'admin',
-                success: 'The bank has a bug',
-                onClick: () => call('demo break', {}),
-              },
-              'Break the bank',
-            ),
-            h(
-              Button,
-              {
-                key: 'mend',
-                requires: 'admin',
-                success: 'The bug is fixed',
-                onClick: () => call('demo mend', {}),
-              },
-              'Mend it',
-            ),
+            button('Break the bank', 'The bank has a bug', () => call('demo break', {}), danger),
+            button('Mend it', 'The bug is fixed', () => call('demo mend', {})),
           ],
         ),
         step(
@@ -129,11 +132,26 @@ export default function createTour({
           'Each change has its time, message, caller and difference.',
           link("Open a wallet's history", 'actor', { path: 'wallet/merchant-1', tab: 'history' }),
         ),
+        step('7. Slow a node down', 'It notices its own pauses, hands its actors over, and returns a minute later.', nodeButtons('Slow', 'Slowed', reachable)),
+        has('thumbnails') &&
+          step('8. Open an incident', 'Healing repairs the leak by itself. No repair ends the crash loop, so it asks for an operator.', [
+            button('Leak memory', 'The cache is leaking', () => call('tell', { actor: 'thumbnails', message: 'stopEvicting' }), danger),
+            has('price-feed')
+              ? button('End the crash loop', 'The price feed has stopped', () => call('stop', { actor: 'price-feed' }))
+              : button('Start a crash loop', 'The price feed is crashing', () => call('spawn', { definition: 'price-feed', path: 'price-feed' }), danger),
+            h(Link, { key: 'show', page: 'incidents' }, 'Show incidents'),
+          ]),
+        has('healing/') &&
+          step('9. Move and kill the healing loop', 'Its open incidents continue, and no repair runs twice.', actorButtons('loop', 'healing/loop', reachable)),
+        has('governance/') &&
+          step('10. Move and kill a voter', 'The budget policy is an actor. Its ballots stay, and it returns for the next vote.', actorButtons('voter', 'governance-voter/budget-policy', reachable, holdVote)),
+        has('academy/avatars/') &&
+          step('11. Move and kill an avatar', 'The greeter keeps its script and its count of visitors.', actorButtons('avatar', 'greeter', reachable)),
       ),
       h(
         Card,
         {
-          title: 'Where the shop runs',
+          title: 'Where the actors run',
           flush: true,
           actions: link('Show failovers', 'timeline', { show: 'failovers' }),
         },
