@@ -3,12 +3,13 @@ import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { isIP, Server as NetServer } from 'node:net'
-import { setImmediate as nextLoopTurn, setTimeout as sleep } from 'node:timers/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../runtime/fault.ts'
 import { tunnelPath } from '../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import { serviceUnavailable } from './fault-status.ts'
 import { headersMsMax, keepAliveMs, listenAddress } from './http-options.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
+import { backlogEmptied } from './accept-backlog.ts'
 import { RequestQueue } from './request-queue.ts'
 import { addressOf } from './request-guard.ts'
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http'
@@ -127,8 +128,7 @@ export class Listener {
 
   /** Closes the port. A proxy sends any request elsewhere after a refused connection, but no POST after a 503. */
   async stopAccepting(): Promise<void> {
-    // The system resets connections that are not accepted yet, and there are fewest just after the loop has polled.
-    await nextLoopTurn()
+    await backlogEmptied(this.server)
     // The HTTP server's own method would also close the connections whose request is on its way.
     NetServer.prototype.close.call(this.server)
     await sleep(lastRequestsMs)
