@@ -42,6 +42,8 @@ const table = {
   toleratesLongerSilence: { since: '0.5' },
   /** `troupe serve` has a `--stop-timeout` of 25 s, instead of fixed limits of 4 to 10 s for each stage of a stop. */
   hasStopTimeout: { since: '0.5' },
+  /** `troupe serve --store` without `--listen` listens for other nodes on the host of `--http`, instead of loopback. */
+  listensBesideHttp: { since: '0.5' },
   /** `healing upgrade` fails and is undone if the release has served no request. Otherwise the incident gets a note. */
   refusesUntriedRelease: { since: '0.5' },
   /** `academy.laptops` defaults to `confined`: a `local` node can send no messages to other nodes' actors. */

@@ -1,7 +1,6 @@
 // `npm run new DIR`: creates a user's project with its own copy of this checkout's build, and installs it.
 import { execFileSync } from 'node:child_process'
-import { renameSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 
 const root = dirname(import.meta.dirname)
 const [given, ...options] = process.argv.slice(2)
@@ -21,11 +20,7 @@ if (given === undefined || given.startsWith('-') || npm === undefined) {
 }
 const dir = resolve(INIT_CWD, given)
 try {
-  run(root, 'dist/troupe.js', 'init', dir, '--dependency', 'file:./troupe.tgz', ...options)
-  renameSync(
-    join(dir, run(root, npm, 'pack', '--silent', '--ignore-scripts', '--pack-destination', dir)),
-    join(dir, 'troupe.tgz'),
-  )
+  run(root, 'dist/troupe.js', 'init', dir, ...options)
   run(dir, npm, 'install')
   process.stdout.write(`Created ${dir}. With Node.js 24.7 or newer, run "npm run dev" there.\n`)
 } catch (error) {

@@ -55,3 +55,16 @@ jobs:
           echo '{ "type": "module" }' >package.json
           npm install ./troupe-*.tgz
           node "$GITHUB_WORKSPACE/test/platforms/smoke-program.ts"
+  project-image:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    env:
+      ONNXRUNTIME_NODE_INSTALL: skip
+      TEST_ENGINE: docker
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm ci
+      - run: npm run test:long -- test/deploy/project

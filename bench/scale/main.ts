@@ -6,6 +6,7 @@ import { wallet } from '../../examples/tickets/entities.ts'
 import { queueLimits } from '../../node/patterns/queue.ts'
 import { keyCount, operations } from './app.ts'
 import { measureBaseline, measureNodes } from './processes.ts'
+import { measureSharedPort } from './shared-port.ts'
 import { SimulatedCluster } from './simulated.ts'
 import type { Node } from 'troupe'
 import type { Workloads } from '../standalone.ts'
@@ -18,6 +19,9 @@ export const workloads: Workloads = {
   },
   async embedded(report) {
     for (const count of sizes('1,3')) await measureNodes(count, false, report)
+  },
+  async port(report) {
+    for (const count of sizes('8')) await measureSharedPort(count, report)
   },
   baseline: measureBaseline,
   async simulated(report) {

@@ -2,7 +2,7 @@
 import { Fault } from '../../runtime/fault.ts'
 import { loadedApps } from '../apps/app.ts'
 import { defineCliCommand } from '../apps/app-command.ts'
-import { file, option, repeated, text } from '../commands/parameters.ts'
+import { file, flag, option, repeated, text } from '../commands/parameters.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
 import { checkRelease } from '../release/check-release.ts'
 import { findingLines } from '../release/findings.ts'
@@ -37,6 +37,7 @@ export const check: CliCommand = defineCliCommand({
         ),
       ),
     ),
+    allowEmpty: flag('pass if the database has no data of Troupe yet, as before the first release'),
     config: program.parameters.config,
     envFile: option(file('file of environment variables; those that are set already are kept')),
     app,
@@ -45,7 +46,7 @@ export const check: CliCommand = defineCliCommand({
     store,
     passphraseFile,
   },
-  async run({ from, envFile, ...flags }, { env, signal, stderr }) {
+  async run({ from, envFile, allowEmpty, ...flags }, { env, signal, stderr }) {
     const variables = envFile === undefined ? {} : variablesIn(envFile)
     Object.assign(process.env, variables)
     const { settings } = await loadConfiguration(flags, { ...variables, ...env })
@@ -64,6 +65,7 @@ export const check: CliCommand = defineCliCommand({
       clock,
       signal,
       cleanup,
+      allowEmpty,
       passphraseFile: settings.passphraseFile,
     })
     const progress = (paths: number): void =>

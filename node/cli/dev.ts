@@ -9,7 +9,7 @@ import * as param from '../commands/param.ts'
 import { readArguments } from '../console/parser/arguments.ts'
 import { takeDebugAddress } from '../dev/debug-address.ts'
 import { FileWatcher } from '../dev/file-watcher.ts'
-import { DevPort } from '../dev/port.ts'
+import { ForwardingPort } from '../http/forwarding-port.ts'
 import { faultOf, Reloader } from '../dev/reloader.ts'
 import { startVite, viteConfigIn } from '../dev/vite-server.ts'
 import { randomToken } from '../http/authenticator.ts'
@@ -77,7 +77,7 @@ export async function runDev(args: readonly Token[], signal: AbortSignal): Promi
   await checkUnused(data)
 
   await using cleanup = new AsyncDisposableStack()
-  const port = cleanup.adopt(new DevPort(), (open) => open.close())
+  const port = cleanup.adopt(new ForwardingPort(), (open) => open.close())
   const address = await port.open(http)
   const { journal, cluster, passphraseFile, tlsKey } = settings
   const privateFiles = [data, journal, cluster, passphraseFile, tlsKey, ...configFiles].filter(

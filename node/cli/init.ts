@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { Fault } from '../../runtime/fault.ts'
 import { defineCliCommand } from '../apps/app-command.ts'
 import * as param from '../commands/param.ts'
+import { archiveName, deployFiles, packTroupe, serviceConfiguration } from './deploy-template.ts'
 import { webFiles } from './web-template.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 
@@ -83,7 +84,7 @@ const readme = `A Troupe app. \`app.ts\` declares its actors and commands, and \
 
 The data is in \`troupe-data\`. To start afresh, stop the app and delete that folder.
 
-The manual begins at \`node_modules/troupe/docs/README.md\`.
+The manual begins at \`node_modules/troupe/docs/README.md\`, and its page \`operations/hosts.md\` deploys the \`Dockerfile\`.
 `
 
 const compilerOptions = {
@@ -126,12 +127,26 @@ export const init: CliCommand = defineCliCommand({
       'basic',
     ),
     dependency: param.option(
-      param.text('npm specifier of Troupe, such as a git URL; default the path of this copy'),
+      param.text('npm specifier of Troupe, such as a git URL; default a packed copy in the project'),
     ),
   },
-  async run({ dir, template, dependency }) {
-    const basic = projectFiles(basename(resolve(dir)), dependency)
-    const files = template === 'web' ? webFiles(basic) : basic
+  async run({ dir, template, dependency }, { stderr }) {
+    const archive = dependency === undefined && !isSource ? await packTroupe(packageRoot) : undefined
+    const basic = projectFiles(
+      basename(resolve(dir)),
+      archive === undefined ? dependency : `file:./${archiveName}`,
+    )
+    // A folder may have its own Dockerfile already.
+    const missing = Object.entries(deployFiles).filter(([name]) => !existsSync(join(dir, name)))
+    const files: Record<string, string | Uint8Array> = {
+      ...(template === 'web' ? webFiles(basic) : basic),
+      ...Object.fromEntries(missing),
+      ...(archive && { [archiveName]: archive }),
+    }
+    if ((dependency ?? archive) === undefined && !isSource)
+      stderr.write(
+        '"npm pack" failed, so the project links to this copy of Troupe. Its image needs a packed copy.\n',
+      )
     const taken = Object.keys(files).filter((name) => existsSync(join(dir, name)))
     if (taken.length > 0) {
       throw new Fault('file-exists', `Cannot create an app in "${dir}": it already has ${taken.join(', ')}`, {
@@ -175,7 +190,7 @@ function projectFiles(folderName: string, dependency: string | undefined): Recor
     type: 'module',
     scripts: {
       dev: `${troupe} dev --config troupe.yaml`,
-      start: `${troupe} serve --config troupe.yaml`,
+      start: `exec ${troupe} serve --config troupe.yaml`,
       check: 'tsc',
       test: `${node} --test`,
       troupe: `${troupe} --config troupe.yaml`,
@@ -187,7 +202,7 @@ function projectFiles(folderName: string, dependency: string | undefined): Recor
   return {
     'package.json': `${JSON.stringify(manifest, undefined, 2)}\n`,
     'tsconfig.json': `${JSON.stringify({ compilerOptions: { ...compilerOptions, ...conditions } }, undefined, 2)}\n`,
-    'troupe.yaml': 'apps: [./app.ts]\ndata: ./troupe-data\n',
+    'troupe.yaml': serviceConfiguration,
     'README.md': `# ${manifest.name}\n\n${readme}`,
     'app.ts': appSource,
     'app.test.ts': testSource,

@@ -9,13 +9,14 @@ import type { AnyParameter } from '../commands/parameters.ts'
 import type { Settings } from '../service/settings.ts'
 
 /** The settings that the nodes cannot share. */
-const ownSettings = ['name', 'store', 'journal', 'cluster', 'listen', 'announce', 'passphraseFile'] as const
+const ownSettings = ['name', 'journal', 'cluster', 'listen', 'announce', 'passphraseFile'] as const
 
 /** @throws {Fault} `argument-invalid` if the data would be opened without some of the nodes that hold it */
 export function checkNodeCount(
   count: number | undefined,
-  { data = defaultDataFolder, cluster }: Settings,
+  { data = defaultDataFolder, cluster, store }: Settings,
 ): void {
+  if (store !== undefined && count !== undefined) return
   let known = 0
   while (existsSync(join(data, 'local-nodes', `n${known + 1}`))) known++
   if (cluster === undefined && (count ?? 0) < known)
@@ -66,7 +67,7 @@ export async function serveNodes(
   return 1
 }
 
-function wordsOf(flags: Record<string, unknown>): string[] {
+export function wordsOf(flags: Record<string, unknown>): string[] {
   const parameters: Readonly<Record<string, AnyParameter>> = settingTable
   return Object.entries(flags).flatMap(([key, values]) =>
     [values].flat().flatMap((value) => {

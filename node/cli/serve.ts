@@ -18,6 +18,7 @@ import { stopTimeoutMsDefault } from '../timed-stop.ts'
 import { startService } from '../service/start-service.ts'
 import { count, file, option } from '../commands/parameters.ts'
 import { checkNodeCount, serveNodes } from './serve-nodes.ts'
+import { sharedPortStarter } from './shared-port/child.ts'
 import { noteProjectFile } from './unknown-command.ts'
 import { limitHeapGrowth } from '../platform/worker-limits.ts'
 import type { AnySignature } from '../commands/signature.ts'
@@ -27,7 +28,12 @@ import type { Service, ServiceOptions } from '../service/service-options.ts'
 const { stdout, stderr, env } = process
 const { config, set, color, noColor } = program.parameters
 const envFile = option(file('file of environment variables; those that are set already are kept'))
-const nodes = option(count('run a cluster of this many processes on this machine', { min: 2, max: 20 }))
+const nodes = option(
+  count('run a cluster of this many processes on this machine; with --store they share the port', {
+    min: 2,
+    max: 20,
+  }),
+)
 
 export const serve: AnySignature = {
   name: 'troupe serve',
@@ -52,8 +58,12 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   noteProjectFile(flags['config'])
   const { settings, ...appConfig } = await loadConfiguration(flags, env)
   checkNodeCount(nodeCount as number | undefined, settings)
-  if (typeof nodeCount === 'number')
-    return serveNodes(nodeCount, { ...flags, json: isJson }, settings, signal)
+  if (typeof nodeCount === 'number') {
+    const run =
+      settings.store === undefined ? serveNodes : (await import('./shared-port/parent.ts')).serveOnSharedPort
+    return run(nodeCount, { ...flags, json: isJson }, settings, signal)
+  }
+  const start = sharedPortStarter(signal) ?? startService
   const served = serviceOptionsOf(settings, env)
   const options = { ...served, ...appConfig, http: { ...served.http, showsBugs: false } }
   // A parent with an IPC channel owns this process; see local-process.ts.
@@ -62,7 +72,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     if (options.cluster !== undefined)
       stderr.write('Waiting for a majority of the cluster and for the apps to start\n')
   }, 10_000)
-  let service = await Promise.race([startService(options), stopRequested.then(() => undefined)])
+  let service = await Promise.race([start(options), stopRequested.then(() => undefined)])
   clearTimeout(waiting)
   if (service === undefined) return 0
   let log = logOf(service.node, 'service')
@@ -70,7 +80,8 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     const { message } = Fault.wrap(error, 'handler-failed', 'A callback failed outside any handler')
     log.error(message, { stack: Error.isError(error) ? error.stack : undefined })
   })
-  stdout.write(`${announcement(service, options, isJson)}\n`)
+  // The parent of a shared port announces all of its nodes.
+  if (start === startService) stdout.write(`${announcement(service, options, isJson)}\n`)
   process.send?.('up')
   // A service that is killed would otherwise never write it.
   flushCompileCache()
@@ -88,7 +99,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     }
     // A new node in this process has none of the actors, projections and caches that were ahead of the database.
     const again: ServiceOptions = { ...options, adminToken: service.token }
-    service = await Promise.race([startService(again), stopRequested.then(() => undefined)])
+    service = await Promise.race([start(again), stopRequested.then(() => undefined)])
     if (service === undefined) return 0
     log = logOf(service.node, 'service')
     try {

@@ -57,6 +57,7 @@ export function webFiles(basic: Readonly<Record<string, string>>): Record<string
     }),
     'tsconfig.json': jsonText({ compilerOptions: { ...compilerOptions, jsx: 'react-jsx' } }),
     'vite.config.ts': 'customConditions' in compilerOptions ? sourceViteConfig : viteConfig,
+    'troupe.yaml': `${basic['troupe.yaml']}${sources['troupe.yaml']}`,
     'README.md': `# ${manifest.name}\n\n${sources['README.md']}`,
     '.vscode/launch.json': basic['.vscode/launch.json'] ?? '',
     '.gitignore': `${basic['.gitignore']}dist/\n`,

@@ -83,7 +83,8 @@ function checkValue(place: ArgumentPlace, parameter: AnyParameter, value: unknow
       checkFinite(place, parameter, value)
       return
     case 'flag':
-      if (typeof value !== 'boolean') throw argumentInvalid(place, value, 'true or false')
+      if (parameter.max !== undefined && typeof value === 'number') checkNumber(place, parameter, value)
+      else if (typeof value !== 'boolean') throw argumentInvalid(place, value, 'true or false')
       return
     case 'count':
     case 'duration':

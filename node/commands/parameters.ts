@@ -57,7 +57,7 @@ export interface Parameter<T> extends AnyParameter {
 }
 
 /** A parameter that always has a value, although a caller may leave it out. */
-type Defaulted<T> = Parameter<T> & { readonly isRequired: false }
+export type Defaulted<T> = Parameter<T> & { readonly isRequired: false }
 
 /** The parameters for input `I`, in positional order. */
 export type Parameters<I> = { readonly [K in keyof I]-?: Parameter<I[K]> }

@@ -2,12 +2,12 @@
 import { Fault } from '../../runtime/fault.ts'
 import { Version } from './version.ts'
 import type { FileWatcher } from './file-watcher.ts'
-import type { DevPort } from './port.ts'
+import type { ForwardingPort } from '../http/forwarding-port.ts'
 import type { DevSession, Started } from './protocol.ts'
 
 export interface ReloaderDeps {
   readonly session: DevSession
-  readonly port: DevPort
+  readonly port: ForwardingPort
   readonly watcher: FileWatcher
   /** Reports a failure that is not the outcome of a reload. */
   warn(fault: Fault): void

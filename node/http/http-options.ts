@@ -1,5 +1,6 @@
 // The options of the HTTP server, and the rule that a routable address needs TLS or a proxy.
 import { Fault } from '../../runtime/fault.ts'
+import type { AddressInfo } from 'node:net'
 
 /** The HTTP port when no address is given. If it is in use, a free port is taken. */
 export const httpPortDefault = 7400
@@ -11,6 +12,10 @@ export const requestsPerSecondMaxDefault = 2_000
 export const keepAliveMs = 72_000
 /** How long a client may take to send the headers of a request. */
 export const headersMsMax = 30_000
+/** Proxies in front of a node. */
+export const proxyHopsMax = 16
+
+const addressPattern = /^(?:\[(.+)\]:|([\w.-]+)?:)?(\d{1,5})$/
 
 export interface HttpOptions {
   /** `HOST:PORT` or `PORT`; default `127.0.0.1:7400`. Port 0 picks a free one. */
@@ -23,8 +28,8 @@ export interface HttpOptions {
   /** Paths of PEM files. */
   readonly tlsCert?: string | undefined
   readonly tlsKey?: string | undefined
-  /** A proxy terminates TLS: allows a routable address and trusts one hop of `X-Forwarded-*` headers. */
-  readonly behindProxy?: boolean | undefined
+  /** A proxy terminates TLS: allows a routable address and trusts `X-Forwarded-*` headers. A number counts the proxies; `true` is one. */
+  readonly behindProxy?: boolean | number | undefined
   /** Accepted host names besides `localhost` and IP addresses. Default: none, or any with TLS or a proxy. */
   readonly allowedHosts?: readonly string[] | undefined
   /** Other origins whose pages may call the API. `*` allows all, but without cookies. */
@@ -37,8 +42,8 @@ export interface HttpOptions {
 
 /** Validates the options and returns the address to bind. @throws {Fault} `address-invalid` `tls-required` */
 export function listenAddress(options: HttpOptions): { host: string; port: number } {
-  const { listen = String(httpPortDefault), tlsCert, tlsKey, behindProxy = false, corsOrigins = [] } = options
-  const [, ipv6, name, digits] = /^(?:\[(.+)\]:|([\w.-]+)?:)?(\d{1,5})$/.exec(listen) ?? []
+  const { listen = String(httpPortDefault), tlsCert, tlsKey, corsOrigins = [] } = options
+  const digits = addressPattern.exec(listen)?.[3]
   if (digits === undefined || Number(digits) > 65_535) {
     throw new Fault('address-invalid', `Cannot listen on "${listen}": expected HOST:PORT`, {
       hint: 'Use an address such as 127.0.0.1:7400 or [::1]:7400.',
@@ -55,8 +60,8 @@ export function listenAddress(options: HttpOptions): { host: string; port: numbe
       hint: 'Pass --tls-cert and --tls-key.',
     })
   }
-  const host = ipv6 ?? name ?? '127.0.0.1'
-  if (!isLoopback(host) && tlsCert === undefined && !behindProxy) {
+  const host = hostOf(listen)
+  if (!isLoopback(host) && tlsCert === undefined && proxyHopsOf(options) === 0) {
     throw new Fault(
       'tls-required',
       `Cannot listen on "${listen}": tokens would cross the network unencrypted`,
@@ -66,6 +71,22 @@ export function listenAddress(options: HttpOptions): { host: string; port: numbe
     )
   }
   return { host, port: Number(digits) }
+}
+
+export function hostOf(listen = ''): string {
+  const [, ipv6, name] = addressPattern.exec(listen) ?? []
+  return ipv6 ?? name ?? '127.0.0.1'
+}
+
+export function proxyHopsOf({ behindProxy = false }: HttpOptions): number {
+  return Number(behindProxy)
+}
+
+/** A wildcard address is shown as loopback. With TLS the first allowed host is used, which the certificate names. */
+export function urlOf({ address, port }: AddressInfo, { tlsCert, allowedHosts = [] }: HttpOptions): string {
+  const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[address] ?? address
+  const literal = host.includes(':') ? `[${host}]` : host
+  return tlsCert === undefined ? `http://${literal}:${port}` : `https://${allowedHosts[0] ?? literal}:${port}`
 }
 
 export function isLoopback(host: string): boolean {

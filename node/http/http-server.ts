@@ -13,7 +13,7 @@ import { addBodyLimits } from './body-limits.ts'
 import { requestNameLengthMax } from './client-message.ts'
 import { faultHeaders, statusOf, toFault } from './fault-status.ts'
 import { addHealthRoutes } from './routes/health-routes.ts'
-import { bodyBytesMaxDefault } from './http-options.ts'
+import { bodyBytesMaxDefault, proxyHopsOf } from './http-options.ts'
 import { LiveGateway } from './live/live-gateway.ts'
 import { mount } from './mount/mount.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
@@ -52,7 +52,7 @@ export async function openHttpServer(deps: HttpDeps): Promise<HttpServer> {
   const { listener, options } = deps
   const http: FastifyInstance = fastify({
     bodyLimit: options.bodyBytesMax ?? bodyBytesMaxDefault,
-    trustProxy: options.behindProxy === true && ((_, hop) => hop === 0),
+    trustProxy: proxyHopsOf(options) > 0 && ((_, hop) => hop < proxyHopsOf(options)),
     routerOptions: { maxParamLength: requestNameLengthMax },
     pluginTimeout: 0,
     frameworkErrors: (error, _, reply) => sendFault(reply, toFault(error)),

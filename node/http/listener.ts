@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../runtime/fault.ts'
 import { tunnelPath } from '../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import { serviceUnavailable } from './fault-status.ts'
-import { headersMsMax, keepAliveMs, listenAddress } from './http-options.ts'
+import { headersMsMax, keepAliveMs, listenAddress, proxyHopsOf, urlOf } from './http-options.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
 import { backlogEmptied } from './accept-backlog.ts'
 import { RequestQueue } from './request-queue.ts'
@@ -77,21 +77,19 @@ export class Listener {
 
   /** The URL, unless a proxy or a wildcard address hides how other machines reach this node. */
   get publicUrl(): string | undefined {
-    const { behindProxy, tlsCert, allowedHosts = [] } = this.#options
-    const isWildcard = ['0.0.0.0', '::'].includes(this.#address.address)
+    const { tlsCert, allowedHosts = [] } = this.#options
+    const isWildcard = ['0.0.0.0', '::'].includes((this.#forwardedFrom ?? this.#address).address)
     const isNamed = tlsCert !== undefined && allowedHosts.length > 0
-    return behindProxy === true || (isWildcard && !isNamed) ? undefined : this.url
+    return proxyHopsOf(this.#options) > 0 || (isWildcard && !isNamed) ? undefined : this.url
   }
 
-  /** A wildcard address is shown as loopback. With TLS the first allowed host is used, which the certificate names. */
   get url(): string {
-    const { address, port } = this.#forwardedFrom ?? this.#address
-    const host = { '0.0.0.0': '127.0.0.1', '::': '::1' }[address] ?? address
-    const literal = host.includes(':') ? `[${host}]` : host
-    const { tlsCert, allowedHosts = [] } = this.#options
-    return tlsCert === undefined
-      ? `http://${literal}:${port}`
-      : `https://${allowedHosts[0] ?? literal}:${port}`
+    return urlOf(this.#forwardedFrom ?? this.#address, this.#options)
+  }
+
+  /** Reaches this node even if others share its port. */
+  get directUrl(): string {
+    return urlOf(this.#address, { tlsCert: this.#options.tlsCert })
   }
 
   /** Aborts when the shutdown begins. */

@@ -4,6 +4,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { RateLimiter } from '../platform/rate-limiter.ts'
 import { requestsPerSecondMaxDefault } from './http-options.ts'
+import { proxyHopsOf } from './http-options.ts'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Caller } from '../commands/access.ts'
@@ -48,7 +49,7 @@ export class RequestGuard {
   trustsOrigin({ headers }: RequestSource): boolean {
     const { origin, host } = headers
     if (origin === undefined || this.#origins().includes(origin)) return true
-    const forwarded = this.#options.behindProxy === true ? headers['x-forwarded-host'] : undefined
+    const forwarded = proxyHopsOf(this.#options) > 0 ? headers['x-forwarded-host'] : undefined
     return URL.parse(origin)?.host === (forwarded ?? host ?? '')
   }
 
@@ -72,19 +73,20 @@ export class RequestGuard {
   }
 
   #allowsHost(host: string): boolean {
-    const { allowedHosts = [], behindProxy = false, tlsCert } = this.#options
+    const { allowedHosts = [], tlsCert } = this.#options
     const name = host
       .toLowerCase()
       .replace(/:\d+$/, '')
       .replace(/^\[(.*)\]$/, '$1')
     if (name === 'localhost' || isIP(name) !== 0) return true
-    if (allowedHosts.length === 0) return behindProxy || tlsCert !== undefined
+    if (allowedHosts.length === 0) return proxyHopsOf(this.#options) > 0 || tlsCert !== undefined
     return allowedHosts.some((allowed) => allowed.toLowerCase() === name)
   }
 }
 
-/** Only the last forwarded address was written by the proxy. */
+/** Each proxy appends one address. Any before those come from the client, which can invent them. */
 export function addressOf({ headers, socket }: RequestSource, options: HttpOptions): string | undefined {
-  const forwarded = options.behindProxy === true ? headers['x-forwarded-for'] : undefined
-  return typeof forwarded === 'string' ? forwarded.split(',').at(-1)?.trim() : socket.remoteAddress
+  const hops = proxyHopsOf(options)
+  const forwarded = hops > 0 ? headers['x-forwarded-for'] : undefined
+  return typeof forwarded === 'string' ? forwarded.split(',').slice(-hops)[0]?.trim() : socket.remoteAddress
 }

@@ -2,6 +2,7 @@
 import { readFileSync, readlinkSync } from 'node:fs'
 import { basename } from 'node:path'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
+import { nodesOnMachine } from './system/machine-share.ts'
 import { memoryLimitBytes } from './system/system-usage.ts'
 import type { Worker } from 'node:worker_threads'
 
@@ -32,7 +33,7 @@ export function mainHeapMiB(): number {
 }
 
 /** What all heaps may hold together. The rest is for code, native caches and the collector's free space. */
-export function heapBudgetMiB(limitMiB: number = memoryLimitBytes() / 2 ** 20): number {
+export function heapBudgetMiB(limitMiB: number = memoryLimitBytes() / nodesOnMachine() / 2 ** 20): number {
   return Math.floor(Math.max(limitMiB / 2, 0.75 * limitMiB - 256))
 }
 

@@ -5,6 +5,14 @@ import type { StoreAddress } from './store-options.ts'
 
 /** SQLSTATEs for connections, deadlocks, resources, shutdown, I/O, lock timeouts and a demoted primary. */
 const transientStates = /^(08|40|53|57|58|55P03|25006)/
+/** OpenSSL's errors for a certificate from a private authority. */
+const unknownAuthority: ReadonlySet<string> = new Set([
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+])
 
 export function databaseFault(error: unknown, { label, schema }: StoreAddress): Fault {
   if (Fault.is(error)) return error
@@ -26,7 +34,9 @@ export function databaseFault(error: unknown, { label, schema }: StoreAddress): 
       details: { state: code },
     })
   return new Fault('store-unavailable', message, {
-    hint: 'Check the host, port and sslmode, and that the server is a running primary.',
+    hint: unknownAuthority.has(code)
+      ? "Download the certificate of the database's authority, and add sslmode=verify-full&sslrootcert=FILE to the URL."
+      : 'Check the host, port and sslmode, and that the server is a running primary.',
     outcome: 'unknown',
   })
 }

@@ -18,6 +18,7 @@ import { SqlBackend } from './council/sql-backend.ts'
 import { storeJoinTokens, storeTokens, trustedAddresses } from './untrusted/admission.ts'
 import { CouncilProxy } from './untrusted/council-proxy.ts'
 import { JournalProxy } from './untrusted/journal-proxy.ts'
+import { peerListenAddresses } from './peer-address.ts'
 import { compactCouncil, deleteObsoleteRecords } from './housekeeping.ts'
 import type { ClusterNodeDeps } from '../cluster/cluster-system.ts'
 import type { ClusterDeps } from '../cluster/cluster-deps.ts'
@@ -56,7 +57,7 @@ export async function openStoreCluster(parts: StoreParts, deps: ClusterNodeDeps)
     credentials,
     clock,
     random: random.fork('transport'),
-    listen: options.listen ?? ['/ip4/127.0.0.1/tcp/0'],
+    listen: peerListenAddresses(options, runtime.host),
     announce: options.announce,
     tunnels: options.tunnels,
     isRelay: options.labels?.includes('proxy'),

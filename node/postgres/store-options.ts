@@ -22,6 +22,8 @@ export interface StoreOptions extends Pick<
   readonly url: string
   /** The same on all nodes. Default: `TROUPE_CLUSTER_SECRET`, or the file that `TROUPE_CLUSTER_SECRET_FILE` names. */
   readonly secret?: string | undefined
+  /** Under `troupe serve`, the host of the HTTP address. @internal */
+  readonly httpHost?: string
 }
 
 export interface StoreAddress {

@@ -30,6 +30,8 @@ export interface OpenOptions {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly passphraseFile: string | undefined
+  /** A database without Troupe's schema is no fault. */
+  readonly allowEmpty?: boolean
   readonly cleanup: AsyncDisposableStack
 }
 
@@ -48,8 +50,13 @@ export async function openStores(places: readonly string[], options: OpenOptions
   if (url !== undefined) {
     const database = new Database(parseStoreUrl(url))
     const journal = cleanup.adopt(new PostgresJournal(database), (opened) => opened.close())
-    if ((await supportedVersion(database)) === 0) throw nothingAt(database.address.label)
-    return [{ journal, codec, indexes: new PostgresIndexDatabase(database) }]
+    if ((await supportedVersion(database)) > 0)
+      return [{ journal, codec, indexes: new PostgresIndexDatabase(database) }]
+    if (options.allowEmpty === true) return []
+    throw nothingAt(
+      database.address.label,
+      'Check the URL and its schema. Before the first release, pass --allow-empty.',
+    )
   }
   const scratch = cleanup.adopt(await mkdtemp(join(tmpdir(), 'troupe-check-')), (path) =>
     rm(path, { recursive: true, force: true }),
@@ -126,8 +133,8 @@ function explainIncomplete(error: unknown): never {
   })
 }
 
-function nothingAt(place: string): Fault {
+function nothingAt(place: string, hint = 'Give --from a data folder, a backup or a postgres:// URL.'): Fault {
   return new Fault('data-missing', `Cannot check the release: ${place} has no data of Troupe`, {
-    hint: 'Give --from a data folder, a backup or a postgres:// URL.',
+    hint,
   })
 }

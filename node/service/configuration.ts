@@ -8,6 +8,7 @@ import { optionName } from '../commands/usage.ts'
 import { configInvalid } from '../apps/app-config.ts'
 import { WrittenNumber, asText, withNumbers } from '../apps/written-number.ts'
 import { decodeFile, fromText, jsonOrText } from '../commands/validate-input.ts'
+import { envTag, findUnusable, omitted, UnusableValue } from './config-variables.ts'
 import { settingTable } from './settings.ts'
 import type { AnyParameter } from '../commands/parameters.ts'
 import type { ConfigSources } from '../apps/app-config.ts'
@@ -35,16 +36,8 @@ export async function loadConfiguration(
   env: Environment,
 ): Promise<AppConfiguration & { readonly settings: Settings }> {
   const { config: file = env['TROUPE_CONFIG'] ?? '', set = [], ...given } = flags
-  const { config = {}, ...fileSettings } = file === '' ? {} : await readConfigFile(file)
-  const values: Tree = {}
-  const sources: Record<string, string> = {}
-  for (const [name, value] of Object.entries(fileSettings)) {
-    const [key, parameter] = settingNamed(name, file)
-    if (value === null) continue
-    const read = (one: unknown): unknown => fileValue(key, parameter, one, dirname(file))
-    values[key] = parameter.isRepeated === true ? [value].flat().map(read) : read(value)
-    sources[key] = file
-  }
+  const files = [env['TROUPE_BASE_CONFIG'] ?? '', file].filter((one) => one !== '')
+  const { values, sources, base } = await readFiles(files, env)
   for (const [key, parameter] of parameters) {
     const variable = `TROUPE_${optionName(key).replaceAll('-', '_').toUpperCase()}`
     const text = env[variable]?.trim() ?? ''
@@ -58,16 +51,51 @@ export async function loadConfiguration(
     values[key] = value
     sources[key] = `--${optionName(key)}`
   }
+  const apps = appConfiguration(set, env, base)
+  const unusable = findUnusable(values) ?? findUnusable(apps.config)
+  if (unusable !== undefined)
+    throw configInvalid(unusable.key, unusable.problem, { ...apps.configSources, ...sources })
   const { checkSettings } = await import('./settings-schema.ts')
   await checkSettings(values, sources)
-  if (config !== null && !isTree(config))
-    throw configInvalid('config', 'expected a section for each app', { config: file })
-  const base = {
-    config: config ?? {},
-    configSources: Object.fromEntries(Object.keys(config ?? {}).map((app) => [app, file])),
-  }
   const settings = inputOf({ name: 'serve', parameters: settingTable }, values) as Settings
-  return { settings, ...appConfiguration(set, env, base) }
+  return { settings, ...apps }
+}
+
+/** A later file replaces an earlier one's values, but adds to its apps and modules. An empty list replaces nothing. */
+async function readFiles(
+  files: readonly string[],
+  env: Environment,
+): Promise<{ values: Tree; sources: Record<string, string>; base: AppConfiguration }> {
+  const values: Tree = {}
+  const sources: Record<string, string> = {}
+  const base = { config: {} as Tree, configSources: {} as Record<string, string> }
+  for (const file of files) {
+    const { config = null, ...fileSettings } = await readConfigFile(file, env)
+    const earlier = { ...values }
+    for (const [name, value] of Object.entries(fileSettings)) {
+      const [key, parameter] = settingNamed(name, file)
+      const read = (one: unknown): unknown =>
+        one instanceof UnusableValue ? one : fileValue(key, parameter, one, dirname(file))
+      const list = parameter.isRepeated === true ? [value].flat().map(read) : undefined
+      if (value === null || list?.length === 0) continue
+      const isAdded = key === 'app' || key === 'load'
+      values[key] = isAdded ? [...new Set([earlier[key] ?? [], list].flat())] : (list ?? read(value))
+      sources[key] = file
+    }
+    if (config !== null && !isTree(config))
+      throw configInvalid('config', 'expected a section for each app', { config: file })
+    base.config = merged(base.config, config ?? {})
+    for (const app of Object.keys(config ?? {})) base.configSources[app] = file
+  }
+  return { values, sources, base }
+}
+
+function merged(lower: Tree, upper: Tree): Tree {
+  const members = Object.entries(upper).map(([key, value]) => {
+    const old = Object.hasOwn(lower, key) ? lower[key] : undefined
+    return [key, isTree(old) && isTree(value) ? merged(old, value) : value] as const
+  })
+  return { ...lower, ...Object.fromEntries(members) }
 }
 
 /** Applies `TROUPE_APP__KEY` variables, then `--set` flags. @throws {Fault} `config-invalid` */
@@ -131,18 +159,21 @@ function variableValue(parameter: AnyParameter, text: string): unknown {
 }
 
 /** JSON is read as YAML, of which it is a subset. */
-async function readConfigFile(file: string): Promise<Tree> {
-  const { parseDocument, visit } = await import('yaml')
+async function readConfigFile(file: string, env: Environment): Promise<Tree> {
+  const { isScalar, parseDocument, visit } = await import('yaml')
   try {
     const text = decodeFile(await readFile(file), file).replaceAll(/\r\n?/g, '\n')
-    const document = parseDocument(text, { merge: true })
+    const document = parseDocument(text, { merge: true, customTags: [envTag(env)] })
     if (document.errors[0] !== undefined) throw document.errors[0]
     for (const warning of document.warnings) process.emitWarning(warning)
     visit(document, {
+      Pair: (_, { value }) => (isScalar(value) && value.value === omitted ? visit.REMOVE : undefined),
       Scalar(place, scalar) {
         const { value, source = '' } = scalar
+        if (value === omitted) return visit.REMOVE
         if (place !== 'key' && typeof value === 'number' && String(value) !== source)
           scalar.value = new WrittenNumber(source, value)
+        return undefined
       },
     })
     const tree: unknown = document.toJS() ?? {}
@@ -164,6 +195,9 @@ function camelCase(name: string): string {
 
 function isTree(value: unknown): value is Tree {
   return (
-    typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof WrittenNumber)
+    typeof value === 'object' &&
+    value !== null &&
+    !Array.isArray(value) &&
+    !(value instanceof WrittenNumber || value instanceof UnusableValue)
   )
 }

@@ -5,6 +5,7 @@ import { openFrontEnd } from '../front-end/front-end.ts'
 import { NodeOrigins } from '../front-end/node-origins.ts'
 import { familyModule } from '../modules/families.ts'
 import { Authenticator, randomToken } from '../http/authenticator.ts'
+import { certificateLoader, certificatePollMs } from '../http/certificate-renewal.ts'
 import { EndedSessions } from '../http/ended-sessions.ts'
 import { openHttpServer } from '../http/http-server.ts'
 import { Listener } from '../http/listener.ts'
@@ -33,13 +34,20 @@ export interface DevContext {
   readonly vitePort: number | undefined
 }
 
-export async function openService(options: ServiceOptions, dev?: DevContext): Promise<Service> {
+/** @param shared gets its connections from a port that several nodes share */
+export async function openService(
+  options: ServiceOptions,
+  dev?: DevContext,
+  shared?: Listener,
+): Promise<Service> {
   const { http = {}, adminToken: token = randomToken(), apps = [], backup, ...nodeOptions } = options
   if (!/^[!-~]+$/.test(token))
     throw configInvalid('adminToken', 'expected ASCII characters without spaces', {})
   // Undone in reverse order, on a failed start as on a stop.
   await using cleanup = new AsyncDisposableStack()
-  const listener = cleanup.adopt(dev?.listener ?? (await Listener.open(http)), (open) => open.close())
+  const listener = cleanup.adopt(dev?.listener ?? shared ?? (await Listener.open(http)), (open) =>
+    open.close(),
+  )
   const { url } = listener
   const data = options.data ?? (await temporaryFolder(cleanup))
   const identity = familyModule('identity') === undefined ? [] : ['identity']
@@ -62,7 +70,9 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
   const version = packageVersion()
   const endedSessions = new EndedSessions(data, node.cluster?.settings)
   const authenticator = new Authenticator(node.apps.access, token, endedSessions, node.runtime.host.clock)
-  const createLoginUrl = (): string => `${url}/login?code=${authenticator.createLoginCode()}`
+  // Only this node knows its codes.
+  const createLoginUrl = (): string =>
+    `${shared?.directUrl ?? url}/login?code=${authenticator.createLoginCode()}`
   let server: HttpServer | undefined = undefined
   const context = await node.apps.add(
     serviceApp(
@@ -71,6 +81,12 @@ export async function openService(options: ServiceOptions, dev?: DevContext): Pr
     ),
   )
   if (node.cluster !== undefined) context.every(1_000, 'share ended sessions', () => endedSessions.publish())
+  if (http.tlsCert !== undefined && http.tlsKey !== undefined)
+    context.every(
+      certificatePollMs,
+      'load a renewed certificate',
+      certificateLoader(listener.server, http.tlsCert, http.tlsKey, context.log),
+    )
   await node.apps.add(inspectorApp)
   await node.apps.add(telemetryApp)
   const { traces } = node.apps.stateOf<{ traces: TraceExport | undefined }>('telemetry')

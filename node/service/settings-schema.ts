@@ -2,6 +2,7 @@
 import * as Schema from 'effect/Schema'
 import { configInvalid } from '../apps/app-config.ts'
 import { issuePath } from '../commands/validate-input.ts'
+import { proxyHopsMax } from '../http/http-options.ts'
 import { settingTable } from './settings.ts'
 import type { AnyParameter } from '../commands/parameters.ts'
 import type { ConfigSources } from '../apps/app-config.ts'
@@ -10,6 +11,10 @@ const formats: Readonly<Record<string, Schema.Codec<unknown>>> = {
   threads: Schema.String.check(
     Schema.isPattern(/^(auto|[1-5]?\d|6[0-3])$/, { message: 'Expected auto, or 0 to 63' }),
   ),
+  behindProxy: Schema.Union([
+    Schema.Boolean,
+    Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: proxyHopsMax })),
+  ]),
   http: Schema.String.check(Schema.isPattern(/^([^/]*:)?\d{1,5}$/, { message: 'Expected HOST:PORT' })),
 }
 

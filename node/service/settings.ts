@@ -1,6 +1,7 @@
 // The settings of `troupe serve`. One table defines the flags, the variables and the keys of the file.
 import { compatibilities } from '../../runtime/compatibility.ts'
 import * as param from '../commands/param.ts'
+import { hostOf, proxyHopsMax } from '../http/http-options.ts'
 import { clusterFrom, nodeNameFrom } from './cluster-input.ts'
 import { program } from './program.ts'
 import { storeFrom } from './store-flags.ts'
@@ -8,7 +9,7 @@ import { leaseMsDefault, leaseMsMax } from '../../runtime/cluster/failure/timing
 import { stopTimeoutMsMax, stopTimeoutMsMin } from '../timed-stop.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { ClusterOptions } from '../cluster/cluster-options.ts'
-import type { InputOf } from '../commands/parameters.ts'
+import type { Defaulted, InputOf } from '../commands/parameters.ts'
 import type { ServiceOptions } from './service-options.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -30,7 +31,10 @@ export const settingTable = {
   ),
   tlsCert: param.option(param.file('PEM certificate chain for HTTPS')),
   tlsKey: param.option(param.file('PEM private key for HTTPS')),
-  behindProxy: param.flag('allow a routable address because a proxy terminates TLS'),
+  behindProxy: {
+    ...param.flag('allow a routable address because a proxy terminates TLS; a number says how many proxies'),
+    max: proxyHopsMax,
+  } as Defaulted<boolean | number>,
   allowedHost: param.repeated(param.text('host name to accept in requests')),
   corsOrigin: param.repeated(param.text('origin whose pages may call the API')),
   bodyBytesMax: param.option(param.count('size of a request; default 16 MiB', { min: 1_024, max: 2 ** 28 })),
@@ -178,7 +182,7 @@ export function serviceOptionsOf(
     ...(settings.stopTimeout !== undefined && { stopTimeoutMs: settings.stopTimeout }),
     ...(threadHeap !== undefined && { threadHeapMiBMax: threadHeap }),
     ...backupOptionsOf(settings),
-    ...(store && { store: { ...store, ...network } }),
+    ...(store && { store: { ...store, ...network, httpHost: hostOf(settings.http) } }),
     ...(clusterOptions && {
       cluster: {
         ...clusterOptions,

@@ -2,6 +2,8 @@
 import * as param from '../commands/param.ts'
 import { defineApp } from '../apps/app.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { escapeText } from '../../runtime/escape.ts'
+import { anyInput, rpcMethod } from '../rpc/rpc-table.ts'
 import { diskMetrics, watchDiskSpace } from './disk-space.ts'
 import { LatencyMetrics, operationsText } from './latency-metrics.ts'
 import { labelled, metric, nodeMetrics } from './node-metrics.ts'
@@ -60,17 +62,40 @@ export const telemetryApp: App = defineApp({
       reported.add(problem)
       log.warn(problem)
     }
-    http.get('/metrics', { config: { role: config.metricsRole } }, async (_request, reply) => {
-      const { contentType, exposition } = await import('./exposition.ts')
+    const ownText = async (): Promise<string> => {
+      const { exposition } = await import('./exposition.ts')
       const [latencies, ...metrics] = await Promise.all([
         latencyText(),
         nodeMetrics(node),
         diskMetrics(node),
         node.apps.metrics(),
       ])
-      reply.type(contentType)
       return (await exposition(metrics.flat(), warnOnce)) + latencies
-    })
+    }
+    const { cluster } = node
+    cluster?.peerRpc.extraMethods.set('metrics', rpcMethod('trusted', anyInput, ownText))
+    // Nodes that share a port or a load balancer can only be told apart by name.
+    const textOf = async (name: string): Promise<unknown> => {
+      if (cluster === undefined || name === node.name) return await ownText()
+      const member = cluster.facts.memberByName(name)
+      if (member !== undefined) return await cluster.call(member.number, 'metrics', null)
+      throw new Fault(
+        'node-unknown',
+        `Cannot read the metrics of "${escapeText(name, 64)}": there is no such node`,
+        {
+          hint: 'List the nodes with "nodes".',
+        },
+      )
+    }
+    http.get<{ Querystring: { node?: string | string[] } }>(
+      '/metrics',
+      { config: { role: config.metricsRole } },
+      async ({ query }, reply) => {
+        const text = await textOf(String(query.node ?? node.name))
+        reply.type((await import('./exposition.ts')).contentType)
+        return text
+      },
+    )
   },
 })
 

@@ -22,6 +22,7 @@ import {
 } from './recovery/thread-faults.ts'
 import { setTimeout } from 'node:timers/promises'
 import type { Interrupt } from '../platform/interrupts.ts'
+import { nodesOnMachine } from '../platform/system/machine-share.ts'
 import type { MessagePort } from 'node:worker_threads'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -81,7 +82,7 @@ export class SystemThreads implements Threads {
   #alive = 0
 
   constructor(options: SystemThreadsOptions) {
-    this.cores = options.cores ?? availableParallelism()
+    this.cores = options.cores ?? Math.ceil(availableParallelism() / nodesOnMachine())
     this.#clock = options.clock
     this.#body = options.body
     this.#watch = options.monitor ?? systemHeapMonitor()

@@ -1,4 +1,4 @@
-# Build an image from deploy/docker/Dockerfile and push it to your registry.
+# Build your project's Dockerfile, or deploy/docker/Dockerfile, and push it to your registry.
 image:
   repository: troupe
   # Default: the chart's version.
@@ -9,7 +9,7 @@ image:
 replicas: 3
 # Worker threads per node.
 threads: 2
-# Built-in apps, or absolute paths in the image.
+# Built-in apps, or absolute paths in the image. They are added to those of the project's troupe.yaml.
 apps: []
 # Each app's settings. They go in a ConfigMap: pass secrets through `env`.
 config: {}

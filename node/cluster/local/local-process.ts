@@ -5,6 +5,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { linesOf } from '../../platform/lines.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { ChildProcessByStdio } from 'node:child_process'
+import type { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 
 /** Startup timeout. */
@@ -24,6 +25,8 @@ export interface LocalProcessOptions {
   readonly env?: Readonly<Record<string, string | undefined>>
   /** Called for each line of output. */
   heard(stream: 'out' | 'err', line: string): void
+  /** Called for each message on the IPC channel. */
+  messaged?(message: unknown): void
   /** Called when the process exits. */
   ended(): void
 }
@@ -99,6 +102,11 @@ export class LocalProcess {
     return answer.promise
   }
 
+  /** Gives the process a copy of a connection that has not been read from. A failure shows as the process's end. */
+  hand(socket: Socket): void {
+    this.#child.send('connection', socket, { keepOpen: true }, () => {})
+  }
+
   /** Sends SIGKILL and waits for the exit. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL')
@@ -106,9 +114,9 @@ export class LocalProcess {
   }
 
   /** Asks the node to drain, and sends SIGKILL after the grace period. */
-  async stop(): Promise<void> {
+  async stop(graceMs: number = localEndMsMax): Promise<void> {
     const { clock } = this.#options
-    const late = clock.alarm(clock.now() + localEndMsMax, () => void this.#child.kill('SIGKILL'))
+    const late = clock.alarm(clock.now() + graceMs, () => void this.#child.kill('SIGKILL'))
     // On Windows every signal kills at once. A node also drains when its IPC channel closes.
     if (process.platform !== 'win32') this.#child.kill('SIGTERM')
     else if (this.#child.connected) this.#child.disconnect()
@@ -121,6 +129,7 @@ export class LocalProcess {
     // The child may exit with writes pending.
     child.stdin.on('error', () => undefined)
     child.on('message', (message) => {
+      if (!this.#isOver) this.#options.messaged?.(message)
       // Under `node --watch`, Node.js sends messages of its own.
       if (message !== 'up') return
       this.#startTimeout.cancel()

@@ -145,7 +145,7 @@ class ArgumentParser implements ParsedArguments {
       this.#options.push({ named: negated, text: 'false' })
       return false
     }
-    if (named[1].kind === 'flag') {
+    if (named[1].kind === 'flag' && !isCountOf(named[1], next)) {
       this.#options.push({ named, text: cut === -1 ? 'true' : text.slice(cut + 1) })
       return false
     }
@@ -219,10 +219,16 @@ async function valueOf(command: string, [name, parameter]: Named, text: string):
     case 'duration':
       return duration(command, name, text)
     case 'flag':
+      if (isCountOf(parameter, text)) return Number(text)
       return text === 'true' ? true : text === 'false' ? false : text
     default:
       return unquoted(text)
   }
+}
+
+/** A flag with a `max` may be followed by a number. */
+function isCountOf({ max }: AnyParameter, text = ''): boolean {
+  return max !== undefined && /^\d+$/.test(text)
 }
 
 async function unquoted(text: string): Promise<string> {

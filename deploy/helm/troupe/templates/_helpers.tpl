@@ -49,6 +49,7 @@ allowedHosts: {{ toJson .Values.http.allowedHosts }}
 {{- if .Values.http.tlsSecret }}
 tlsCert: /var/run/troupe/tls/tls.crt
 tlsKey: /var/run/troupe/tls/tls.key
+behindProxy: false
 {{- else }}
 behindProxy: true
 {{- end }}

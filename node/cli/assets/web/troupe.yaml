@@ -1,5 +1,3 @@
-apps: [./app.ts]
-data: ./troupe-data
 config:
   identity:
     # Anyone who reaches the page can create an account with this role.

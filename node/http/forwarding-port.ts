@@ -1,13 +1,13 @@
-// The port of `troupe dev`. It outlives the versions, so that a connection made during a reload waits and is not refused.
+// The port of a parent process, which hands its connections to children. While none can serve, a connection waits.
 import { createServer as createHttpServer } from 'node:http'
 import { createServer } from 'node:net'
-import { bindAddress } from '../http/listener.ts'
+import { bindAddress } from './listener.ts'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Fault } from '../../runtime/fault.ts'
-import type { HttpOptions } from '../http/http-options.ts'
+import type { HttpOptions } from './http-options.ts'
 
-export class DevPort {
-  readonly #server = createServer({ pauseOnConnect: true }, (socket) => this.#accept(socket))
+export class ForwardingPort {
+  readonly #server = createServer({ pauseOnConnect: true }, (socket) => this.accept(socket))
   readonly #waiting: Socket[] = []
   #handler: ((socket: Socket) => void) | undefined
 
@@ -44,7 +44,7 @@ export class DevPort {
     this.serve((socket) => socket.destroy())
   }
 
-  #accept(socket: Socket): void {
+  accept(socket: Socket): void {
     socket.on('error', () => socket.destroy())
     if (this.#handler === undefined) this.#waiting.push(socket)
     else this.#handler(socket)
