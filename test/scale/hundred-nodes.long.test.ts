@@ -25,7 +25,7 @@ test('100 nodes lose and repeat nothing when one of them fails under load', asyn
         await from.ask('add', -1)
         await to.ask('add', 1)
       },
-      patient,
+      { retry: true },
     ),
     node
       .entity(job, `late${index}`)

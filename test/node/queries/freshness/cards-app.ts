@@ -34,4 +34,9 @@ const ranks = defineRead({
     Promise.all(keys.map(async (key) => (await get({ card, logged }[type], key))?.rank ?? null)),
 })
 
-export const app = defineApp({ name: 'cards', entities: [card, logged, meter], commands: [ranks] })
+export const app = defineApp({
+  name: 'cards',
+  entities: [card, logged, meter],
+  commands: [ranks],
+  access: { card: { role: 'user', watch: true }, logged: { role: 'user', watch: true } },
+})

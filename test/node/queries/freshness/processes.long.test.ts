@@ -10,7 +10,7 @@ import { withLateCommit } from './late-commit.ts'
 const previous = releaseFolder('5cc15380')
 
 /** @returns a function that waits until the watches show the model's values */
-function watchAll(client, model) {
+async function watchAll(client, model) {
   const { type, queries } = model
   const watches = [
     client.watchRead('card ranks', { type, keys }),
@@ -18,6 +18,7 @@ function watchAll(client, model) {
     ...queries.map((query) => client.watchQuery(type, query)),
   ]
   for (const watch of watches) watch.subscribe(() => {})
+  await Promise.all(watches.map((watch) => watch.caughtUp()))
   return async () =>
     await expect
       .poll(() => watches.map(({ state }) => state.value))
@@ -34,7 +35,9 @@ test.skipIf(previous === undefined).for(['disks', 'PostgreSQL'])('on %s', async 
   using b = cluster.connect('b')
   using c = cluster.connect('c')
   const models = ['card', 'logged'].map((type) => new CardModel(type, 3))
-  const watched = models.map((model) => [watchAll(a, model), watchAll(b, model)])
+  const watched = await Promise.all(
+    models.map((model) => Promise.all([watchAll(a, model), watchAll(b, model)])),
+  )
   const run = (steps) =>
     Promise.all(
       models.map((model, index) =>
