@@ -82,12 +82,14 @@ export async function* readEvents(deps: FeedDeps, request: FeedRequest): AsyncGe
         if (!(record === last || (follows && (isJoined || at.index === Infinity))))
           throw eventsDeleted(entity.path, at.seq)
         const isRead = record === last && at.index === Infinity
-        const events = isRead ? [] : eventsIn(deps.codec, request, record, record === last ? at.index : -1)
-        for (const event of events) {
-          if (!isConfirmed && request.confirmed) await unlessAborted(signal, request.confirmed())
+        const events = isRead
+          ? []
+          : [...eventsIn(deps.codec, request, record, record === last ? at.index : -1)]
+        if (events.length > 0 && !isConfirmed && request.confirmed) {
+          await unlessAborted(signal, request.confirmed())
           isConfirmed = true
-          yield event
         }
+        yield* events
         at = { seq, index: Infinity, atMs }
         isJoined = true
       }

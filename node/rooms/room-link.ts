@@ -75,7 +75,10 @@ export class RoomLink {
     const fail = (error: unknown): void => {
       if (this.#places.get(socket)?.isOpen !== false) return
       void this.leave(socket, 'lost')
-      peer.failed(Fault.wrap(error, 'request-failed', `Cannot join "${this.#room.path}"`))
+      const { path } = this.#room
+      const fault = Fault.wrap(error, 'request-failed', `Cannot join "${path}"`)
+      const isNoRoom = fault.code === 'message-unknown' && fault.message.includes(`"${roomName}"`)
+      peer.failed(isNoRoom ? liveUnavailable(path, 'its node runs a release without connections') : fault)
     }
     const expectJoined = (): void => {
       if (this.#places.get(socket)?.isOpen === false)

@@ -1,6 +1,7 @@
 // During a rollout, another node may have the handler that this one lacks. The message then stays at the head of its
 // mailbox while the actor moves there, which keeps every sender's order.
 import { detached, ended, heldForHandoff } from '../cell-flags.ts'
+import { roomName } from '../durable/room-context.ts'
 import { onceName, reliableName } from '../durable/system-messages.ts'
 import { callName } from './call-message.ts'
 import type { Cell } from '../cell.ts'
@@ -17,7 +18,10 @@ export function holdsForOtherCode(cell: Cell, envelope: Envelope): boolean {
   // An unwrapped message was checked together with its wrapper.
   if (cell.host.remoting === undefined || (envelope.call ?? envelope.origin?.receipt) !== undefined)
     return false
-  const search = seekHandler(cell, innerNameOf(envelope))
+  const search = seekHandler(
+    cell,
+    envelope.name === roomName ? roomHandlerOf(envelope) : innerNameOf(envelope),
+  )
   if (search === undefined) return false
   cell.mailbox.unshift(envelope)
   cell.flags |= heldForHandoff
@@ -57,4 +61,11 @@ function innerNameOf(outer: Message): string {
     payload = inner.payload
   }
   return name
+}
+
+/** The handler that a socket's request needs. Every entity with `connections` has a `connected`, if only an empty one. */
+function roomHandlerOf({ payload }: Message): string {
+  const { type, name } = (payload ?? {}) as { readonly type?: unknown; readonly name?: unknown }
+  if (type === 'frame' && typeof name === 'string') return name
+  return type === 'join' ? 'connected' : roomName
 }

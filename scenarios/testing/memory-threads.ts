@@ -4,12 +4,12 @@ import { invariant } from '../../runtime/invariant.ts'
 import { memoryWires } from '../../transports/memory/memory-wire.ts'
 import { ThreadClock } from './thread-clock.ts'
 import { runningCulprit } from '../../node/threads/recovery/culprit.ts'
-import type { Culprit } from '../../runtime/contracts/threads.ts'
 import type { Host } from '../../runtime/cell.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { Fault } from '../../runtime/fault.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 import type {
+  Culprit,
   Thread,
   ThreadInside,
   ThreadListener,

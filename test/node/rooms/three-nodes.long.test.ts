@@ -161,8 +161,8 @@ describe.each(['embedded', 'postgres'])('on the %s store', (store) => {
         cleanup.use(connect(urls, { token: `user ${n}`, sendsToOwner: false })),
       )
       const seats = clients.map((client, n) => client.entity('hall', `h${n % 100}`).presence())
-      const allReturn = (lost) =>
-        expect
+      const allReturn = async (lost) =>
+        await expect
           .poll(
             () => seats.filter((seat, n) => seat.isConnected && clients[n].url !== lost?.url).length,
             patiently,

@@ -12,7 +12,7 @@ const invoice = defineEntity('invoice', {
   index: (state) => state,
   readOnly: ['read'],
   on: {
-    issue({ state }, { amount }) {
+    issue({ state }, { amount }: { amount: number }) {
       if (amount < 0) throw new Fault('amount-wrong', 'No')
       state.amount += amount
     },

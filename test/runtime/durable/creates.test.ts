@@ -11,7 +11,7 @@ describe.each([false, true])('with events: %s', (hasEvents) => {
     const account = defineEntity('account', {
       ...options,
       state: () => ({ balance: 0 }),
-      ...(hasEvents && { events: { credited: (state, amount) => void (state.balance += amount) } }),
+      ...(hasEvents && { events: { credited: (state, amount: number) => void (state.balance += amount) } }),
       index: (state) => state,
       view: (state) => state,
       readOnly: ['balance'],
@@ -19,7 +19,7 @@ describe.each([false, true])('with events: %s', (hasEvents) => {
         register(_, isBroken) {
           if (isBroken) throw new TypeError('a bug')
         },
-        credit: (self, amount) =>
+        credit: (self, amount: number) =>
           void (hasEvents ? self.persist('credited', amount) : (self.state.balance += amount)),
         creditLater: (self) => self.after(60_000, 'credit', 7, { durable: true }),
         pay: (self, to) => self.entity(account, to).tell('credit', 5, { reliable: true }),
