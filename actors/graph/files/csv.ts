@@ -45,6 +45,11 @@ export function readCsv(text: string, note: (message: string) => void): (Row | E
       !isSummary(each.cells, isTotalWord) &&
       !isSummary(each.cells, isSubtotal),
   )
+  const hasDecimalPoint = names.map((_, index) =>
+    showsDecimalPoint(rows.map(({ cells }) => cells[index] ?? '')),
+  )
+  const valueAt = (index: number, cell: string): unknown =>
+    cellValue(names[index] ?? '', cell, hasDecimalPoint[index])
   const formatted = new Map<string, string>()
   const records = rows.map((each, row) => {
     const { cells } = each
@@ -67,13 +72,17 @@ export function readCsv(text: string, note: (message: string) => void): (Row | E
       return undefined
     }
     for (const [index, name] of names.entries())
-      if (!knownColumns.has(name) && isFormattedNumber(cells[index] ?? ''))
+      if (
+        !knownColumns.has(name) &&
+        isFormattedNumber(cells[index] ?? '') &&
+        typeof valueAt(index, cells[index] ?? '') === 'string'
+      )
         formatted.set(name, cells[index] ?? '')
     if (cells.slice(names.length).some(Boolean))
       return new Error(`it has ${cells.length} cells and the header has ${names.length}`)
     return Object.fromEntries(
       names.flatMap((name, index) =>
-        cells[index] ? [[name || `column ${index + 1}`, cellValue(name, cells[index])]] : [],
+        cells[index] ? [[name || `column ${index + 1}`, valueAt(index, cells[index])]] : [],
       ),
     )
   })
@@ -93,12 +102,7 @@ function isSummary(cells: readonly string[], isLabel: (cell: string) => boolean)
 /** A number with separators, a unit or other digits, whose meaning depends on the locale. */
 function isFormattedNumber(cell: string): boolean {
   const number = /^[+-]?\p{Sc}?\s?(\d{1,3}([,.'\s]\d{3})+|0|[1-9]\d*)([.,]\d+)?\s?[%\p{Sc}]?$/u
-  return (
-    cell.length <= 30 &&
-    typeof cellValue('', cell) === 'string' &&
-    /\D/.test(cell) &&
-    number.test(cell.normalize('NFKC'))
-  )
+  return cell.length <= 30 && /\D/.test(cell) && number.test(cell.normalize('NFKC'))
 }
 
 function columnName(cell: string): string {
@@ -116,7 +120,21 @@ function findHeader(text: string): { start: number; delimiter: string } {
   throw new Error('it has no header with a column id, title or name, or from and to')
 }
 
-function cellValue(column: string, cell: string): unknown {
+/** Whether a column's other values show that 12.345 is a decimal, and not twelve thousand. */
+function showsDecimalPoint(cells: readonly string[]): boolean {
+  const isDecimal = (cell: string): boolean => /^-?\d+\.\d+$/.test(cell) && !isAmbiguousNumber(cell)
+  return cells.some(isDecimal) && !cells.some((cell) => /\d,\d|\.\d{3}\.\d/.test(cell))
+}
+
+/** Whether it is a decimal as programs print them, all of whose digits a number keeps. */
+function isExactDecimal(cell: string): boolean {
+  const decimals = /^-?(?:0|[1-9]\d*)\.(\d{1,40})$/.exec(cell)?.[1]
+  return (
+    decimals !== undefined && [String(Number(cell)), Number(cell).toFixed(decimals.length)].includes(cell)
+  )
+}
+
+function cellValue(column: string, cell: string, hasDecimalPoint = false): unknown {
   if (cell.startsWith("'") && formula.test(cell)) return cell.slice(1)
   if (jsonColumns.some((name) => name === column) && /^[[{]/.test(cell)) {
     try {
@@ -127,6 +145,7 @@ function cellValue(column: string, cell: string): unknown {
   }
   if (knownColumns.has(column)) return cell
   if (/^(true|false)$/i.test(cell)) return cell.toLowerCase() === 'true'
-  if (isAmbiguousNumber(cell)) return cell
+  if (isAmbiguousNumber(cell) && !hasDecimalPoint) return cell
+  if (isExactDecimal(cell)) return Number(cell)
   return cell.length <= 15 && /^-?(0|[1-9]\d*)(\.\d+)?(E[+-]\d\d)?$/.test(cell) ? Number(cell) : cell
 }

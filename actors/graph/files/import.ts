@@ -116,6 +116,7 @@ class Importer {
       await this.#attempt(file, () => this.#readFile(file))
       await nextTurn()
     }
+    this.#noteParallelEdges()
     // Edges come last, because their ends may be in any file.
     for (const edge of this.#edges) await this.#enqueue(edge)
     this.#flush()
@@ -126,6 +127,21 @@ class Importer {
           note: `the file is gone, but the node "${id}" is kept until you delete it`,
         })
     return this.#report
+  }
+
+  /** Two nodes have at most one edge of each type and direction. */
+  #noteParallelEdges(): void {
+    const byEnds = Map.groupBy(this.#edges, ({ operation: edge }) =>
+      edge.op === 'put' ? edge.id : `"${edge.type}" from "${edge.from}" to "${edge.to}"`,
+    )
+    const repeated = [...byEnds].filter(([, rows]) => rows.length > 1)
+    const [ends, [first, ...others] = []] = repeated[0] ?? []
+    if (first === undefined) return
+    const count = repeated.reduce((sum, [, rows]) => sum + rows.length - 1, 0)
+    this.#report.notes.push({
+      file: others[0]?.file ?? first.file,
+      note: `rows that repeat an earlier edge replace its values (${count} in all, such as ${ends}); to keep them all, import each as a node with an edge to both ends`,
+    })
   }
 
   async #readFile(file: string): Promise<void> {
