@@ -4,6 +4,7 @@ import { familyOf, isInteger, quoteName, requireColumn, scan } from '../data/col
 import { parseDataJson, stringifyMarked } from '../data/json.ts'
 import { loadNameModel, nameCoverage } from '../../shared/pii/name-model.ts'
 import { hashPii, redactPii, redactPiiValue } from '../../shared/pii/redact.ts'
+import { holdsPersonalNumbers } from './personal-numbers.ts'
 import type { Column, Table, TextRow } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { RedactSpec } from '../definition/pipeline.ts'
@@ -20,9 +21,14 @@ export async function runRedact(
   const kept = table.columns.filter(({ name }) => actions.get(name) !== 'drop')
   if (kept.length === 0)
     throw new Fault('option-invalid', 'Every column is dropped', { hint: 'Keep at least one.' })
-  const changed = kept.filter(
-    (column) => actions.has(column.name) || (spec.scan?.includes(column.name) ?? mayHavePii(column)),
-  )
+  const mayHavePii = async (column: Column): Promise<boolean> =>
+    isInteger(column.type)
+      ? await holdsPersonalNumbers(workspace, table, column, spec.types)
+      : column.type === 'VARCHAR' || familyOf(column.type) === 'json'
+  const changed: Column[] = []
+  for (const column of kept)
+    if (actions.has(column.name) || (spec.scan?.includes(column.name) ?? (await mayHavePii(column))))
+      changed.push(column)
   const counts = new Map<string, number>()
 
   const modelName = process.env['TROUPE_PII_MODEL']
@@ -88,11 +94,4 @@ export async function runRedact(
     return `redacted.c${changed.indexOf(column)}::${type} AS ${quoteName(column.name)}`
   })
   return workspace.table(`SELECT ${list.join(', ')} FROM ${from}`)
-}
-
-/** Scanning makes a column text, so numbers are scanned only if the name suggests personal data. */
-function mayHavePii({ name, type }: Column): boolean {
-  const numberName =
-    /(phone|mobile|card|(?<![a-z])(inn|tel|pan|ssn)|passport|паспорт|snils|инн|снилс|телефона?|карт[аы])[ _]?(number|num|no)?$/i
-  return type === 'VARCHAR' || familyOf(type) === 'json' || (isInteger(type) && numberName.test(name))
 }

@@ -27,6 +27,9 @@ const notPerson =
 /** Fields whose whole value is a name, however it is written. */
 const nameField =
   /(^|[ _.])((first|last|full|middle|given|family|maiden|sur|customer|client|contact|employee|patient|person|holder|cardholder)[ _]?name|фио|фамилия|отчество)$/i
+/** Russian puts the noun first, and so do some English headers. */
+const leadingNameField =
+  /^(фио|ф\.и\.о\.?|фамилия|отчество)[ _]|^имя[ _](клиента|покупателя|сотрудника|пациента)$|^name[ _](first|last|full|(of[ _])?(customer|client|employee|patient))$/i
 const title = /^(mr|mrs|ms|miss|dr|prof|господина?|госпож[аиеу])$/
 const placeBefore =
   /(?<!\p{L})(san|santa|saint|st\.?|lake|fort|port|ул\.|улиц[аеы]|проспекте?|имени|городе?|г\.) $/iu
@@ -38,7 +41,7 @@ const russianSurname =
   /^..+(([ое]в|[иы]н)(а|у|ым|е|ой)?|[сц]к(ий|ая|ого|ому|им|ой|ую)|ко|[ую]к|ян|дзе|швили|ых)$/
 
 export function isNameField(label: string): boolean {
-  return nameField.test(label)
+  return nameField.test(label) || leadingNameField.test(label)
 }
 
 /** @param isOther a model knows these words as an organization or a place, which outweighs the lists of Latin names */
