@@ -48,6 +48,8 @@ const table = {
   refusesUntriedRelease: { since: '0.5' },
   /** `academy.laptops` defaults to `confined`: a `local` node can send no messages to other nodes' actors. */
   confinesLaptops: { since: '0.5' },
+  /** An overload proposes no node of healing's local provider while that machine's CPU is full. */
+  sparesFullMachine: { since: '0.5' },
   /** An entity's message is undone if `index` throws for its result, instead of leaving the entity out of queries. */
   undoesUnindexedChange: { since: '0.5' },
   /** A handler that may be retried stores its asks before they leave, so that a retry with other asks has no second effect. */

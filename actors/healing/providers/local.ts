@@ -19,7 +19,6 @@ interface LocalOptions {
   readonly releases: Readonly<Record<string, readonly string[]>>
   readonly release: string
   readonly isAttached: boolean
-  readonly ignoresCpu: boolean
   /** Undefined with a PostgreSQL store, where nodes enrol with the cluster secret. */
   readonly clusterFolder: string | undefined
   readonly passphraseArgs: readonly string[]
@@ -41,14 +40,7 @@ interface Inventory {
 
 /** Undefined on every node but the one that the setting names. */
 export function openLocalProvider(settings: unknown, app: AppContext): NodeProvider | undefined {
-  const fields = new Fields('provider', settings, [
-    'type',
-    'node',
-    'releases',
-    'release',
-    'attached',
-    'ignoresCpu',
-  ])
+  const fields = new Fields('provider', settings, ['type', 'node', 'releases', 'release', 'attached'])
   const releases = fields.table('releases', (table, name) => table.texts(name))
   const release = fields.choice('release', Object.keys(releases))
   const { enrolment } = app.cluster
@@ -61,7 +53,6 @@ export function openLocalProvider(settings: unknown, app: AppContext): NodeProvi
     releases,
     release,
     isAttached: fields.flag('attached'),
-    ignoresCpu: fields.flag('ignoresCpu'),
     clusterFolder: enrolment.folder,
     passphraseArgs,
   })
@@ -88,7 +79,7 @@ class LocalProvider implements NodeProvider {
   }
 
   isFull(): boolean {
-    return !this.#options.ignoresCpu && this.#cpu.read() > fullCpuShare
+    return this.#app.node.behaviour.sparesFullMachine && this.#cpu.read() > fullCpuShare
   }
 
   list(): Promise<ManagedNode[]> {

@@ -35,14 +35,7 @@ export const autoscale = defineScenario({
   config: {
     healing: {
       ...healing,
-      provider: {
-        type: 'local',
-        node: 'n1',
-        attached: true,
-        ignoresCpu: true,
-        release: 'current',
-        releases: { current },
-      },
+      provider: { type: 'local', node: 'n1', attached: true, release: 'current', releases: { current } },
     },
     governance,
   },
