@@ -155,8 +155,8 @@ const lives: readonly Mutant[] = [
   {
     name: 'a late handler is taken into the next incarnation',
     file: 'runtime/scheduling/turn.ts',
-    find: 'if (cell.incarnation !== incarnation) return\n      if ((cell.flags & committing)',
-    plant: 'if ((cell.flags & committing)',
+    find: 'if (cell.incarnation !== incarnation || hasFailed) return\n    if ((cell.flags & committing)',
+    plant: 'if (hasFailed) return\n    if ((cell.flags & committing)',
   },
   {
     name: 'the first child is ended first',

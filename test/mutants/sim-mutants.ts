@@ -93,8 +93,8 @@ const standing: readonly Mutant[] = [
   {
     name: 'a shard is given away while its entities are awake',
     file: 'node/cluster/roots/shard-handoff.ts',
-    find: 'const empty = due.filter(({ shard }) => !active.has(shard))',
-    plant: 'const empty = due',
+    find: 'const empty = releasing.filter(({ shard }) => !active.has(shard))',
+    plant: 'const empty = releasing',
   },
   {
     name: 'a group never asks for what it has missed',
