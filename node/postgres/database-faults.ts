@@ -1,6 +1,7 @@
 // Translates driver errors into faults. The original is dropped, because it can reference the password.
 import { DatabaseError } from 'pg'
 import { Fault } from '../../runtime/fault.ts'
+import { storeConnectionsMax } from './lanes.ts'
 import type { StoreAddress } from './store-options.ts'
 
 /** SQLSTATEs for connections, deadlocks, resources, shutdown, I/O, lock timeouts and a demoted primary. */
@@ -34,9 +35,16 @@ export function databaseFault(error: unknown, { label, schema }: StoreAddress): 
       details: { state: code },
     })
   return new Fault('store-unavailable', message, {
-    hint: unknownAuthority.has(code)
-      ? "Download the certificate of the database's authority, and add sslmode=verify-full&sslrootcert=FILE to the URL."
-      : 'Check the host, port and sslmode, and that the server is a running primary.',
+    hint: outageHint(code),
     outcome: 'unknown',
   })
+}
+
+function outageHint(code: string): string {
+  if (unknownAuthority.has(code))
+    return "Download the certificate of the database's authority, and add sslmode=verify-full&sslrootcert=FILE to the URL."
+  // too_many_connections
+  if (code === '53300')
+    return `Allow ${storeConnectionsMax} connections for each node in max_connections and in any limit of the role or database, or use PgBouncer.`
+  return 'Check the host, port and sslmode, and that the server is a running primary.'
 }

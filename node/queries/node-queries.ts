@@ -250,7 +250,7 @@ export class NodeQueries {
         formatLevels.queryContains,
         'query with "contains"',
       )
-    if (plan.conditions.some(({ operator, keys }) => operator === 'contains' && keys.length !== 1))
+    if (plan.conditions.some(({ isAny }) => isAny === true))
       requireFormatLevel(
         { formatLevel: this.#deps.host.formatLevel() },
         formatLevels.queryContainsAny,

@@ -24,6 +24,8 @@ export interface Condition {
   readonly operator: '=' | '<>' | '<' | '<=' | '>' | '>=' | 'in' | 'contains'
   /** `in` and `contains` hold if one of these does. The other operators have exactly one. */
   readonly keys: readonly Uint8Array[]
+  /** It was written as `containsAny`. */
+  readonly isAny?: true
 }
 
 /** A row's place in the order of a query. */
@@ -207,7 +209,7 @@ function conditionsOf(field: string, given: unknown): Condition[] {
     return [
       {
         field,
-        operator: operator === 'in' ? 'in' : 'contains',
+        ...(operator === 'in' ? { operator } : { operator: 'contains', isAny: true }),
         keys: Array.from(value, (one) => keyOf(field, one)),
       },
     ]

@@ -1,5 +1,12 @@
 // Removes the text of bugs from what a run tells an app's users. An operator finds it with `workflow show`.
-import { hiddenText, mayQuoteBug, quotesBug, withoutBugText } from '../../runtime/faults/bug-text.ts'
+import { Fault } from '../../runtime/fault.ts'
+import {
+  hiddenText,
+  mayQuoteBug,
+  quotesBug,
+  withoutBugCause,
+  withoutBugText,
+} from '../../runtime/faults/bug-text.ts'
 import type { QueryResult } from '../../runtime/contracts/query.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 
@@ -17,7 +24,9 @@ export function statusForUser<T>(status: T, run: string): T {
   const { fault, error, steps, tries } = status as Failing
   return {
     ...status,
-    ...(fault && quotesBug(fault) && { fault: withoutBugText(fault, run) }),
+    ...(fault && {
+      fault: quotesBug(fault) ? withoutBugText(fault, run) : withoutBugCause(Fault.from(fault)).toJSON(),
+    }),
     ...(error !== undefined && mayQuoteBug(error) && { error: hiddenText(run) }),
     ...(steps && { steps: steps.map((step) => statusForUser(step, run)) }),
     ...(tries && { tries: tries.map((attempt) => statusForUser(attempt, run)) }),

@@ -9,13 +9,22 @@ const engineError = /\b(TypeError|ReferenceError|DataCloneError): /
 const ambiguousError = /\b(RangeError|SyntaxError|URIError): /
 /** These codes can report an error that was thrown to refuse a request. A bug has `details.isBug`, or pauses its run. */
 const refusingCodes: ReadonlySet<string> = new Set(['handler-failed', 'step-failed', 'workflow-failed'])
+/** Troupe's own texts for these name entities, or the keys of a state. */
+const quotingCodes: ReadonlySet<string> = new Set([
+  'workflow-broken',
+  'index-incomplete',
+  'payload-unencodable',
+])
+/** `JSON.parse` refuses a message without being a bug, but it quotes its input, which may be stored data. */
+const quotedJson = /\bSyntaxError: .* is not valid JSON/
 
 export function quotesBug(fault: Fault | FaultRecord): boolean {
   const { code, message, details, cause } = fault
-  // These describe the caller's own input.
-  if (code === 'payload-refused' || code === 'request-invalid' || code === 'argument-invalid') return false
-  if (details?.['isBug'] === true || code === 'workflow-broken' || code === 'index-incomplete') return true
-  if (engineError.test(message)) return true
+  // These describe the caller's own input, unless the code of a schema has failed.
+  if (code === 'payload-refused' || code === 'request-invalid' || code === 'argument-invalid')
+    return cause !== undefined && engineError.test(message)
+  if (details?.['isBug'] === true || quotingCodes.has(code)) return true
+  if (engineError.test(message) || quotedJson.test(message)) return true
   if (!ambiguousError.test(message)) return false
   const isOriginal = [RangeError, SyntaxError, URIError].some((type) => cause instanceof type)
   return isOriginal ? isBug(cause) : !refusingCodes.has(code)

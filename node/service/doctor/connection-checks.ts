@@ -1,5 +1,7 @@
 // Compares the connections that a cluster can open to PostgreSQL with the server's limit.
 import type { Node } from '../../node.ts'
+import type { ConnectionBudget } from '../../postgres/connection-checks.ts'
+import type { StoreOptions } from '../../postgres/store-options.ts'
 import type { Finding } from './finding.ts'
 
 const check = 'connections'
@@ -17,7 +19,19 @@ export async function connectionFindings(
   if (!(journal instanceof PostgresJournal)) return []
   const budget = await journal.connectionBudget().catch((error: unknown) => error as Error)
   if (budget instanceof Error) return [{ check, level: 'warning', message: budget.message }]
-  const { limit, perNode, route } = budget
+  return budgetFindings(budget, nodes)
+}
+
+/** Without a running service, counts the nodes that are connected. The check `store` reports a database that cannot be used. */
+export async function storeConnectionFindings(store: string | StoreOptions): Promise<Finding[]> {
+  const { inspectConnections } = await import('../../postgres/check-store.ts')
+  return await inspectConnections(typeof store === 'string' ? store : store.url).then(
+    ({ nodes, ...budget }) => budgetFindings(budget, Math.max(1, nodes)),
+    () => [],
+  )
+}
+
+function budgetFindings({ limit, perNode, route }: ConnectionBudget, nodes: number): Finding[] {
   if (route === 'pooled') {
     const message = 'lease renewals go through a pooler, so all nodes pause while its pool is exhausted'
     return [

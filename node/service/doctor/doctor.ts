@@ -6,6 +6,7 @@ import { endpointAt, getJson } from '../endpoint.ts'
 import { loadConfiguration } from '../configuration.ts'
 import { runningService } from '../service-file.ts'
 import { serviceOptionsOf, settingTable } from '../settings.ts'
+import { storeConnectionFindings } from './connection-checks.ts'
 import { findingsExitCode, findingsText } from './finding.ts'
 import { failedCheck, runCheck, startupChecks } from './startup-checks.ts'
 import type { CliCommand } from '../../apps/app-command.ts'
@@ -45,7 +46,10 @@ async function checkMachine(flags: ConfigFlags, env: Environment): Promise<Findi
   const options = { ...serviceOptionsOf(settings, env), ...appConfig }
   const service = await runningService(options.data)
   const findings = await startupChecks(options, service !== undefined)
-  return service === undefined ? findings : [...findings, ...(await checkService(service))]
+  if (service !== undefined) return [...findings, ...(await checkService(service))]
+  return options.store === undefined
+    ? findings
+    : [...findings, ...(await storeConnectionFindings(options.store))]
 }
 
 async function checkService(endpoint: Endpoint): Promise<Finding[]> {

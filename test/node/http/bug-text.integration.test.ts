@@ -7,6 +7,7 @@ const secret = 'hidden@example.test'
 const throwers = {
   type: () => undefined[secret],
   syntax: () => BigInt(secret),
+  json: () => JSON.parse(secret),
   caught() {
     throw new Fault('fund-closed', 'The fund is closed', { cause: new TypeError(secret) })
   },
@@ -21,9 +22,17 @@ function fail(how) {
 const fund = defineEntity('fund', {
   state: () => ({}),
   view: ({ how }) => fail(how),
-  on: { fail: (_, how) => fail(how), set: ({ state }, how) => void (state.how = how) },
+  accepts: { vet: { '~standard': { version: 1, vendor: 'test', validate: throwers.type } } },
+  on: {
+    vet() {},
+    spoil: ({ state }) => void (state[secret] = () => {}),
+    fail: (_, how) => fail(how),
+    set: ({ state }, how) => void (state.how = how),
+  },
 })
-const job = defineWorkflow('job', (flow) => flow.ask(fund, 'one', 'fail', 'type'), { view: (run) => run })
+const job = defineWorkflow('job', (flow, how = 'type') => flow.ask(fund, 'one', 'fail', how), {
+  view: (run) => run,
+})
 const app = defineApp({
   name: 'funds',
   compatibility: '0.5',
@@ -36,7 +45,7 @@ const app = defineApp({
     }),
   ],
   access: {
-    fund: { role: 'user', messages: ['fail'], watch: true },
+    fund: { role: 'user', messages: ['fail', 'vet', 'spoil'], watch: true },
     job: { role: 'user', messages: ['status', 'details'], watch: true, query: true },
   },
   auth: () => ({ authenticate: (id) => ({ id, roles: id === 'operator' ? ['view'] : [], kind: 'user' }) }),
@@ -68,7 +77,7 @@ async function failuresOf(service, user, how) {
   ]
 }
 
-test.each(['type', 'syntax'])('a user gets a reference to the log for a %s error', async (how) => {
+test.each(['type', 'syntax', 'json'])('a user gets a reference to the log for a %s error', async (how) => {
   const lines = []
   const log = { level: 'error', sink: (line) => void lines.push(JSON.stringify(line)) }
   await using service = await serveInProcess({ apps: [app], log })
@@ -87,6 +96,25 @@ test.each([
   for (const fault of await failuresOf(service, 'ada', how)) {
     expect(fault.message).toContain(text)
     expect(JSON.stringify(fault)).not.toContain(secret)
+  }
+})
+
+test("a schema's bug, an unstorable state and the cause of a run's refusal stay hidden", async () => {
+  await using service = await serveInProcess({ apps: [app] })
+  await service.node.entity(job, 'one').ask('start', 'caught')
+  await service.node.entity(job, 'one').ask('ended')
+  for (const user of ['operator', 'ada']) {
+    const client = service.client(user)
+    const asks = ['vet', 'spoil'].map((message) =>
+      client
+        .entity('fund', message)
+        .ask(message)
+        .catch((fault) => fault),
+    )
+    const answers = await Promise.all([...asks, client.entity('job', 'one').ask('status')])
+    expect(answers.map((answer) => JSON.stringify(answer).includes(secret))).toEqual(
+      answers.map(() => user === 'operator'),
+    )
   }
 })
 

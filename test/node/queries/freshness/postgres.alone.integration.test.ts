@@ -7,7 +7,10 @@ import { Database } from '../../../../node/postgres/database.ts'
 import { storeConnectionsMax } from '../../../../node/postgres/lanes.ts'
 import { UnstoredWrites } from '../../../../node/queries/freshness/unstored-writes.ts'
 import { ResultCache } from '../../../../node/queries/result-cache.ts'
-import { connectionFindings } from '../../../../node/service/doctor/connection-checks.ts'
+import {
+  connectionFindings,
+  storeConnectionFindings,
+} from '../../../../node/service/doctor/connection-checks.ts'
 import { postgresBin, startPostgres } from '../../../support/postgres.ts'
 import { debianProgram } from '../../../support/programs.ts'
 import { secret, startPgBouncer } from '../../postgres/servers.ts'
@@ -94,6 +97,7 @@ describe.skipIf(postgresBin() === undefined)('queries on PostgreSQL', () => {
   test('doctor compares the connections of the nodes and a rollout with the limit', async () => {
     const [node] = await start(1)
     expect(await connectionFindings(node, 2)).toMatchObject([{ level: 'ok' }])
+    expect(await storeConnectionFindings(server.url)).toEqual(await connectionFindings(node, 1))
     expect(await connectionFindings(node, 3)).toMatchObject([
       { level: 'warning', message: expect.stringMatching(/24 .* 32 .* 27/) },
     ])
