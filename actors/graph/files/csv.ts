@@ -9,6 +9,7 @@ const exportColumns = ['id', 'type', 'title', 'text', ...jsonColumns] as const
 const keyColumns = new Set(['id', 'title', 'name', 'label', 'from', 'to', 'source', 'target'])
 const knownColumns = new Set([...keyColumns, ...exportColumns])
 const formula = /^'*[=+\-@\t\r]/
+const isDecimal = (cell: string): boolean => /^-?\d+\.\d+$/.test(cell) && !isAmbiguousNumber(cell)
 const isSubtotal = (cell: string): boolean =>
   /^(sub-?\s?totals?|grand\s+total|zwischensumme|sous-total)\b/i.test(cell)
 /** A longer label, such as "Total Recall", may be a node's name. */
@@ -122,7 +123,6 @@ function findHeader(text: string): { start: number; delimiter: string } {
 
 /** Whether a column's other values show that 12.345 is a decimal, and not twelve thousand. */
 function showsDecimalPoint(cells: readonly string[]): boolean {
-  const isDecimal = (cell: string): boolean => /^-?\d+\.\d+$/.test(cell) && !isAmbiguousNumber(cell)
   return cells.some(isDecimal) && !cells.some((cell) => /\d,\d|\.\d{3}\.\d/.test(cell))
 }
 
