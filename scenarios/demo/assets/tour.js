@@ -33,15 +33,20 @@ export default function createTour({
   const link = (text, page, params) => h(Link, { page, params }, text)
 
   /** @type {(text: string, success: string, onClick: () => Promise<unknown>, more?: object) => unknown} */
-  const button = (text, success, onClick, more) => h(Button, { key: text, requires: 'admin', success, onClick, ...more }, text)
+  const button = (text, success, onClick, more) =>
+    h(Button, { key: text, requires: 'admin', success, onClick, ...more }, text)
   const danger = { danger: true }
   /** @type {(payload: boolean) => () => Promise<unknown>} */
-  const admitSwiss = (payload) => () => call('tell', { actor: 'shop/europe/visitors', message: 'admitSwiss', payload })
+  const admitSwiss = (payload) => () =>
+    call('tell', { actor: 'shop/europe/visitors', message: 'admitSwiss', payload })
 
   /** @type {(verb: string, done: string, all: NodeRow[]) => unknown} */
   const nodeButtons = (verb, done, all) =>
     all.map(({ name }) =>
-      button(`${verb} ${name}`, `${done} ${name}`, () => call(`demo ${verb.toLowerCase()}`, { name }), { ...danger, disabled: all.length < 3 }),
+      button(`${verb} ${name}`, `${done} ${name}`, () => call(`demo ${verb.toLowerCase()}`, { name }), {
+        ...danger,
+        disabled: all.length < 3,
+      }),
     )
 
   /** @type {(noun: string, actor: string, all: NodeRow[], wake?: () => Promise<unknown>) => unknown} */
@@ -49,11 +54,16 @@ export default function createTour({
     ...all.map(({ name: to }) =>
       button(`Move to ${to}`, `The ${noun} is on ${to}`, () => call('move', { actor, to, timeout: 30_000 })),
     ),
-    button(`Kill the ${noun}`, `Killed the ${noun}`, async () => {
-      await wake?.()
-      const { path } = /** @type {{ path: string }} */ (await call('info', { actor }))
-      await call('kill', { actor: path })
-    }, danger),
+    button(
+      `Kill the ${noun}`,
+      `Killed the ${noun}`,
+      async () => {
+        await wake?.()
+        const { path } = /** @type {{ path: string }} */ (await call('info', { actor }))
+        await call('kill', { actor: path })
+      },
+      danger,
+    ),
   ]
 
   /** A voter is in memory only after it has had something to decide. */
@@ -78,7 +88,9 @@ export default function createTour({
     h(Table, {
       label: 'Placement',
       columns,
-      rows: homes.filter(({ path }) => /^(shop|payments|inventory|healing\/store|academy\/avatars)/.test(path)),
+      rows: homes.filter(({ path }) =>
+        /^(shop|payments|inventory|healing\/store|academy\/avatars)/.test(path),
+      ),
     })
 
   return function Tour() {
@@ -132,21 +144,53 @@ export default function createTour({
           'Each change has its time, message, caller and difference.',
           link("Open a wallet's history", 'actor', { path: 'wallet/merchant-1', tab: 'history' }),
         ),
-        step('7. Slow a node down', 'It notices its own pauses, hands its actors over, and returns a minute later.', nodeButtons('Slow', 'Slowed', reachable)),
+        step(
+          '7. Slow a node down',
+          'It notices its own pauses, hands its actors over, and returns a minute later.',
+          nodeButtons('Slow', 'Slowed', reachable),
+        ),
         has('thumbnails') &&
-          step('8. Open an incident', 'Healing repairs the leak by itself. No repair ends the crash loop, so it asks for an operator.', [
-            button('Leak memory', 'The cache is leaking', () => call('tell', { actor: 'thumbnails', message: 'stopEvicting' }), danger),
-            has('price-feed')
-              ? button('End the crash loop', 'The price feed has stopped', () => call('stop', { actor: 'price-feed' }))
-              : button('Start a crash loop', 'The price feed is crashing', () => call('spawn', { definition: 'price-feed', path: 'price-feed' }), danger),
-            h(Link, { key: 'show', page: 'incidents' }, 'Show incidents'),
-          ]),
+          step(
+            '8. Open an incident',
+            'Healing repairs the leak by itself. No repair ends the crash loop, so it asks for an operator.',
+            [
+              button(
+                'Leak memory',
+                'The cache is leaking',
+                () => call('tell', { actor: 'thumbnails', message: 'stopEvicting' }),
+                danger,
+              ),
+              has('price-feed')
+                ? button('End the crash loop', 'The price feed has stopped', () =>
+                    call('stop', { actor: 'price-feed' }),
+                  )
+                : button(
+                    'Start a crash loop',
+                    'The price feed is crashing',
+                    () => call('spawn', { definition: 'price-feed', path: 'price-feed' }),
+                    danger,
+                  ),
+              h(Link, { key: 'show', page: 'incidents' }, 'Show incidents'),
+            ],
+          ),
         has('healing/') &&
-          step('9. Move and kill the healing loop', 'Its open incidents continue, and no repair runs twice.', actorButtons('loop', 'healing/loop', reachable)),
+          step(
+            '9. Move and kill the healing loop',
+            'Its open incidents continue, and no repair runs twice.',
+            actorButtons('loop', 'healing/loop', reachable),
+          ),
         has('governance/') &&
-          step('10. Move and kill a voter', 'The budget policy is an actor. Its ballots stay, and it returns for the next vote.', actorButtons('voter', 'governance-voter/budget-policy', reachable, holdVote)),
+          step(
+            '10. Move and kill a voter',
+            'The budget policy is an actor. Its ballots stay, and it returns for the next vote.',
+            actorButtons('voter', 'governance-voter/budget-policy', reachable, holdVote),
+          ),
         has('academy/avatars/') &&
-          step('11. Move and kill an avatar', 'The greeter keeps its script and its count of visitors.', actorButtons('avatar', 'greeter', reachable)),
+          step(
+            '11. Move and kill an avatar',
+            'The greeter keeps its script and its count of visitors.',
+            actorButtons('avatar', 'greeter', reachable),
+          ),
       ),
       h(
         Card,
