@@ -11,6 +11,7 @@ import { inputOf } from '../commands/input.ts'
 import { matchCommand, matchSynonym } from '../commands/names.ts'
 import { familyNames } from '../modules/families.ts'
 import { targetOf } from './target.ts'
+import { nodesOnMachine } from '../platform/system/machine-share.ts'
 import type { CliCommand } from '../apps/app-command.ts'
 import type { OfflineGroup, SessionOptions, Lookups, Target } from './target.ts'
 import type { ProgramInput } from '../service/program.ts'
@@ -23,6 +24,7 @@ import type { SystemThreads } from '../threads/system-threads.ts'
 
 /** Conventional exit codes for termination by a signal. */
 const signalCodes = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const
+const repeatedSignalMs = 1_000
 
 const { stdin, stdout, stderr, env } = process
 
@@ -268,9 +270,13 @@ async function runLocalCluster(options: SessionOptions): Promise<number> {
 /** Aborts on the first termination signal; the second exits the process. */
 function shutdownSignal(): AbortSignal {
   const shutdown = new AbortController()
+  // npm and `serve --nodes` pass a signal on, so one that is sent to all processes, as by Ctrl+C, arrives twice.
+  const isPassedOn = env['npm_lifecycle_script']?.startsWith('exec ') === true || nodesOnMachine() > 1
+  let firstMs = 0
   for (const [signal, code] of Object.entries(signalCodes)) {
     process.on(signal, () => {
-      if (shutdown.signal.aborted) process.exit(code)
+      if (!shutdown.signal.aborted) firstMs = performance.now()
+      else if (!isPassedOn || performance.now() - firstMs > repeatedSignalMs) process.exit(code)
       shutdown.abort()
     })
   }

@@ -4,14 +4,18 @@ import type { ClientRelease } from '../http/client-release.ts'
 import type { Listener } from '../http/listener.ts'
 import type { Node } from '../node.ts'
 
-/** @returns how many requests did not finish in time */
+/**
+ * @param untilSiblingsDrained waits for the requests of the nodes that stop together with this one, which need its shards
+ * @returns how many requests did not finish in time
+ */
 export async function finishRequests(
   node: Node,
   listener: Listener,
   clients: ClientRelease,
+  untilSiblingsDrained?: () => Promise<void>,
 ): Promise<number> {
   const stop = node.beginTimedStop()
-  if (stop === undefined) return await listener.drain()
+  if (stop === undefined) return await listener.drain().finally(untilSiblingsDrained)
   const { cluster } = node
   if (cluster !== undefined && hasConnectedTarget(cluster)) {
     listener.beginLeaving()
@@ -19,11 +23,14 @@ export async function finishRequests(
     // This node's requests may need handlers that no other node has, so it keeps its shards until they are done.
     const lacking = await cluster.catalogs.whichPeersLackHandlers()
     const isLastOfRelease = lacking.length > 0 && !lacking.includes(false)
-    const handover = isLastOfRelease ? undefined : stop.handOver()
+    const handover = isLastOfRelease || untilSiblingsDrained !== undefined ? undefined : stop.handOver()
     // Shards with long work move later, and a request that arrives just before the deadline could not finish.
     await Promise.all([released, stop.forShare(1 / 8, handover)])
     await listener.stopAccepting()
-    await stop.forShare(1 / 8, listener.drain(stop.leftMs))
+    await stop.forShare(
+      untilSiblingsDrained ? 3 / 4 : 1 / 8,
+      listener.drain(stop.leftMs).then(untilSiblingsDrained),
+    )
     void stop.handOver()
   }
   return await listener.drain(stop.leftMs)

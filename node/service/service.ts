@@ -34,18 +34,23 @@ export interface DevContext {
   readonly vitePort: number | undefined
 }
 
-/** @param shared gets its connections from a port that several nodes share */
+/** A node's part of a port that several nodes share. */
+export interface SharedPort {
+  readonly listener: Listener
+  untilSiblingsDrained(this: void): Promise<void>
+}
+
 export async function openService(
   options: ServiceOptions,
   dev?: DevContext,
-  shared?: Listener,
+  shared?: SharedPort,
 ): Promise<Service> {
   const { http = {}, adminToken: token = randomToken(), apps = [], backup, ...nodeOptions } = options
   if (!/^[!-~]+$/.test(token))
     throw configInvalid('adminToken', 'expected ASCII characters without spaces', {})
   // Undone in reverse order, on a failed start as on a stop.
   await using cleanup = new AsyncDisposableStack()
-  const listener = cleanup.adopt(dev?.listener ?? shared ?? (await Listener.open(http)), (open) =>
+  const listener = cleanup.adopt((dev ?? shared)?.listener ?? (await Listener.open(http)), (open) =>
     open.close(),
   )
   const { url } = listener
@@ -72,7 +77,7 @@ export async function openService(
   const authenticator = new Authenticator(node.apps.access, token, endedSessions, node.runtime.host.clock)
   // Only this node knows its codes.
   const createLoginUrl = (): string =>
-    `${shared?.directUrl ?? url}/login?code=${authenticator.createLoginCode()}`
+    `${shared?.listener.directUrl ?? url}/login?code=${authenticator.createLoginCode()}`
   let server: HttpServer | undefined = undefined
   const context = await node.apps.add(
     serviceApp(
@@ -119,7 +124,7 @@ export async function openService(
   await node.apps.untilServing()
   await writeServiceFile(data, { url, token, pid: process.pid })
   cleanup.defer(async () => {
-    const unfinished = await finishRequests(node, listener, clients)
+    const unfinished = await finishRequests(node, listener, clients, shared?.untilSiblingsDrained)
     if (unfinished > 0) logOf(node, 'http').warn(`Stopping with ${unfinished} requests still in progress`)
     if (node.cluster === undefined) await (context.state as Recovery).backup?.finish()
     await removeServiceFile(data)

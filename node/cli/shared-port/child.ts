@@ -23,7 +23,8 @@ export function sharedPortStarter(
   // Processes that this node starts have their own ports.
   Reflect.deleteProperty(process.env, sharedAddressVariable)
   let current: { readonly listener: Listener; service?: Service } | undefined
-  process.on('message', (_, socket) => {
+  process.on('message', (message, socket) => {
+    if (message !== 'connection') return
     // Until this arrives, the parent can give the connection to another node.
     process.send?.('taken', () => {})
     if (socket !== undefined) current?.listener.server.emit('connection', socket as Socket)
@@ -42,9 +43,17 @@ export function sharedPortStarter(
     )
     current = { listener }
     const { openService } = await import('../../service/service.ts')
-    current.service = await openService(options, undefined, listener)
+    current.service = await openService(options, undefined, { listener, untilSiblingsDrained })
     return current.service
   }
+}
+
+/** Tells the parent that this node's requests have ended. It answers once those of all stopping nodes have. */
+function untilSiblingsDrained(): Promise<void> {
+  return new Promise((resolve) => {
+    process.on('message', (message) => void (message === 'proceed' && resolve())).once('disconnect', resolve)
+    process.send?.('drained', (error) => void (error && resolve()))
+  })
 }
 
 function reportStatus(statusOf: () => ChildStatus): void {

@@ -21,6 +21,8 @@ export class NodeSlot {
   readonly #options: SlotOptions
   #process: LocalProcess
   #heardMs = 0
+  /** A stopping node whose requests have ended waits for `proceed` before it gives up its shards. */
+  #phase: 'serving' | 'drained' | 'proceeding' = 'serving'
   /** Connections that the node has not confirmed yet, in order. */
   readonly #sent: Socket[] = []
 
@@ -31,6 +33,16 @@ export class NodeSlot {
 
   get isResponsive(): boolean {
     return performance.now() - this.#heardMs < 4 * statusMs
+  }
+
+  get hasRequests(): boolean {
+    return this.#phase === 'serving' && !this.#process.isOver && this.isResponsive
+  }
+
+  proceed(): void {
+    if (this.#phase !== 'drained') return
+    this.#phase = 'proceeding'
+    this.#process.send('proceed')
   }
 
   /** How its process has ended. */
@@ -46,7 +58,7 @@ export class NodeSlot {
 
   take(socket: Socket): void {
     this.#sent.push(socket)
-    this.#process.hand(socket)
+    this.#process.send('connection', socket)
   }
 
   stop(graceMs: number): Promise<void> {
@@ -71,6 +83,7 @@ export class NodeSlot {
     const report = (status: ChildStatus | undefined): void => {
       if (status === undefined) return
       this.status = status
+      if (status === 'ready') this.#phase = 'serving'
       this.#heardMs = performance.now()
       this.#options.changed()
     }
@@ -78,7 +91,10 @@ export class NodeSlot {
       ...this.#options,
       messaged: (message) => {
         if (message === 'taken') this.#sent.shift()?.destroy()
-        else report((message as { status?: ChildStatus } | null)?.status)
+        else if (message === 'drained') {
+          this.#phase = 'drained'
+          report(this.status)
+        } else report((message as { status?: ChildStatus } | null)?.status)
       },
       ended: () => {
         report('closed')

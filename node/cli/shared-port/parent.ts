@@ -58,6 +58,8 @@ export async function serveOnSharedPort(
       heard: (stream, line) => void (stream === 'err' ? process.stderr : process.stdout).write(`${line}\n`),
       returned: (socket) => port.accept(socket),
       changed() {
+        if (!stopping.signal.aborted || !slots.some(({ hasRequests }) => hasRequests))
+          for (const slot of slots) slot.proceed()
         if (bestOf(slots).length > 0) port.serve(handOver)
         else if (stopping.signal.aborted) port.close()
         else port.hold()

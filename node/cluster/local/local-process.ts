@@ -102,9 +102,9 @@ export class LocalProcess {
     return answer.promise
   }
 
-  /** Gives the process a copy of a connection that has not been read from. A failure shows as the process's end. */
-  hand(socket: Socket): void {
-    this.#child.send('connection', socket, { keepOpen: true }, () => {})
+  /** A failure shows as the process's end. @param socket the process gets a copy; it must not have been read from */
+  send(message: string, socket?: Socket): void {
+    this.#child.send(message, socket, { keepOpen: true }, () => {})
   }
 
   /** Sends SIGKILL and waits for the exit. */

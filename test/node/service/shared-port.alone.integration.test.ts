@@ -39,7 +39,14 @@ test.skipIf(postgresBin() === undefined)(
 
     await using service = await serveProcesses({
       apps: [app],
-      args: [`--store=${server.url}`, '--nodes=2', '--name=big', `--tls-cert=${cert}`, `--tls-key=${key}`],
+      args: [
+        `--store=${server.url}`,
+        '--nodes=2',
+        '--compatibility=0.5',
+        '--name=big',
+        `--tls-cert=${cert}`,
+        `--tls-key=${key}`,
+      ],
       env: { TROUPE_CLUSTER_SECRET: secret, TROUPE_LOG: 'warn' },
     })
     const [parent] = service.nodes
@@ -79,6 +86,19 @@ test.skipIf(postgresBin() === undefined)(
     await expect.poll(serving).toEqual(['big-1', 'big-2'])
 
     const drained = pids()
+    const load = Array.from({ length: 8 }, async (_, key) => {
+      const codes = []
+      const ask = () =>
+        send('/api/v1/actors/ask', { path: `meter/k${key}`, message: 'add' }).catch(() => undefined)
+      for (let body = await ask(); body !== undefined; body = await ask())
+        codes.push(JSON.parse(body).error?.code)
+      return codes
+    })
+    await parent.stop()
+    // A request is answered, or refused before it begins.
+    expect((await Promise.all(load)).flat().filter((code) => code && code !== 'service-unavailable')).toEqual(
+      [],
+    )
     await parent.restart()
     expect([drained.some(isRunning), await add()]).toEqual([false, 6])
     const orphans = pids()

@@ -50,6 +50,8 @@ allowedHosts: {{ toJson .Values.http.allowedHosts }}
 tlsCert: /var/run/troupe/tls/tls.crt
 tlsKey: /var/run/troupe/tls/tls.key
 behindProxy: false
+{{- else if gt (int .Values.http.proxyHops) 1 }}
+behindProxy: {{ .Values.http.proxyHops }}
 {{- else }}
 behindProxy: true
 {{- end }}
