@@ -1,5 +1,6 @@
 // `troupe serve`: runs a service until a termination signal, then drains it.
 import { once } from 'node:events'
+import { statSync } from 'node:fs'
 import { flushCompileCache } from 'node:module'
 import { Fault } from '../../runtime/fault.ts'
 import { hasTrait } from '../../runtime/faults/declaration.ts'
@@ -82,6 +83,10 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   })
   // The parent of a shared port announces all of its nodes.
   if (start === startService) stdout.write(`${announcement(service, options, isJson)}\n`)
+  if (options.store === undefined && mayLackStore(served.data))
+    log.warn(
+      `The data is in ${served.data}, not in PostgreSQL. In a container, set TROUPE_STORE or mount a volume there, or the data ends with it.`,
+    )
   process.send?.('up')
   // A service that is killed would otherwise never write it.
   flushCompileCache()
@@ -116,6 +121,12 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
   return 0
 }
 
+/** A project's image sets `TROUPE_BASE_CONFIG`, and a volume is another device than the container's root. */
+function mayLackStore(data: string): boolean {
+  const isInImage = env['TROUPE_BASE_CONFIG'] !== undefined
+  return env['TROUPE_STORE'] === '' || (isInImage && statSync(data).dev === statSync('/').dev)
+}
+
 /** 2 if the settings or the code must change, so that a supervisor stops restarting; otherwise 1. */
 export function startExitCode(error: unknown): number {
   return Fault.is(error) && hasTrait(error, 'settings') ? 2 : 1
@@ -123,14 +134,17 @@ export function startExitCode(error: unknown): number {
 
 function announcement(
   { node, url, loginUrl }: Service,
-  { adminToken, data }: ServiceOptions,
+  { adminToken, data, store }: ServiceOptions,
   isJson: boolean,
 ): string {
   const apps = node.apps.running.map(({ spec }) => spec.name)
   const login = adminToken === undefined ? loginUrl : undefined
   if (isJson)
     return envelope('serve', Date.now(), { data: { node: node.name, url, loginUrl: login, data, apps } })
-  const lines = [`Node ${node.name} runs ${apps.join(', ')}; data in ${data}`, `Listening on ${url}`]
+  const lines = [
+    `Node ${node.name} runs ${apps.join(', ')}; data in ${store === undefined ? data : 'PostgreSQL'}`,
+    `Listening on ${url}`,
+  ]
   if (login !== undefined) lines.push(`Log in (works once): ${login}`)
   return lines.join('\n')
 }

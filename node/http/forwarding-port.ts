@@ -40,7 +40,7 @@ export class ForwardingPort {
   }
 
   close(): void {
-    this.#server.close()
+    if (this.#server.listening) this.#server.close()
     this.serve((socket) => socket.destroy())
   }
 

@@ -87,11 +87,6 @@ export class Listener {
     return urlOf(this.#forwardedFrom ?? this.#address, this.#options)
   }
 
-  /** Reaches this node even if others share its port. */
-  get directUrl(): string {
-    return urlOf(this.#address, { tlsCert: this.#options.tlsCert })
-  }
-
   /** Aborts when the shutdown begins. */
   get stopping(): AbortSignal {
     return this.#stopping.signal

@@ -43,6 +43,7 @@ export function databaseFault(error: unknown, { label, schema }: StoreAddress): 
 function outageHint(code: string): string {
   if (unknownAuthority.has(code))
     return "Download the certificate of the database's authority, and add sslmode=verify-full&sslrootcert=FILE to the URL."
+  if (code === 'ENOENT') return 'Check the files that the URL names, such as sslrootcert.'
   // too_many_connections
   if (code === '53300')
     return `Allow ${storeConnectionsMax} connections for each node in max_connections and in any limit of the role or database, or use PgBouncer.`

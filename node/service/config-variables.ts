@@ -20,7 +20,7 @@ export function envTag(env: Environment): ScalarTag {
 
 /** `${NAME}` is required, `${NAME:-TEXT}` has a default, and `${NAME?}` leaves the key out. Empty counts as unset. */
 function expand(template: string, env: Environment): string | symbol | UnusableValue {
-  const pattern = /\$\{(\w+)(?:(\?)|:-([^}]*))?\}/g
+  const pattern = /\$\{(\w+)(?:(\?)|:-([^{}]*))?\}/g
   const uses = [...template.matchAll(pattern)]
   if (uses.length === 0 || template.replaceAll(pattern, '').includes('${'))
     return new UnusableValue(`after !env, write \${NAME}, \${NAME:-DEFAULT} or \${NAME?}`)

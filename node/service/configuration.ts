@@ -167,7 +167,18 @@ async function readConfigFile(file: string, env: Environment): Promise<Tree> {
     if (document.errors[0] !== undefined) throw document.errors[0]
     for (const warning of document.warnings) process.emitWarning(warning)
     visit(document, {
-      Pair: (_, { value }) => (isScalar(value) && value.value === omitted ? visit.REMOVE : undefined),
+      Pair(_, { key, value }, ancestors) {
+        if (!isScalar(value) || value.tag !== '!env') return undefined
+        // As in a variable of Troupe, commas separate the members of a setting's list.
+        const isSetting = ancestors.at(-1) === document.contents && String(key) !== 'config'
+        if (
+          isSetting &&
+          typeof value.value === 'string' &&
+          settingNamed(String(key), file)[1].isRepeated === true
+        )
+          value.value = value.value.split(/\s*,\s*/)
+        return value.value === omitted ? visit.REMOVE : undefined
+      },
       Scalar(place, scalar) {
         const { value, source = '' } = scalar
         if (value === omitted) return visit.REMOVE

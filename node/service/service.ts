@@ -9,6 +9,7 @@ import { certificateLoader, certificatePollMs } from '../http/certificate-renewa
 import { EndedSessions } from '../http/ended-sessions.ts'
 import { openHttpServer } from '../http/http-server.ts'
 import { Listener } from '../http/listener.ts'
+import { createSharedLoginCode } from '../http/peer-login.ts'
 import { inspectorApp } from '../inspector/app.ts'
 import { startNode } from '../start-node.ts'
 import { telemetryApp } from '../telemetry/app.ts'
@@ -75,9 +76,8 @@ export async function openService(
   const version = packageVersion()
   const endedSessions = new EndedSessions(data, node.cluster?.settings)
   const authenticator = new Authenticator(node.apps.access, token, endedSessions, node.runtime.host.clock)
-  // Only this node knows its codes.
   const createLoginUrl = (): string =>
-    `${shared?.listener.directUrl ?? url}/login?code=${authenticator.createLoginCode()}`
+    `${url}/login?code=${shared && node.cluster ? createSharedLoginCode(authenticator, node.cluster) : authenticator.createLoginCode()}`
   let server: HttpServer | undefined = undefined
   const context = await node.apps.add(
     serviceApp(

@@ -8,6 +8,8 @@ import type { ChildStatus } from './child.ts'
 
 /** The first restart is immediate. The delay then doubles, until the node has run for `stableMs`. */
 const backoff = { firstMs: 500, mostMs: 30_000, stableMs: 30_000 }
+/** A node of `--nodes` whose main thread does not respond for this long is killed and restarted. */
+export const childSilenceMsMax = 30_000
 
 export interface SlotOptions extends Omit<LocalProcessOptions, 'ended' | 'messaged'> {
   readonly stopping: AbortSignal
@@ -54,6 +56,18 @@ export class NodeSlot {
   async started(): Promise<void> {
     await this.#process.up()
     void this.#keepRunning()
+    // Counting ticks does not blame the node for a pause of the whole machine.
+    let silentMs = 0
+    setInterval(() => {
+      silentMs = this.isResponsive || this.status === 'closed' ? 0 : silentMs + statusMs
+      if (silentMs !== childSilenceMsMax) return
+      process.stderr.write(`The node ${this.#options.name} has not responded for ${silentMs} ms\n`)
+      this.kill()
+    }, statusMs).unref()
+  }
+
+  kill(): void {
+    void this.#process.kill()
   }
 
   take(socket: Socket): void {

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { join, resolve } from 'node:path'
+import { Fault } from '../../../runtime/fault.ts'
 import { localEndMsMax } from '../../cluster/local/local-process.ts'
 import { envelope } from '../../commands/format/envelope.ts'
 import { ForwardingPort } from '../../http/forwarding-port.ts'
@@ -9,13 +10,16 @@ import { randomToken } from '../../http/authenticator.ts'
 import { urlOf } from '../../http/http-options.ts'
 import { siblingsVariable } from '../../platform/system/machine-share.ts'
 import { SystemClock } from '../../platform/system/system-clock.ts'
-import { removeServiceFile, writeServiceFile } from '../../service/service-file.ts'
+import { removeServiceFile, runningService, writeServiceFile } from '../../service/service-file.ts'
 import { serviceOptionsOf } from '../../service/settings.ts'
 import { wordsOf } from '../serve-nodes.ts'
 import { sharedAddressVariable } from './child.ts'
 import { NodeSlot } from './node-slot.ts'
 import type { Socket } from 'node:net'
 import type { Settings } from '../../service/settings.ts'
+
+/** After its stop timeout, a node has this long to exit. */
+const exitMs = 5_000
 
 /** Returns the exit code. @throws {Fault} those of the settings and of the port */
 export async function serveOnSharedPort(
@@ -26,6 +30,10 @@ export async function serveOnSharedPort(
 ): Promise<number> {
   const { http = {}, adminToken, data: folder } = serviceOptionsOf(settings, process.env)
   const [data, token, port] = [resolve(folder), adminToken ?? randomToken(), new ForwardingPort()]
+  if ((await runningService(data)) !== undefined)
+    throw new Fault('argument-invalid', `Cannot run "troupe serve": another service is using ${data}`, {
+      hint: 'Pass another --data folder.',
+    })
   const address = await port.open(http)
   const stopping = new AbortController()
   const prefix = settings.name ?? `node-${randomBytes(4).toString('hex')}`
@@ -66,13 +74,17 @@ export async function serveOnSharedPort(
       },
     })
   })
+  // A second signal ends this process at once.
+  process.on('exit', () => {
+    for (const slot of slots) slot.kill()
+  })
   const stopRequested = Promise.race([signal.aborted || once(signal, 'abort'), once(process, 'disconnect')])
   try {
     const started = Promise.all(slots.map((slot) => slot.started()))
     if (await Promise.race([started.then(() => false), stopRequested.then(() => true)])) return 0
     const url = urlOf(address, http)
     await writeServiceFile(data, { url, token, pid: process.pid })
-    const lines = [`Nodes ${nodes.join(', ')} are running; data in ${data}`, `Listening on ${url}`]
+    const lines = [`Nodes ${nodes.join(', ')} are running on PostgreSQL`, `Listening on ${url}`]
     if (adminToken === undefined) lines.push(`To log in, run: troupe service login --data ${data}`)
     process.stdout.write(
       `${isJson === true ? envelope('serve', Date.now(), { data: { nodes, url, data } }) : lines.join('\n')}\n`,
@@ -87,7 +99,8 @@ export async function serveOnSharedPort(
     throw error
   } finally {
     stopping.abort()
-    await Promise.all(slots.map((slot) => slot.stop((settings.stopTimeout ?? 0) + localEndMsMax)))
+    const graceMs = settings.stopTimeout === undefined ? localEndMsMax : settings.stopTimeout + exitMs
+    await Promise.all(slots.map((slot) => slot.stop(graceMs)))
     port.close()
   }
 }

@@ -3,6 +3,7 @@ import { Fault } from '../../../runtime/fault.ts'
 import { readName } from '../client-message.ts'
 import { publicRoute } from '../http-context.ts'
 import { asObject } from '../json.ts'
+import { redeemLoginCode } from '../peer-login.ts'
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import type { Caller } from '../../commands/access.ts'
 import type { HttpContext } from '../http-context.ts'
@@ -32,8 +33,12 @@ export function addSessionRoutes(http: FastifyInstance, context: HttpContext): v
   })
 
   // A HEAD request from a link preview must not use up the code.
-  http.get('/login', { ...publicRoute, exposeHeadRoute: false }, (request, reply) => {
-    const session = authenticator.redeem(readName('code', asObject(request.query)['code']))
+  http.get('/login', { ...publicRoute, exposeHeadRoute: false }, async (request, reply) => {
+    const session = await redeemLoginCode(
+      authenticator,
+      node.cluster,
+      readName('code', asObject(request.query)['code']),
+    )
     if (session !== undefined) {
       setCookie(reply, session)
       access.audit({ action: 'login', caller: 'admin' })

@@ -39,6 +39,14 @@ test('a missing variable is refused, unless its setting is overridden', async ()
   await expect(load('http: !env PORT')).rejects.toThrow(/after !env/)
 })
 
+test('a list is split at commas, and nested variables are refused', async () => {
+  expect((await load(`allowedHosts: !env \${H}`, { H: 'a.test, b.test' })).settings.allowedHost).toEqual([
+    'a.test',
+    'b.test',
+  ])
+  await expect(load(`name: !env \${A:-\${B}}`, { A: 'x' })).rejects.toThrow(/after !env/)
+})
+
 test('a file without the tag reads no variable', async () => {
   const { settings, config } = await load(`config:\n  shop:\n    text: \${PORT}`, hosted)
   expect([settings.http, settings.store, config]).toEqual([
