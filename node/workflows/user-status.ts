@@ -19,25 +19,26 @@ interface Failing {
 }
 
 /** Returns any other reply of a run unchanged. @param run becomes the reference */
-export function statusForUser<T>(status: T, run: string): T {
+export function statusForUser<T>(status: T, run: string, isAfterBug = false): T {
   if (typeof status !== 'object' || status === null) return status
   const { fault, error, steps, tries } = status as Failing
+  const hasBug = isAfterBug || (fault !== undefined && quotesBug(fault))
   return {
     ...status,
     ...(fault && {
       fault: quotesBug(fault) ? withoutBugText(fault, run) : withoutBugCause(Fault.from(fault)).toJSON(),
     }),
-    ...(error !== undefined && mayQuoteBug(error) && { error: hiddenText(run) }),
-    ...(steps && { steps: steps.map((step) => statusForUser(step, run)) }),
-    ...(tries && { tries: tries.map((attempt) => statusForUser(attempt, run)) }),
+    ...(error !== undefined && (hasBug || mayQuoteBug(error)) && { error: hiddenText(run) }),
+    ...(steps && { steps: steps.map((step) => statusForUser(step, run, hasBug)) }),
+    ...(tries && { tries: tries.map((attempt) => statusForUser(attempt, run, hasBug)) }),
   }
 }
 
 /** The field `problem` of a run has the message of its fault. */
 export function runsForUser(result: QueryResult, type: string): QueryResult {
   const rows = Array.from(result.rows, (row) => {
-    const { problem } = row.fields as { readonly problem?: unknown }
-    if (typeof problem !== 'string' || !mayQuoteBug(problem)) return row
+    const { problem, status } = row.fields as { readonly problem?: unknown; readonly status?: unknown }
+    if (typeof problem !== 'string' || !(status === 'paused' || mayQuoteBug(problem))) return row
     return { ...row, fields: { ...row.fields, problem: hiddenText(`${type}/${row.key}`) } }
   })
   return { ...result, rows }

@@ -21,7 +21,8 @@ const quotedJson = /\bSyntaxError: .* is not valid JSON/
 export function quotesBug(fault: Fault | FaultRecord): boolean {
   const { code, message, details, cause } = fault
   // These describe the caller's own input, unless the code of a schema has failed.
-  if (code === 'payload-refused' || code === 'request-invalid' || code === 'argument-invalid')
+  if (code === 'payload-refused' && cause === undefined) return false
+  if (code === 'request-invalid' || code === 'argument-invalid')
     return cause !== undefined && engineError.test(message)
   if (details?.['isBug'] === true || quotingCodes.has(code)) return true
   if (engineError.test(message) || quotedJson.test(message)) return true
