@@ -3,6 +3,7 @@ import { outOfContext } from '../../runtime/context.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { AppClock } from '../platform/app-clock.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
+import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { HungItem, StuckRequest } from '../../runtime/contracts/stuck.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
 
@@ -36,7 +37,7 @@ export class HangMonitor {
   readonly #steps = new Map<RunningStep, number>()
   /** By the message or step, as of the last check. */
   #hangs = new Map<object, Hang>()
-  #isScheduled = false
+  #nextCheck: Alarm | undefined
 
   constructor(host: Host) {
     this.#host = host
@@ -45,13 +46,13 @@ export class HangMonitor {
   /** The cell's handler has returned a promise. */
   watchHandler(cell: Cell): void {
     this.#cells.add(cell)
-    if (!this.#isScheduled) this.#schedule()
+    if (this.#nextCheck === undefined) this.#schedule()
   }
 
   /** Returns a function to call when the attempt has ended. */
   watchStep(step: RunningStep): () => void {
     this.#steps.set(step, this.#host.clock.now())
-    if (!this.#isScheduled) this.#schedule()
+    if (this.#nextCheck === undefined) this.#schedule()
     return () => void this.#steps.delete(step)
   }
 
@@ -72,14 +73,17 @@ export class HangMonitor {
     return hang !== undefined
   }
 
+  close(): void {
+    this.#nextCheck?.cancel()
+  }
+
   #schedule(): void {
     const due = (): void => {
-      this.#isScheduled = false
+      this.#nextCheck = undefined
       this.#check()
       if (this.#cells.size + this.#steps.size > 0) this.#schedule()
     }
-    this.#isScheduled = true
-    outOfContext(() => new AppClock(this.#host.clock).after(hangCheckMs, due))
+    this.#nextCheck = outOfContext(() => new AppClock(this.#host.clock).after(hangCheckMs, due))
   }
 
   #check(): void {

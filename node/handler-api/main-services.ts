@@ -91,6 +91,7 @@ export class MainServices implements NodeServices {
 
   close(): void {
     this.#localGroups?.close()
+    hangMonitorOf(this.#node.runtime.host).close()
   }
 
   /** A standalone node has the groups of a cluster with no peers. */
