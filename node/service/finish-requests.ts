@@ -15,7 +15,11 @@ export async function finishRequests(
   untilSiblingsDrained?: () => Promise<void>,
 ): Promise<number> {
   const stop = node.beginTimedStop()
-  if (stop === undefined) return await listener.drain().finally(untilSiblingsDrained)
+  if (stop === undefined) {
+    const unfinished = await listener.drain()
+    await untilSiblingsDrained?.()
+    return unfinished
+  }
   const { cluster } = node
   if (cluster !== undefined && hasConnectedTarget(cluster)) {
     listener.beginLeaving()
