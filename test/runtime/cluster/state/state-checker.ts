@@ -245,11 +245,14 @@ export class StateChecker {
   #checkShards(facts: ClusterFacts): void {
     const owners = [...facts.members()].filter((member) => member.status === 'up' && isTrusted(member))
     const counts = new Map(owners.map(({ number }) => [number, 0]))
-    for (const { shard, owner, from } of facts.shards()) {
-      const count = counts.get(owner)
-      if (count === undefined && (owner !== 0 || owners.length > 0))
+    for (const { shard, owner, from, target = owner } of facts.shards()) {
+      // A handoff that has begun keeps its recipient, and the shard moves on to its target afterwards.
+      const destination = from === 0 ? owner : target
+      if (owner !== 0 && !this.#members.has(owner)) this.#complain(`a non-member owns shard ${shard}`)
+      const count = counts.get(destination)
+      if (count === undefined && (destination !== 0 || owners.length > 0))
         this.#complain(`shard ${shard} has a wrong owner`)
-      else counts.set(owner, (count ?? 0) + 1)
+      else counts.set(destination, (count ?? 0) + 1)
       const runner = this.#runners.get(shard) ?? 0
       const isRight = from === 0 ? runner === owner : runner === from && this.#members.has(from)
       if (!isRight) this.#complain(`shard ${shard} is run by ${runner}, not ${owner}, who waits for ${from}`)
