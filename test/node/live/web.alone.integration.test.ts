@@ -126,13 +126,15 @@ describe('on three nodes', () => {
     })
 
   test('watches, feeds and queries follow the model through moves and a failover', async () => {
-    const [, second, third] = nodes
+    const [first, second, third] = nodes
     const restart = async (node = second!, end = () => node.stop()) => {
       await replicated()
       await end()
       await node.restart()
     }
-    const faults = [() => restart(), () => restart(third, () => third!.kill())]
+    // A stopping node moves its clients, so only the kill of the first node is sure to interrupt an observer.
+    const kills = [first!, third!].map((node) => () => restart(node, () => node.kill()))
+    const faults = [() => restart(), ...kills]
     const { interruptions } = await runModel(
       nodes.map(({ url }) => url),
       faults,
