@@ -6,7 +6,7 @@ import { hasHistory, releases, ReleaseTree } from './release-tree.ts'
 const patterns = [
   'test/node/{patterns/workflow,workflows}/undoing.test.ts',
   'test/node/{patterns/workflow,workflows}/operations.test.ts',
-  'test/node/queries/queries.test.ts',
+  'test/node/queries/queries{,.integration}.test.ts',
   'test/runtime/durable/persist.test.ts',
   'test/runtime/messaging/ask.test.ts',
 ]
