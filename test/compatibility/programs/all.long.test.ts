@@ -68,7 +68,7 @@ describe.skipIf(!hasHistory).each(releases)('release $version', (release) => {
       symlinkSync(tree.folder, tree.at(`${name}/node_modules/troupe`))
       await run(name, 'npm run check --if-present && npm run build --if-present && npm test')
     }
-    for (const example of globSync('examples/*', { cwd: tree.folder }))
+    for (const example of globSync('examples/*', { cwd: tree.folder, exclude: ['examples/node_modules'] }))
       await run(example, 'node app.ts && node --test')
   })
 })

@@ -43,6 +43,9 @@ export class ReleaseTree implements Disposable {
       cwd: root,
     })
     fs.symlinkSync(join(root, 'node_modules'), this.at('node_modules'))
+    // Since 0.4.0 each example is a package, and finds Troupe through this link, which an installation makes.
+    fs.mkdirSync(this.at('examples/node_modules'), { recursive: true })
+    fs.symlinkSync(this.folder, this.at('examples/node_modules/troupe'))
     this.#imports = new PublicImports(this.folder)
   }
 
