@@ -12,6 +12,8 @@ import { deriveKey } from './keys/crypto.ts'
 import { Keyring, createKeyFiles } from './keys/keyring.ts'
 import { finishReplacement } from './keys/replace-master.ts'
 import { Roster } from './keys/roster.ts'
+import { QueryEngine } from './query/engine.ts'
+import { QueryThreads } from './query/query-threads.ts'
 import { FeedLog } from './store/feed-log.ts'
 import { GraphIndex } from './store/graph-index.ts'
 import { Graph } from './store/graph.ts'
@@ -23,7 +25,8 @@ import { Sync } from './sync/sync.ts'
 import { messageOf } from './validation.ts'
 import type { Embedder } from 'troupe/search'
 import type { ExportReport } from './files/export.ts'
-import type { ImportReport } from './files/import.ts'
+import type { ImportReport } from './files/import-writer.ts'
+import type { ImportOptions } from './files/import.ts'
 import type { SyncOptions } from './sync/replicator.ts'
 
 export interface DeviceOptions extends SyncOptions {
@@ -44,6 +47,8 @@ export interface DeviceOptions extends SyncOptions {
 
 export interface Device extends AsyncDisposable {
   readonly graph: Graph
+  /** @internal */
+  readonly queries: QueryThreads
   readonly sync: Sync
   readonly folder: LinkedFolder
   readonly chat: Messenger
@@ -51,12 +56,8 @@ export interface Device extends AsyncDisposable {
   readonly roster: Roster
   /** Aborts when the device closes. */
   readonly signal: AbortSignal
-  /** `encoding` is the code page of the files that are not Unicode. By default it is guessed. */
-  import(
-    path: string,
-    author?: string,
-    options?: { readonly encoding?: string | undefined },
-  ): Promise<ImportReport>
+  /** Imports a folder or a file. A bad file or row is reported, and the rest is imported. */
+  import(path: string, author?: string, options?: ImportOptions): Promise<ImportReport>
   export(path: string): Promise<ExportReport>
   close(): Promise<void>
 }
@@ -95,9 +96,8 @@ export async function startDevice(
   source?.fillRoster(roster)
   if (name !== undefined && name !== roster.self.name) roster.putDevice(parsePeer({ ...roster.self, name }))
   const indexKey = new Keyring(folder).hasPassphrase ? deriveKey(master, 'index') : undefined
-  const { database } = opening.adopt(new IndexFile(folder, indexKey, log.version, warn), (file) =>
-    file.close(),
-  )
+  const indexFile = opening.adopt(new IndexFile(folder, indexKey, log.version, warn), (file) => file.close())
+  const { database } = indexFile
   const report = (error: unknown): void => warn(messageOf(error))
   const search = opening.use(
     await openSearchIndex({ database: database.connection, embedder, onEmbedderError: report }),
@@ -105,13 +105,18 @@ export async function startDevice(
   const prefixes = opening.use(
     await openSearchIndex({ database: database.connection, name: 'prefixes', stemming: false }),
   )
+  const engine = new QueryEngine(database)
   const graph = new Graph(log, roster, new GraphIndex(database, search, prefixes), {
     warn,
     chunks: new ChunkStore(join(folder, 'chunks-1')),
     formatLevel: () => source?.formatLevel() ?? formatLevels.graphPropertyMerge,
     stamps,
+    queries: engine,
   })
   await graph.load()
+  const queries = opening.adopt(new QueryThreads(indexFile, graph.index, engine), (threads) =>
+    threads.close(),
+  )
   const transfers = opening.adopt(graph.attachments.transfers, (started) => started.stop())
   transfers.isOnDemand = options.attachments === 'on-demand'
   transfers.start(report)
@@ -147,14 +152,15 @@ export async function startDevice(
   const close = (): Promise<void> => resources.disposeAsync()
   return {
     graph,
+    queries,
     sync,
     folder: linked,
     chat,
     log,
     roster,
     signal: closing.signal,
-    import: async (path, author, { encoding } = {}) =>
-      (await import('./files/import.ts')).importPath(graph, log, path, author, encoding),
+    import: async (path, author, given = {}) =>
+      (await import('./files/import.ts')).importPath(graph, log, path, author, given),
     export: async (path) => new (await import('./files/export.ts')).Exporter(graph, log).run(path),
     close,
     [Symbol.asyncDispose]: close,

@@ -11,6 +11,7 @@ import type { WasmReader } from './wasm-binary.ts'
 
 /** The most entries in all the tables of a sandboxed WebAssembly module. */
 const wasmTableEntriesMax = 100_000
+const abortTextBytes = 1_000
 
 /** Validates and meters a module. Throws `sandbox-code-invalid`, or `sandbox-capability-denied` for its imports. */
 export async function loadWasm(bytes: Uint8Array, options: SandboxOptions = {}): Promise<Sandbox> {
@@ -37,11 +38,12 @@ export async function loadWasm(bytes: Uint8Array, options: SandboxOptions = {}):
 function checkInterface(compiled: object, capabilities: Capabilities): void {
   for (const { module, name, kind } of wasm.Module.imports(compiled)) {
     if (module === 'troupe' && kind === 'function' && Object.hasOwn(capabilities, name)) continue
+    if (module === 'env' && kind === 'function' && name === 'abort') continue
     throw new Fault(
       'sandbox-capability-denied',
       `The module imports "${module}.${name}", which is not granted`,
       {
-        hint: 'Import only granted functions, from the module "troupe".',
+        hint: 'Import only granted functions, from the module "troupe". In AssemblyScript, avoid console, trace, Date.now and Math.random. In Rust, build for wasm32-unknown-unknown.',
       },
     )
   }
@@ -146,7 +148,10 @@ class WasmSandbox implements Sandbox {
     const imports = wasm.Module.imports(this.#module).map(
       ({ name }) => [name, this.#callHost.bind(this, name)] as const,
     )
-    this.#exports = new wasm.Instance(this.#module, { troupe: Object.fromEntries(imports) }).exports
+    this.#exports = new wasm.Instance(this.#module, {
+      troupe: Object.fromEntries(imports),
+      env: { abort: this.#abort.bind(this) },
+    }).exports
     this.#metered.fuel = connectMetering(this.#exports, () => this.#meter.refuel())
     this.#meter.start()
     try {
@@ -166,6 +171,21 @@ class WasmSandbox implements Sandbox {
     const reply = this.#meter.callHost(this.#capabilities, name, this.#read(pointer, length >>> 0) ?? [])
     const [replyPointer, replyLength] = this.#write(reply)
     return (BigInt(replyPointer) << 32n) | BigInt(replyLength)
+  }
+
+  /** AssemblyScript calls this for a thrown error or a failed assertion. It only ends the call. */
+  #abort(message: number, file: number, line: number): never {
+    const memory = Buffer.from(this.#buffer)
+    // A string is UTF-16, and its length in bytes precedes it.
+    const textAt = (pointer: number): string =>
+      Number.isInteger(pointer) && pointer >= 4 && pointer <= memory.length
+        ? memory.toString(
+            'utf16le',
+            pointer,
+            pointer + Math.min(memory.readUInt32LE(pointer - 4), abortTextBytes),
+          )
+        : ''
+    throw new Error(`${textAt(message) || 'aborted'} (${textAt(file)}:${line})`)
   }
 
   #write(json: string): [pointer: number, length: number] {

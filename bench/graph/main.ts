@@ -1,20 +1,19 @@
-// The knowledge graph's size, reopening, queries and sync. GRAPH_NODES sets the size; each node has five edges.
+// The knowledge graph's size, folders, search, storage and sync.
 import { once } from 'node:events'
-import { mkdtempDisposableSync, readdirSync, statSync } from 'node:fs'
+import { mkdtempDisposableSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { openDevice } from 'troupe/graph'
-import { QueryCompiler } from '../../actors/graph/store/query-compiler.ts'
 import { linkedFolder, repeatedImport } from './folder.ts'
+import { scale } from './scale.ts'
 import { prefixSearch } from './search.ts'
 import { storage } from './storage.ts'
-import type { Graph, Operation, Query } from 'troupe/graph'
-import type { Report, Workloads } from '../standalone.ts'
+import type { Graph, Operation } from 'troupe/graph'
+import type { Workloads } from '../standalone.ts'
 
 const nodeCount = Number(process.env['GRAPH_NODES'] ?? 20_000)
 const batchSize = 2_000
-const mebibyte = 2 ** 20
 const scatter = (seed: number, size: number): number => (Math.imul(seed + 1, 2_654_435_761) >>> 0) % size
 const quantile = (values: number[], share: number): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length * share)] ?? 0
@@ -36,69 +35,12 @@ async function fill(graph: Graph, count: number): Promise<void> {
   }
 }
 
-function twoHops(id: string): Query {
-  return {
-    match: [
-      { node: 'a', id },
-      { from: 'a', type: 'cites', to: 'b' },
-      { from: 'b', type: 'cites', to: 'c' },
-    ],
-    select: ['c', 'c.title'],
-  }
-}
-
-/** Queries per second of CPU time. */
-function rate(query: (id: string) => unknown): number {
-  const count = 3_000
-  const before = process.cpuUsage()
-  for (let index = 0; index < count; index++) query(`n${scatter(index, nodeCount)}`)
-  const { user, system } = process.cpuUsage(before)
-  return (count * 1e6) / (user + system)
-}
-
-/** The baseline is the generated SQL, prepared once and without the calls that enforce the budget. */
-function compareQueries(graph: Graph, report: Report): void {
-  const { sql, values } = new QueryCompiler(undefined).compile(twoHops('n0'))
-  const statement = graph.index.database.connection.prepare(sql.replace(/step\([\w.]+\) AND /g, ''))
-  const rates = { troupe: [] as number[], sqlite: [] as number[] }
-  const runs = 5
-  for (let run = 0; run < runs; run++) {
-    rates.sqlite.push(rate((id) => statement.all(...values.with(0, id))))
-    rates.troupe.push(rate((id) => graph.query(twoHops(id))))
-  }
-  for (const [peer, measured] of Object.entries(rates))
-    report({ peer, metric: 'two hops', value: quantile(measured, 0.5), unit: 'queries/s', runs })
-}
-
 export const workloads: Workloads = {
   folder: linkedFolder,
   import: repeatedImport,
+  size: scale,
   search: prefixSearch,
   storage,
-
-  async size(report) {
-    const show = (metric: string, value: number, unit: string): void =>
-      report({ peer: 'troupe', metric, value, unit })
-    using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-bench-'))
-    const first = await openDevice(folder.path)
-    const before = process.cpuUsage()
-    await fill(first.graph, nodeCount)
-    await first.close()
-    const { user, system } = process.cpuUsage(before)
-    show(`write ${nodeCount} nodes`, (user + system) / 1e6, 'CPU s')
-    show(
-      'disk',
-      readdirSync(folder.path).reduce((sum, file) => sum + statSync(join(folder.path, file)).size, 0) /
-        mebibyte,
-      'MiB',
-    )
-    const startedMs = performance.now()
-    await using device = await openDevice(folder.path)
-    device.graph.query(twoHops('n0'))
-    show('reopen and query', performance.now() - startedMs, 'ms')
-    compareQueries(device.graph, report)
-    show('peak memory', process.resourceUsage().maxRSS / 1_024, 'MiB')
-  },
 
   async sync(report) {
     const runs = 100

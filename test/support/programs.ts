@@ -67,6 +67,13 @@ export function pythonBin(name: string, packages: readonly string[] = [name]): s
   })
 }
 
+/** The folder with the programs of an npm package that the project does not depend on. */
+export function npmBin(name: string, version: string): string | undefined {
+  return installOnce(name, 'npm', (folder) =>
+    run('npm', ['install', '--global', '--prefix', folder, '--ignore-scripts', `${name}@${version}`]),
+  )
+}
+
 /** A folder in which `go run` finds this Go module, given as `PATH@VERSION`. */
 export function goModuleFolder(name: string, module: string): string | undefined {
   debianProgram('go', ['golang-go'])

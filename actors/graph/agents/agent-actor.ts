@@ -2,7 +2,7 @@
 import { Fault, defineActor } from 'troupe'
 import type { AgentRunner } from './agent-runner.ts'
 
-/** The device's database is open on the main thread, so agents run there. Actors find their runner by a random key. */
+/** The device's database is open on the main thread, so these actors run there. They find their runner by a random key. */
 export const runners: Map<string, AgentRunner> = new Map()
 
 function runnerOf(key: string): AgentRunner {
@@ -16,10 +16,10 @@ function runnerOf(key: string): AgentRunner {
 export const agentActor = defineActor('graph-agent', {
   moves: false,
   state: (key: string) => ({ key }),
-  resources: { sandbox: (self) => runnerOf(self.state.key).load() },
+  resources: { handlers: (self) => runnerOf(self.state.key).load() },
   on: {
-    work: (self): Promise<void> => runnerOf(self.state.key).work(self.resources.sandbox),
+    work: (self): Promise<void> => runnerOf(self.state.key).work(self.resources.handlers),
     run: (self, { id }: { id: string | undefined }): Promise<void> =>
-      runnerOf(self.state.key).runOn(self.resources.sandbox, id),
+      runnerOf(self.state.key).runOn(self.resources.handlers, id),
   },
 })

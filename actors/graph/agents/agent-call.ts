@@ -1,12 +1,14 @@
 // The host functions of one call to an agent. They check its grant and collect effects, which apply only on success.
 import { Fault } from 'troupe'
 import { chatMessageLengthMax } from '../chat/chat-store.ts'
+import { shortLimits } from '../query/budget.ts'
 import { parseOperations } from '../store/operations.ts'
 import { allows, check } from './manifest.ts'
-import type { Capabilities } from 'troupe/sandbox'
+import type { Device } from '../device.ts'
 import type { Operation } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
-import type { Query } from '../store/query-compiler.ts'
+import type { Query } from '../query/query.ts'
+import type { HostFunctions } from './agent-sandboxes.ts'
 import type { Permissions } from './manifest.ts'
 
 /** The most messages and HTTP requests of one call to a graph agent. */
@@ -32,14 +34,30 @@ export class AgentCall {
   readonly #graph: Graph
   readonly #grant: Permissions
   readonly #types = new Map<string, string>()
-  readonly #startedMs = performance.now()
+  readonly #queries: Device['queries']
+  /** The version of the graph when the call began. */
+  readonly #version: number
+  /** The time of the queries after the first, which may have waited for a thread to start. */
+  #queryMs: number | undefined
 
-  constructor(graph: Graph, grant: Permissions) {
+  constructor({ graph, queries }: Device, grant: Permissions) {
     this.#graph = graph
+    this.#queries = queries
+    this.#version = graph.version
     this.#grant = grant
   }
 
-  capabilities(settings: unknown): Capabilities {
+  /** Whether a node that the call writes or links to was changed while it ran. Its effects could then undo that change. */
+  get isOutdated(): boolean {
+    const changed = new Set(this.#graph.index.changedAfter(this.#version))
+    return this.operations.some((operation) =>
+      'id' in operation
+        ? changed.has(operation.id)
+        : changed.has(operation.from) || changed.has(operation.to),
+    )
+  }
+
+  hostFunctions(settings: unknown): HostFunctions {
     const { read, messaging, hosts, timers } = this.#grant
     return {
       settings: () => settings,
@@ -49,11 +67,15 @@ export class AgentCall {
         return this.#graph.get(id)
       },
       query: (query: Query) => {
-        this.#require(
-          performance.now() < this.#startedMs + graphAgentQueryMsMax,
-          'run more queries in this call',
-        )
-        return this.#graph.query(query, read.includes('*') ? undefined : read)
+        this.#require((this.#queryMs ?? 0) < graphAgentQueryMsMax, 'run more queries in this call')
+        const startedMs = performance.now()
+        return this.#queries
+          .query(query, { types: read.includes('*') ? undefined : read, limits: shortLimits })
+          .finally(
+            () =>
+              (this.#queryMs =
+                this.#queryMs === undefined ? 0 : this.#queryMs + performance.now() - startedMs),
+          )
       },
       update: (input: unknown) => {
         const operations = parseOperations(input)

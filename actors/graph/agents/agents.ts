@@ -1,12 +1,13 @@
 // Installs agents on this device and manages their grants.
 import { readFile } from 'node:fs/promises'
-import { Fault } from 'troupe'
+import { Fault, Mutex } from 'troupe'
+import { GraphThread } from '../threads/graph-thread.ts'
 import { AgentHost } from './agent-host.ts'
-import { AgentRunner, loadAgent } from './agent-runner.ts'
+import { AgentRunner } from './agent-runner.ts'
 import { check, nextScheduledMs, noPermissions, parseGrant, parseManifest } from './manifest.ts'
 import type { Node } from 'troupe'
 import type { Device } from '../device.ts'
-import type { AgentRecord } from './agent-runner.ts'
+import type { AgentRecord, AgentThread } from './agent-runner.ts'
 
 /** The most agents on one graph device. */
 const graphAgentsMax = 64
@@ -26,6 +27,7 @@ export class Agents {
   readonly #device: Device
   readonly #warn: (message: string) => void
   readonly #hosts = new Map<string, AgentHost>()
+  readonly #thread: AgentThread = { sandboxes: new GraphThread('agents'), turns: new Mutex() }
   readonly #timer: NodeJS.Timeout
 
   constructor(node: Node, device: Device, warn: (message: string) => void) {
@@ -55,8 +57,8 @@ export class Agents {
     const manifest = { ...declared, settings: check.object(given.settings ?? declared.settings, 'settings') }
     if (given.module === undefined) check.names(Object.entries(manifest.settings).flat(), 'settings')
     const grant = parseGrant(given.grant ?? manifest.permissions, manifest)
-    const sandbox = await loadAgent(this.#device, source.module)
-    if (!sandbox.has('on_change') && !sandbox.has('on_timer'))
+    const handlers = await this.#thread.sandboxes.call('load', [source.module])
+    if (!handlers.includes('on_change') && !handlers.includes('on_timer'))
       throw check.fault('it exports neither on_change nor on_timer')
     if (this.#hosts.size >= graphAgentsMax) throw check.fault(`a device has at most ${graphAgentsMax} agents`)
     if (this.#hosts.has(name))
@@ -106,16 +108,20 @@ export class Agents {
     this.#hosts.delete(name)
     this.#device.log.remove(`agent/${name}`)
     this.#device.log.remove(`agent-module/${name}`)
-    await stopped
+    await Promise.all([stopped, this.#thread.sandboxes.call('unload', [name])])
   }
 
   async stop(): Promise<void> {
     clearInterval(this.#timer)
     await Promise.all(this.#hosts.values().map((host) => host.stop()))
+    await this.#thread.sandboxes.close()
   }
 
   #start(record: AgentRecord): void {
-    this.#hosts.set(record.name, new AgentHost(this.#node, new AgentRunner(this.#device, record), this.#warn))
+    this.#hosts.set(
+      record.name,
+      new AgentHost(this.#node, new AgentRunner(this.#device, record, this.#thread), this.#warn),
+    )
   }
 
   #change(name: string, fields: Partial<AgentRecord>): AgentRecord {

@@ -15,9 +15,13 @@ export const fileCommands: readonly AppCommand[] = [
       encoding: param.option(
         param.text('of files that are not Unicode, such as windows-1250; default detected'),
       ),
+      edgesAsNodes: param.flag('keep rows that connect the same nodes, as a node for each row'),
     },
-    run: async ({ path, encoding }, context) => ({
-      ...(await deviceOf(context).import(path, context.caller.id, { encoding })),
+    run: async ({ path, ...options }, context) => ({
+      ...(await deviceOf(context).import(path, context.caller.id, {
+        ...options,
+        progress: context.progress,
+      })),
       hasPassphrase: serviceOf(context).keyring.hasPassphrase,
     }),
     render({ added, updated, unchanged, edges, problems, notes, hasPassphrase }) {

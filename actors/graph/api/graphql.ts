@@ -1,13 +1,13 @@
 // The GraphQL schema and its resolvers. A request stops when its fields, text or time exceed the budget.
 import { GraphQLError, buildSchema, defaultFieldResolver, execute, parse, validate } from 'graphql'
-import { Fault } from 'troupe'
-import { tooExpensive } from '../store/query-engine.ts'
+import { Fault, Mutex } from 'troupe'
+import { commandLimits, tooExpensive } from '../query/budget.ts'
 import { isRecord, messageOf } from '../validation.ts'
 import type { FormattedExecutionResult, GraphQLFieldResolver, GraphQLFormattedError } from 'graphql'
 import type { Edge, GraphNode } from '../model.ts'
 import type { Paging } from '../store/graph-index.ts'
-import type { Graph } from '../store/graph.ts'
-import type { Query } from '../store/query-compiler.ts'
+import type { Device } from '../device.ts'
+import type { Query } from '../query/query.ts'
 
 /** The highest cost of a GraphQL request: 1 per resolved field, per list item and per 1,000 characters. */
 const graphqlCostMax = 20_000
@@ -43,6 +43,7 @@ const schema = buildSchema(`
 
 interface Request {
   readonly query: string
+  readonly signal: AbortSignal
   readonly variables?: Record<string, unknown> | undefined
   readonly operationName?: string | undefined
 }
@@ -50,14 +51,16 @@ interface Request {
 type Update = (operations: unknown) => Promise<unknown>
 type Resolvers = Record<string, (source: never, args: never) => unknown>
 
-function resolversOf(graph: Graph, update: Update): Resolvers {
+function resolversOf({ graph, queries }: Device, update: Update, signal: AbortSignal): Resolvers {
+  const options = { signal, limits: { ...commandLimits, ms: graphqlMsMax } }
   return {
     'Query.version': () => graph.version,
     'Query.node': (_, { id, at }: { id: string; at?: number }) =>
       at === undefined ? graph.index.get(id) : graph.get(id, at),
-    'Query.nodes': (_, filter: Paging) => graph.list(filter).map(({ id }) => graph.get(id)),
+    'Query.nodes': async (_, filter: Paging) =>
+      (await queries.list(filter, options)).flatMap(({ id }) => graph.index.get(id) ?? []),
     'Query.search': (_, { words, ...page }: Paging & { words: string }) => graph.search(words, page),
-    'Query.match': (_, { query }: { query: Query }) => graph.query(query),
+    'Query.match': (_, { query }: { query: Query }) => queries.query(query, options),
     'Mutation.update': (_, { operations }: { operations: unknown }) =>
       update(JSON.parse(JSON.stringify(operations))),
     'Node.edges': ({ id }: GraphNode, filter: Paging) => graph.edges({ ...filter, from: id }),
@@ -72,7 +75,7 @@ function resolversOf(graph: Graph, update: Update): Resolvers {
 function metered(resolvers: Resolvers): GraphQLFieldResolver<unknown, unknown, Paging> {
   const deadlineMs = performance.now() + graphqlMsMax
   let cost = 0
-  return (source, args, context, info) => {
+  const resolveField: GraphQLFieldResolver<unknown, unknown, Paging> = (source, args, context, info) => {
     if (++cost > graphqlCostMax) throw tooExpensive(`${graphqlCostMax} cost units`)
     if (performance.now() > deadlineMs) throw tooExpensive(`${graphqlMsMax} ms`)
     const { limit = 0, offset = 0 } = args
@@ -83,15 +86,22 @@ function metered(resolvers: Resolvers): GraphQLFieldResolver<unknown, unknown, P
     const value: unknown = resolve
       ? resolve(source as never, given as never)
       : defaultFieldResolver(source, args, context, info)
-    if (Array.isArray(value)) cost += value.length
-    if (resolve === undefined || info.fieldName === 'match') cost += JSON.stringify(value).length / 1_000
-    return value
+    const charge = (result: unknown): unknown => {
+      if (Array.isArray(result)) cost += result.length
+      if (resolve === undefined || info.fieldName === 'match') cost += JSON.stringify(result).length / 1_000
+      return result
+    }
+    return value instanceof Promise ? value.then(charge) : charge(value)
   }
+  // The top fields take turns, so that each is checked against what the earlier ones have cost.
+  const turns = new Mutex()
+  return (...call) =>
+    call[3].path.prev ? resolveField(...call) : turns.run(() => Promise.try(resolveField, ...call))
 }
 
 export async function runGraphql(
-  graph: Graph,
-  { query, variables, operationName }: Request,
+  device: Device,
+  { query, variables, operationName, signal }: Request,
   update: Update,
 ): Promise<FormattedExecutionResult> {
   try {
@@ -99,7 +109,7 @@ export async function runGraphql(
     const document = parse(query, { maxLexicalTokens: graphqlTokensMax })
     const invalid = validate(schema, document)
     if (invalid.length > 0) return { errors: invalid.map(formatError) }
-    const fieldResolver = metered(resolversOf(graph, update))
+    const fieldResolver = metered(resolversOf(device, update, signal))
     const { data = null, errors } = await execute({
       schema,
       document,

@@ -6,7 +6,7 @@ import { folderEntries, linkTargets, mentionsOf } from './navigation.ts'
 import { neighbourhood, noteView } from './note-view.ts'
 import { versionAt } from './version-at.ts'
 import type { AppCommand } from 'troupe'
-import type { Query } from '../store/query-compiler.ts'
+import type { Query } from '../query/query.ts'
 
 const ofType = param.option(param.text('only this type'))
 const atVersion = param.option({
@@ -38,7 +38,7 @@ export const readCommands: readonly AppCommand[] = [
     ...reader,
     http: { method: 'GET', path: '/nodes' },
     parameters: { type: ofType, tag: param.option(param.text('only nodes with this tag')), ...paging },
-    run: (filter, context) => deviceOf(context).graph.list(filter),
+    run: (filter, context) => deviceOf(context).queries.list(filter, { signal: context.signal }),
   }),
   defineCommand({
     name: 'graph deleted',
@@ -104,7 +104,7 @@ export const readCommands: readonly AppCommand[] = [
     ...reader,
     http: { method: 'GET', path: '/edges' },
     parameters: { from: param.option(nodeId), to: param.option(nodeId), type: ofType, ...paging },
-    run: (filter, context) => deviceOf(context).graph.edges(filter),
+    run: (filter, context) => deviceOf(context).queries.edges(filter, { signal: context.signal }),
   }),
   defineCommand({
     name: 'graph neighbours',
@@ -146,7 +146,7 @@ export const readCommands: readonly AppCommand[] = [
     parameters: {
       query: param.json<Query>('match, and optionally where, select, order, distinct, limit and offset'),
     },
-    run: ({ query }, context) => deviceOf(context).graph.query(query),
+    run: ({ query }, context) => deviceOf(context).queries.query(query, { signal: context.signal }),
     render: ({ rows, next }) =>
       [
         ...rows.map((row) => JSON.stringify(row)),
@@ -166,8 +166,8 @@ export const readCommands: readonly AppCommand[] = [
     },
     async run(request, context) {
       const { runGraphql } = await import('./graphql.ts')
-      const { app, caller } = context
-      return runGraphql(deviceOf(context).graph, request, (operations) =>
+      const { app, caller, signal } = context
+      return runGraphql(deviceOf(context), { ...request, signal }, (operations) =>
         app.call('graph update', { operations }, { caller }),
       )
     },

@@ -1,64 +1,49 @@
 // Imports a folder or a file. A bad file or row is reported and the rest continues.
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
-import { basename, dirname, extname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Fault } from 'troupe'
 import { measureFile } from '../attachments/attachments.ts'
-import { conflictsOf } from '../store/conflicts.ts'
-import { isStorageError } from '../store/database.ts'
 import { graphFileBytesMax } from '../store/graph.ts'
-import { modifiedField, setField } from '../store/node-state.ts'
+import { openStage } from '../tables/open-stage.ts'
+import { isTable, placeOf } from '../tables/table-stage.ts'
 import { messageOf } from '../validation.ts'
-import { readCsv } from './csv.ts'
-import { readJson, readJsonLines } from './json.ts'
+import { ImportWriter, edgeName } from './import-writer.ts'
 import { isLogseqFolder, listFiles } from './listing.ts'
 import { readMarkdown } from './markdown.ts'
 import { readAttachment } from './read-file.ts'
-import { operationsOf, withoutFence } from './record.ts'
+import { operationsOf } from './record.ts'
 import { Reimport } from './reimport.ts'
 import { idOf, isMarkdown, markdownSource, storableBytes, suffixedId } from './source-file.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
 import type { PutOperation } from '../model.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Graph } from '../store/graph.ts'
-import type { Transaction } from '../store/transaction.ts'
+import type { Stage } from '../tables/open-stage.ts'
+import type { StagedEdge } from '../tables/table-stage.ts'
+import type { ImportReport } from './import-writer.ts'
 import type { Imported } from './record.ts'
 import type { Source } from './source-file.ts'
 
-const batchOperations = 250
-const batchLength = 1_000_000
-const tableReaders: Record<string, (text: string, note: (message: string) => void) => unknown[]> = {
-  '.csv': readCsv,
-  '.tsv': readCsv,
-  '.json': readJson,
-  '.jsonl': readJsonLines,
-  '.ndjson': readJsonLines,
-}
+/** The type of the nodes that a plain list of edges creates. */
+const vertexType = 'vertex'
 
-export interface ImportReport {
-  added: number
-  updated: number
-  unchanged: number
-  /** New or changed edges, without those that links in the text imply. */
-  edges: number
-  readonly problems: { file: string; problem: string }[]
-  /** Warnings: how ambiguous input was read, and conflicts, moves and deletions. */
-  readonly notes: { file: string; note: string }[]
-}
-
-interface Item {
-  readonly file: string
-  readonly operation: Imported
-  readonly source?: Source
+export interface ImportOptions {
+  /** The code page of the files that are not Unicode. By default it is guessed. */
+  readonly encoding?: string | undefined
+  /** Makes each row of edges a node between its ends, so that rows with the same ends and type are all kept. */
+  readonly edgesAsNodes?: boolean | undefined
+  /** Receives the numbers of files and rows. The total may grow. */
+  readonly progress?: (done: number, all: number) => void
 }
 
 export async function importPath(
   graph: Graph,
   log: FeedLog,
   path: string,
-  author?: string,
-  encoding?: string,
+  author: string | undefined,
+  options: ImportOptions,
 ): Promise<ImportReport> {
   const info = await stat(path).catch((error: unknown) => {
     throw new Fault('import-invalid', `Cannot import ${path}: ${messageOf(error)}`, {
@@ -66,39 +51,36 @@ export async function importPath(
     })
   })
   const [folder, only] = info.isDirectory() ? [path] : [dirname(path), basename(path)]
-  return new Importer(graph, log, await realpath(folder), author, encoding).run(only)
+  return new Importer(graph, log, await realpath(folder), author, options).run(only)
 }
 
 class Importer {
   readonly #graph: Graph
   readonly #reimport: Reimport
   readonly #author: string | undefined
-  readonly #encoding: string | undefined
-  readonly #report: ImportReport = { added: 0, updated: 0, unchanged: 0, edges: 0, problems: [], notes: [] }
+  readonly #options: ImportOptions
+  readonly #writer: ImportWriter
+  readonly #report: ImportReport
   readonly #seen = new Set<string>()
-  readonly #deleted = new Set<string>()
-  readonly #edges: Item[] = []
-  #batch: Item[] = []
-  #length = 0
+  /** The edges of notes and of nodes' rows, until they are staged. */
+  readonly #edges: StagedEdge[] = []
+  readonly #progress = { done: 0, all: 0 }
   readonly #root: string
   readonly #isLogseq: boolean
-  /** In a vault, tables are attachments. */
-  #isVault = false
+  /** Whether a table has nodes, or could not be read. */
+  #mayHaveNodes = false
+  #tables = new Set<string>()
   /** Beside notes, a table is kept as a file, and also gives its rows if it is a table of nodes or edges. */
   #noteIds = new Set<string>()
 
-  constructor(
-    graph: Graph,
-    log: FeedLog,
-    root: string,
-    author: string | undefined,
-    encoding: string | undefined,
-  ) {
+  constructor(graph: Graph, log: FeedLog, root: string, author: string | undefined, options: ImportOptions) {
     this.#graph = graph
     this.#reimport = new Reimport(graph, log, root)
     this.#root = root
     this.#author = author
-    this.#encoding = encoding
+    this.#options = options
+    this.#writer = new ImportWriter(graph, this.#reimport, root, author)
+    this.#report = this.#writer.report
     this.#isLogseq = isLogseqFolder(root)
   }
 
@@ -108,18 +90,30 @@ class Importer {
       only === undefined ? await listFiles(this.#root) : { files: [only], problems: [] }
     this.#report.problems.push(...problems)
     if (only === undefined) {
-      this.#isVault = this.#isLogseq || existsSync(join(this.#root, '.obsidian'))
       this.#noteIds = new Set(files.filter(isMarkdown).map(idOf))
       this.#reimport.findMissing(new Set(files.map(idOf)), new Set(files))
     }
-    for (const file of files) {
-      await this.#attempt(file, () => this.#readFile(file))
-      await nextTurn()
+    // In a vault, tables are attachments.
+    const isVault = only === undefined && (this.#isLogseq || existsSync(join(this.#root, '.obsidian')))
+    this.#tables = new Set(isVault ? [] : files.filter(isTable))
+    const sizes = [...this.#tables].map(
+      (file) => statSync(join(this.#root, file), { throwIfNoEntry: false })?.size ?? 0,
+    )
+    const stage = openStage(sizes.reduce((sum, size) => sum + size, 0))
+    try {
+      this.#advance(0, files.length)
+      for (const file of files) {
+        await this.#attempt(file, () => this.#readFile(file))
+        if (this.#tables.has(file)) await this.#readTable(stage, file)
+        this.#advance(1)
+        await nextTurn()
+      }
+      // Edges come last, because their ends may be in any file.
+      await this.#addEdges(stage)
+      this.#writer.finish()
+    } finally {
+      await stage.close()
     }
-    this.#noteParallelEdges()
-    // Edges come last, because their ends may be in any file.
-    for (const edge of this.#edges) await this.#enqueue(edge)
-    this.#flush()
     for (const { id, file } of this.#reimport.moves.missing)
       if (this.#graph.index.typeOf(id) !== undefined)
         this.#report.notes.push({
@@ -129,19 +123,78 @@ class Importer {
     return this.#report
   }
 
-  /** Two nodes have at most one edge of each type and direction. */
-  #noteParallelEdges(): void {
-    const byEnds = Map.groupBy(this.#edges, ({ operation: edge }) =>
-      edge.op === 'put' ? edge.id : `"${edge.type}" from "${edge.from}" to "${edge.to}"`,
-    )
-    const repeated = [...byEnds].filter(([, rows]) => rows.length > 1)
-    const [ends, [first, ...others] = []] = repeated[0] ?? []
-    if (first === undefined) return
-    const count = repeated.reduce((sum, [, rows]) => sum + rows.length - 1, 0)
-    this.#report.notes.push({
-      file: others[0]?.file ?? first.file,
-      note: `rows that repeat an earlier edge replace its values (${count} in all, such as ${ends}); to keep them all, import each as a node with an edge to both ends`,
+  async #readTable(stage: Stage, file: string): Promise<void> {
+    const { encoding, edgesAsNodes = false } = this.#options
+    const problems = this.#report.problems.length
+    await this.#attempt(file, async () => {
+      const table = {
+        path: this.#readablePath(file),
+        file,
+        encoding,
+        edgesAsNodes,
+        isBesideNotes: this.#noteIds.size > 0,
+      }
+      const { rows, nodes, notes } = await stage.call('read', [table])
+      this.#mayHaveNodes ||= nodes > 0
+      for (const note of notes) this.#report.notes.push({ file, note })
+      this.#advance(0, rows)
     })
+    this.#mayHaveNodes ||= this.#report.problems.length > problems
+    let rows = await stage.call('rows', [file, 0])
+    while (rows.length > 0) {
+      for (const { record, content } of rows) {
+        if (typeof content === 'string') this.#writer.reportProblem(placeOf(file, record), content)
+        else await this.#addNode(placeOf(file, record), content)
+      }
+      this.#advance(rows.length)
+      await stage.call('addEdges', [this.#edges.splice(0)])
+      rows = await stage.call('rows', [file, rows.at(-1)?.record ?? 0])
+    }
+  }
+
+  async #addEdges(stage: Stage): Promise<void> {
+    await stage.call('addEdges', [this.#edges.splice(0)])
+    const { edges, repeats, example } = await stage.call('sortEdges', [])
+    if (example !== undefined)
+      this.#report.notes.push({
+        file: example.file,
+        note: `rows that repeat an earlier edge replace its values (${repeats} in all, such as ${edgeName(example.operation)}); to keep them all, import with --edges-as-nodes`,
+      })
+    this.#progress.all = this.#progress.done + edges
+    if (!this.#mayHaveNodes && this.#noteIds.size === 0) await this.#addVertices(stage)
+    for await (const batch of batchesOf((offset) => stage.call('edges', [offset]))) {
+      for (const edge of batch) await this.#writer.add(edge)
+      this.#advance(batch.length)
+    }
+  }
+
+  /** Creates the ends of a plain list of edges. If the list connects other nodes, an unknown end may be a typing error. */
+  async #addVertices(stage: Stage): Promise<void> {
+    const { index } = this.#graph
+    const missing: string[] = []
+    for await (const ends of batchesOf((offset) => stage.call('ends', [offset]))) {
+      const ids = ends.filter((id) => !this.#seen.has(id))
+      if (ids.some((id) => (index.typeOf(id) ?? vertexType) !== vertexType)) return
+      missing.push(...ids.filter((id) => index.documents.named(id) === undefined))
+    }
+    const file = [...this.#tables].join(', ')
+    if (missing.length > 0)
+      this.#report.notes.push({
+        file,
+        note: `there are only edges, so their ends became nodes of the type "${vertexType}"`,
+      })
+    this.#advance(0, missing.length)
+    for (const id of missing) {
+      const operation = { op: 'put', id, type: vertexType } as const
+      await this.#writer.add({ file, operation, source: { put: operation } })
+      this.#advance(1)
+    }
+  }
+
+  #advance(done: number, found: number = 0): void {
+    this.#progress.done += done
+    this.#progress.all += found
+    this.#options.progress?.(this.#progress.done, this.#progress.all)
   }
 
   async #readFile(file: string): Promise<void> {
@@ -150,32 +203,15 @@ class Importer {
     if (isMarkdown(file)) {
       const bytes = this.#bytes(file)
       const guesses: string[] = []
-      const text = decodeText(bytes, (guess) => guesses.push(guess), this.#encoding)
-      const stored = this.#encoding === undefined ? bytes : storableBytes(bytes, text)
+      const text = decodeText(bytes, (guess) => guesses.push(guess), this.#options.encoding)
+      const stored = this.#options.encoding === undefined ? bytes : storableBytes(bytes, text)
       const source = markdownSource(file, stored, this.#isLogseq)
       if (this.#skipIfUnchanged(id, source)) return
       for (const guess of guesses) note(guess)
       const row = readMarkdown(id, text, { isLogseq: this.#isLogseq, warn: note })
-      return this.#addRow(file, row, source)
+      return this.#addNode(file, operationsOf(row), source)
     }
-    const readTable = this.#isVault ? undefined : tableReaders[extname(file).toLowerCase()]
-    const hasNotes = this.#noteIds.size > 0
-    if (readTable === undefined || hasNotes) await this.#keepFile(id, file)
-    if (readTable === undefined) return
-    const text = decodeText(this.#bytes(file), note, this.#encoding)
-    let rows: unknown[]
-    try {
-      rows = readTable(withoutFence(text), note)
-      if (hasNotes) operationsOf(rows.find((row) => row !== undefined))
-    } catch (error) {
-      if (!hasNotes) throw error
-      return note(`no rows were read, and it is kept as a file: ${messageOf(error)}`)
-    }
-    for (const [index, row] of rows.entries()) {
-      if (row === undefined) continue
-      const place = `${file}, record ${index + 1}`
-      await this.#attempt(place, () => this.#addRow(place, row))
-    }
+    if (!this.#tables.has(file) || this.#noteIds.size > 0) await this.#keepFile(id, file)
   }
 
   async #keepFile(id: string, file: string): Promise<void> {
@@ -190,7 +226,7 @@ class Importer {
     )
     if (this.#skipIfUnchanged(id, source)) return
     this.#seen.add(id)
-    await this.#enqueue({ file, operation: { ...source.put, id }, source })
+    await this.#writer.add({ file, operation: { ...source.put, id }, source })
   }
 
   #skipIfUnchanged(id: string, source: Source): boolean {
@@ -207,15 +243,18 @@ class Importer {
   }
 
   #bytes(file: string): Buffer {
+    return readFileSync(this.#readablePath(file))
+  }
+
+  #readablePath(file: string): string {
     const path = this.#pathOf(file)
     if (statSync(path).size > graphFileBytesMax)
       throw new Error(`it is larger than ${graphFileBytesMax} bytes`)
-    return readFileSync(path)
+    return path
   }
 
-  async #addRow(file: string, row: unknown, origin: Source = {}): Promise<void> {
-    if (row instanceof Error) throw row
-    for (const operation of operationsOf(row)) {
+  async #addNode(file: string, operations: readonly Imported[], origin: Source = {}): Promise<void> {
+    for (const operation of operations) {
       if (operation.op !== 'put') {
         this.#edges.push({ file, operation })
         continue
@@ -226,11 +265,12 @@ class Importer {
           file,
           note: `the note "${operation.id}" is used instead of this row`,
         })
-      if (this.#seen.has(operation.id)) throw new Error(`the ID "${operation.id}" appears twice`)
+      if (this.#seen.has(operation.id))
+        return this.#writer.reportProblem(file, `the ID "${operation.id}" appears twice`)
       this.#seen.add(operation.id)
       await this.#attempt(file, () => this.#readAttachments(operation))
       const source = origin.file === undefined ? { put: operation } : origin
-      await this.#enqueue({ file, operation, source })
+      await this.#writer.add({ file, operation, source })
     }
   }
 
@@ -244,73 +284,12 @@ class Importer {
     }
   }
 
-  async #enqueue(item: Item): Promise<void> {
-    this.#length += JSON.stringify(item).length
-    if (this.#batch.push(item) < batchOperations && this.#length < batchLength) return
-    this.#flush()
-    await nextTurn()
-  }
-
-  #flush(): void {
-    const batch = this.#batch
-    this.#batch = []
-    this.#length = 0
-    this.#graph.transact((transaction) => {
-      for (const item of batch) {
-        try {
-          this.#apply(transaction, item)
-        } catch (error) {
-          this.#reportProblem(item.file, error)
-        }
-      }
-    }, this.#author)
-  }
-
-  #apply(transaction: Transaction, { file, operation, source = {} }: Item): void {
-    if (operation.op !== 'put') {
-      if (this.#deleted.has(operation.from) || this.#deleted.has(operation.to)) return
-      const { fields } = transaction.state(operation.from)
-      const key = `edge:${operation.type}\t${operation.to}`
-      const before = fields.get(key)
-      transaction.apply(operation)
-      if (fields.get(key) !== before) this.#report.edges++
-      return
-    }
-    const id = this.#reimport.idOf(source) ?? operation.id
-    const note = (text: string): void => void this.#report.notes.push({ file, note: text })
-    let state = transaction.state(id)
-    const moved =
-      state.exists || this.#reimport.isKnown(state) ? undefined : this.#reimport.moves.take(source)
-    if (moved !== undefined) {
-      state = transaction.document(
-        transaction.moveDocument(transaction.documentOf(moved.id), id, source.file),
-      )
-      note(`the file was moved from ${moved.file}`)
-    }
-    const outcome = state.exists ? 'updated' : 'added'
-    const wasDeleted = !state.exists && this.#reimport.isKnown(state)
-    this.#reimport.merge(id, state, source)
-    if (source.file !== undefined)
-      setField(
-        state,
-        modifiedField,
-        statSync(join(this.#root, source.file), { throwIfNoEntry: false })?.mtime.getTime(),
-      )
-    if (!state.exists) this.#deleted.add(id)
-    if (!state.exists) note(`the node "${id}" stays deleted, because its source has not changed`)
-    else if (wasDeleted) note(`the deleted node "${id}" is restored, because its source has changed`)
-    if (state.exists && conflictsOf(state).length > 0)
-      note(`the node "${id}" has a conflict; see "graph conflicts"`)
-    this.#report[transaction.hasChanged(id) ? outcome : 'unchanged']++
-  }
-
   async #attempt(file: string, work: () => Promise<void>): Promise<void> {
-    await work().catch((error: unknown) => this.#reportProblem(file, error))
+    await work().catch((error: unknown) => this.#writer.reportProblem(file, error))
   }
+}
 
-  #reportProblem(file: string, error: unknown): void {
-    if (isStorageError(error)) throw error
-    const hint = Fault.is(error) && error.code === 'file-invalid' ? `. ${error.hint}` : ''
-    this.#report.problems.push({ file, problem: messageOf(error) + hint })
-  }
+async function* batchesOf<T>(read: (offset: number) => Promise<T[]>): AsyncGenerator<T[]> {
+  let offset = 0
+  for (let batch = await read(0); batch.length > 0; batch = await read((offset += batch.length))) yield batch
 }

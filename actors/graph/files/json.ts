@@ -10,7 +10,7 @@ export function readJson(text: string): unknown[] {
     return rowsOf(parseLeniently(text))
   } catch (error) {
     // JSON Lines are often saved as .json.
-    const rows = readLines(text)
+    const rows = [...readLines(text)]
     if (rows.some(isRecord) && !rows.some((row) => row instanceof Error)) return rows
     throw error
   }
@@ -25,19 +25,22 @@ function rowsOf(value: unknown): unknown[] {
 }
 
 /** Returns a row per line: an error if it cannot be read, and undefined if it is blank or a comment. */
-export function readJsonLines(text: string): unknown[] {
+export function readJsonLines(text: string): Iterable<unknown> {
   return /^\s*(\[|\{\s*[\r\n])/.test(text) ? readJson(text) : readLines(text)
 }
 
-function readLines(text: string): unknown[] {
-  return text.split(/\r\n?|\n/).map((line) => {
-    if (/^\s*($|\/\/|#)/.test(line)) return undefined
-    try {
-      return parseLeniently(line)
-    } catch (error) {
-      return new Error(messageOf(error))
-    }
-  })
+function readLines(text: string): Iterable<unknown> {
+  return text
+    .split(/\r\n?|\n/)
+    .values()
+    .map((line) => {
+      if (/^\s*($|\/\/|#)/.test(line)) return undefined
+      try {
+        return parseLeniently(line)
+      } catch (error) {
+        return new Error(messageOf(error))
+      }
+    })
 }
 
 function parseLeniently(text: string): unknown {

@@ -21,7 +21,7 @@ import type { Graph } from '../store/graph.ts'
 import type { NodeState } from '../store/node-state.ts'
 
 export function isContested({ index }: Graph, id: string): boolean {
-  return index.database.get('SELECT 1 FROM nodes JOIN conflicts ON node = key WHERE id = ?', id) !== undefined
+  return index.hasConflicts(id)
 }
 
 export function addSideFiles(graph: Graph, { name, id, key }: DocumentRow): void {

@@ -5,12 +5,11 @@ import type { SQLInputValue, StatementSync } from 'node:sqlite'
 
 const cachedStatements = 256
 
-/** Locks the file until it is closed. `image` is the initial content of an in-memory database. */
+/** `image` is the initial content of an in-memory database. */
 export function connect(path: string, image?: Uint8Array): DatabaseSync {
   const connection = new DatabaseSync(path, { allowExtension: true })
   try {
     if (image !== undefined) connection.deserialize(image)
-    connection.exec('PRAGMA locking_mode = EXCLUSIVE')
     return connection
   } catch (error) {
     connection.close()
@@ -22,11 +21,15 @@ export class Database {
   readonly connection: DatabaseSync
   readonly #statements = new Map<string, StatementSync>()
 
-  /** Takes over the connection. `migrations[n]` changes the format from n to n + 1. */
-  constructor(connection: DatabaseSync, migrations: readonly string[]) {
+  /** Takes over the connection. `migrations[n]` changes the format from n to n + 1. Temporary files are not encrypted. */
+  constructor(
+    connection: DatabaseSync,
+    migrations: readonly string[],
+    tempStore: 'MEMORY' | 'FILE' = 'MEMORY',
+  ) {
     this.connection = connection
     try {
-      this.connection.exec('PRAGMA temp_store = MEMORY')
+      this.connection.exec(`PRAGMA temp_store = ${tempStore}`)
       const format = this.value<number>('PRAGMA user_version') ?? 0
       if (format > migrations.length) {
         throw new Fault(

@@ -3,12 +3,15 @@
 import { hash } from 'node:crypto'
 import { conflictName, fileHash, place, withoutConflictMark } from '../files/node-file.ts'
 import { NodeDocument } from './node-document.ts'
+import { OpenDocuments } from './open-documents.ts'
 import type { Attachment, Revision } from '../model.ts'
 import type { Database } from './database.ts'
 import type { NodeUpdate, Paging } from './graph-index.ts'
 import type { NodeState } from './node-state.ts'
 
 const deltasPerSnapshot = 32
+/** A hub gets fewer snapshots, so that their cost for each delta stays the same. */
+const snapshotOperationsPerDelta = 64
 const latest = Number.MAX_SAFE_INTEGER
 
 export interface DocumentRow {
@@ -31,6 +34,8 @@ export interface ImportRow extends DocumentRow {
 export class DocumentIndex {
   /** Grows whenever an attachment may have come into use. */
   useChanges: number = 0
+  /** @internal */
+  readonly open: OpenDocuments = new OpenDocuments((name) => new NodeDocument(this.updates(name), name))
   readonly #database: Database
 
   constructor(database: Database) {
@@ -144,7 +149,7 @@ export class DocumentIndex {
     const wanted = new Set<string>()
     const vacate = ({ id }: DocumentRow): void => {
       if (!nodes.has(id)) nodes.set(id, undefined)
-      database.run('INSERT OR IGNORE INTO holders VALUES (?, ?, NULL)', id, version)
+      if (!nodes.get(id)) database.run('INSERT OR REPLACE INTO holders VALUES (?, ?, NULL)', id, version)
     }
     for (const update of updates) {
       const before = this.get(update.id)
@@ -165,6 +170,15 @@ export class DocumentIndex {
       nodes.set(id, state ?? this.state(row.name))
     }
     return nodes
+  }
+
+  /** Stores a delta that changes only edges, and that went through `open.change`. @internal */
+  storeEdges(version: number, row: DocumentRow, delta: Uint8Array): void {
+    const database = this.#database
+    database.run('INSERT OR IGNORE INTO deltas VALUES (?, ?, ?)', row.key, version, delta)
+    database.run('UPDATE documents SET version = ? WHERE key = ?', version, row.key)
+    database.run('INSERT OR REPLACE INTO holders VALUES (?, ?, ?)', row.id, version, row.key)
+    this.#snapshotIfDue(row, version, this.open.confirm(row.name, version))
   }
 
   #store(
@@ -205,10 +219,15 @@ export class DocumentIndex {
     return state
   }
 
-  #snapshotIfDue({ key, name }: DocumentRow, version: number): void {
-    const updates = this.updates(name)
-    if (updates.length < deltasPerSnapshot) return
-    using document = new NodeDocument(updates)
+  #snapshotIfDue({ key, name }: DocumentRow, version: number, open?: NodeDocument): void {
+    const deltas = this.#database.value<number>(
+      `SELECT count(*) FROM deltas WHERE document = ?1
+       AND version > coalesce((SELECT version FROM snapshots WHERE document = ?1), 0)`,
+      key,
+    )
+    if ((deltas ?? 0) < Math.max(deltasPerSnapshot, (open?.size ?? 0) / snapshotOperationsPerDelta)) return
+    using loaded = new DisposableStack()
+    const document = open ?? loaded.use(new NodeDocument(this.updates(name)))
     // A snapshot omits updates that still wait for their predecessors.
     if (document.isComplete)
       this.#database.run(

@@ -63,7 +63,10 @@ export class FeedLog extends EventEmitter<{ appended: []; changed: [] }> {
     super()
     this.#master = master
     this.#recordKey = deriveKey(master, 'records')
-    this.#database = new Database(connect(path), migrations)
+    const connection = connect(path)
+    // This lock keeps a second process out of the whole folder.
+    connection.exec('PRAGMA locking_mode = EXCLUSIVE')
+    this.#database = new Database(connection, migrations)
     this.#database.connection.exec('PRAGMA synchronous = FULL; PRAGMA secure_delete = ON')
     this.#writer = this.readLocal('writer') ?? { slot: 0, suffix: '' }
     this.#keys = new DeviceKeys(master, this.#writer.slot)

@@ -2,14 +2,16 @@
 import { findTags, fold } from '../markup.ts'
 import { conflictsOf } from './conflicts.ts'
 import { DocumentIndex } from './document-index.ts'
+import { listEdges } from './edge-list.ts'
 import { LinkIndex } from './link-index.ts'
-import { contentOf, edgesOf } from './node-state.ts'
+import { NodeCounts } from './node-counts.ts'
+import { contentOf, edgeEndsOf, isEdgeField } from './node-state.ts'
 import type { Manifest } from '../attachments/manifest.ts'
 import type { SearchIndex } from 'troupe/search'
 import type { Change, Conflict, Edge, GraphNode, NodeContent, Revision } from '../model.ts'
 import type { DocumentRow } from './document-index.ts'
 import type { Database } from './database.ts'
-import type { NodeState } from './node-state.ts'
+import type { EdgeChanges, NodeState } from './node-state.ts'
 
 export interface NodeUpdate {
   /** The name of the document. */
@@ -17,6 +19,8 @@ export interface NodeUpdate {
   readonly delta: Uint8Array
   /** The state after the delta, if it is already known. */
   readonly state?: NodeState
+  /** Instead of the state, if the delta changes nothing but these edges. @internal */
+  readonly edges?: EdgeChanges
 }
 
 export interface Paging {
@@ -37,6 +41,9 @@ export interface NodeConflicts {
   readonly conflicts: readonly Conflict[]
 }
 
+/** A received change of a node with more edges is examined first, because it may change only a few of them. */
+const hubEdges = 64
+
 type WithJson<T, K extends keyof T> = Omit<T, K> & Record<K, string>
 
 export class GraphIndex {
@@ -46,6 +53,7 @@ export class GraphIndex {
   readonly prefixes: SearchIndex
   readonly links: LinkIndex
   readonly documents: DocumentIndex
+  readonly #counts: NodeCounts
 
   constructor(database: Database, search: SearchIndex, prefixes: SearchIndex) {
     this.database = database
@@ -53,6 +61,7 @@ export class GraphIndex {
     this.prefixes = prefixes
     this.links = new LinkIndex(database)
     this.documents = new DocumentIndex(database)
+    this.#counts = new NodeCounts(database)
   }
 
   get version(): number {
@@ -60,7 +69,7 @@ export class GraphIndex {
   }
 
   get size(): number {
-    return this.database.value('SELECT count(*) FROM nodes WHERE type IS NOT NULL') ?? 0
+    return this.#counts.ofNodes()
   }
 
   typeOf(id: string): string | undefined {
@@ -124,25 +133,22 @@ export class GraphIndex {
       yield this.get(id) as GraphNode
   }
 
-  edges({ from, to, type, limit = 100, offset = 0 }: EdgeFilter): Edge[] {
-    const filters = Object.entries({ 'a.id': from, 'b.id': to, 'e.type': type }).filter(
-      ([, value]) => value !== undefined,
+  edges(filter: EdgeFilter): Edge[] {
+    return listEdges(this.database, filter)
+  }
+
+  /** The JSON of an edge's properties, also if its target is deleted. @internal */
+  edgeJson(from: string, type: string, to: string): string | undefined {
+    const sql = `SELECT properties FROM edges WHERE source = (SELECT key FROM nodes WHERE id = ?) AND type = ?
+      AND target = (SELECT key FROM nodes WHERE id = ?)`
+    return this.database.value(sql, from, type, to)
+  }
+
+  /** @internal */
+  hasConflicts(id: string): boolean {
+    return (
+      this.database.get('SELECT 1 FROM nodes JOIN conflicts ON node = key WHERE id = ?', id) !== undefined
     )
-    const [join, metered] = (from ?? to) === undefined ? ['CROSS JOIN', 'step(source) AND'] : ['JOIN', '']
-    const rows = this.database.all<WithJson<Edge, 'properties'>>(
-      `SELECT a.id AS "from", e.type, b.id AS "to", e.properties FROM edges e ${join} nodes a ON a.key = source
-       ${join} nodes b ON b.key = target WHERE ${metered} +b.type IS NOT NULL ${filters.map(([column]) => `AND ${column} = ?`).join(' ')}
-       LIMIT ? OFFSET ?`,
-      ...filters.map(([, value]) => value ?? ''),
-      limit,
-      offset,
-    )
-    return rows.map((row) => ({
-      from: row.from,
-      type: row.type,
-      to: row.to,
-      properties: JSON.parse(row.properties) as GraphNode['properties'],
-    }))
   }
 
   conflicts(id: string | undefined, { limit = 100, offset = 0 }: Paging): NodeConflicts[] {
@@ -209,7 +215,8 @@ export class GraphIndex {
         )
         this.documents.useChanges++
       }
-      const nodes = [...this.documents.apply(version, updates)].flatMap(
+      const others = updates.filter((update) => !this.#applyToEdges(version, update))
+      const nodes = [...this.documents.apply(version, others)].flatMap(
         ([id, state]) => this.#setNode(version, id, state) ?? [],
       )
       this.links.flush()
@@ -224,13 +231,58 @@ export class GraphIndex {
     })
   }
 
+  /** Applies an update that changes only edges, without reading the rest of its node. Returns false for any other. */
+  #applyToEdges(version: number, { id: name, delta, state, edges: known }: NodeUpdate): boolean {
+    const row = state === undefined ? this.documents.get(name) : undefined
+    if (row?.live !== 1) return false
+    const key = this.#key(row.id)
+    const isHub = (): boolean =>
+      this.database.get(`SELECT 1 FROM edges WHERE source = ? LIMIT 1 OFFSET ${hubEdges}`, key) !== undefined
+    const edges =
+      known ??
+      (isHub() ? this.documents.open.change(row, (document) => document.importEdges(delta)) : undefined)
+    if (edges === undefined) return false
+    this.documents.storeEdges(version, row, delta)
+    this.database.run('UPDATE nodes SET version = ? WHERE key = ?', version, key)
+    this.#setEdges(key, edges)
+    return true
+  }
+
+  #setEdges(source: number, edges: EdgeChanges): void {
+    for (const [field, properties] of edges) {
+      const [type, to] = edgeEndsOf(field)
+      const edge = [source, type, this.#key(to)]
+      if (properties === undefined)
+        this.database.run('DELETE FROM edges WHERE source = ? AND type = ? AND target = ?', ...edge)
+      else this.database.run('INSERT OR REPLACE INTO edges VALUES (?, ?, ?, ?)', ...edge, properties)
+    }
+  }
+
+  /** The difference between the indexed edges and a state's. It removes the wikilinks, which are then derived again. */
+  #changedEdges(source: number | undefined, state: NodeState | undefined): EdgeChanges {
+    const fields = [...(state?.fields.keys() ?? [])].filter(isEdgeField).toSorted()
+    const changes = new Map(fields.map((field) => [field, state?.fields.get(field)]))
+    if (source === undefined) return changes
+    const sql = `SELECT 'edge:' || e.type || char(9) || id AS field, e.properties
+      FROM edges e CROSS JOIN nodes ON key = target WHERE source = ?`
+    for (const { field, properties } of this.database.all<{ field: string; properties: string }>(
+      sql,
+      source,
+    )) {
+      if (changes.get(field) === properties) changes.delete(field)
+      else if (!changes.has(field)) changes.set(field, undefined)
+    }
+    return changes
+  }
+
   #setNode(version: number, id: string, state: NodeState | undefined): NodeContent | undefined {
     const { database } = this
     const before = this.get(id)
     const key = this.#key(id)
     const node = state && contentOf(id, state)
+    this.#setEdges(key, this.#changedEdges(before && key, state))
     if (before !== undefined) {
-      database.run('DELETE FROM edges WHERE source = ?', key)
+      this.#counts.add(before, -1)
       database.run('DELETE FROM terms WHERE node = ?', key)
       database.run('DELETE FROM conflicts WHERE node = ?', key)
     }
@@ -250,14 +302,7 @@ export class GraphIndex {
       ...[node.tags, node.properties, node.attachments].map((value) => JSON.stringify(value)),
       key,
     )
-    for (const { type, to, properties } of edgesOf(id, state))
-      database.run(
-        'INSERT OR IGNORE INTO edges VALUES (?, ?, ?, ?)',
-        key,
-        type,
-        this.#key(to),
-        JSON.stringify(properties),
-      )
+    this.#counts.add(node, 1)
     for (const [name, value] of termsOf(node))
       database.run('INSERT OR IGNORE INTO terms VALUES (?, ?, ?)', name, value, key)
     const conflicts = conflictsOf(state)

@@ -16,7 +16,6 @@ import { randomWriter } from './node-document.ts'
 import { contentOf, differences, replaceContent } from './node-state.ts'
 import { searchNotes } from './note-search.ts'
 import { parseOperations } from './operations.ts'
-import { QueryEngine } from './query-engine.ts'
 import { Transaction } from './transaction.ts'
 import type { SearchHit, SearchOptions } from 'troupe/search'
 import type { Announcement } from '../attachments/arrival-gate.ts'
@@ -27,8 +26,8 @@ import type { Roster } from '../keys/roster.ts'
 import type { Attachment, Difference, Edge, GraphNode, Operation, Revision } from '../model.ts'
 import type { Entry, FeedLog } from './feed-log.ts'
 import type { EdgeFilter, GraphIndex, NodeConflicts, NodeUpdate, Paging } from './graph-index.ts'
-import type { Query } from './query-compiler.ts'
-import type { QueryResult } from './query-engine.ts'
+import type { QueryEngine } from '../query/engine.ts'
+import type { Query, QueryResult } from '../query/query.ts'
 
 /** The largest encoded graph update. */
 const graphUpdateBytesMax = 16_777_216
@@ -57,6 +56,7 @@ interface GraphParts {
   readonly chunks: ChunkStore
   readonly formatLevel: () => number
   readonly stamps: readonly string[]
+  readonly queries: QueryEngine
 }
 
 export class Graph extends EventEmitter<{ changed: [] }> {
@@ -76,7 +76,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     log: FeedLog,
     roster: Roster,
     index: GraphIndex,
-    { warn, chunks, formatLevel, stamps }: GraphParts,
+    { warn, chunks, formatLevel, stamps, queries }: GraphParts,
   ) {
     super()
     this.setMaxListeners(0)
@@ -85,7 +85,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     this.#roster = roster
     this.#warn = warn
     this.#stamps = stamps
-    this.#queries = new QueryEngine(index.database)
+    this.#queries = queries
     this.#formatLevel = formatLevel
     this.attachments = new Attachments(index, chunks, {
       holdsChunks: () => this.format === '2',
@@ -124,25 +124,15 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   }
 
   /** The most recently changed nodes first. */
-  list({
-    type,
-    tag,
-    limit,
-    offset,
-  }: Paging & { type?: string | undefined; tag?: string | undefined } = {}): Omit<
-    GraphNode,
-    'text' | 'properties' | 'attachments'
-  >[] {
-    const { rows } = this.query({ match: [{ node: 'n', type, tag }], order: ['-n.version'], limit, offset })
-    return rows.map((row) => {
-      const node = this.get(String(row['n']))
-      return { id: node.id, type: node.type, title: node.title, tags: node.tags, version: node.version }
-    })
+  list(
+    filter: Paging & { type?: string | undefined; tag?: string | undefined } = {},
+  ): Omit<GraphNode, 'text' | 'properties' | 'attachments'>[] {
+    return this.#queries.list(filter)
   }
 
   /** Without `from` or `to`, it scans the edges and may throw `query-too-expensive`. */
   edges(filter: EdgeFilter = {}): Edge[] {
-    return this.#queries.withinBudget(() => this.index.edges(filter))
+    return this.#queries.edges(filter)
   }
 
   /** `types` hides all other nodes. Throws `query-invalid` or `query-too-expensive`. */
@@ -358,7 +348,11 @@ export class Graph extends EventEmitter<{ changed: [] }> {
       edits?: NodeUpdate[]
       documents?: NodeUpdate[]
     }
-    return { ...stored, updates: stored.documents ?? stored.edits ?? stored.updates }
+    const updates = (stored.documents ?? stored.edits ?? stored.updates).map(({ id, delta }) => ({
+      id,
+      delta,
+    }))
+    return { ...stored, updates }
   }
 
   #nodeAt(id: string, at: number): GraphNode | undefined {

@@ -1,13 +1,14 @@
 // Opens the rebuildable index: a SQLite file, which is encrypted if there is a passphrase.
 // Without the optional package for that, the index is held in memory and saved as an encrypted image.
 import { existsSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { replaceFile } from 'troupe'
 import { encrypt, tryDecrypt } from '../keys/crypto.ts'
 import { messageOf } from '../validation.ts'
 import { Database, connect } from './database.ts'
 import { encryptionPackage, loadEncryption } from './encrypted-connection.ts'
+import { countsSchema } from './node-counts.ts'
 
 // A node that is deleted, or only known as the target of an edge, has no type.
 const schema = `
@@ -67,6 +68,8 @@ const migrations = [
   CREATE TABLE uses (document INTEGER, hash TEXT, PRIMARY KEY (document, hash)) WITHOUT ROWID;
   CREATE INDEX uses_by_hash ON uses (hash);
   CREATE TABLE manifests (hash TEXT, secret TEXT, size INTEGER, usedAtMs INTEGER, PRIMARY KEY (hash, secret)) WITHOUT ROWID`,
+  // Every edge has `source > 0`. SQLite uses that index only for statements that say so, and never to find a node's edges.
+  `CREATE INDEX nodes_by_title ON nodes (title); CREATE INDEX edges_by_type ON edges (type) WHERE source > 0; ${countsSchema}`,
 ]
 
 /** A graph with more versions gets a warning if its index is in memory. */
@@ -78,7 +81,7 @@ const canSerialize = 'serialize' in DatabaseSync.prototype
 /** Limits the work of closing a large index. */
 const mergedPages = 200
 
-const plainFiles = ['sqlite', 'sqlite-wal']
+const plainFiles = ['sqlite', 'sqlite-wal', 'sqlite-shm']
 const encryptedFiles = ['encrypted.sqlite', 'encrypted.sqlite-wal', 'encrypted.sqlite-shm']
 const imageFile = 'encrypted'
 
@@ -87,6 +90,23 @@ export function removeIndex(
   files: readonly string[] = [...plainFiles, ...encryptedFiles, imageFile],
 ): void {
   for (const extension of files) rmSync(join(folder, `index.${extension}`), { force: true })
+}
+
+/** What another thread needs to read the index. */
+export type IndexSource =
+  | { readonly kind: 'file'; readonly path: string; readonly key: Uint8Array | undefined }
+  | { readonly kind: 'image'; readonly bytes: Uint8Array }
+
+export function openReader(source: IndexSource): Database {
+  if (source.kind === 'image') return new Database(connect(':memory:', source.bytes), migrations)
+  const { path, key } = source
+  const database = new Database(
+    (key && loadEncryption()?.(path, key)) ?? connect(path),
+    migrations,
+    key ? 'MEMORY' : 'FILE',
+  )
+  database.connection.exec('PRAGMA query_only = ON; PRAGMA busy_timeout = 5000; PRAGMA cache_size = -32768')
+  return database
 }
 
 export class IndexFile {
@@ -101,7 +121,7 @@ export class IndexFile {
     logVersion: number,
     warn: (message: string) => void,
   ) {
-    this.#path = join(folder, 'index')
+    this.#path = resolve(folder, 'index')
     this.#key = key
     this.#connectEncrypted = key && loadEncryption()
     if (key !== undefined)
@@ -113,11 +133,21 @@ export class IndexFile {
       removeIndex(folder)
       this.database = this.#open(logVersion)
     }
-    this.database.connection.exec('PRAGMA synchronous = NORMAL; PRAGMA cache_size = -65536')
+    // A long query in another thread lets the write-ahead log grow, and the size limit shrinks it afterwards.
+    this.database.connection.exec(
+      'PRAGMA synchronous = NORMAL; PRAGMA cache_size = -65536; PRAGMA wal_autocheckpoint = 8192; PRAGMA journal_size_limit = 67108864',
+    )
     if (this.#isInMemory && logVersion > largeLogVersions)
       warn(
         `The graph index is held in memory. To keep it on disk, run "npm install ${encryptionPackage}@13".`,
       )
+  }
+
+  /** Threads cannot share an index in memory, so each gets a copy. Undefined if this Node.js cannot make one. */
+  source(): IndexSource | undefined {
+    if (!this.#isInMemory)
+      return { kind: 'file', path: `${this.#path}.${this.#key ? 'encrypted.' : ''}sqlite`, key: this.#key }
+    return canSerialize ? { kind: 'image', bytes: this.database.connection.serialize() } : undefined
   }
 
   close(): void {

@@ -11,10 +11,10 @@ import { editFile } from '../files/node-file.ts'
 import { wordsOf } from '../merge/edits.ts'
 import { mergeStates } from './conflicts.ts'
 import { mergeNodes } from './merge-nodes.ts'
-import { changedFields, copyState, emptyState, rivalsOf } from './node-state.ts'
+import { changedFields, copyState, emptyState, isEdgeField, rivalsOf } from './node-state.ts'
 import { decodeState, encodeFormat2, encodeState, firstIdOf, formField } from './stored-state.ts'
 import type { OpId } from 'loro-crdt'
-import type { NodeState } from './node-state.ts'
+import type { EdgeChanges, NodeState } from './node-state.ts'
 
 const diffTimeoutMs = 250
 /**
@@ -43,6 +43,11 @@ export class NodeDocument {
   /** Whether it has a write of format 3. A write of format 2 cannot follow that. */
   get isFormat3(): boolean {
     return this.#fields.get(formField) !== undefined
+  }
+
+  /** The number of operations in its history. */
+  get size(): number {
+    return this.#document.opCount()
   }
 
   read(): NodeState {
@@ -74,17 +79,38 @@ export class NodeDocument {
     }
     document.setPeerId(writer)
     if (!isNew && before.text !== state.text) this.#setText(state.text)
-    for (const key of changedFields(before, state)) {
-      const value = state.fields.get(key)
-      if (value === undefined) this.#fields.delete(key)
-      else this.#fields.set(key, value)
+    for (const key of changedFields(before, state)) this.#setField(key, state.fields.get(key))
+    return this.#commit(from, state.exists, format)
+  }
+
+  /** Changes only edges of an existing node. Returns undefined, without a change, if that needs a merge or a conversion. */
+  writeEdges(edges: EdgeChanges, writer: bigint): Uint8Array | undefined {
+    if (!this.#isSettled) return undefined
+    const from = this.#document.oplogVersion()
+    this.#document.setPeerId(writer)
+    for (const [field, properties] of edges) this.#setField(field, properties)
+    return this.#commit(from, true, '3')
+  }
+
+  /** Imports a delta into an existing node. Returns the changed edges, or undefined if anything else may have changed. */
+  importEdges(delta: Uint8Array): EdgeChanges | undefined {
+    if (!this.#isSettled) return undefined
+    const { success, pending } = this.#document.import(delta)
+    if (pending?.size || !this.#isSettled) return undefined
+    const operations = [...success]
+      .flatMap(([peer, { start, end }]) =>
+        this.#document.exportJsonInIdSpan({ peer, counter: start, length: end - start }),
+      )
+      .flatMap(({ ops }) => ops)
+    const edges = new Map<string, string | undefined>()
+    for (const { container, content } of operations) {
+      const key = 'key' in content ? content.key : ''
+      if (container === this.#fields.id && isEdgeField(key))
+        edges.set(key, this.#fields.get(key) as string | undefined)
+      else if (container !== this.#liveness.id || typeof this.#liveness.get(key) !== 'number')
+        return undefined
     }
-    if (state.exists) this.#liveness.set(writer.toString(36), document.opCount() + 1)
-    else for (const edit of this.#undeletedEdits()) this.#liveness.set(edit, true)
-    document.commit({ message: format })
-    const delta = document.export({ mode: 'update', from })
-    from.free()
-    return delta
+    return edges
   }
 
   snapshot(): Uint8Array {
@@ -93,6 +119,26 @@ export class NodeDocument {
 
   [Symbol.dispose](): void {
     for (const handle of [this.#text, this.#fields, this.#liveness, this.#document]) handle.free()
+  }
+
+  /** Whether the stored fields are the node's state. */
+  get #isSettled(): boolean {
+    return this.isComplete && this.isFormat3 && this.#document.oplogFrontiers().length === 1
+  }
+
+  #setField(key: string, value: string | undefined): void {
+    if (value === undefined) this.#fields.delete(key)
+    else this.#fields.set(key, value)
+  }
+
+  #commit(from: VersionVector, exists: boolean, format: DocumentFormat): Uint8Array {
+    const document = this.#document
+    if (exists) this.#liveness.set(document.peerId.toString(36), document.opCount() + 1)
+    else for (const edit of this.#undeletedEdits()) this.#liveness.set(edit, true)
+    document.commit({ message: format })
+    const delta = document.export({ mode: 'update', from })
+    from.free()
+    return delta
   }
 
   #stored(): NodeState {

@@ -1,5 +1,5 @@
 // A node as text plus a flat map of fields, each of which merges independently.
-import type { Attachment, Difference, Edge, NodeContent, Properties, PutOperation } from '../model.ts'
+import type { Attachment, Difference, NodeContent, PutOperation } from '../model.ts'
 
 /** A file of a vault. A note's text and properties are derived from its content. */
 export interface NodeFile {
@@ -91,11 +91,14 @@ export function contentOf(id: string, state: NodeState): NodeContent {
   }
 }
 
-export function edgesOf(from: string, state: NodeState): Edge[] {
-  return group<Properties>(state, 'edge:').map(([key, properties]) => {
-    const [type = '', to = ''] = key.split('\t')
-    return { from, type, to, properties }
-  })
+/** The JSON of each edge's properties by its field, or undefined for an edge that is removed. */
+export type EdgeChanges = ReadonlyMap<string, string | undefined>
+
+export const isEdgeField = (key: string): boolean => key.startsWith('edge:')
+
+export function edgeEndsOf(field: string): [type: string, to: string] {
+  const [type = '', to = ''] = field.slice('edge:'.length).split('\t')
+  return [type, to]
 }
 
 export function changedFields(before: NodeState, after: NodeState): string[] {

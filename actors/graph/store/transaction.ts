@@ -18,7 +18,8 @@ import {
 } from './node-state.ts'
 import { recordStamps } from './stamps.ts'
 import type { DocumentFormat } from './node-document.ts'
-import type { Operation, PutOperation } from '../model.ts'
+import type { DocumentRow } from './document-index.ts'
+import type { EdgeOperation, Operation, PutOperation } from '../model.ts'
 import type { GraphIndex, NodeUpdate } from './graph-index.ts'
 import type { NodeState } from './node-state.ts'
 
@@ -33,6 +34,10 @@ const timeOf = ({ fields }: NodeState): number => Number(fields.get(modifiedFiel
 export class Transaction {
   readonly #index: GraphIndex
   readonly #drafts = new Map<string, Draft>()
+  /** Changed edges of the documents that have no draft. A draft would read all of a node's edges. */
+  readonly #edges = new Map<string, { row: DocumentRow; changes: Map<string, string | undefined> }>()
+  /** The documents of both maps, in the order of their first use. */
+  readonly #touched = new Set<string>()
   /** The documents of the IDs that this transaction has looked up or assigned. Undefined for an ID that it has vacated. */
   readonly #named = new Map<string, string | undefined>()
   /** In format 2, a document's name is the ID of its node. */
@@ -87,10 +92,27 @@ export class Transaction {
       this.state(operation.id).exists = false
       return
     }
-    const { op, from, type, to, properties = {} } = operation
-    this.#require(from)
+    this.changeEdge(operation)
+  }
+
+  /** Returns the JSON of the properties that the edge had before, if it existed. @internal */
+  changeEdge({ op, from, type, to, properties = {} }: EdgeOperation): string | undefined {
+    const [name, field] = [this.documentOf(from), `edge:${type}\t${to}`]
+    if (!this.#edges.has(name)) this.#require(from)
     if (op === 'link') this.#require(to)
-    decideField(this.state(from), `edge:${type}\t${to}`, op === 'link' ? properties : null)
+    const changes = this.#edgeChanges(name)
+    if (changes === undefined) {
+      const state = this.document(name)
+      const before = state.fields.get(field)
+      decideField(state, field, op === 'link' ? properties : null)
+      return before
+    }
+    const stored = this.#index.edgeJson(from, type, to)
+    const before = changes.has(field) ? changes.get(field) : stored
+    const after = op === 'link' ? JSON.stringify(properties) : undefined
+    if (after === stored) changes.delete(field)
+    else changes.set(field, after)
+    return before
   }
 
   /** Gives a node a new ID, with its history and edges. */
@@ -140,8 +162,9 @@ export class Transaction {
   }
 
   finish(writer: bigint, atMs: number): NodeUpdate[] {
+    const edgeUpdates = this.#finishEdges(writer)
     const { format } = this
-    return [...this.#drafts].flatMap(([name, draft]) => {
+    const nodeUpdates = [...this.#drafts].flatMap(([name, draft]) => {
       const { document, before, state } = draft
       if (isChanged(draft)) deriveFields(editFile(state))
       const isRewritten = state.file !== undefined && fileHash(state) !== (before.file && fileHash(before))
@@ -155,10 +178,34 @@ export class Transaction {
       recordStamps(state, this.#stamps)
       return { id: name, state, delta: document.write(state, writer, format) }
     })
+    const updates = new Map([...nodeUpdates, ...edgeUpdates].map((update) => [update.id, update]))
+    return [...this.#touched].flatMap((name) => updates.get(name) ?? [])
   }
 
   [Symbol.dispose](): void {
     for (const { document } of this.#drafts.values()) document[Symbol.dispose]()
+  }
+
+  /** Undefined if the document needs a draft. */
+  #edgeChanges(name: string): Map<string, string | undefined> | undefined {
+    if (this.#isFormat2 || this.#drafts.has(name)) return undefined
+    if (!this.#edges.has(name)) {
+      const row = this.#index.documents.get(name)
+      if (row === undefined || this.#index.hasConflicts(row.id)) return undefined
+      this.#edges.set(name, { row, changes: new Map() })
+      this.#touched.add(name)
+    }
+    return this.#edges.get(name)?.changes
+  }
+
+  #finishEdges(writer: bigint): NodeUpdate[] {
+    return [...this.#edges].flatMap(([name, { row, changes: edges }]) => {
+      if (edges.size === 0) return []
+      const delta = this.#index.documents.open.change(row, (document) => document.writeEdges(edges, writer))
+      if (delta !== undefined) return { id: name, delta, edges }
+      this.#draft(name)
+      return []
+    })
   }
 
   #put(put: PutOperation): void {
@@ -201,8 +248,8 @@ export class Transaction {
   }
 
   #require(id: string): void {
-    if (!(this.#named.has(id) ? this.state(id).exists : this.#index.typeOf(id) !== undefined))
-      throw nodeUnknown(id)
+    const draft = this.#named.has(id) ? this.#drafts.get(this.documentOf(id)) : undefined
+    if (!(draft?.state.exists ?? this.#index.typeOf(id) !== undefined)) throw nodeUnknown(id)
   }
 
   #draft(name: string): Draft {
@@ -212,6 +259,10 @@ export class Transaction {
     const before = document.read()
     const draft = { document, before, state: copyState(before) }
     recordStamps(draft.state, this.#stamps)
+    for (const [field, json] of this.#edges.get(name)?.changes ?? [])
+      decideField(draft.state, field, JSON.parse(json ?? 'null'))
+    this.#edges.delete(name)
+    this.#touched.add(name)
     this.#drafts.set(name, draft)
     return draft
   }

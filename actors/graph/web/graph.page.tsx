@@ -22,6 +22,7 @@ import { GraphView } from './graph-view.tsx'
 import { RecoveryCode, Unlock } from './keys.tsx'
 import { Note } from './note.tsx'
 import { GraphVersion } from './parts.tsx'
+import { QueryView } from './query.tsx'
 import { Search } from './search.tsx'
 import { FolderTree } from './tree.tsx'
 import './graph.css'
@@ -89,6 +90,7 @@ function Explorer({ status, onCode }: { status: GraphStatus; onCode: (code: stri
       ),
     },
     { id: 'view', title: 'Graph', content: <GraphView center={note || undefined} /> },
+    { id: 'query', title: 'Query', content: <QueryView /> },
   ]
   if (useSession().can('admin')) {
     tabs.push(

@@ -23,20 +23,30 @@ export function parseRows(
   trimming: Pick<Options, 'ltrim' | 'trim'>,
 ): CsvRow[] {
   const rows: CsvRow[] = []
+  forEachRow(text, delimiter, trimming, (row) => rows.push(row))
+  return rows
+}
+
+/** Like `parseRows`, but keeps no rows. The last row gets `isUnterminated` after it has been visited. */
+export function forEachRow(
+  text: string,
+  delimiter: string,
+  trimming: Pick<Options, 'ltrim' | 'trim'>,
+  visit: (row: CsvRow) => void,
+): void {
+  let last: CsvRow | undefined
   let followsBlank = false
   parse(text, {
     ...tolerantOptions(delimiter),
     ...trimming,
     on_record(cells, { lines }) {
-      if (cells.some(isFilled)) rows.push({ line: lines, cells, followsBlank })
+      if (cells.some(isFilled)) visit((last = { line: lines, cells, followsBlank }))
       followsBlank = !cells.some(isFilled)
       return null
     },
   })
-  const last = rows.at(-1)
   if (last !== undefined && !followsBlank)
     last.isUnterminated = !/[\r\n]/.test(text.slice(text.trimEnd().length))
-  return rows
 }
 
 /**

@@ -130,7 +130,7 @@ test('stops an expensive query and stays usable', async () => {
   const { graph } = await open()
   graph.update(Array.from({ length: 100 }, (_, index) => ({ op: 'put', id: `n${index}` })))
   const match = ['a', 'b', 'c', 'd', 'e', 'f'].map((node) => ({ node }))
-  expect(() => graph.query({ match, where: [['f.title', '=', 'absent']] })).toThrow(
+  expect(() => graph.query({ match, where: [['f.text', '=', 'absent']] })).toThrow(
     fault('query-too-expensive'),
   )
   expect(graph.list()).toHaveLength(100)

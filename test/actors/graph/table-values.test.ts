@@ -39,3 +39,80 @@ test('rows that connect the same nodes are reported', async () => {
     },
   ])
 })
+
+const imported = async (files: Record<string, string>, options = {}) => {
+  const [device, folder] = [await open(), folderWith(files)]
+  return { ...device, folder, report: await device.import(folder, undefined, options) }
+}
+
+test.each([
+  ['007', 'has a leading zero'],
+  ['n/a', 'is not a number'],
+  ['4000123412341234', 'has more digits'],
+])('a column of numbers with %s is reported with the cause', async (cell, cause) => {
+  const { report } = await imported({ 'a.csv': `id,value\na,1.5\nb,${cell}\nc,1e-05\n` })
+  expect(report.notes).toEqual([
+    {
+      file: 'a.csv',
+      note: expect.stringContaining(`numbers (2) and text (1): "${cell}" in record 2 ${cause}`),
+    },
+  ])
+})
+
+test('edges as nodes keep identical rows, also when the import is repeated', async () => {
+  const options = { edgesAsNodes: true }
+  const device = await imported(
+    { 'a.csv': 'from,to,type,amount\ncafe,mill,paid,5\ncafe,mill,paid,5\ncafe,mill,paid,7\n' },
+    options,
+  )
+  expect(await device.import(device.folder, undefined, options)).toMatchObject({
+    added: 0,
+    updated: 0,
+    edges: 0,
+    problems: [],
+  })
+  const match = [
+    { from: 'a', to: 'p' },
+    { from: 'p', to: 'b' },
+  ]
+  expect(device.graph.query({ match, select: ['a', 'b', 'sum(p.amount)'] }).rows).toEqual([
+    { a: 'cafe', b: 'mill', 'sum(p.amount)': 17 },
+  ])
+})
+
+test('a plain list creates its ends, but not beside other nodes, and a later list reports what it replaces', async () => {
+  const device = await imported({ 'a.csv': '\ufeffSource;Target;km\r\n007;7;1\r\n' })
+  expect(device.graph.edges()).toEqual([{ from: '007', type: 'related', to: '7', properties: { km: 1 } }])
+  device.put('note')
+  expect(
+    await device.import(folderWith({ 'b.csv': 'source,target,km\n007,7,2\nnote,typo,3\n' })),
+  ).toMatchObject({
+    added: 0,
+    problems: [{ file: 'b.csv, record 2' }],
+    notes: [{ note: expect.stringContaining('replace the values of stored edges (1 in all') }],
+  })
+})
+
+test('the headers of Neo4j and Gremlin declare IDs, labels and types', async () => {
+  const { graph, report } = await imported({
+    'films.csv':
+      'filmId:ID(Film),title,year:int,:LABEL,x:IGNORE\n1,1917,2019,Film;Drama,x\n2,Late,soon,Film,x\n',
+    'firms.csv': ':ID(Firm),name\n1,Mill\n',
+    'made.csv': ':START_ID(Firm),roles:string[],:END_ID(Film),:TYPE\n1,a;b,1,MADE\n',
+    'ports.csv': '~id;~label;type:String;lat:Double(single);open:Bool\r\n7;port;sea;12.345;TRUE\r\n',
+    'routes.csv': '~id,~from,~to,~label,name\ne1,7,7,route,loop\n',
+  })
+  expect(report.problems).toEqual([
+    { file: 'films.csv, record 2', problem: expect.stringContaining('declared as int') },
+  ])
+  expect(
+    ['Film/1', '7'].map((id) => graph.get(id)).map(({ type, tags, properties }) => [type, tags, properties]),
+  ).toEqual([
+    ['Film', ['Drama'], { filmId: '1', title: '1917', year: 2019 }],
+    ['port', [], { type: 'sea', lat: 12.345, open: true }],
+  ])
+  expect([...graph.edges({ to: 'Film/1' }), ...graph.edges({ to: '7' })]).toEqual([
+    { from: 'Firm/1', type: 'MADE', to: 'Film/1', properties: { roles: ['a', 'b'] } },
+    { from: '7', type: 'route', to: '7', properties: { id: 'e1', name: 'loop' } },
+  ])
+})

@@ -15,8 +15,14 @@ const ofOwnRelease: readonly Difference[] = [
   ],
 ]
 
+const indexedTitle: Difference = [
+  'test/actors/graph/graph.test.ts: stops an expensive query',
+  'No wrong result: its query is no longer expensive, because titles are indexed.',
+]
+
 export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>> = {
   '0.2.0': [
+    indexedTitle,
     [
       'test/actors/academy/classes.test.ts: an exported avatar continues',
       'An import ran onStart again, which overwrote the imported memory.',
@@ -63,6 +69,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ],
   ],
   '0.3.0': [
+    indexedTitle,
     ...ofOwnRelease,
     [
       'test/node/journal/commit-codec.test.ts: rejects a body with one field too many',
@@ -99,6 +106,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ],
   ],
   '0.4.0': [
+    indexedTitle,
     ...ofOwnRelease,
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],

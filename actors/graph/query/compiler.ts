@@ -1,0 +1,161 @@
+// Compiles a pattern to nested loops in SQL, from the planner's start along the edges. Every loop calls `step`, which
+// enforces the budget.
+import { columnIndexes, keysOf, termRange } from './planner.ts'
+import { SqlWriter } from './sql-writer.ts'
+import type { Filter, Link, NodeVariable, Pattern } from './pattern.ts'
+import type { Planner, Ranking, Start } from './planner.ts'
+
+export interface Statement {
+  /** Returns up to `limit + 1` rows, with the columns `c0`, `c1` and so on. */
+  readonly sql: string
+  readonly values: readonly (string | number | null)[]
+}
+
+export class Compiler {
+  readonly #pattern: Pattern
+  readonly #planner: Planner
+  readonly #sql = new SqlWriter()
+  readonly #tables: string[] = []
+  readonly #steps: string[] = []
+  readonly #conditions: string[] = []
+  /** From the outermost loop to the innermost. */
+  readonly #joined: NodeVariable[] = []
+  readonly #links: Set<Link>
+  readonly #filters: Set<Filter>
+
+  constructor(pattern: Pattern, planner: Planner) {
+    this.#pattern = pattern
+    this.#planner = planner
+    this.#links = new Set(pattern.links)
+    this.#filters = new Set(pattern.filters)
+  }
+
+  /** With a ranking, the order of the rows is the same whether or not the statement `readsInOrder`. */
+  compile(ranking?: Ranking, readsInOrder: boolean = false): Statement {
+    const [sql, { nodes, links, select, order, isDistinct, isGrouped, limit, offset }] = [
+      this.#sql,
+      this.#pattern,
+    ]
+    if (ranking && readsInOrder) this.#joinFrom(ranking.start)
+    while (this.#joined.length < nodes.length)
+      this.#joinFrom(this.#planner.start(nodes.filter((node) => !this.#joined.includes(node))))
+    for (const filter of this.#filters) this.#conditions.push(sql.test(filter))
+    const ranked = ranking && readsInOrder ? `${ranking.start.node.table}t` : undefined
+    const sortKeys = order.map(({ output, isDescending }, index) => {
+      const key = index === 0 && ranked ? `${ranked}.value` : sql.output(output, '->>')
+      return isDescending ? `${key} DESC` : key
+    })
+    if (ranking)
+      sortKeys.push(
+        `${ranked ? `${ranked}.node` : `${ranking.start.node.table}.key`}${ranking.isDescending ? ' DESC' : ''}`,
+        ...nodes.filter((node) => node !== ranking.start.node).map(({ table }) => `${table}.key`),
+        ...links.filter(({ kind }) => kind === 'edge').map(({ table }) => `${table}.type, ${table}.source`),
+      )
+    const groups = isGrouped ? select.flatMap(({ aggregate }, index) => (aggregate ? [] : index + 1)) : []
+    const columns = select.map((output, index) => `${sql.output(output, '->')} AS c${index}`)
+    // A bare parameter in LIMIT would make SQLite prepare the statement again for each run.
+    const text = `SELECT ${isDistinct ? 'DISTINCT' : ''} ${columns.join()}
+      FROM ${this.#tables.join(' CROSS JOIN ')} WHERE ${[...this.#steps, ...this.#conditions].join(' AND ')}
+      ${groups.length > 0 ? `GROUP BY ${groups.join()}` : ''} ${sortKeys.length > 0 ? `ORDER BY ${sortKeys.join()}` : ''}
+      LIMIT ${sql.bind(limit)} + 1 OFFSET ${sql.bind(offset)} + 0`
+    return { sql: text, values: sql.values }
+  }
+
+  #joinFrom(start: Start): void {
+    this.#joinStart(start)
+    for (let link = this.#nextLink(); link !== undefined; link = this.#nextLink()) {
+      this.#links.delete(link)
+      const [near, far] = this.#endsOf(link)
+      const pin = this.#joined.includes(far) ? undefined : this.#planner.pin(far)
+      if (pin !== undefined) this.#joinStart(pin)
+      if (link.kind === 'edge') this.#joinEdge(link, near, far)
+      // A walk is remembered by its origin, so it begins at the end that changes less often.
+      else if (this.#joined.includes(far) && near !== start.node) this.#joinWalk(link, far, near)
+      else this.#joinWalk(link, near, far)
+    }
+  }
+
+  /** Links that only discard rows come first, then those that lead to a node with a filter. */
+  #nextLink(): Link | undefined {
+    const rankOf = (link: Link): number => {
+      const [, far] = this.#endsOf(link)
+      if (this.#joined.includes(far)) return 0
+      if (this.#planner.pin(far) !== undefined) return 1
+      return this.#pattern.filters.some(({ variable }) => variable === far) ? 2 : 3
+    }
+    return [...this.#links]
+      .filter(({ from, to }) => this.#joined.includes(from) || this.#joined.includes(to))
+      .toSorted((a, b) => rankOf(a) - rankOf(b) || Number(b.kind === 'edge') - Number(a.kind === 'edge'))[0]
+  }
+
+  /** The end that was joined last comes first. */
+  #endsOf({ from, to }: Link): [near: NodeVariable, far: NodeVariable] {
+    return this.#joined.indexOf(from) >= this.#joined.indexOf(to) ? [from, to] : [to, from]
+  }
+
+  #joinStart(start: Start): void {
+    const [sql, { node }] = [this.#sql, start]
+    if (start.kind === 'edges') return this.#joinEdgesOfType(start.link)
+    if (start.kind !== 'term') {
+      this.#steps.push(`step(${node.table}.key)`)
+      return this.#joinNode(node, start.kind === 'scan' ? '' : `INDEXED BY ${columnIndexes[start.column]}`)
+    }
+    for (const filter of start.filters) this.#filters.delete(filter)
+    if (start.hasRepeats) {
+      this.#steps.push(`step(${node.table}.key)`)
+      this.#conditions.push(`${node.table}.key IN (${keysOf(start, sql)} AND step(t.node))`)
+      return this.#joinNode(node, 'NOT INDEXED')
+    }
+    this.#tables.push(`terms ${node.table}t`)
+    this.#conditions.push(termRange(start, `${node.table}t`, sql))
+    this.#arriveAt(node, `${node.table}t.node`)
+  }
+
+  #joinEdgesOfType(link: Link): void {
+    const { table, from, to, type, isUndirected } = link
+    const [source, target, isReversed] = [`${table}.source`, `${table}.target`, `${table}r.value`]
+    this.#links.delete(link)
+    this.#tables.push(`edges ${table} INDEXED BY edges_by_type`)
+    this.#conditions.push(`${source} > 0 AND ${table}.type = ${this.#sql.bind(type)}`)
+    if (isUndirected) this.#tables.push(`json_each(iif(${source} = ${target}, '[0]', '[0,1]')) ${table}r`)
+    this.#arriveAt(from, isUndirected ? `iif(${isReversed}, ${target}, ${source})` : source)
+    this.#arriveAt(to, isUndirected ? `iif(${isReversed}, ${source}, ${target})` : target)
+  }
+
+  #joinEdge(link: Link, near: NodeVariable, far: NodeVariable): void {
+    const { table } = link
+    const farKey = this.#joined.includes(far) ? `${far.table}.key` : undefined
+    this.#tables.push(`edges ${table}`)
+    this.#conditions.push(this.#sql.edgesAt(link, near, `${near.table}.key`, farKey))
+    if (farKey !== undefined) this.#steps.push(`step(${table}.source)`)
+    else if (link.isUndirected) this.#arriveAt(far, `(${table}.source + ${table}.target - ${near.table}.key)`)
+    else this.#arriveAt(far, `${table}.${near === link.from ? 'target' : 'source'}`)
+  }
+
+  #joinWalk(link: Link, origin: NodeVariable, end: NodeVariable): void {
+    const endKey = this.#joined.includes(end) ? `${end.table}.key` : 'NULL'
+    const walk = [
+      this.#pattern.links.indexOf(link),
+      Number(origin === link.from),
+      `${origin.table}.key`,
+      endKey,
+    ]
+    this.#tables.push(`json_each(walk(${walk.join()})) ${link.table}`)
+    this.#arriveAt(end, link.kind === 'path' ? `(${link.table}.value ->> 0)` : `${link.table}.value`)
+  }
+
+  #arriveAt(node: NodeVariable, key: string): void {
+    this.#steps.push(`step(${key})`)
+    this.#conditions.push(`${node.table}.key = ${key}`)
+    if (!this.#joined.includes(node)) this.#joinNode(node, 'NOT INDEXED')
+  }
+
+  #joinNode(node: NodeVariable, hint: string): void {
+    const { types } = this.#pattern
+    this.#joined.push(node)
+    this.#tables.push(`nodes ${node.table} ${hint}`)
+    const visible =
+      types === null ? 'IS NOT NULL' : `IN (SELECT value FROM json_each(${this.#sql.bind(types)}))`
+    this.#conditions.push(`+${node.table}.type ${visible}`)
+  }
+}

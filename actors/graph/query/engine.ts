@@ -1,0 +1,126 @@
+// Runs queries on one connection to the index.
+import { Fault } from 'troupe'
+import { listEdges } from '../store/edge-list.ts'
+import { NodeCounts } from '../store/node-counts.ts'
+import { Budget, shortLimits } from './budget.ts'
+import { Compiler } from './compiler.ts'
+import { Pattern, check } from './pattern.ts'
+import { Planner } from './planner.ts'
+import { isJson } from './sql-writer.ts'
+import { Walker } from './walker.ts'
+import type { Edge, GraphNode } from '../model.ts'
+import type { EdgeFilter, Paging } from '../store/graph-index.ts'
+import type { Database } from '../store/database.ts'
+import type { QueryLimits } from './budget.ts'
+import type { Output } from './pattern.ts'
+import type { QueryResult } from './query.ts'
+
+export type NodeFilter = Paging & { type?: string | undefined; tag?: string | undefined }
+export type ListedNode = Omit<GraphNode, 'text' | 'properties' | 'attachments'>
+export type Read =
+  | { readonly kind: 'query'; readonly query: unknown; readonly types: readonly string[] | undefined }
+  | { readonly kind: 'list'; readonly filter: NodeFilter }
+  | { readonly kind: 'edges'; readonly filter: EdgeFilter }
+type Row = Record<string, unknown>
+
+/** Reading in the order of an index is given up after this many steps, because the filters reject most of its rows. */
+const rankedStepsMax = 200_000
+
+export class QueryEngine {
+  readonly #database: Database
+  readonly #counts: NodeCounts
+  #budget = new Budget(shortLimits)
+  /** One for each link of the running query. */
+  #walkers: readonly Walker[] = []
+
+  constructor(database: Database) {
+    this.#database = database
+    this.#counts = new NodeCounts(database)
+    const { connection } = database
+    connection.function('step', (_key) => this.#budget.step())
+    connection.function('measured', (value) => this.#budget.measure(value))
+    connection.function('walk', (link, isForward, origin, end) =>
+      JSON.stringify(
+        this.#walkers[Number(link)]?.ends(isForward === 1, Number(origin), end as number | null),
+      ),
+    )
+    connection.function('numeric', (value, name) => {
+      if (typeof value !== 'string') return value
+      throw check.fault(`${String(name)} needs numbers, but one value is "${value.slice(0, 40)}"`)
+    })
+  }
+
+  read(read: Read, limits?: QueryLimits): unknown {
+    if (read.kind === 'query') return this.run(read.query, read.types, limits)
+    return read.kind === 'list' ? this.list(read.filter, limits) : this.edges(read.filter, limits)
+  }
+
+  run(query: unknown, types?: readonly string[], limits: QueryLimits = shortLimits): QueryResult {
+    const pattern = new Pattern(query, types)
+    const { links, select, limit, offset } = pattern
+    this.#walkers = links.map((link) => new Walker(this.#database, link, pattern.types))
+    try {
+      const found = this.#find(pattern, limits)
+      const rows: Row[] = found.slice(0, limit).map(() => ({}))
+      for (const [column, output] of select.entries()) {
+        const [alias, decode] = [`c${column}`, this.#decoder(pattern, output)]
+        for (const [index, row] of rows.entries()) row[output.name] = decode(found[index]?.[alias])
+      }
+      return { rows, next: found.length > limit ? offset + limit : null }
+    } finally {
+      this.#walkers = []
+    }
+  }
+
+  /** The most recently changed nodes first. */
+  list({ type, tag, limit, offset }: NodeFilter, limits?: QueryLimits): ListedNode[] {
+    const query = { match: [{ node: 'n', type, tag }], order: ['-n.version'], limit, offset }
+    return this.run(query, undefined, limits).rows.map(({ n }) => {
+      const sql = 'SELECT id, type, title, tags, version FROM nodes WHERE id = ?'
+      const row = this.#database.get(sql, String(n)) as Omit<ListedNode, 'tags'> & { tags: string }
+      return {
+        id: row.id,
+        type: row.type,
+        title: row.title,
+        tags: JSON.parse(row.tags) as string[],
+        version: row.version,
+      }
+    })
+  }
+
+  edges(filter: EdgeFilter, limits: QueryLimits = shortLimits): Edge[] {
+    this.#budget = new Budget(limits)
+    return listEdges(this.#database, filter)
+  }
+
+  #find(pattern: Pattern, limits: QueryLimits): Row[] {
+    const startedMs = performance.now()
+    const planner = new Planner(this.#database, this.#counts, pattern)
+    const ranking = planner.ranking()
+    const read = (readsInOrder: boolean, allowed: QueryLimits): Row[] => {
+      const { sql, values } = new Compiler(pattern, planner).compile(ranking, readsInOrder)
+      this.#budget = new Budget(allowed, startedMs)
+      return this.#database.all(sql, ...values)
+    }
+    if (ranking === undefined) return read(false, limits)
+    try {
+      const rows = read(true, { ...limits, steps: Math.min(limits.steps, rankedStepsMax + pattern.offset) })
+      if (rows.length > pattern.limit || ranking.isComplete()) return rows
+    } catch (error) {
+      if (!Fault.is(error) || error.code !== 'query-too-expensive') throw error
+    }
+    return read(false, limits)
+  }
+
+  #decoder({ links }: Pattern, output: Output): (value: unknown) => unknown {
+    if (!isJson(output)) return (value) => value
+    const link = output.field?.variable
+    if (link?.kind !== 'path') return (value): unknown => JSON.parse(String(value))
+    return (ends) => {
+      const keys = this.#walkers[links.indexOf(link)]?.path(...(JSON.parse(String(ends)) as [number, number]))
+      const sql =
+        'SELECT measured(n.id) FROM json_each(?) j CROSS JOIN nodes n WHERE n.key = j.value AND step(n.key)'
+      return this.#database.column(sql, JSON.stringify(keys))
+    }
+  }
+}

@@ -1,0 +1,88 @@
+// Writes the expressions of one SQL statement. Values are always bound.
+import { isTerm } from './pattern.ts'
+import type { Field, Filter, Link, NodeVariable, Output } from './pattern.ts'
+
+const jsonColumns = new Set(['tags', 'properties', 'attachments', 'nodes'])
+
+export function isJson({ field, aggregate }: Output): boolean {
+  return aggregate === undefined && (field?.column === undefined || jsonColumns.has(field.column))
+}
+
+export class SqlWriter {
+  readonly values: (string | number | null)[] = []
+
+  bind(value: string | number | null): string {
+    return `?${this.values.push(value)}`
+  }
+
+  /** Tests a row that is already joined. */
+  test(filter: Filter): string {
+    const { variable, property, operator, value } = filter
+    if (operator === 'exists') return `${this.#field(filter)} IS ${value === 0 ? '' : 'NOT'} NULL`
+    if (!isTerm(filter)) return this.compare(this.#field(filter), filter)
+    return `(SELECT 1 FROM terms t INDEXED BY terms_by_node WHERE t.node = ${variable.table}.key
+      AND t.name = ${this.bind(property)} AND step(t.node) AND ${this.compare('t.value', filter)})`
+  }
+
+  compare(left: string, filter: Filter): string {
+    const { operator, value } = filter
+    if (typeof value === 'object') return `${left} ${operator} ${this.#field(value)}`
+    if (operator === 'exists') return 'TRUE'
+    const right = this.bind(value)
+    if (operator === 'in') return `${left} IN (SELECT j.value FROM json_each(${right}) j)`
+    if (operator === 'contains') return `instr(${left}, ${right}) > 0`
+    if (operator === 'startsWith') {
+      // No character of UTF-8 begins with the byte FF.
+      const range = `${left} >= ${right} AND ${left} < (${right} || x'FF')`
+      return isTextPrefix(filter) ? range : `instr(${left}, ${right}) = 1`
+    }
+    if (operator === '=' || operator === '!=') return `${left} ${operator} ${right}`
+    // SQLite would rank any text above any number.
+    return `${left} ${operator} ${right} AND typeof(${left}) ${typeof value === 'string' ? '=' : '!='} 'text'`
+  }
+
+  /** Matches the edges of a link at its end `near`. With `farKey`, only those that lead to that node. */
+  edgesAt(link: Link, near: NodeVariable, nearKey: string, farKey?: string): string {
+    const { table, type } = link
+    const ofType = type === null ? '' : ` AND ${table}.type = ${this.bind(type)}`
+    const oriented = (nearEnd: string, farEnd: string): string => {
+      // Without a type, an index can match only one end, which must be the near one.
+      const toFar =
+        farKey === undefined ? '' : ` AND ${type === null ? '+' : ''}${table}.${farEnd} = ${farKey}`
+      return `${table}.${nearEnd} = ${nearKey}${ofType}${toFar}`
+    }
+    if (link.isUndirected) return `(${oriented('source', 'target')} OR ${oriented('target', 'source')})`
+    return near === link.from ? oriented('source', 'target') : oriented('target', 'source')
+  }
+
+  /** `->` gives a property as JSON, and `->>` as a value. Large values count against the budget. */
+  output({ name, field, aggregate }: Output, arrow: '->' | '->>'): string {
+    if (field === undefined) return 'count(*)'
+    const { column = 'text', variable } = field
+    let value = this.#field(field, aggregate === undefined ? arrow : '->>')
+    if (aggregate?.name === 'count' && variable.kind === 'edge' && !name.includes('.'))
+      value = `json_array(${variable.table}.source, ${value}, ${variable.table}.target)`
+    if (aggregate?.name === 'sum' || aggregate?.name === 'avg')
+      value = `numeric(${value}, ${this.bind(name)})`
+    else if (column === 'text' || jsonColumns.has(column)) value = `measured(${value})`
+    return aggregate === undefined
+      ? value
+      : `${aggregate.name}(${aggregate.isDistinct ? 'DISTINCT ' : ''}${value})`
+  }
+
+  #field({ variable, column, property }: Field, arrow: string = '->>'): string {
+    // The nodes between a path's ends are found later, and only for the rows of the page.
+    if (variable.kind === 'path')
+      return column === 'nodes'
+        ? `json_array(${variable.from.table}.key, ${variable.to.table}.key)`
+        : `(${variable.table}.value ->> 1)`
+    if (column !== undefined) return `${variable.table}.${column}`
+    return `(${variable.table}.properties ${arrow} ${this.bind(`$.${JSON.stringify(property)}`)})`
+  }
+}
+
+/** Whether `startsWith` can match only text, which is then one range of an index. */
+export function isTextPrefix({ column, value }: Filter): boolean {
+  const mayBeNumber = column === undefined || column === 'version' || column === 'length'
+  return typeof value === 'string' && (!mayBeNumber || /^[^\d-]/.test(value))
+}

@@ -1,0 +1,51 @@
+// Exact counts of the nodes of each type, and of those that have each property. The planner relies on them to tell
+// whether a property's index lists every node exactly once.
+import type { NodeContent } from '../model.ts'
+import type { Database } from './database.ts'
+
+interface PropertyCounts {
+  /** Nodes whose value is text, a number or a boolean. */
+  scalars: number
+  /** Nodes whose value is a list or an object. */
+  others: number
+}
+
+/** No property can have the empty name, so it counts the nodes themselves. */
+const allNodes = ''
+
+export const countsSchema: string = `
+  CREATE TABLE counts (name TEXT, type TEXT, scalars INTEGER, others INTEGER, PRIMARY KEY (name, type)) WITHOUT ROWID;
+  INSERT INTO counts SELECT '', type, count(*), 0 FROM nodes WHERE type IS NOT NULL GROUP BY type;
+  INSERT INTO counts SELECT p.key, n.type, sum(p.atom IS NOT NULL), sum(p.atom IS NULL)
+    FROM nodes n, json_each(n.properties) p WHERE n.type IS NOT NULL GROUP BY 1, 2`
+
+export class NodeCounts {
+  readonly #database: Database
+
+  constructor(database: Database) {
+    this.#database = database
+  }
+
+  ofNodes(type?: string): number {
+    return this.ofProperty(allNodes, type).scalars
+  }
+
+  ofProperty(name: string, type?: string): PropertyCounts {
+    const sql = 'SELECT total(scalars) AS scalars, total(others) AS others FROM counts WHERE name = ?'
+    return (
+      type === undefined
+        ? this.#database.get(sql, name)
+        : this.#database.get(`${sql} AND type = ?`, name, type)
+    ) as PropertyCounts
+  }
+
+  add({ type, properties }: NodeContent, change: 1 | -1): void {
+    for (const [name, value] of [[allNodes, true] as const, ...Object.entries(properties)])
+      this.#database.run(
+        'INSERT INTO counts VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO UPDATE SET scalars = scalars + ?3, others = others + ?4',
+        name,
+        type,
+        ...(typeof value === 'object' ? [0, change] : [change, 0]),
+      )
+  }
+}

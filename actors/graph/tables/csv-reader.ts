@@ -1,0 +1,115 @@
+// Reads a table of nodes or edges. A first pass examines its columns and its end, and a second pass gives its rows.
+import { DeclaredColumns, isDeclaredKey } from './declared-columns.ts'
+import { InferredColumns, columnName, keyColumns } from './inferred-columns.ts'
+import { forEachRow, tableEnd } from '../../shared/text/csv.ts'
+import { isUnitsRow, repeatsHeader, totalLabel } from '../../shared/text/layout.ts'
+import type { Row } from '../files/record.ts'
+import type { Columns } from './columns.ts'
+import type { CsvRow } from '../../shared/text/csv.ts'
+
+/** This many rows at each end of a long table decide where its records end. */
+const sampleRows = 5_000
+
+const isSubtotal = (cell: string): boolean =>
+  /^(sub-?\s?totals?|grand\s+total|zwischensumme|sous-total)\b/i.test(cell)
+/** A longer label, such as "Total Recall", may be a node's name. */
+const isTotalWord = (cell: string): boolean =>
+  /^\S+?\s*(:|\(.*\))?$/.test(cell) && totalLabel([cell]) !== undefined
+/** An amount in any locale, or the formula that computes it. */
+const amount = /^(=.*|[^\p{L}]*(\p{Lu}{3})?[^\p{L}]*)$/u
+
+interface Table {
+  readonly header: readonly string[]
+  readonly columns: Columns
+  readonly sample: CsvRow[]
+}
+
+/** `add` receives an error for a row that cannot be read. `note` receives decisions that the user should check. */
+export function readCsv(
+  text: string,
+  add: (row: Row | Error, record: number) => void,
+  note: (message: string) => void,
+): void {
+  const { start, delimiter } = findHeader(text)
+  const scan = (visit: (row: CsvRow) => void): void =>
+    forEachRow(text.slice(start), delimiter, { trim: true }, visit)
+  const { header, columns, sample } = examine(scan)
+  const { footerStart, problems } = tableEnd(sample, header)
+  const problemAt = new Map([...problems].map(([{ line }, problem]) => [line, problem]))
+  const footer = sample[footerStart]
+  const lastData = sample
+    .slice(0, footerStart)
+    .findLast(
+      (row) => !problems.has(row) && !isSummary(row.cells, isTotalWord) && !isSummary(row.cells, isSubtotal),
+    )
+  let record = -1
+  scan(({ cells, line }) => {
+    if (++record === 0) return
+    if (footer !== undefined && line >= footer.line)
+      note(`record ${record} ("${cells[0]}") is a footer and was left out`)
+    else if (problemAt.has(line) && !isSummary(cells, isTotalWord))
+      add(new Error(`it ${problemAt.get(line)}`), record)
+    else if (
+      !columns.isExact &&
+      (repeatsHeader(cells, header) || (record === 1 && isUnitsRow(cells, sample[1]?.cells ?? [])))
+    )
+      note(`record ${record} repeats the header or has the units of the columns, and was left out`)
+    else if (!columns.isExact && (line > (lastData?.line ?? 0) || isSummary(cells, isSubtotal)))
+      note(
+        `record ${record} ("${cells.find(Boolean)}") is a total and was left out; give it a type to import it`,
+      )
+    else if (cells.slice(header.length).some(Boolean))
+      add(new Error(`it has ${cells.length} cells and the header has ${header.length}`), record)
+    else add(readRow(columns, cells, record), record)
+  })
+  for (const message of columns.notes?.() ?? []) note(message)
+}
+
+function examine(scan: (visit: (row: CsvRow) => void) => void): Table {
+  let table: Table | undefined
+  scan((row) => {
+    const { cells } = row
+    if (table === undefined) {
+      const columns = cells.some(isDeclaredKey) ? new DeclaredColumns(cells) : new InferredColumns(cells)
+      table = { header: cells, columns, sample: [] }
+      return
+    }
+    table.columns.observe?.(cells)
+    if (table.sample.push(row) > 3 * sampleRows) table.sample.splice(sampleRows, sampleRows)
+  })
+  if (table === undefined) throw new Error('it is empty')
+  return table
+}
+
+function readRow(columns: Columns, cells: readonly string[], record: number): Row | Error {
+  try {
+    return columns.read(cells, record)
+  } catch (error) {
+    return error as Error
+  }
+}
+
+/** Whether a row has the label in its first filled cell, and nothing but amounts after it. */
+function isSummary(cells: readonly string[], isLabel: (cell: string) => boolean): boolean {
+  const [first = '', ...rest] = cells.filter(Boolean)
+  return isLabel(first) && rest.every((cell) => amount.test(cell))
+}
+
+/** Skips title rows: the header is the first line that names a key column. */
+function findHeader(text: string): { start: number; delimiter: string } {
+  for (const { 0: line, index: start } of text.matchAll(/[^\r\n]+/g).take(20)) {
+    const delimiter = [',', ';', '\t', '|'].find((candidate) =>
+      line
+        .split(candidate)
+        .some(
+          (cell) =>
+            keyColumns.has(columnName(cell)) ||
+            (!/[;\t|]/.test(cell) && isDeclaredKey(cell.replaceAll('"', '').trim())),
+        ),
+    )
+    if (delimiter !== undefined) return { start, delimiter }
+  }
+  throw new Error(
+    'it has no header with a column id, title or name, or from and to; for a list of edges, add the first line "source,target"',
+  )
+}

@@ -1,0 +1,112 @@
+// Reads tables with the headers of Neo4j's import tool (`:ID`, `:START_ID`) and of Gremlin's bulk loader (`~id`,
+// `~from`). A column such as `age:int` has its declared type, and any other is text.
+import type { Row } from '../files/record.ts'
+import type { Columns } from './columns.ts'
+
+type Role = 'id' | 'label' | 'from' | 'to' | 'ignore'
+
+interface Column {
+  /** The property that it gives. Empty for none. */
+  readonly name: string
+  readonly role: Role | undefined
+  readonly type: string
+  /** Starts the IDs of a Neo4j ID space, whose values need only be unique within it. */
+  readonly prefix: string
+  readonly isList: boolean
+}
+
+const roles = new Map<string, Role>([
+  ['~id', 'id'],
+  ['~label', 'label'],
+  ['~from', 'from'],
+  ['~to', 'to'],
+  ['id', 'id'],
+  ['label', 'label'],
+  ['type', 'label'],
+  ['start_id', 'from'],
+  ['end_id', 'to'],
+  ['ignore', 'ignore'],
+])
+const valueTypes =
+  /^(byte|short|int|long|float|double|bool|boolean|char|string|date|(local)?(date)?time|duration|point)$/
+
+export const isDeclaredKey = (cell: string): boolean =>
+  /^~(id|from)$|:(ID|START_ID)($|[({])|^:(id|start_id)\b/.test(cell)
+
+export class DeclaredColumns implements Columns {
+  readonly isExact: boolean = false
+  readonly #columns: Column[]
+  readonly #isEdges: boolean
+
+  constructor(header: readonly string[]) {
+    const columns = header.map((cell, index) => parseColumn(cell || `column ${index + 1}`))
+    const keys = columns.flatMap(({ name, role = '' }) => [
+      name,
+      /^(id|from|to)$/.test(role) ? `:${role}` : '',
+    ])
+    const repeated = keys.find((key, index) => key !== '' && keys.indexOf(key) < index)
+    if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
+    this.#columns = columns
+    this.#isEdges = columns.some(({ role }) => role === 'from')
+  }
+
+  read(cells: readonly string[]): Row {
+    const keys: Partial<Record<Role, string>> = {}
+    const labels: string[] = []
+    const values: [string, unknown][] = []
+    for (const [index, column] of this.#columns.entries()) {
+      const [cell, { name, role, prefix, isList }] = [cells[index], column]
+      if (!cell) continue
+      if (role === 'label') labels.push(...(this.#isEdges ? [cell] : itemsOf(cell)))
+      else if (role !== undefined) keys[role] = prefix + cell
+      if (name !== '')
+        values.push([
+          name,
+          isList ? itemsOf(cell).map((item) => valueOf(column, item)) : valueOf(column, cell),
+        ])
+    }
+    const [{ id, from, to }, [type, ...tags], properties] = [keys, labels, Object.fromEntries(values)]
+    if (this.#isEdges)
+      return { from, to, type, properties: id === undefined ? properties : { id, ...properties } }
+    if (id === undefined) throw new Error('its ID is empty')
+    const title = [properties['title'], properties['name']].find((value) => typeof value === 'string')
+    return { id, type, title, tags, properties }
+  }
+}
+
+function parseColumn(cell: string): Column {
+  const plain = {
+    name: cell.replaceAll('\\:', ':'),
+    role: undefined,
+    type: 'string',
+    prefix: '',
+    isList: false,
+  }
+  if (cell.startsWith('~') && roles.has(cell)) return { ...plain, name: '', role: roles.get(cell) }
+  const [, name = '', declared, group, list] =
+    /^([^{]*)(?<!\\):(\w+)(?:\(([^)]*)\))?(\[\])?(?:\{.*\})?$/.exec(cell) ?? []
+  const type = declared?.toLowerCase()
+  if (type === undefined) return plain
+  const role = roles.get(type)
+  if (role !== undefined)
+    return { ...plain, name: role === 'id' ? name : '', role, prefix: group ? `${group}/` : '' }
+  if (!valueTypes.test(type) || name === '')
+    throw new Error(`the column "${cell}" needs a name and a type such as string, int, double or boolean`)
+  return { ...plain, name: name.replaceAll('\\:', ':'), type, isList: list !== undefined }
+}
+
+function itemsOf(cell: string): string[] {
+  return cell.split(/(?<!\\);/).map((item) => item.replaceAll('\\;', ';'))
+}
+
+function valueOf({ name, type }: Column, cell: string): unknown {
+  if (/^(byte|short|int|long)$/.test(type)) {
+    // As in JSON, an integer that a number cannot hold stays text.
+    if (/^[+-]?\d+$/.test(cell)) return Number.isSafeInteger(Number(cell)) ? Number(cell) : cell
+  } else if (type === 'float' || type === 'double') {
+    if (/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(cell) && Number.isFinite(Number(cell)))
+      return Number(cell)
+  } else if (!type.startsWith('bool')) return cell
+  else if (/^(true|false)$/i.test(cell)) return cell.toLowerCase() === 'true'
+  throw new Error(`the column "${name}" is declared as ${type}, but has the value "${cell.slice(0, 40)}"`)
+}

@@ -1,0 +1,136 @@
+// Reads the cells of a table whose header declares no types.
+import { exportColumns, formula, jsonColumns } from '../files/csv.ts'
+import { isAmbiguousNumber } from '../files/record.ts'
+import type { Row } from '../files/record.ts'
+import type { Columns } from './columns.ts'
+
+export const keyColumns: ReadonlySet<string> = new Set([
+  'id',
+  'title',
+  'name',
+  'label',
+  'from',
+  'to',
+  'source',
+  'target',
+])
+const knownColumns = new Set([...keyColumns, ...exportColumns])
+
+export function columnName(cell: string): string {
+  return cell.replaceAll('"', '').trim().toLowerCase()
+}
+
+export class InferredColumns implements Columns {
+  readonly isExact: boolean
+  readonly #columns: Column[]
+
+  constructor(header: readonly string[]) {
+    const names = header.map((name) => (knownColumns.has(columnName(name)) ? columnName(name) : name))
+    const repeated = names.find((name, index) => name !== '' && names.indexOf(name) < index)
+    if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
+    this.isExact = names.join() === exportColumns.join()
+    this.#columns = names.map((name, index) => new Column(name || `column ${index + 1}`))
+  }
+
+  observe(cells: readonly string[]): void {
+    for (const [index, cell] of cells.entries()) this.#columns[index]?.observe(cell)
+  }
+
+  read(cells: readonly string[], record: number): Row {
+    return Object.fromEntries(
+      this.#columns.flatMap((column, index) =>
+        cells[index] ? [[column.name, column.read(cells[index], record)]] : [],
+      ),
+    )
+  }
+
+  notes(): string[] {
+    return this.#columns.flatMap((column) => column.note() ?? [])
+  }
+}
+
+class Column {
+  readonly name: string
+  /** What the column's values show a point to be. `12.345` alone may be either. */
+  #point: 'unknown' | 'decimal' | 'grouping' = 'unknown'
+  #numbers = 0
+  #texts = 0
+  #firstText: { cell: string; record: number } | undefined
+  #lastFormatted: string | undefined
+
+  constructor(name: string) {
+    this.name = name
+  }
+
+  observe(cell: string): void {
+    if (/\d,\d|\.\d{3}\.\d/.test(cell)) this.#point = 'grouping'
+    else if (this.#point === 'unknown' && /^-?\d+\.\d+$/.test(cell) && !isAmbiguousNumber(cell))
+      this.#point = 'decimal'
+  }
+
+  read(cell: string, record: number): unknown {
+    const value = this.#valueOf(cell)
+    if (typeof value === 'number') this.#numbers++
+    if (typeof value !== 'string' || knownColumns.has(this.name)) return value
+    this.#texts++
+    this.#firstText ??= { cell, record }
+    if (isFormattedNumber(cell)) this.#lastFormatted = cell
+    return value
+  }
+
+  note(): string | undefined {
+    const formatted = this.#lastFormatted
+    if (formatted !== undefined)
+      return `values such as ${formatted} in the column "${this.name}" stay text, because it ${whyText(formatted)}; to compare them as numbers, save them without separators or units`
+    if (this.#numbers === 0 || this.#firstText === undefined) return undefined
+    const { cell, record } = this.#firstText
+    return `the column "${this.name}" mixes numbers (${this.#numbers}) and text (${this.#texts}): "${cell.slice(0, 40)}" in record ${record} ${whyText(cell)}. A comparison with a number skips the text`
+  }
+
+  #valueOf(cell: string): unknown {
+    if (cell.startsWith("'") && formula.test(cell)) return cell.slice(1)
+    if (/^[[{]/.test(cell) && jsonColumns.some((name) => name === this.name)) {
+      try {
+        return JSON.parse(cell)
+      } catch {
+        return cell
+      }
+    }
+    if (knownColumns.has(this.name)) return cell
+    if (/^(true|false)$/i.test(cell)) return cell.toLowerCase() === 'true'
+    if (isAmbiguousNumber(cell) && this.#point !== 'decimal') return cell
+    if (cell.length <= 15 && /^-?(0|[1-9]\d*)(\.\d+)?(E[+-]\d\d)?$/.test(cell)) return Number(cell)
+    // Without other decimals in its column, 1e5 may be a code.
+    const mayHaveExponent = this.#point === 'decimal' || cell.includes('.')
+    return isExactDecimal(cell) || (mayHaveExponent && isExactPower(cell)) ? Number(cell) : cell
+  }
+}
+
+function whyText(cell: string): string {
+  if (/^-?0\d+$/.test(cell)) return 'has a leading zero'
+  if (isAmbiguousNumber(cell)) return 'may have a decimal point or a thousands separator'
+  if (/^-?[\d.]{15,}$/.test(cell)) return 'has more digits than a number can keep'
+  return isFormattedNumber(cell)
+    ? 'has a sign, separator or unit whose meaning depends on the locale'
+    : 'is not a number'
+}
+
+/** A number with separators, a unit or other digits, whose meaning depends on the locale. */
+function isFormattedNumber(cell: string): boolean {
+  const number = /^[+-]?\p{Sc}?\s?(\d{1,3}([,.'\s]\d{3})+|0|[1-9]\d*)([.,]\d+)?\s?[%\p{Sc}]?$/u
+  return cell.length <= 30 && /\D/.test(cell) && number.test(cell.normalize('NFKC'))
+}
+
+/** Whether it is a decimal as programs print them, all of whose digits a number keeps. */
+function isExactDecimal(cell: string): boolean {
+  const decimals = /^-?(?:0|[1-9]\d*)\.(\d{1,40})$/.exec(cell)?.[1]
+  if (decimals === undefined) return false
+  return String(Number(cell)) === cell.replace(/\.?0+$/, '') || Number(cell).toFixed(decimals.length) === cell
+}
+
+function isExactPower(cell: string): boolean {
+  const [, mantissa, decimals = ''] = /^(-?\d(?:\.(\d{1,40}))?)e[+-]?\d{1,3}$/i.exec(cell) ?? []
+  return [decimals.length, undefined].some(
+    (digits) => Number(cell).toExponential(digits).split('e')[0] === mantissa,
+  )
+}

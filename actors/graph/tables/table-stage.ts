@@ -1,0 +1,185 @@
+// Parses the tables of an import into a temporary database, and hands their rows back in batches. Edges come back
+// sorted by their source, so that each node's document is written once, and memory does not grow with the table.
+import { hash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { basename, extname } from 'node:path'
+import { readJson, readJsonLines } from '../files/json.ts'
+import { operationsOf, withoutFence } from '../files/record.ts'
+import { Database, connect, isStorageError } from '../store/database.ts'
+import { messageOf } from '../validation.ts'
+import { readCsv } from './csv-reader.ts'
+import { decodeText } from '../../shared/text/encoding.ts'
+import type { Imported } from '../files/record.ts'
+import type { EdgeOperation } from '../model.ts'
+
+const batchRows = 1_000
+const schema = `
+  CREATE TABLE rows (file TEXT, record INTEGER, json TEXT, PRIMARY KEY (file, record)) WITHOUT ROWID;
+  CREATE TABLE edges (source TEXT, type TEXT, target TEXT, properties TEXT, place TEXT);
+  CREATE TABLE occurrences (digest TEXT PRIMARY KEY, count INTEGER) WITHOUT ROWID`
+
+export const isTable = (file: string): boolean => /.\.(csv|tsv|json|jsonl|ndjson)$/i.test(file)
+export const placeOf = (file: string, record: number): string => `${file}, record ${record}`
+
+export interface TableFile {
+  readonly path: string
+  readonly file: string
+  readonly encoding: string | undefined
+  readonly edgesAsNodes: boolean
+  /** It may then be any other table, which its first row shows. */
+  readonly isBesideNotes: boolean
+}
+
+/** A node with its edges, or the reason why the row cannot be read. */
+export interface StagedRow {
+  readonly record: number
+  readonly content: Imported[] | string
+}
+
+export interface StagedEdge {
+  /** The file and the record. */
+  readonly file: string
+  readonly operation: EdgeOperation
+}
+
+export class TableStage {
+  // SQLite removes a database without a name, even if the process is killed.
+  readonly #database = new Database(connect(''), [schema], 'FILE')
+
+  /** Stages all rows of the file, or none if it throws. */
+  read(table: TableFile): { rows: number; nodes: number; notes: string[] } {
+    const notes: string[] = []
+    const note = (text: string): void => void notes.push(text)
+    const text = withoutFence(decodeText(readFileSync(table.path), note, table.encoding))
+    let [rows, nodes] = [0, 0]
+    const add = (row: unknown, record: number): void => {
+      if (row === undefined) return
+      if (rows++ === 0 && table.isBesideNotes) operationsOf(row)
+      if (this.#add(table, row, record) === 'put') nodes++
+    }
+    try {
+      this.#database.atomically(() => {
+        const extension = extname(table.file).toLowerCase()
+        if (extension === '.csv' || extension === '.tsv') return readCsv(text, add, note)
+        let record = 0
+        for (const row of extension === '.json' ? readJson(text) : readJsonLines(text)) add(row, ++record)
+      })
+      return { rows, nodes, notes }
+    } catch (error) {
+      if (!table.isBesideNotes || isStorageError(error)) throw error
+      return {
+        rows: 0,
+        nodes: 0,
+        notes: [...notes, `no rows were read, and it is kept as a file: ${messageOf(error)}`],
+      }
+    }
+  }
+
+  /** The next rows of a file that are not edges. */
+  rows(file: string, afterRecord: number): StagedRow[] {
+    const sql = `SELECT record, json FROM rows WHERE file = ? AND record > ? ORDER BY record LIMIT ${batchRows}`
+    return this.#database
+      .all<{ record: number; json: string }>(sql, file, afterRecord)
+      .map(({ record, json }) => ({ record, content: JSON.parse(json) as StagedRow['content'] }))
+  }
+
+  addEdges(edges: readonly StagedEdge[]): void {
+    for (const {
+      file,
+      operation: { from, type, to, properties },
+    } of edges)
+      this.#database.run(
+        'INSERT INTO edges VALUES (?, ?, ?, ?, ?)',
+        from,
+        type,
+        to,
+        JSON.stringify(properties),
+        file,
+      )
+  }
+
+  /** Keeps the last of the rows with the same ends and type. Returns how many others there were, and an example. */
+  sortEdges(): { edges: number; repeats: number; example: StagedEdge | undefined } {
+    const database = this.#database
+    database.run(`CREATE TABLE sorted AS SELECT *, max(rowid) AS position, count(*) - 1 AS repeats
+      FROM edges GROUP BY source, type, target ORDER BY source, type, target`)
+    return {
+      edges: database.value('SELECT max(rowid) FROM sorted') ?? 0,
+      repeats: database.value('SELECT sum(repeats) FROM sorted') ?? 0,
+      example: this.#sorted('repeats > ? ORDER BY position LIMIT 1', 0)[0],
+    }
+  }
+
+  edges(offset: number): StagedEdge[] {
+    return this.#sorted(`rowid > ? ORDER BY rowid LIMIT ${batchRows}`, offset)
+  }
+
+  /** The next IDs that edges begin or end at. */
+  ends(offset: number): string[] {
+    this.#database.run(
+      'CREATE TABLE IF NOT EXISTS ends AS SELECT source AS id FROM sorted UNION SELECT target FROM sorted',
+    )
+    return this.#database.column(
+      `SELECT id FROM ends WHERE rowid > ? ORDER BY rowid LIMIT ${batchRows}`,
+      offset,
+    )
+  }
+
+  close(): void {
+    this.#database.close()
+  }
+
+  /** Returns the kind of the row, unless it is invalid. */
+  #add({ file, edgesAsNodes }: TableFile, row: unknown, record: number): Imported['op'] | undefined {
+    const store = (content: StagedRow['content']): void =>
+      this.#database.run('INSERT INTO rows VALUES (?, ?, ?)', file, record, JSON.stringify(content))
+    try {
+      if (row instanceof Error) throw row
+      const operations = operationsOf(row)
+      const [operation] = operations
+      if (operation?.op !== 'link') store(operations)
+      else if (edgesAsNodes) store(this.#asNode(operation, file))
+      else this.addEdges([{ file: placeOf(file, record), operation }])
+      return operation?.op
+    } catch (error) {
+      if (isStorageError(error)) throw error
+      store(messageOf(error))
+      return undefined
+    }
+  }
+
+  /** A row without an ID is known by its content, so that a repeated or reordered file adds nothing. */
+  #asNode({ from, type, to, properties = {} }: EdgeOperation, file: string): Imported[] {
+    let name = properties['id']
+    if (typeof name !== 'string' && typeof name !== 'number') {
+      const values = Object.entries(properties).toSorted(([a], [b]) => (a < b ? -1 : 1))
+      const digest = hash('sha256', JSON.stringify([basename(file), from, type, to, values])).slice(0, 20)
+      const sql =
+        'INSERT INTO occurrences VALUES (?, 1) ON CONFLICT DO UPDATE SET count = count + 1 RETURNING count'
+      name = `${digest}-${this.#database.value<number>(sql, digest)}`
+    }
+    const id = `${type}/${String(name)}`
+    return [
+      ...operationsOf({ id, type, properties, edges: [{ type, to }] }),
+      ...operationsOf({ from, type, to: id }),
+    ]
+  }
+
+  #sorted(condition: string, value: number): StagedEdge[] {
+    return this.#database
+      .all<Record<'source' | 'type' | 'target' | 'properties' | 'place', string>>(
+        `SELECT * FROM sorted WHERE ${condition}`,
+        value,
+      )
+      .map(({ source, type, target, properties, place }) => ({
+        file: place,
+        operation: {
+          op: 'link',
+          from: source,
+          type,
+          to: target,
+          properties: JSON.parse(properties) as EdgeOperation['properties'],
+        },
+      }))
+  }
+}
