@@ -31,7 +31,7 @@ export interface NodeOptions {
   readonly data?: string
   /**
    * Validates and freezes payloads, so that code that works locally also works across threads and hosts. Default
-   * false.
+   * false. Consoles and test nodes turn it on.
    */
   readonly strict?: boolean
   /**
@@ -46,23 +46,37 @@ export interface NodeOptions {
   readonly latencies?: boolean
   /**
    * Number of worker threads, 0 to 63, or `auto` for cores minus one (at least one). Default 0. Workers host the
-   * definitions from `load`; all others run on the main thread.
+   * definitions from `load`; all others run on the main thread. The memory between threads grows with the square of
+   * their number.
    */
   readonly threads?: number | 'auto'
-  /** How long a thread may stall before it is replaced, in milliseconds; minimum 100, default 1,000. */
+  /**
+   * How long a thread may stall before it is replaced, in milliseconds; minimum 100, default 1,000. The minimum allows
+   * for garbage collection, and the maximum is one day.
+   */
   readonly threadStallMs?: number
   /**
    * How long `stop()` may take, in milliseconds. Running handlers, workflow steps and streams get that time to finish,
-   * also when their shard moves. Without it, each stage of a stop has a fixed limit of 4 to 10 s.
+   * also when their shard moves. Without it, each stage of a stop has a fixed limit of 4 to 10 s. From one second to
+   * one hour.
    */
   readonly stopTimeoutMs?: number
-  /** Live heap and buffer memory at which a thread is replaced, in MiB; minimum 64, default 2,048. */
+  /**
+   * Live heap and buffer memory at which a thread is replaced, in MiB; minimum 64, default 2,048. It is capped by
+   * `--max-old-space-size` and by the node's memory budget.
+   */
   readonly threadHeapMiBMax?: number
-  /** Maximum active entities across all types, 1 to 10,000,000; default 1,000,000. */
+  /**
+   * Maximum active entities across all types, 1 to 10,000,000; default 1,000,000. The default needs 0.6 to 1.7 GB with
+   * small states.
+   */
   readonly residentMax?: number
   /** Journal folder, created if missing. Required for durable actors. */
   readonly journal?: string
-  /** When to move a CPU-heavy root to a quarantine thread; default never. */
+  /**
+   * When to move a CPU-heavy root to a quarantine thread; default never. `{ cpuShare, forMs }` is a share of a thread
+   * from 0.1 to 1, and a time from one second to one day.
+   */
   readonly quarantine?: QuarantinePolicy
   /** Level and sink of the log, or false for none. `startNode` logs to stderr by default; a test node is silent. */
   readonly log?: LogOptions | false

@@ -510,11 +510,11 @@ export interface Self<S = unknown, E = unknown, R = unknown> {
 export type Overflow = 'reject' | 'drop-newest' | 'drop-oldest'
 
 export interface MailboxOptions {
-  /** Mailbox capacity, 1 to 1,000,000; default 100,000. */
+  /** Mailbox capacity, 1 to 1,000,000; default 100,000. The default is about 6 MB of envelopes. */
   readonly messagesMax?: number
   /**
-   * `reject` (`mailbox-full`) and `drop-newest` (`message-dropped`) discard the new message; `drop-oldest` evicts
-   * the head.
+   * `reject` (`mailbox-full`) and `drop-newest` (`message-dropped`) discard the new message; `drop-oldest` evicts the
+   * head. Default `reject`.
    */
   readonly overflow?: Overflow
 }
@@ -538,6 +538,7 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
    * move, through `Symbol.asyncDispose`, `Symbol.dispose`, `close` or `end`.
    */
   readonly resources?: { readonly [K in keyof R]: (self: Self<S>) => R[K] }
+  /** The handlers, by the names of their messages. */
   readonly on: H
   /** Messages whose handlers run concurrently, also during a slow handler. They must not change the state. */
   readonly readOnly?: readonly string[]
@@ -569,6 +570,7 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
   ): { readonly name: keyof NoInfer<E> & string; readonly payload?: unknown } | undefined
   /** Tags that projections can filter on. */
   readonly tags?: readonly string[] | ((event: string, payload: unknown) => readonly string[])
+  /** When an actor with events stores a snapshot. */
   readonly snapshots?: SnapshotOptions
   /** The fields by which `query` finds the entities of a durable definition. Return undefined to leave one out. */
   index?(state: NoInfer<S>): F | null | undefined
@@ -600,7 +602,7 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
    * disk. Replies and outgoing messages are held until the events before them are durable. Requires `events`.
    */
   readonly outputGate?: boolean
-  /** How long an idempotency key is remembered; default 24 hours. Keys that workflow steps use do not expire. */
+  /** How long an idempotency key is remembered; default 24 hours. It does not apply to the keys of workflow steps. */
   readonly keepKeysMs?: number
   /** @internal The actor may repeat an ask at any later time, so its idempotency keys must not expire. */
   readonly retriesAsks?: boolean
@@ -615,6 +617,7 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
   upgrade?(state: unknown, fromVersion: number): S
   /** Converts a copy of the state for a move to older code. Required for such a move. Throwing aborts the move. */
   downgrade?(state: NoInfer<S>, toVersion: number): unknown
+  /** The capacity of the mailbox, and what happens beyond it. */
   readonly mailbox?: MailboxOptions
   /** Schemas for payloads that come from outside the node. */
   readonly accepts?: { readonly [K in keyof NoInfer<H>]?: StandardSchemaV1 }

@@ -39,7 +39,7 @@ function sectionOf(modules: Modules, name: string, declared: Declared | undefine
     const isImplementation = member.node['kind'] === 'method' && isOverloaded(member)
     if (text.includes('@internal') || member.node['accessibility'] === 'protected' || isImplementation)
       return []
-    const summary = prose(text.split('@example')[0] ?? '').replaceAll(/\s+/g, ' ')
+    const summary = summaryOf(text)
     return `- \`${signatureOf(member.file, member.node).replaceAll('`', "'")}\`${summary === '' ? '' : `: ${summary}`}`
   })
   const [description = '', example] = docstring.split(/@example\s*/)
@@ -82,6 +82,11 @@ function signatureOf(file: SourceFile, node: Syntax): string {
     .replace(/^readonly /, '')
     .replace(/\s*(=>?)?\s*$/, '')
   return text.length > signatureLengthMax ? `${text.slice(0, signatureLengthMax)}…` : text
+}
+
+/** A docstring on one line, without its example. */
+export function summaryOf(docstring: string): string {
+  return prose(docstring.split('@example')[0] ?? '').replaceAll(/\s+/g, ' ')
 }
 
 function prose(docstring: string): string {

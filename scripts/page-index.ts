@@ -23,12 +23,12 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   [
     'Operate',
     'operations/',
-    'checklist service hosts deployment backup revert inspector console logging monitoring overload availability entities workflows journal erasure security keys platforms',
+    'checklist sizing service hosts deployment backup revert inspector console logging monitoring overload availability entities workflows journal erasure security keys platforms',
   ],
   [
     'Operate a cluster',
     'operations/',
-    'cluster postgres replication upgrade recovery chaos scenarios mesh restrictive-networks message-policies',
+    'cluster postgres replication upgrade upgrade-earlier recovery chaos scenarios mesh restrictive-networks message-policies',
   ],
   [
     'Advanced actors',

@@ -36,13 +36,14 @@ const css = `
 :root:root { --vp-layout-max-width: 1680px; --vp-code-font-size: 13px }
 #app .VPDoc .content-container { max-width: 1000px }
 #app .vp-doc :is(p, li) { max-width: 720px }
+#app .diagram p { line-height: 1.5 }
 #app .language-text code { line-height: 1.25 }
 @media (min-width: 768px) {
   #app :is(.language-ts, .language-sh, .language-html) code { white-space: pre-wrap }
 }`
 
 const config = {
-  title: 'Troupe',
+  title: `Troupe ${(JSON.parse(readText('package.json')) as { version: string }).version}`,
   base: process.env['SITE_BASE'] ?? '/',
   head: [['style', {}, css]],
   outDir: '../dist',
@@ -66,11 +67,39 @@ write(
     attrs: { disable: true },
     anchor: { slugify: (title) => title.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-') },
     config(md) {
+      const fence = md.renderer.rules.fence
+      md.renderer.rules.fence = (tokens, index, ...rest) =>
+        tokens[index].info === 'mermaid'
+          ? '<Diagram code="' + encodeURIComponent(tokens[index].content) + '" />'
+          : fence(tokens, index, ...rest)
       const render = md.renderer.render.bind(md.renderer)
       md.renderer.render = (...args) => render(...args).replaceAll('{{', '&#123;&#123;')
     },
   },
 }`,
+)
+// Mermaid measures its text, so it draws in the browser, and only on pages with a diagram.
+write(
+  '.vitepress/theme/index.js',
+  `import { useData } from 'vitepress'
+import theme from 'vitepress/theme'
+import { h, ref, watchPostEffect } from 'vue'
+
+let drawn = 0
+const Diagram = {
+  props: ['code'],
+  setup(props) {
+    const [svg, { isDark }] = [ref(''), useData()]
+    watchPostEffect(async () => {
+      const [code, colours] = [decodeURIComponent(props.code), isDark.value ? 'dark' : 'neutral']
+      const { default: mermaid } = await import('mermaid')
+      mermaid.initialize({ startOnLoad: false, theme: colours })
+      svg.value = (await mermaid.render('diagram-' + drawn++, code)).svg
+    })
+    return () => h('div', { class: 'diagram', innerHTML: svg.value })
+  },
+}
+export default { extends: theme, enhanceApp: ({ app }) => app.component('Diagram', Diagram) }`,
 )
 
 run('npm install --no-package-lock --no-audit --no-fund --ignore-scripts')

@@ -6,7 +6,7 @@ import type { PacketFilterOptions } from './filter/packet-filter.ts'
 export interface ClusterOptions {
   /** Folder for the node's keys and council log; see `troupe cluster`. */
   readonly folder: string
-  /** Listen multiaddrs, such as `/ip4/127.0.0.1/tcp/4001`. Default: a free loopback port. */
+  /** Listen addresses: `HOST:PORT`, or a multiaddr such as `/ip4/127.0.0.1/tcp/4001`. Default: a free loopback port. */
   readonly listen?: readonly string[]
   /** Addresses to advertise, if they differ from `listen`. A service's URL adds a WebSocket address. */
   readonly announce?: readonly string[]

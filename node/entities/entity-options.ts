@@ -14,11 +14,16 @@ export const idleMsBounds = { min: 100, max: 2_147_483_647 } as const
 
 /** Options for all entities of a definition. */
 export interface EntityOptions {
-  /** Maximum active entities across all threads of the node; default 100,000. */
+  /**
+   * Maximum active entities across all threads of the node; default 100,000. Up to 10,000,000. The default needs 60 to
+   * 170 MB with small states.
+   */
   readonly residentMax?: number
   /** Idle time before passivation, in milliseconds; 100 to 2,147,483,647, default 60,000. */
   readonly idleMs?: number
-  /** Thread placement, evaluated on each activation; default `auto`, by a hash of the path. */
+  /**
+   * Thread placement, evaluated on each activation; default `auto`, by a hash of the path. It cannot be `dedicated`.
+   */
   readonly place?: Place
 }
 

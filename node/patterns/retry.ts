@@ -12,7 +12,7 @@ export interface RetryPolicy {
   readonly factor?: number
   /** Longest delay; default one minute, or `delayMs` if that is longer. */
   readonly delayMsMax?: number
-  /** Selects the faults to retry; default all. If it throws, the fault is final. */
+  /** Selects the faults to retry; default all, even a refusal. If it throws, the fault is final. */
   readonly when?: (fault: Fault) => boolean
 }
 

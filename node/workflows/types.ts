@@ -75,6 +75,7 @@ export interface StepContext extends Pick<Self, 'node' | 'log'> {
 
 /** How a step or a run enters a queue. */
 export interface QueuedAs {
+  /** The queue in which each attempt waits for a slot. */
   readonly queue: Queue
   /** Selects the queue's `perKey` limits. Default empty. */
   readonly key?: string | undefined
@@ -84,6 +85,7 @@ export interface QueuedAs {
 
 /** With a `queue`, each attempt of the step and of its compensation waits for a slot. */
 export interface StepOptions<T = unknown> extends Partial<QueuedAs> {
+  /** When a failed attempt is repeated. The delays use a durable timer. */
   readonly retry?: RetryPolicy
   /** Limits each attempt of the step and its compensation, which then fails with `step-timeout`. Default none. */
   readonly timeoutMs?: number
@@ -94,7 +96,7 @@ export interface StepOptions<T = unknown> extends Partial<QueuedAs> {
   isRefusal?(error: unknown): boolean
   /** Undoes the completed step if the workflow later fails or is cancelled. */
   compensate?(result: T, context: StepContext): unknown
-  /** Default: ten attempts. */
+  /** The same as `retry`, for the compensation. Default: ten attempts. */
   readonly compensationRetry?: RetryPolicy
 }
 

@@ -1,5 +1,5 @@
 // The tests of a release that fail today on purpose, each with the wrong result that it expects.
-// A test is named by its file and the start of its name; a file named alone is not run. CHANGELOG.md names those that users notice.
+// A test is named by its file and the start of its name; a file named alone is not run. The upgrade guide names those that users notice.
 type Difference = readonly [test: string, wrongResult: string]
 
 const formatNumber = "No wrong result: it expects its own release's format number."
