@@ -1,4 +1,5 @@
 // Tests are divided by what they depend on; CONTRIBUTING.md describes the tiers.
+import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
 import { sourceNodeOptions } from './test/support/programs.ts'
@@ -28,7 +29,7 @@ export default defineConfig({
     setupFiles: ['test/support/setup.ts'],
     unstubEnvs: true,
     pool: 'threads',
-    maxWorkers: 2,
+    maxWorkers: availableParallelism(),
     sequence: { sequencer: SlowFirstSequencer },
     // Node.js loads the modules itself, as it does for users. Vite's runner puts a getter before every imported name.
     experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -44,7 +45,7 @@ export default defineConfig({
       reportOnFailure: true,
       thresholds: { lines: 75 },
     },
-    reporters: report === undefined ? ['default'] : ['default', ['json', { outputFile: report }]],
+    reporters: report === undefined ? ['minimal'] : ['minimal', ['json', { outputFile: report }]],
     projects: [
       // Unit test files share a thread's modules, because importing the runtime takes longer than most of them run.
       {

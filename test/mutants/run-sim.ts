@@ -8,7 +8,9 @@ import { likelySeeds, simMutants } from './sim-mutants.ts'
 import type { FailedRun, Search } from './sim-search.ts'
 import type { Mutant } from './mutant.ts'
 
-/** Timeout per mutant; a hang counts as detection. */
+class NoVerdict extends Error {}
+
+/** Timeout for a range of seeds. */
 const mutantMsMax = 600_000
 /** Seeds that have passed without a mutant. */
 const innocentSeeds = new Set<number>()
@@ -21,12 +23,12 @@ const usage = `npm run mutants:sim -- [--seeds N] [NAME …]  plants each bug, o
 
 Exit codes: 0 all were caught, 1 one was not, or a seed fails without any.`
 
-/** @returns undefined if no seed fails */
+/** @returns undefined if no seed fails. A crash or a timeout is no catch, because no check has seen the bug. */
 function runSeeds(folder: string, from: number, count: number): FailedRun | undefined {
   const numbers = ['--from', String(from), '--seeds', String(count)]
   const args = ['--conditions=troupe-source', 'scenarios/sim/run.ts', '--first', '--json', ...numbers]
   const options = { cwd: folder, timeout: mutantMsMax, encoding: 'utf8', maxBuffer: 1 << 28 } as const
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, options)
+  const { status, stdout, stderr, error } = spawnSync(process.execPath, args, options)
   if (status === 0) return undefined
   const runs = stdout
     .split('\n')
@@ -34,16 +36,22 @@ function runSeeds(folder: string, from: number, count: number): FailedRun | unde
   const last = runs.at(-1) as { readonly flaws: readonly string[] } | undefined
   if (status === 1 && last?.flaws[0] !== undefined)
     return { seed: from + runs.length - 1, flaw: last.flaws[0] }
-  // On a hang or crash, the current seed counts as the failing one.
-  return { seed: from + runs.length, flaw: stderr.trim().split('\n').at(-1) ?? 'it never ended' }
+  throw new NoVerdict(
+    `seed ${from + runs.length} has no verdict: ${error?.message ?? stderr.trim().slice(-300)}`,
+  )
 }
 
 /** Reports each result as it arrives. */
 function search(folder: string, mutant: Mutant, seeds: number): Search {
   const takeOut = plant(folder, mutant)
   const likely = likelySeeds[mutant.name]
-  const caught =
-    (likely === undefined ? undefined : runSeeds(folder, likely, 1)) ?? runSeeds(folder, 1, seeds)
+  let caught: FailedRun | undefined
+  try {
+    caught = (likely === undefined ? undefined : runSeeds(folder, likely, 1)) ?? runSeeds(folder, 1, seeds)
+  } catch (error) {
+    if (!(error instanceof NoVerdict)) throw error
+    console.log(error.message)
+  }
   takeOut()
   if (caught !== undefined && !innocentSeeds.has(caught.seed)) {
     checkInnocent(caught, (from, count) => runSeeds(folder, from, count))

@@ -3,11 +3,15 @@ import { BaseSequencer } from 'vitest/node'
 import type { TestSpecification } from 'vitest/node'
 
 /** Without earlier timings, Vitest would start files by size, and these take long for their size. */
-const slow = /(failures|scenarios|docs|browser|moves|simulation)\.integration\.test\.ts$/
+const slow = [
+  /(failures|scenarios|docs|browser|moves|simulation|connectors|replicate|explorer|access-matrix|folders?|service|crashes|tickets|sample)\.integration\.test\.ts$/,
+  /(serving-handoff|text|consent|conversation|failover|money|self-drain|tunnels|log-damage|crash)\.test\.ts$/,
+]
+const isSlow = ({ moduleId }: TestSpecification): boolean => slow.some((pattern) => pattern.test(moduleId))
 
 export class SlowFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
-    return sorted.toSorted((a, b) => Number(slow.test(b.moduleId)) - Number(slow.test(a.moduleId)))
+    return sorted.toSorted((a, b) => Number(isSlow(b)) - Number(isSlow(a)))
   }
 }
