@@ -12,6 +12,10 @@ export function packCompiler(root: string): void {
   const notice =
     '// TypeScript, copyright Microsoft Corporation, under Apache-2.0. Changed only by minification.\n'
   writeFileSync(join(to, 'typescript.cjs'), notice + code)
-  for (const file of globSync(['*.txt', 'lib/lib.{es,decorators}*.d.ts'], { cwd: from }))
-    cpSync(join(from, file), join(to, basename(file)))
+  for (const file of globSync('*.txt', { cwd: from })) cpSync(join(from, file), join(to, file))
+  // Only an editor would show the docstrings. Each file keeps its licence, which is another kind of comment.
+  for (const file of globSync('lib/lib.{es,decorators}*.d.ts', { cwd: from })) {
+    const declarations = readFileSync(join(from, file), 'utf8').replaceAll(/^ *\/\*\*.*?\*\/\s*/gms, '')
+    writeFileSync(join(to, basename(file)), `// Changed only by removing docstrings.\n${declarations}`)
+  }
 }
