@@ -55,6 +55,8 @@ function parseLeniently(text: string): unknown {
 function parseJson5(text: string): unknown {
   try {
     return JSON5.parse(text, (key, value: unknown) => {
+      // Stored JSON would turn NaN and Infinity into null.
+      if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
       if (!Number.isInteger(value) || Number.isSafeInteger(value)) return value
       throw new Error(`"${key}" is too large a number to read exactly; put it in quotes, or use strict JSON`)
     })

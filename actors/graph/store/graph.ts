@@ -34,6 +34,8 @@ const graphUpdateBytesMax = 16_777_216
 /** The largest table that a graph imports, and the largest attachment that it takes from memory. */
 export const graphFileBytesMax = 268_435_456
 const indexingSliceMs = 50
+/** Received entries are applied in slices of this size, about one batch of an import, so that the node stays responsive. */
+const receivedSliceBytes = 8_192
 /** The author of the changes that are read from a linked folder. */
 export const folderAuthor = 'folder'
 
@@ -71,6 +73,7 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   readonly #queries: QueryEngine
   readonly #warn: (message: string) => void
   readonly #writer = randomWriter()
+  #nextSlice: NodeJS.Timeout | undefined
 
   constructor(
     log: FeedLog,
@@ -107,9 +110,9 @@ export class Graph extends EventEmitter<{ changed: [] }> {
     return this.#formatLevel() < formatLevels.graphStableFileIds ? '2' : '3'
   }
 
-  /** Whether received changes wait for their attachments. @internal */
+  /** Whether received changes wait for their attachments or their turn. @internal */
   get hasDelayedChanges(): boolean {
-    return this.#gate.isHolding
+    return this.#gate.isHolding || this.#nextSlice !== undefined
   }
 
   get version(): number {
@@ -268,8 +271,19 @@ export class Graph extends EventEmitter<{ changed: [] }> {
 
   /** Like `applyReceived`, but an entry waits for the attachments that were stored before it. @internal */
   applyAfterAttachments(): void {
-    this.#assignVersions(this.#gate.admit(this.#pendingPositions()))
+    if (this.#nextSlice !== undefined) return
+    const hasMore = this.#assignVersions(this.#gate.admit(this.#pendingPositions()), receivedSliceBytes)
+    if (hasMore) this.#nextSlice = setTimeout(() => this.#applyNextSlice(), 2)
     this.#catchUp()
+  }
+
+  #applyNextSlice(): void {
+    this.#nextSlice = undefined
+    try {
+      if (this.index.database.connection.isOpen) this.applyAfterAttachments()
+    } catch (error) {
+      this.#warn(`Cannot apply received changes: ${messageOf(error)}`)
+    }
   }
 
   #missingAttachment(entry: Entry): Announcement | undefined {
@@ -290,15 +304,23 @@ export class Graph extends EventEmitter<{ changed: [] }> {
       .toSorted((a, b) => a - b)
   }
 
-  #assignVersions(positions: readonly number[] = this.#pendingPositions()): void {
+  /** Returns whether it stopped at `bytesMax` with entries left. */
+  #assignVersions(
+    positions: readonly number[] = this.#pendingPositions(),
+    bytesMax: number = Infinity,
+  ): boolean {
     const log = this.#log
-    log.atomically(() => {
+    let bytes = 0
+    return log.atomically(() => {
       for (const position of positions) {
         const entry = log.at(position)
         if (!this.#roster.accepts(entry)) continue
+        if (bytes > 0 && bytes + entry.body.length > bytesMax) return true
+        bytes += entry.body.length
         log.markProcessed(entry)
         log.assignVersion(position)
       }
+      return false
     })
   }
 

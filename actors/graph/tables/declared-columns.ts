@@ -31,7 +31,7 @@ const valueTypes =
   /^(byte|short|int|long|float|double|bool|boolean|char|string|date|(local)?(date)?time|duration|point)$/
 
 export const isDeclaredKey = (cell: string): boolean =>
-  /^~(id|from)$|:(ID|START_ID)($|[({])|^:(id|start_id)\b/.test(cell)
+  /:(ID|START_ID)($|[({])/.test(cell) || /^[~:](id|from|start_id)\b/i.test(cell)
 
 export class DeclaredColumns implements Columns {
   readonly isExact: boolean = false
@@ -69,7 +69,9 @@ export class DeclaredColumns implements Columns {
     if (this.#isEdges)
       return { from, to, type, properties: id === undefined ? properties : { id, ...properties } }
     if (id === undefined) throw new Error('its ID is empty')
-    const title = [properties['title'], properties['name']].find((value) => typeof value === 'string')
+    const title = [/^title$/i, /^name$/i]
+      .map((wanted) => values.find(([name]) => wanted.test(name))?.[1])
+      .find((value) => typeof value === 'string')
     return { id, type, title, tags, properties }
   }
 }
@@ -82,7 +84,8 @@ function parseColumn(cell: string): Column {
     prefix: '',
     isList: false,
   }
-  if (cell.startsWith('~') && roles.has(cell)) return { ...plain, name: '', role: roles.get(cell) }
+  if (cell.startsWith('~') && roles.has(cell.toLowerCase()))
+    return { ...plain, name: '', role: roles.get(cell.toLowerCase()) }
   const [, name = '', declared, group, list] =
     /^([^{]*)(?<!\\):(\w+)(?:\(([^)]*)\))?(\[\])?(?:\{.*\})?$/.exec(cell) ?? []
   const type = declared?.toLowerCase()
@@ -102,7 +105,7 @@ function itemsOf(cell: string): string[] {
 function valueOf({ name, type }: Column, cell: string): unknown {
   if (/^(byte|short|int|long)$/.test(type)) {
     // As in JSON, an integer that a number cannot hold stays text.
-    if (/^[+-]?\d+$/.test(cell)) return Number.isSafeInteger(Number(cell)) ? Number(cell) : cell
+    if (/^[+-]?\d+(\.00?)?$/.test(cell)) return Number.isSafeInteger(Number(cell)) ? Number(cell) : cell
   } else if (type === 'float' || type === 'double') {
     if (/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(cell) && Number.isFinite(Number(cell)))
       return Number(cell)

@@ -96,10 +96,10 @@ test('a plain list creates its ends, but not beside other nodes, and a later lis
 test('the headers of Neo4j and Gremlin declare IDs, labels and types', async () => {
   const { graph, report } = await imported({
     'films.csv':
-      'filmId:ID(Film),title,year:int,:LABEL,x:IGNORE\n1,1917,2019,Film;Drama,x\n2,Late,soon,Film,x\n',
+      'filmId:ID(Film),title,year:int,:LABEL,x:IGNORE\n1,1917,2019.0,Film;Drama,x\n2,Late,soon,Film,x\n',
     'firms.csv': ':ID(Firm),name\n1,Mill\n',
     'made.csv': ':START_ID(Firm),roles:string[],:END_ID(Film),:TYPE\n1,a;b,1,MADE\n',
-    'ports.csv': '~id;~label;type:String;lat:Double(single);open:Bool\r\n7;port;sea;12.345;TRUE\r\n',
+    'ports.csv': '~ID;~Label;type:String;lat:Double(single);open:Bool\r\n7;port;sea;12.345;TRUE\r\n',
     'routes.csv': '~id,~from,~to,~label,name\ne1,7,7,route,loop\n',
   })
   expect(report.problems).toEqual([

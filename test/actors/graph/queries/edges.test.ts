@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { NodeDocument } from '../../../../actors/graph/store/node-document.ts'
-import { deliver, trio } from '../support.ts'
+import { deliver, eventually, folderWith, nextEntry, trio } from '../support.ts'
 
 const link = (to: number, weight = 0) =>
   ({ op: 'link', from: 'hub', type: 'has', to: `n${to}`, properties: { weight } }) as const
@@ -31,6 +31,17 @@ test("neither the writer nor a receiver reads a hub's other edges", async () => 
       { field: 'edge:has\tn0', before: { weight: 0 }, after: { weight: 40 } },
     ])
   }
+})
+
+test('a received import is applied over several turns', async () => {
+  const [sender, receiver] = (await trio()).devices
+  await sender.import(
+    folderWith({ 'a.csv': `id\n${Array.from({ length: 1_000 }, (_, n) => `n${n}\n`).join('')}` }),
+  )
+  for (let entry = 0; entry < sender.graph.version; entry++) receiver.log.receive(nextEntry(sender, receiver))
+  receiver.graph.applyAfterAttachments()
+  expect(receiver.graph.index.size).toBeLessThanOrEqual(500)
+  await eventually(() => receiver.graph.index.size).toBe(1_000)
 })
 
 test('a failed commit leaves nothing in the open document', async () => {
