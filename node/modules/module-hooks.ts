@@ -7,7 +7,7 @@ import { compiledModules } from './typescript/module-kinds.ts'
 import { belongsToOtherLoader, isRequire } from './typescript/other-loaders.ts'
 import { resolveTypeScript } from './typescript/resolve-hook.ts'
 import { isTypeScript } from './typescript/source.ts'
-import { noteResolved } from './pinned-code.ts'
+import { noteResolved, pinLateImport } from './pinned-code.ts'
 import type { ModuleHooks, ResolveHookSync } from 'node:module'
 
 // Sources and build have the same layout and differ only in the extension.
@@ -73,6 +73,10 @@ const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
   const resolved = isDelegated
     ? resolveOwn(specifier, context)
     : resolveTypeScript(specifier, context, resolveOwn)
+  if (!isDelegated && pinLateImport(context.parentURL, resolved.url) && loadHook !== undefined) {
+    loadHook.deregister()
+    loadHook = module.registerHooks({ load: loadTypeScript })
+  }
   if (!isDelegated && isTypeScript(resolved.url)) loadHook ??= module.registerHooks({ load: loadTypeScript })
   noteResolved(specifier, context.parentURL, resolved.url)
   return { ...resolved, shortCircuit: true }

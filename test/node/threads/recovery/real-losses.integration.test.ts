@@ -65,3 +65,32 @@ test('a replacement runs the files as they were, and refuses to start without on
   await expect(workerPool.inSlot(1).ready.promise).rejects.toThrow('stripped.ts has changed or is gone')
   expect((await prices('b')).slice(1)).toEqual([3, 3, 3, 3, 3])
 })
+
+test('the spare and later replacements import a lazy module as the lost worker did', async () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'troupe-losses-'))
+  const write = (name, text) => writeFileSync(join(folder.path, name), text)
+  const release = (price) => {
+    write('tax.mjs', `export default ${price}`)
+    write(
+      'lazy.ts',
+      `import tax from './tax.mjs'; enum Price { tea = ${price} }; export default [Price.tea, tax]`,
+    )
+  }
+  release(3)
+  write(
+    'app.ts',
+    `import { threadId } from 'node:worker_threads'
+    import { defineActor } from 'troupe'
+    enum Names { till = 'till' }
+    export const till = defineActor(Names.till, { on: { prices: async () => [threadId > 0, ...(await import('./lazy.ts')).default] } })`,
+  )
+  await using node = await startNode({ load: [join(folder.path, 'app.ts')], threads: 1 })
+  const { workerPool } = node.coordinator
+  for (const key of ['first', 'spare', 'later']) {
+    await Promise.all(workerPool.members.map(({ ready }) => ready.promise))
+    const till = node.entity(node.definitions.get('till'), key)
+    expect(await till.ask('prices', undefined, { retry: true })).toEqual([true, 3, 3])
+    release(300)
+    await workerPool.inSlot(1).thread.terminate()
+  }
+})
