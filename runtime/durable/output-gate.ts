@@ -38,13 +38,15 @@ export class OutputGate implements Gate {
   #durableSeq = 0
   /** The state has changes that will never be durable, so nothing may leave any more. */
   #fault: Fault | undefined = undefined
+  /** What waits for a record that has yet to be appended. */
+  #paused: Output[] | undefined = undefined
 
   constructor(codec: CommitCodec) {
     this.#codec = codec
   }
 
   get isClosed(): boolean {
-    return this.#appliedSeq > this.#durableSeq || this.#held.length > 0
+    return this.#appliedSeq > this.#durableSeq || this.#held.length > 0 || this.#paused !== undefined
   }
 
   get isFull(): boolean {
@@ -59,8 +61,23 @@ export class OutputGate implements Gate {
 
   /** Runs the output once everything that the state reflects now is durable. */
   hold(output: Output): void {
-    if (this.#fault !== undefined || !this.isClosed) output(this.#fault)
+    if (this.#paused !== undefined) this.#paused.push(output)
+    else if (this.#fault !== undefined || !this.isClosed) output(this.#fault)
     else this.#held.push({ seq: this.#appliedSeq, output })
+  }
+
+  /** Makes new outputs also wait for the records that are appended before `resume`. */
+  pause(): void {
+    this.#paused ??= []
+  }
+
+  /** @param fault why their record could not be appended */
+  resume(fault?: Fault): void {
+    const outputs = this.#paused ?? []
+    this.#paused = undefined
+    for (const output of outputs)
+      if (fault === undefined) this.hold(output)
+      else output(fault)
   }
 
   opened(): Promise<void> {

@@ -2,6 +2,7 @@
 import { compiled } from '../../../runtime/definition.ts'
 import { digestOf, payloadDigest } from '../../../runtime/durable/keys/digest.ts'
 import { entityPath } from '../../../runtime/entity-key.ts'
+import { Fault } from '../../../runtime/fault.ts'
 import { localRef } from '../../../runtime/messaging/ref.ts'
 import { isOutage } from '../../../runtime/messaging/outage.ts'
 import { AppClock } from '../../platform/app-clock.ts'
@@ -18,6 +19,13 @@ const digestCharacters = 8
 type Ask = (entity: unknown, key: string, message: string, payload?: unknown) => Promise<unknown>
 export type AskStepOptions = Omit<StepOptions, 'compensate'> & {
   readonly compensate?: string | StepOptions['compensate']
+}
+
+/** Told of each ask for which its receiver has stored a key. */
+interface StoredKeys {
+  tookEffect(releaseKey: () => void): void
+  /** The receiver has refused and may not exist, so the key may be all that it stores. */
+  wasNotCreated(releaseKey: () => void): void
 }
 
 /** Repeats an idempotent request until it is answered. Rejects with the reason of `stopped` once that aborts. */
@@ -46,23 +54,35 @@ export function stepAsk(
   self: WorkflowSelf,
   stepKey: string,
   stopped: AbortSignal,
-  tookEffect: (releaseKey: () => void) => void,
+  keys: StoredKeys,
 ): StepContext['ask'] {
   const counts = new Map<string, number>()
   const ask: Ask = async (entity, key, message, payload) => {
     stopped.throwIfAborted()
-    const { isDurable, readOnly } = compiled(entity)
+    const { isDurable, readOnly, creates } = compiled(entity)
     const ref = self.entity(entity as never, key) as Ref
     const call = `${ref.path} ${message}`
     counts.set(call, (counts.get(call) ?? 0) + 1)
     const writes = isDurable && !readOnly.has(message)
     const idempotencyKey = writes ? digestOf(`${stepKey} ${counts.get(call)}`) : undefined
-    const reply = await persistently({ ref, log: self.log, stopped }, () =>
-      ref.ask(message, payload, { idempotencyKey }),
-    )
-    if (writes)
-      tookEffect(() => localRef(ref).tellFrom(undefined, releaseName, { key: idempotencyKey, name: message }))
-    return reply
+    const release = (options?: { ifMissing: true }): void =>
+      localRef(ref).tellFrom(undefined, releaseName, { key: idempotencyKey, name: message, payload: options })
+    try {
+      const reply = await persistently({ ref, log: self.log, stopped }, () =>
+        ref.ask(message, payload, { idempotencyKey }),
+      )
+      if (writes) keys.tookEffect(release)
+      return reply
+    } catch (error) {
+      if (
+        writes &&
+        creates !== undefined &&
+        Fault.is(error) &&
+        (error.code === 'entity-unknown' || creates.has(message))
+      )
+        keys.wasNotCreated(() => release({ ifMissing: true }))
+      throw error
+    }
   }
   return ask as StepContext['ask']
 }

@@ -53,6 +53,8 @@ interface Attempt extends AttemptEvidence {
   report?: (fault?: Fault) => void
   /** One for each ask that has stored a key. */
   releases?: (() => void)[]
+  /** The same for refusals of entities that may not exist. */
+  refusalReleases?: (() => void)[]
 }
 
 export class StepRunner {
@@ -241,8 +243,10 @@ export class StepRunner {
     this.#log.record('stepChanged', { ...ended, ...(attempt?.hasQueried && { hasQueried: true }) })
     const releases =
       ended.status === 'completed' && attempt?.releases !== undefined && this.#isJob ? attempt.releases : []
+    const refusals =
+      ended.status === 'completed' || ended.status === 'failed' ? attempt?.refusalReleases : undefined
     this.#log.afterCommit(() => {
-      for (const release of releases) release()
+      for (const release of releases.concat(refusals ?? [])) release()
       if (ticket !== undefined) this.tickets.finished(ticket)
       this.#self.cancel(key)
       if (this.#attempts.get(key) === attempt) this.#attempts.delete(key)
@@ -347,9 +351,12 @@ export class StepRunner {
           return self.query(definition, query)
         },
         transact: stepTransact(self, idempotencyKey, stopped, () => (attempt.hasEffect = true)),
-        ask: stepAsk(self, idempotencyKey, stopped, (release) => {
-          attempt.hasEffect = true
-          ;(attempt.releases ??= []).push(release)
+        ask: stepAsk(self, idempotencyKey, stopped, {
+          tookEffect(release) {
+            attempt.hasEffect = true
+            ;(attempt.releases ??= []).push(release)
+          },
+          wasNotCreated: (release) => void (attempt.refusalReleases ??= []).push(release),
         }),
       }
       if (request.isChild !== true) attempt.report = beginAttempt(self, name)

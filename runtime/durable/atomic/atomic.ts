@@ -104,10 +104,13 @@ export class Atomic implements AtomicContext, WriteMode {
   admit(envelope: Envelope): boolean {
     const { creates, readOnly } = this.#cell.definition
     const { name, call } = envelope
-    // Connections outlast `forget`, and each must still end.
-    if (name === 'disconnected' && call?.connection !== undefined) return false
     const open = this.isOpenFor(envelope) ? this.open : undefined
     const isNew = this.#isMissingFor(open)
+    // Connections outlast `forget`, and each must still end.
+    if (name === 'disconnected' && call?.connection !== undefined) {
+      if (open !== undefined) open.staysMissing = isNew
+      return false
+    }
     if (isNew && creates?.has(name) !== true) throw entityUnknown(this.#cell)
     if (open !== undefined && !readOnly.has(name) && (isNew || this.#log.willHaveData === false))
       open.creates = true
@@ -267,9 +270,11 @@ export class Atomic implements AtomicContext, WriteMode {
     const { open } = this
     if (open === undefined) return { reply: result }
     if (open.failure !== undefined) return open.failure
-    const { envelope, forgets } = open
+    const { envelope } = open
     let reply: unknown
     try {
+      if (open.staysMissing) void this.forget()
+      const { forgets } = open
       if (envelope.origin?.isAsk === true) reply = this.gate.copy(result)
       this.#checkHandler(open)
       const isUntouched = open.unseen !== undefined && Object.is(open.unseen.state, this.#cell.state)

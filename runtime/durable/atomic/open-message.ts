@@ -31,6 +31,8 @@ export class OpenMessage implements Gate {
   uuids = 0
   /** The state must be stored even if it is unchanged, because that makes the entity exist. */
   creates = false
+  /** It runs although the entity does not exist, and must not bring it back. */
+  staysMissing = false
   /** A saved state as `forget` left it, encoded. */
   emptyState: Uint8Array | undefined = undefined
   /** It has sent a reliable message or changed a durable timer. */
@@ -95,10 +97,14 @@ export class OpenMessage implements Gate {
 
   askOnce(ask: HandlerAsk, send: (retryKey: string) => Promise<unknown>): Promise<unknown> | undefined {
     const { origin, to } = this.envelope
-    return origin?.receipt && (this.asks ??= new HandlerAsks(to as Cell, origin.receipt)).ask(ask, send)
+    return (
+      origin?.receipt &&
+      (this.asks ??= new HandlerAsks(to as Cell, origin.receipt, this.#owner.gate)).ask(ask, send)
+    )
   }
 
   close(status: 'committed' | 'undone'): void {
+    this.asks?.endRound()
     this.#status = status
     for (const output of this.#outputs?.splice(0) ?? []) this.hold(output)
   }

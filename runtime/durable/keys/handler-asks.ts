@@ -23,7 +23,7 @@ import type { Cell, Host } from '../../cell.ts'
 import type { ActorDefinition } from '../../definition.ts'
 import type { Receipt } from '../../messaging/envelope.ts'
 import type { DurableContext } from '../durable-context.ts'
-import type { HandlerAsk } from '../output-gate.ts'
+import type { HandlerAsk, OutputGate } from '../output-gate.ts'
 import type { OnceMessage } from '../system-messages.ts'
 
 const remedy =
@@ -47,8 +47,11 @@ export class HandlerAsks {
   readonly #earlierKeys: ReadonlySet<string>
   readonly #usedKeys = new Set<string>()
   readonly #counts = new Map<string, number>()
+  readonly #gate: OutputGate
+  #isRoundOpen = false
 
-  constructor(cell: Cell, receipt: Receipt) {
+  constructor(cell: Cell, receipt: Receipt, gate: OutputGate) {
+    this.#gate = gate
     this.#cell = cell
     this.#receipt = receipt
     this.#stored = new StoredAsks(
@@ -72,8 +75,7 @@ export class HandlerAsks {
     if (ask.hasOwnKey || this.#ignoresKeys(ask)) return send(this.#withSuffix(key))
     const proceed = (): Promise<unknown> => {
       if (!this.#earlierKeys.has(key)) this.#stored.add(place, key)
-      // The gate holds the ask until this record is durable.
-      if (this.#recordsFirst && this.#cell.atomic?.open?.asks === this) this.#stored.append()
+      if (this.#recordsFirst && this.#cell.atomic?.open?.asks === this) this.#beginRound()
       return send(this.#withSuffix(key))
     }
     if (this.#earlierKeys.has(own) || this.#earlier.size === 0) return proceed()
@@ -97,7 +99,28 @@ export class HandlerAsks {
 
   /** Call before the message commits. From then on, its own receipt recognizes a retry. */
   finish(): void {
+    this.endRound()
     this.#stored.stageRemoval()
+  }
+
+  /** Appends the keys of the asks that have started together. The gate holds those until this record is durable. */
+  endRound(): void {
+    if (!this.#isRoundOpen) return
+    this.#isRoundOpen = false
+    let fault: Fault | undefined
+    try {
+      this.#stored.append()
+    } catch (error) {
+      fault = Fault.wrap(error, 'journal-failed', `Cannot record the asks of "${this.#cell.path}"`)
+    }
+    this.#gate.resume(fault)
+  }
+
+  #beginRound(): void {
+    if (this.#isRoundOpen) return
+    this.#isRoundOpen = true
+    this.#gate.pause()
+    void Promise.resolve().then(() => this.endRound())
   }
 
   get #recordsFirst(): boolean {

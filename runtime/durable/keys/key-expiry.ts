@@ -35,6 +35,8 @@ export function briefExpiry(
 /** The key stays for a while, against a delayed duplicate. One that is archived already stays for good. */
 export function releaseKey(cell: Cell, durable: DurableContext, payload: unknown): void {
   const once = parseOnce(payload)
+  const { ifMissing } = Object(once?.payload) as { readonly ifMissing?: true }
+  if (ifMissing === true && durable.atomic?.isMissing !== true) return
   const row = once && durable.deliveryState.keys?.get(keyId(cell, once))
   const expiry = row && briefExpiry(cell, durable)
   if (row !== undefined && expiry !== undefined)

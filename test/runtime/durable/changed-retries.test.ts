@@ -180,3 +180,35 @@ test('strict mode and check warn of an unknown option and of a large state', asy
   for (const text of [warnings.join(), findings.map((finding) => finding.text).join()])
     expect([text.includes('Did you mean "creates"?'), text.includes('256 KiB')]).toEqual([true, true])
 })
+
+test('asks that start together share one more sync, and each later round takes another', async () => {
+  const till = defineEntity('till', {
+    state: () => ({ sales: 0 }),
+    on: {
+      async sell(self, rounds) {
+        for (const length of rounds) await Promise.all(Array.from({ length }, (_, n) => issue(self, `k${n}`)))
+        self.state.sales++
+      },
+    },
+  })
+  const syncsWith = async (compatibility) => {
+    await using cluster = new TestCluster({ journal: 'disk' })
+    const { node } = await cluster.start('a', {
+      compatibility,
+      apps: [defineApp({ name: 'shop', entities: [till, invoice] })],
+    })
+    const sell = (rounds) => cluster.through(node.entity(till, 'a').ask('sell', rounds, { retry: true }))
+    // Activations have syncs of their own.
+    await sell([20])
+    const counts = []
+    for (const rounds of [[], [1], [20], [1, 1, 1]]) {
+      let syncs = 0
+      cluster.diskOf('a').hook = ({ op }) => void (op === 'sync' && syncs++)
+      await sell(rounds)
+      counts.push(syncs)
+    }
+    return counts
+  }
+  const [before, recorded] = [await syncsWith('0.4'), await syncsWith('0.5')]
+  expect(recorded.map((syncs, n) => syncs - before[n])).toEqual([0, 1, 1, 3])
+})

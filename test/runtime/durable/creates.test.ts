@@ -7,7 +7,7 @@ import { serveInProcess } from '../../support/serve.ts'
 const unknown = { code: 'entity-unknown' }
 
 describe.each([false, true])('with events: %s', (hasEvents) => {
-  const define = (options = { creates: ['register'] }) => {
+  const define = (options = { creates: ['register'] }, handlers = {}) => {
     const account = defineEntity('account', {
       ...options,
       state: () => ({ balance: 0 }),
@@ -25,6 +25,7 @@ describe.each([false, true])('with events: %s', (hasEvents) => {
         pay: (self, to) => self.entity(account, to).tell('credit', 5, { reliable: true }),
         balance: ({ state }) => state.balance,
         close: (self) => self.forget(),
+        ...handlers,
       },
     })
     return account
@@ -74,6 +75,45 @@ describe.each([false, true])('with events: %s', (hasEvents) => {
     await eve.ask('register')
     await node.advance(30_000)
     expect(await eve.ask('balance')).toBe(5)
+  })
+
+  test("a workflow's refused ask leaves nothing once no duplicate can arrive", async () => {
+    await using node = await startTestNode()
+    const account = define()
+    const payout = defineWorkflow('payout', (flow) => flow.ask(account, 'eve', 'credit', 1))
+    await node.entity(payout, 'one').ask('start')
+    await node.advance(5_000)
+    const isDeleted = async () => (await node.runtime.host.durability.journal.head('account/eve')).isEnded
+    expect(await isDeleted()).toBe(false)
+    await node.advance(660_000)
+    expect(await isDeleted()).toBe(true)
+  })
+
+  test('a connection that ends after forget does not bring the entity back', async () => {
+    const left = Promise.withResolvers()
+    const account = define(
+      { creates: ['register'], connections: {} },
+      {
+        disconnected(self) {
+          left.resolve(hasEvents ? self.persist('credited', 1) : self.state.balance++)
+          self.after(60_000, 'credit', 7, { durable: true })
+        },
+      },
+    )
+    const access = { account: { role: 'user', presence: true } }
+    await using service = await serveInProcess({
+      apps: [defineApp({ name: 'bank', entities: [account], access })],
+    })
+    const ada = service.client().entity('account', 'ada')
+    await ada.ask('register')
+    const seat = ada.presence()
+    await seat.caughtUp()
+    await ada.ask('close')
+    seat.close()
+    await left.promise
+    await expect(ada.ask('credit', 1)).rejects.toMatchObject(unknown)
+    await ada.ask('register')
+    expect(await ada.ask('balance')).toBe(0)
   })
 
   test('what an earlier release has stored exists, and so does an unchanged state after a restart', async () => {
