@@ -21,6 +21,8 @@ export interface Shown {
 
 type Frames = Partial<Record<'plain' | 'compact', string | undefined>>
 
+const viewerKeys = new WeakMap<Viewer, string>()
+
 export class ViewRound {
   /** The value, if it does not depend on the viewer. */
   common: Shown | undefined
@@ -38,18 +40,18 @@ export class ViewRound {
   /** A view that does not look at its viewer is the same for all. */
   show(viewer: Viewer): Shown {
     if (this.common !== undefined) return this.common
-    const key = JSON.stringify(viewer)
+    const key = keyOf(viewer)
     const known = this.#byViewer.get(key)
     if (known !== undefined) return known
-    const used = new Set<PropertyKey>()
+    let isPersonal = false
     const value = this.#reading.valueFor(
       new Proxy(viewer, {
         get(target, name): unknown {
-          used.add(name)
+          isPersonal = true
           return Reflect.get(target, name)
         },
         getOwnPropertyDescriptor(target, name) {
-          used.add(name)
+          isPersonal = true
           return Reflect.getOwnPropertyDescriptor(target, name)
         },
       }),
@@ -60,7 +62,7 @@ export class ViewRound {
     } catch (error) {
       throw unencodable('send a view', error)
     }
-    if (used.size === 0) this.common = shown
+    if (!isPersonal) this.common = shown
     this.#byViewer.set(key, shown)
     return shown
   }
@@ -74,6 +76,13 @@ export class ViewRound {
     this.#frames.set(shown, byBefore.set(before, frames))
     return (frames[form] = frameOf(before, shown, this.#reading.version, isCompact))
   }
+}
+
+/** A watcher keeps its viewer, so the key is computed once and not for each view. */
+function keyOf(viewer: Viewer): string {
+  let key = viewerKeys.get(viewer)
+  if (key === undefined) viewerKeys.set(viewer, (key = JSON.stringify(viewer)))
+  return key
 }
 
 /** Undefined if nothing has changed. @throws {Fault} `view-too-large` */

@@ -31,18 +31,19 @@ export class DeliveryGuard {
 
   /** Deliveries keep their order, and those that arrive during one check share the next. */
   pass(deliver: () => void): void {
-    if (this.#waiting === undefined) this.#confirm([deliver])
-    else this.#waiting.push(deliver)
+    if (this.#waiting !== undefined) return void this.#waiting.push(deliver)
+    const checking = this.#check()
+    if (checking !== undefined) this.#deliverAfter(checking, [deliver])
+    else if (!this.#controller.signal.aborted) deliver()
   }
 
-  #confirm(deliveries: readonly (() => void)[]): void {
+  #deliverAfter(checking: ReturnType<AccessCheck>, deliveries: readonly (() => void)[]): void {
     const release = (): void => {
       for (const deliver of deliveries) if (!this.#controller.signal.aborted) deliver()
       const waiting = this.#waiting ?? []
       this.#waiting = undefined
-      if (waiting.length > 0) this.#confirm(waiting)
+      if (waiting.length > 0) this.#deliverAfter(this.#check(), waiting)
     }
-    const checking = this.#check()
     if (checking === undefined) return release()
     this.#waiting = []
     checking.then(release).catch((error: unknown) => this.#controller.abort(error))

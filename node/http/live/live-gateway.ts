@@ -1,7 +1,6 @@
 // Serves a client's watches, live queries, presence and event feeds, limited to what the apps expose.
 import { decide, rulesFor } from '../../apps/access-decision.ts'
 import { hash } from 'node:crypto'
-import { once } from 'node:events'
 import { entityPath } from '../../../runtime/entity-key.ts'
 import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
@@ -18,6 +17,7 @@ import { acceptRead } from './watched-read.ts'
 import { roomEdgeOf } from '../../rooms/room-edge.ts'
 import { Seat } from '../rooms/seat.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
+import type { Rule } from '../../apps/access-rules.ts'
 import type { Presence } from '../../live/live-server.ts'
 import type { SeatChannel } from '../rooms/seat.ts'
 import type { Subject } from './delivery-guard.ts'
@@ -122,17 +122,17 @@ export class LiveGateway {
     if (definition === undefined || offered.length === 0) throw notExposed(operation, path)
     let decidesAccess = false
     const onSelfReference = (): void => void (decidesAccess = true)
-    const authorize = async (caller: Caller): Promise<string[]> => {
-      const allowing = await decide(this.#node, { caller, operation, path, onSelfReference })
-      return operation === 'events'
-        ? (allowing.length > 0 ? allowing : offered).flatMap(({ events = [] }) => events)
-        : []
-    }
-    const names = await authorize(channel.caller)
-    const recheck: Recheck = async (caller) => {
-      const now = await authorize(caller)
-      if (!names.every((one) => now.includes(one))) throw accessChanged()
-    }
+    const authorize = (caller: Caller): Promise<Rule[]> =>
+      decide(this.#node, { caller, operation, path, onSelfReference })
+    const allowing = await authorize(channel.caller)
+    const names = operation === 'events' ? eventsOf(allowing, offered) : []
+    const recheck: Recheck =
+      operation !== 'events'
+        ? authorize
+        : async (caller) => {
+            const now = eventsOf(await authorize(caller), offered)
+            if (!names.every((one) => now.includes(one))) throw accessChanged()
+          }
     const entity = { definition, key, path }
     channel.follow({
       path,
@@ -270,7 +270,8 @@ export class LiveGateway {
       },
       fail: (fault) => controller.abort(fault),
     })
-    await once(signal, 'abort')
+    // `once` of node:events would keep several more closures for each open watch.
+    await new Promise((resolve) => signal.addEventListener('abort', resolve))
     watch.end()
     signal.throwIfAborted()
   }
@@ -278,6 +279,11 @@ export class LiveGateway {
   #leaveIfCutOff(channel: LiveChannel): void {
     if (this.#node.cluster?.mayAct === false) channel.redirect()
   }
+}
+
+/** An operator needs no rule, and gets all the events that are offered. */
+function eventsOf(allowing: readonly Rule[], offered: readonly Rule[]): string[] {
+  return (allowing.length > 0 ? allowing : offered).flatMap(({ events = [] }) => events)
 }
 
 function hasTransient({ definition }: LiveEntity): boolean {
