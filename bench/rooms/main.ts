@@ -24,6 +24,8 @@ function beside(workload: string, rival: string): Workloads[string] {
       const figures: Figure[] = []
       const load = fork(new URL('load-entry.ts', import.meta.url), [workload, peer, data.path], {
         timeout: 600_000,
+        // Each client of Colyseus prints a line when its server ends.
+        stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       })
       await once(
         load.on('message', (sent: Figure[]) => figures.push(...sent)),

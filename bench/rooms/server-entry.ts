@@ -7,9 +7,15 @@ export type Counters = Record<'cpuUs' | 'heapBytes' | 'downBytes' | 'upBytes' | 
 
 const [name, data = ''] = process.argv.slice(2)
 const sockets: Socket[] = []
+const closed = { downBytes: 0, upBytes: 0 }
 subscribe('net.server.socket', (message) => {
   const { socket } = message as { socket: Socket }
-  sockets.push(socket.once('close', () => sockets.splice(sockets.indexOf(socket), 1)))
+  sockets.push(socket)
+  socket.once('close', () => {
+    closed.downBytes += socket.bytesWritten
+    closed.upBytes += socket.bytesRead
+    sockets.splice(sockets.indexOf(socket), 1)
+  })
 })
 process.on('disconnect', () => process.exit())
 process.on('message', (order) => {
@@ -18,8 +24,8 @@ process.on('message', (order) => {
   process.send?.({
     cpuUs: cpu.user + cpu.system,
     heapBytes: heapUsed + external,
-    downBytes: sockets.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0),
-    upBytes: sockets.reduce((sum, { bytesRead }) => sum + bytesRead, 0),
+    downBytes: sockets.reduce((sum, { bytesWritten }) => sum + bytesWritten, closed.downBytes),
+    upBytes: sockets.reduce((sum, { bytesRead }) => sum + bytesRead, closed.upBytes),
     ms: performance.now(),
   } satisfies Counters)
 })
