@@ -52,7 +52,7 @@ interface Rekeyed {
   readonly pages: readonly number[]
 }
 
-type Host = Pick<Self<State>, 'state' | 'path' | 'children' | 'spawn'>
+type Host = Pick<Self<State>, 'state' | 'path' | 'children' | 'spawn' | 'heartbeat'>
 
 export const store = defineActor('identity-store', {
   state: (): State => ({ keyId: '', version: 0, bytes: 0, records: new Map(), recent: [] }),
@@ -181,6 +181,7 @@ async function read(self: Host, ids: readonly string[]): Promise<StoredChange[]>
 async function readPage(self: Host, number: number, ids?: readonly string[]): Promise<PageContents> {
   const ref = pageRef(self, number)
   const contents = await ref.ask('read', { ids })
+  self.heartbeat()
   if (contents.version >= (self.state.pages?.get(number) ?? 0)) return contents
   throw new Fault('identity-damaged', `Cannot read identity data: "${ref.path}" has lost records`, {
     hint: 'Restore the journal from a backup.',
@@ -205,6 +206,7 @@ async function copyToPage(self: Host): Promise<number> {
 async function fillSparePage(self: Host, number: number, changes: readonly StoredChange[]): Promise<void> {
   const { version, usesSecondPages = false } = self.state
   await pageRef(self, number, !usesSecondPages).ask('merge', { version: version + 1, changes, isFirst: true })
+  self.heartbeat()
 }
 
 function pageRef(
