@@ -299,6 +299,8 @@ function checkRoom(name: string, spec: ActorSpec<unknown[], unknown, unknown, un
   const { connections = {}, reopensOnUndo = [], resources = {}, readOnly = [] } = spec
   if (spec.transient !== undefined && typeof spec.transient !== 'function')
     refuse(name, 'transient is not a function')
+  if (spec.transient?.constructor.name === 'AsyncFunction')
+    refuse(name, 'transient is async; load such data in started or in resources')
   if (typeof connections !== 'object' || connections === null)
     refuse(name, 'connections is not an object; {} takes the defaults')
   for (const [option, value] of Object.entries(connections as Record<string, number | undefined>)) {

@@ -13,11 +13,11 @@ import type { Plain } from '../plain.ts'
  * `$error` or `$class`. Undefined is left out of objects and is null in arrays.
  * @throws {Fault} `payload-unencodable`
  */
-export function toReplyJson(value: unknown): Plain | undefined {
+export function toReplyJson(value: unknown, attempt: string = 'send the reply'): Plain | undefined {
   try {
     return value === undefined ? undefined : convert(value, 0)
   } catch (error) {
-    throw unencodable('send the reply', error)
+    throw unencodable(attempt, error)
   }
 }
 

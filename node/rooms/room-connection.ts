@@ -9,6 +9,7 @@ import type { Member } from './members.ts'
 
 /** Bytes of a message that an entity sends to its connections. */
 export const connectionMessageBytesMax = 4_194_304
+const attempt = 'send to a connection'
 
 export interface ConnectionOwner {
   find(id: string): Member | undefined
@@ -57,7 +58,7 @@ export function encodeMessage(message: unknown, isRaw: boolean): string | Uint8A
   try {
     data = isRaw ? rawForm(message) : JSON.stringify(toExactJson(message, isRef))
   } catch (error) {
-    throw Fault.is(error) ? error : unencodable('send to a connection', error)
+    throw Fault.is(error) ? error : unencodable(attempt, error)
   }
   const bytes = Buffer.byteLength(data)
   if (bytes <= connectionMessageBytesMax) return data
@@ -73,5 +74,5 @@ function rawForm(message: unknown): string | Uint8Array {
   if (message instanceof ArrayBuffer) return new Uint8Array(message.slice())
   if (ArrayBuffer.isView(message))
     return new Uint8Array(message.buffer, message.byteOffset, message.byteLength).slice()
-  return JSON.stringify(toReplyJson(message) ?? null)
+  return JSON.stringify(toReplyJson(message, attempt) ?? null)
 }

@@ -16,6 +16,8 @@ import type { Batch, EdgeId, LinkId } from './room-protocol.ts'
 
 /** A channel that is silent for this long may have lost its thread or node. */
 const silenceMs = 2 * beatMs
+/** A check of silence that is this late waits as long again. */
+const catchUpMs = 100
 
 type EdgeNode = Pick<NodeAccess, 'spawn' | 'formatLevel'> & { readonly runtime: { readonly host: Host } }
 
@@ -120,9 +122,12 @@ export class RoomEdge {
   }
 
   /** A probe activates a room whose owner is lost. If the thread was only busy, nothing ends. */
-  #checkSilence(channel: string): void {
+  #checkSilence(channel: string, hasCaughtUp = false): void {
     const leftMs = (this.#channels.get(channel)?.heardMs ?? 0) + silenceMs - this.#clock.now()
     if (leftMs >= 1) return void this.#clock.after(leftMs, () => this.#checkSilence(channel))
+    // This thread was busy itself, so the heartbeat may be unread. Probing every room would add to its load.
+    if (leftMs < -catchUpMs && !hasCaughtUp)
+      return void this.#clock.after(catchUpMs, () => this.#checkSilence(channel, true))
     this.#channels.delete(channel)
     for (const link of this.#links.values()) if (link.order.channel === channel) link.probe()
   }

@@ -192,6 +192,7 @@ export class RoomLink {
     }
     this.#places.delete(output.socket)
     if (output.type === 'close') place.peer.closed(output.code, output.reason)
+    else if (output.type === 'refused') place.peer.failed(output.fault)
     else place.peer.failed(liveUnavailable(this.#room.path, 'a newer socket has replaced this one'))
     this.#endIfUnused()
   }

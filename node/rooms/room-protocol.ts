@@ -59,6 +59,7 @@ export type RoomOutput =
   | { readonly type: 'start'; readonly seq: number; readonly sockets: readonly number[] }
   | { readonly type: 'end'; readonly seq: number; readonly how: 'passivated' | 'stopped' | 'failed' }
   | { readonly type: 'joined' | 'replaced'; readonly socket: number }
+  | { readonly type: 'refused'; readonly socket: number; readonly fault: Fault }
   | { readonly type: 'message'; readonly sockets: readonly number[]; readonly data: string | Uint8Array }
   | { readonly type: 'close'; readonly socket: number; readonly code: number; readonly reason: string }
   | {

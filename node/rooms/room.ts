@@ -4,6 +4,7 @@ import { gateOf } from '../../runtime/durable/gate-of.ts'
 import { roomName } from '../../runtime/durable/room-context.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
 import { addNewFields } from '../../runtime/durable/state/state-fields.ts'
+import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { CallEnvelope } from '../../runtime/messaging/envelope.ts'
 import { checkWritable, currentMessage } from '../../runtime/work/activities.ts'
@@ -114,6 +115,8 @@ class Room implements RoomContext, ConnectionOwner {
   }
 
   broadcast(message: unknown, { except }: BroadcastOptions = {}): void {
+    if (except && typeof except.id !== 'string')
+      throw new TypeError('except takes one connection, not an id or a list')
     this.send(
       this.#members.online().filter(({ id }) => id !== except?.id),
       message,
@@ -226,7 +229,7 @@ class Room implements RoomContext, ConnectionOwner {
         // What a closed or replaced socket still sends is ignored.
         if (member?.status !== 'online' || member.link !== request.link || member.socket !== request.socket)
           break
-        if (request.type === 'frame') return this.#messageFrom(member, envelope, request, true)
+        if (request.type === 'frame') return this.#frame(member, envelope, request)
         if (request.type === 'data') this.#handleOf(member).data = copyData(request.data)
         else this.#store([{ ...member, status: request.reason }])
         break
@@ -275,6 +278,20 @@ class Room implements RoomContext, ConnectionOwner {
     if (known.status === 'online') this.#emit(known.link, { type: 'replaced', socket: known.socket })
     this.#emit(member.link, { type: 'joined', socket: member.socket })
     return undefined
+  }
+
+  /** A seat's message has no reply. If this release lacks its handler, the seat ends, so that its client learns of the loss. */
+  #frame(member: Member, envelope: Envelope, frame: Message): Envelope {
+    if (!member.isRaw && !this.#cell.definition.understands(frame.name)) {
+      const fault = new Fault(
+        'service-unavailable',
+        `Cannot send "${escapeText(frame.name, 100)}" to "${this.#cell.path}": its node runs a release without that message`,
+        { hint: 'Check the name, or send it again after the rollout.' },
+      )
+      this.#store([{ ...member, status: 'lost' }])
+      this.#emit(member.link, { type: 'refused', socket: member.socket, fault })
+    }
+    return this.#messageFrom(member, envelope, frame, true)
   }
 
   #dropLink(link: LinkId): void {

@@ -1,3 +1,4 @@
+import { startTestNode } from 'troupe/testing'
 import { describe, expect, test } from 'vitest'
 import { defineApp, defineEntity } from 'troupe'
 import { hall } from './hall-app.ts'
@@ -216,4 +217,15 @@ test('names a mistake in a definition or an endpoint', () => {
   expect(() => defineApp({ name: 'a', sockets: { '/:key': { entity: hall, role: 'admin' } } })).toThrow(
     'no "role"',
   )
+})
+
+test('an except that is no connection and an async transient are refused', async () => {
+  await using node = await startTestNode()
+  const room = defineEntity('room', {
+    connections: {},
+    on: { say: (self, except) => self.broadcast('secret', { except }) },
+  })
+  for (const except of ['an id', [{ id: 'an id' }]])
+    await expect(node.entity(room, 'a').ask('say', except)).rejects.toThrow('except takes one connection')
+  expect(() => defineEntity('late', { transient: async () => ({}), on: {} })).toThrow('transient is async')
 })

@@ -114,3 +114,21 @@ test('the hooks still pair up after a rollback to a release without connections,
   await venue.advance(400_000)
   expect(await venue.hooks()).toEqual(['ada connected', 'ada lost'])
 })
+
+test.each([
+  ['room cannot move to the new release', roomWith({}, { retired() {} }), 'd', 'service-unavailable'],
+  ["socket's node has the old release", first, 'a', 'access-denied'],
+])(
+  'if the %s, a new message ends the seat, and later ones do not overtake it',
+  async (_, old, node, code) => {
+    await using venue = await start(old)
+    await addEdge(venue, second)
+    const { seat, heard } = await venue.join('ada', [node])
+    const errors = new Set()
+    seat.subscribe(({ error }) => error && errors.add(error.code))
+    for (const [n, name] of ['echo', 'shout', 'echo'].entries()) seat.send(name, `${n}`)
+    await venue.advance(10_000)
+    expect(heard).not.toContain('2')
+    expect([[...errors], seat.isConnected, await venue.hooks()]).toEqual([[code], true, ['ada connected']])
+  },
+)

@@ -32,7 +32,9 @@ export const stuckLs: View<StuckList> = {
 
 export const stuckActed: View<StuckActed> = {
   print: ({ action, count }) =>
-    count === 0 ? 'No stuck work matches.' : `${count} ${action === 'retry' ? 'retried' : 'discarded'}`,
+    count === 0
+      ? 'No stuck work matches. A hung handler or step needs its --id.'
+      : `${count} ${action === 'retry' ? 'retried' : 'discarded'}`,
 }
 
 function itemLines(item: StuckLine, style: Style): string[] {
