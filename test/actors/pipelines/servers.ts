@@ -125,14 +125,14 @@ async function s3(): Promise<Server | undefined> {
 }
 
 async function kafkaClassPath(): Promise<string> {
-  const folder = join(toolsFolder, 'kafka')
+  const folder = join(toolsFolder, 'kafka-4.1.0')
   if (!existsSync(join(folder, '.installed'))) {
     mkdirSync(folder, { recursive: true })
     writeFileSync(
       join(folder, 'pom.xml'),
       `<project><modelVersion>4.0.0</modelVersion><groupId>test</groupId><artifactId>broker</artifactId><version>1</version>
       <dependencies><dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId>
-      <version>3.9.1</version></dependency></dependencies></project>`,
+      <version>4.1.0</version></dependency></dependencies></project>`,
     )
     await run('mvn', ['-B', '-q', 'dependency:copy-dependencies', '-DoutputDirectory=lib'], { cwd: folder })
     writeFileSync(join(folder, '.installed'), '')
