@@ -58,6 +58,21 @@ export interface AgentChatTransport {
 }
 
 /**
+ * Calls run in order, and the SDK sends an approval only when every call that it shows has an answer or a result.
+ * So once a reply has needed approval, the page gets each later call only when the calls before it have finished.
+ */
+function withoutQueuedCalls(turn: Turn): Turn {
+  const reply = turn.replies.at(-1)
+  if (!isOpen(turn) || !reply?.calls.some(({ approval }) => approval)) return turn
+  const running = reply.calls.findIndex(({ result }) => result === undefined)
+  if (running < 0) return turn
+  return {
+    ...turn,
+    replies: [...turn.replies.slice(0, -1), { ...reply, calls: reply.calls.slice(0, running + 1) }],
+  }
+}
+
+/**
  * Streams answers, one after another. `onEnd` is not called if the reader cancels first.
  * With `onApproval`, the stream ends at a request for approval, because the SDK sends no response while it reads.
  */
@@ -150,7 +165,7 @@ export function chatTransport(
     return {
       id,
       async encode(turn) {
-        if (turn) return encode(await download(turn))
+        if (turn) return encode(await download(approves ? withoutQueuedCalls(turn) : turn))
         const isOwnDoing = replacements > replacementsBefore
         return isOwnDoing ? [] : [{ type: 'error', errorText: 'The message was removed in another tab' }]
       },

@@ -1,7 +1,14 @@
 // The AI SDK's chat on an agent, with `streamText` as the oracle.
 import { createOpenAI } from '@ai-sdk/openai'
 import { Chat } from '@ai-sdk/react'
-import { convertToModelMessages, stepCountIs, streamText, toUIMessageStream, tool } from 'ai'
+import {
+  convertToModelMessages,
+  lastAssistantMessageIsCompleteWithApprovalResponses,
+  stepCountIs,
+  streamText,
+  toUIMessageStream,
+  tool,
+} from 'ai'
 import fc from 'fast-check'
 import { agentTool, defineAgent, runAgent } from 'troupe/agents'
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
@@ -421,6 +428,33 @@ test.for([true, false])('a user answers an approval with %s, after a reload', as
     comparable(await open()).map(({ parts }) => parts),
   )
 })
+
+test.for([true, false])(
+  'the SDK sends both approvals of one reply, after a first answer of %s',
+  async (first) => {
+    const tool_calls = [0, 1].map((index) => ({
+      index,
+      id: `c${index}`,
+      type: 'function',
+      function: { name: 'pay', arguments: '{}' },
+    }))
+    script = ({ messages }, response) =>
+      messages.at(-1).role === 'tool' ? 'Done.' : streamDeltas(response, [{ tool_calls }], 'tool_calls')
+    const { transport } = await app.open('plain', `two ${first}`, 'ada', { approves: true })
+    const chat = new Chat({
+      transport,
+      sendAutomaticallyWhen: lastAssistantMessageIsCompleteWithApprovalResponses,
+    })
+    await chat.sendMessage({ text: 'Pay' })
+    for (const approved of [first, true]) {
+      const waiting = () => chat.lastMessage.parts.filter(({ state }) => state === 'approval-requested')
+      await eventually(() => expect([chat.status, waiting().length]).toEqual(['ready', 1]))
+      await chat.addToolApprovalResponse({ id: waiting()[0].approval.id, approved })
+    }
+    await eventually(() => expect(textsOf(chat)[1]).toContain('Done.'))
+    expect([chat.error, paid.length]).toEqual([undefined, first ? 2 : 1])
+  },
+)
 
 test('Stop reaches an agent that a tool has started with runAgent', async () => {
   const { chat, transport } = await app.open('manual', 'a')
