@@ -39,6 +39,7 @@ export const formatLevels = {
   richQueries: 5,
   connections: 6,
   recordedAsks: 6,
+  pipelineRecipients: 6,
 
   // Workflows and queries
   workflowParentReports: 4,
@@ -61,6 +62,7 @@ export const formatLevels = {
   agentChildren: 5,
   agentUploads: 5,
   agentDerivedAnswers: 5,
+  agentFullDefinitions: 6,
 
   // Gateway
   gatewayUserBudgets: 4,

@@ -74,8 +74,12 @@ export interface ReadResult {
 }
 
 export interface TableSchema {
+  /** `SCHEMA.TABLE` if `schema` is set. */
   readonly name: string
-  readonly columns: readonly (Column & { readonly isNullable: boolean })[]
+  /** Set for a table outside the default schema, when all schemas are listed. */
+  readonly schema?: string
+  readonly comment?: string
+  readonly columns: readonly (Column & { readonly isNullable: boolean; readonly comment?: string })[]
   readonly primaryKey: readonly string[]
   readonly foreignKeys: readonly {
     columns: readonly string[]

@@ -1,5 +1,6 @@
 // Splits a name such as `sales.orders` into its schema and table.
 import { Fault } from 'troupe'
+import { quoteName } from '../data/columns.ts'
 
 export interface TableName {
   readonly schema?: string
@@ -25,4 +26,15 @@ export async function resolveTable(
       hint: `Write "${name.schema}"."${name.table}" with the quotes, or rename the other table.`,
     },
   )
+}
+
+const nameOrText = /'(?:[^']|'')*'|("[^"]+"|[\p{L}\d_]+)(?:\.("[^"]+"|[\p{L}\d_]+))?/gu
+
+/** The copy of a table of another schema has the dot in its name, so `billing.invoices` becomes `"billing.invoices"`. */
+export function quoteQualified(sql: string, tables: readonly { readonly name: string }[]): string {
+  return sql.replaceAll(nameOrText, (token, _schema, table?: string) => {
+    const wanted = token.replaceAll('"', '').toLowerCase()
+    const found = table === undefined ? undefined : tables.find(({ name }) => name.toLowerCase() === wanted)
+    return found === undefined ? token : quoteName(found.name)
+  })
 }

@@ -4,8 +4,9 @@ import { Fault } from 'troupe'
 import { scan } from '../data/columns.ts'
 import { hasUnknownColumns, tableOf } from '../data/records.ts'
 import { Workspace } from '../data/workspace.ts'
-import { taskOrder } from '../definition/graph.ts'
+import { consumersOf, taskOrder } from '../definition/graph.ts'
 import { resolveParams, variablesOf } from '../definition/variables.ts'
+import { formerCheckpoints } from './checkpoint.ts'
 import { localEnvironment } from './environment.ts'
 import { inspecting } from './inspect.ts'
 import { checkRejected, performTask } from './perform-task.ts'
@@ -54,10 +55,19 @@ export async function dryRunPipeline(pipeline: Pipeline, options: DryRunOptions 
   return { isSuccess: tasks.every(({ status }) => status === 'succeeded'), tasks }
 }
 
+/** The tables stay valid until the evaluation ends. */
+interface TaskOutcome {
+  readonly inputs: ReadonlyMap<string, Table>
+  readonly rows: Table
+  readonly warnings: readonly string[]
+}
+
+/** With `review`, a cursor reacts to an edit of later tasks as it would in a real run. */
 export function evaluate(
   pipeline: Pipeline,
   mode: 'dry-run' | 'validate',
   options: DryRunOptions,
+  review?: (task: string, outcome: TaskOutcome) => Promise<void>,
 ): Promise<DryRunTask[]> {
   const { environment = localEnvironment(), sourceRows = sampleRowsDefault } = options
   // Without a task that depends on the types of columns, validation needs only their names.
@@ -93,6 +103,8 @@ export function evaluate(
           workspace,
           inputs,
           checkpoint,
+          consumers: review && task.read && consumersOf(pipeline, name),
+          formerCheckpoints: review && formerCheckpoints(options.checkpoints ?? {}, pipeline, name),
           taskId: 'troupe_preview',
           loadId: 'preview',
         }
@@ -102,6 +114,7 @@ export function evaluate(
         const file = shared.file('parquet')
         await copyFile(table.file, file)
         tables.set(name, { ...table, file })
+        await review?.(name, { inputs, rows: { ...table, file }, warnings: workspace.warnings })
       } catch (error) {
         signal.throwIfAborted()
         result.status = 'failed'

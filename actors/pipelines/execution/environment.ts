@@ -24,6 +24,8 @@ export interface PipelinesConfig {
   readonly artifacts?: string | undefined
   readonly artifactRuns: number
   readonly alerts?: readonly unknown[] | undefined
+  /** The inspector's address, for the links in alerts. */
+  readonly url?: string | undefined
   readonly exports?: readonly EventExport[] | undefined
   /** Set only for a run without a server: the folders of the definition and of its state. */
   readonly localFolder?: string

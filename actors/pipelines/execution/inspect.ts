@@ -2,6 +2,7 @@
 import { basename } from 'node:path'
 import { Fault } from 'troupe'
 import { getConnector } from '../connectors/catalog.ts'
+import { quoteQualified } from '../connectors/table-name.ts'
 import { hasUnknownColumns } from '../data/records.ts'
 import { Workspace } from '../data/workspace.ts'
 import { exposeInputs, parseQuery } from '../transforms/sql.ts'
@@ -115,7 +116,11 @@ export async function describeSource(source: Endpoint, options: InspectOptions =
   const tables = await inspecting(options, (signal) =>
     withDriver(resolved, signal, (driver, settings) => driver.tables?.(settings, signal)),
   )
-  return Array.from(tables ?? [], (table) => ({ ...table, read: { ...source, table: table.name } }))
+  return Array.from(tables ?? [], (table) => {
+    const { name, schema } = table
+    const place = schema === undefined ? { table: name } : { schema, table: name.slice(schema.length + 1) }
+    return { ...table, read: { ...source, ...place } }
+  })
 }
 
 /**
@@ -127,10 +132,24 @@ export async function querySource(
   sql: string,
   options: InspectOptions & { readonly explain?: boolean } = {},
 ): Promise<Preview> {
-  const { limit = 100, environment, explain = false } = options
-  const available = await describeSource(source, options)
+  return queryTables(await describeSource(source, options), sql, options)
+}
+
+export interface QueryOptions extends InspectOptions {
+  readonly explain?: boolean
+  /** Changes the copy of each table before the query sees it. */
+  readonly prepare?: ((workspace: Workspace, table: Table) => Promise<Table>) | undefined
+}
+
+/** Like `querySource`, for tables of any number of sources. */
+export function queryTables(
+  available: readonly SourceTable[],
+  sql: string,
+  options: QueryOptions,
+): Promise<Preview> {
+  const { limit = 100, environment, explain = false, prepare } = options
   return inWorkspace(options, async (workspace) => {
-    const { select, tables } = await parseQuery(workspace, sql)
+    const { select, tables } = await parseQuery(workspace, quoteQualified(sql, available))
     const inputs = new Map<string, Table>()
     for (const { name, read } of available.filter((table) => tables.has(table.name.toLowerCase()))) {
       const table = await sampleSource(
@@ -144,7 +163,7 @@ export async function querySource(
           hint: 'Query it in a pipeline.',
         })
       }
-      inputs.set(name, table)
+      inputs.set(name, (await prepare?.(workspace, table)) ?? table)
     }
     await exposeInputs(workspace, inputs)
     if (!explain)

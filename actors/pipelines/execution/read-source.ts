@@ -151,7 +151,7 @@ function progressOf(
   const { workspace, origin, formerCheckpoints = {} } = request
   const { options } = resolved
   const source = sourceOf(resolved)
-  const allowsRepeats = request.allowsRepeats === true || request.limit !== undefined
+  const allowsRepeats = request.allowsRepeats ?? request.limit !== undefined
   const renamed = isIncremental(resolved)
     ? afterRename(formerCheckpoints, resolved, scope, allowsRepeats)
     : undefined

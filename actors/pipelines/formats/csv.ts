@@ -33,7 +33,7 @@ const headBytes = 256 * 1024
 const nativeBufferBytes = 8 * 1024 * 1024
 /** Files with tabs or bars come from every locale, so their delimiter says nothing about their numbers. */
 const usualDecimals: Readonly<Record<string, string>> = { ',': '.', ';': ',' }
-const formulaStart = /^(\s*[=+\-@]|[\t\r])/
+export const formulaStart = /^(\s*[=+\-@]|[\t\r])/
 
 export const csv: Format = {
   async read(workspace, original, options) {

@@ -7,7 +7,7 @@ import { resolveParams } from '../definition/variables.ts'
 import { findAnomalies } from './anomalies.ts'
 import { latestDue, skippedWarnings } from './catch-up.ts'
 import { initialState, isFinished, pipelineEvents } from './pipeline-state.ts'
-import { reportRun } from './report.ts'
+import { recipientQueue, reportRun } from './report.ts'
 import { runActor } from './run-actor.ts'
 import type { RefOf, Self } from 'troupe'
 import type { Params, Pipeline } from '../definition/pipeline.ts'
@@ -80,9 +80,11 @@ export const pipelineActor = defineActor('pipeline', {
 
     async configure(
       self: PipelineSelf,
-      settings: Partial<Pick<Settings, 'isDeleted' | 'isPaused' | 'webhookHash'>>,
+      settings: Partial<Pick<Settings, 'isDeleted' | 'isPaused' | 'webhookHash' | 'recipients' | 'origin'>>,
     ): Promise<void> {
       requireSaved(self.state)
+      if (settings.recipients)
+        recipientQueue(self, self.state).tell('address', settings.recipients, { reliable: true })
       if (settings.isDeleted === true) {
         for (const run of self.state.runs.toReversed()) await cancel(self, run.number)
       }

@@ -7,10 +7,11 @@ import { messageOf } from '../data/libraries.ts'
 import { criticalPath, dependenciesOf, taskOrder } from '../definition/graph.ts'
 import { nextScheduled, parsePipeline, pipelineInvalid } from '../definition/parse.ts'
 import { kindOf } from '../definition/pipeline.ts'
-import { resolveParams, variablesOf } from '../definition/variables.ts'
+import { resolveParams, substitute, variablesOf } from '../definition/variables.ts'
 import { settleSource } from '../execution/attempt.ts'
 import { checkName, projectEnvironment, taskIdOf } from '../execution/environment.ts'
 import { inWorkspace, previewOf } from '../execution/inspect.ts'
+import { readTarget } from '../execution/stored-rows.ts'
 import { validatePipeline } from '../execution/validate.ts'
 import { openBatch } from '../storage/artifact-store.ts'
 import { verifyPipeline } from '../verification/verify.ts'
@@ -20,8 +21,9 @@ import { durationOf, isFinished } from './pipeline-state.ts'
 import { runActor } from './run-actor.ts'
 import { needsLevel5 } from './task-level.ts'
 import type { Node, RefOf } from 'troupe'
-import type { Column } from '../data/columns.ts'
-import type { Issue, Params, TaskKind } from '../definition/pipeline.ts'
+import type { Column, Table } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { Endpoint, Issue, Params, TaskKind } from '../definition/pipeline.ts'
 import type { Preview } from '../execution/inspect.ts'
 import type { Verification, VerifyOptions } from '../verification/verify.ts'
 import type { PipelineInfo, TriggerRequest } from './pipeline-actor.ts'
@@ -239,6 +241,35 @@ export class PipelineClient {
     task: string,
     options: { run?: number | undefined; rejected: boolean; limit: number },
   ): Promise<Preview> {
+    return inWorkspace({ environment: projectEnvironment(this.#node, this.project) }, async (workspace) => {
+      const table = await this.taskTable(workspace, task, options)
+      return table ? previewOf(workspace, table, options.limit) : { columns: [], rows: [], hasMore: false }
+    })
+  }
+
+  /** All rows that are now in the file or table to which a task of a run has written. */
+  async targetTable(
+    workspace: Workspace,
+    task: string,
+    number: number | undefined,
+  ): Promise<Table | undefined> {
+    const run = await this.ask((ref) => ref.ask('run', number))
+    const { pipeline } = await this.#tasks(run.number)
+    const write = pipeline?.tasks[task]?.write
+    if (pipeline === undefined || write === undefined) return undefined
+    const variables = variablesOf(pipeline, { ...pipeline.params, ...run.params }, run.number, run.logicalMs)
+    return readTarget(
+      workspace,
+      substitute(write, variables) as Endpoint,
+      projectEnvironment(this.#node, this.project),
+    )
+  }
+
+  async taskTable(
+    workspace: Workspace,
+    task: string,
+    options: { run?: number | undefined; rejected: boolean },
+  ): Promise<Table | undefined> {
     const { number, isExpired, status } = await this.ask((ref) => ref.ask('run', options.run))
     const { tasks, isIncremental } = await this.#tasks(number)
     if (!Object.hasOwn(tasks, task)) {
@@ -253,11 +284,7 @@ export class PipelineClient {
       })
     }
     const batch = tasks[task]?.[options.rejected ? 'rejected' : 'output']
-    if (batch === undefined) return { columns: [], rows: [], hasMore: false }
-    const environment = projectEnvironment(this.#node, this.project)
-    return inWorkspace({ environment }, async (workspace) =>
-      previewOf(workspace, await openBatch(await environment.store(), batch, workspace), options.limit),
-    )
+    return batch && openBatch(await projectEnvironment(this.#node, this.project).store(), batch, workspace)
   }
 
   /** Compares the sinks with the sources, using the parameters of the latest run, which keeps the result. */

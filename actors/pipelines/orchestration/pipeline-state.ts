@@ -55,6 +55,10 @@ export interface Settings {
   /** The first skipped time that no run has reported yet. */
   skippedFromMs?: number | undefined
   webhookHash: string | undefined
+  /** Email addresses that get this pipeline's alerts, besides the configured targets. */
+  recipients?: readonly string[]
+  /** Where the recipients reach the inspector. */
+  origin?: string
   checkpoints: Readonly<Record<string, Checkpoint>>
   /** This run must succeed before another starts, or the next would load its rows again. */
   partlyLoaded: number | undefined

@@ -3,7 +3,7 @@ import { appSettings } from 'troupe'
 import { alertActor } from './alert-actor.ts'
 import { exportEvents } from './export-actor.ts'
 import { durationOf } from './pipeline-state.ts'
-import type { Self } from 'troupe'
+import type { RefOf, Self } from 'troupe'
 import type { Alert } from '../../shared/alerts/send.ts'
 import type { PipelinesConfig } from '../execution/environment.ts'
 import type { PipelineState, RunSummary } from './pipeline-state.ts'
@@ -14,13 +14,28 @@ export function raiseAlert(self: Pick<Self, 'ref' | 'entity'>, alert: Alert): vo
     self.entity(alertActor, String(index)).tell('add', alert, { reliable: true })
 }
 
+/** Each pipeline has its own queue, so that a mistyped address cannot delay the alerts of other pipelines. */
+export function recipientQueue(
+  self: Pick<Self, 'entity'>,
+  { project, name }: PipelineState,
+): RefOf<typeof alertActor> {
+  return self.entity(alertActor, `${project}.${name}`)
+}
+
 export function reportRun(
   self: Pick<Self, 'ref' | 'entity' | 'log'>,
   state: PipelineState,
   run: RunSummary,
 ): void {
   const { project, name } = state
-  for (const alert of alertsOf(state, run)) raiseAlert(self, alert)
+  const { url = state.origin } = appSettings<PipelinesConfig>(self, 'pipelines').config
+  const link =
+    url && `${url.replace(/\/$/, '')}/#/pipelines?project=${project}&name=${name}&run=${run.number}`
+  for (const alert of alertsOf(state, run)) {
+    raiseAlert(self, { ...alert, link })
+    if (state.recipients?.length)
+      recipientQueue(self, state).tell('add', { ...alert, link }, { reliable: true })
+  }
   if (run.status === 'failed') self.log.warn(`Run ${run.number} failed`, { code: run.fault?.code })
   exportEvents(self, 'run', () => [
     {

@@ -3,8 +3,10 @@ import { defineApp, Fault, param } from 'troupe'
 import { isRecord } from '../data/json.ts'
 import { entities, removeStaleFiles } from '../orchestration/engine.ts'
 import { replicaActor } from '../orchestration/replica-actor.ts'
+import { alertCommand } from './alert-command.ts'
 import { followLedger, queueAuditEvent } from './audit-export.ts'
 import { connectorCommands } from './connector-commands.ts'
+import { addFileRoutes } from './file-routes.ts'
 import { pipelineMetrics } from './metrics.ts'
 import { pipelineCommands } from './pipeline-commands.ts'
 import { roles } from './project-command.ts'
@@ -36,6 +38,7 @@ export const app: App = defineApp({
       10,
     ),
     alerts: param.option(param.json<unknown[]>('webhook, Slack or SMTP targets for failed and unusual runs')),
+    url: param.option(param.text("the inspector's address, for the links in alerts")),
     exports: param.option(param.json<EventExport[]>('sinks for run, task and audit events')),
   },
   start(context) {
@@ -60,8 +63,18 @@ export const app: App = defineApp({
     followLedger(context)
   },
   audit: (event, context) => queueAuditEvent(event, context),
-  commands: [...pipelineCommands, ...runCommands, webhookCommand, ...connectorCommands, ...replicaCommands],
-  routes: addWebhookRoute,
+  commands: [
+    ...pipelineCommands,
+    ...runCommands,
+    webhookCommand,
+    alertCommand,
+    ...connectorCommands,
+    ...replicaCommands,
+  ],
+  routes(http, context) {
+    addWebhookRoute(http, context)
+    void http.register(async (scope) => addFileRoutes(scope, context))
+  },
   metrics: pipelineMetrics,
   pages: [
     {

@@ -1,5 +1,5 @@
 // Commands for connections, uploaded files and the inspection of sources.
-import { writeFile } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { defineCommand, Fault, param } from 'troupe'
 import { vault } from 'troupe/identity'
@@ -10,11 +10,13 @@ import { checkOptions, hidePassword } from '../execution/endpoint.ts'
 import { checkName, connectionSecret } from '../execution/environment.ts'
 import { describeSource, inWorkspace, previewSource, querySource } from '../execution/inspect.ts'
 import { publishFile } from '../storage/files.ts'
+import { listFiles, requireFile } from '../storage/project-files.ts'
 import { limit } from './parameters.ts'
 import { projectCommand } from './project-command.ts'
 import { previewText } from './render.ts'
 import type { AppCommand } from 'troupe'
 import type { Endpoint } from '../definition/pipeline.ts'
+import type { PipelinesConfig } from '../execution/environment.ts'
 
 export interface ConnectionView {
   readonly name: string
@@ -140,6 +142,28 @@ export const connectorCommands: readonly AppCommand[] = [
     run: (input, { environment, signal }) =>
       querySource(input.source, input.sql, { ...input, environment, signal }),
     render: previewText,
+  }),
+  projectCommand({
+    name: 'pipeline file list',
+    summary: "List a project's files, the most recently changed first.",
+    role: 'pipeline-editor',
+    http: { method: 'GET', path: '/pipeline-projects/:project/files' },
+    async run(_, { app, environment }) {
+      const isShared = app.cluster.isStandalone || (app.config as PipelinesConfig).files !== undefined
+      const warning = 'Only this node has these files. Set pipelines.files to a folder that all nodes share.'
+      return { files: await listFiles(environment), ...(!isShared && { warning }) }
+    },
+  }),
+  projectCommand({
+    name: 'pipeline file delete',
+    summary: "Delete one of a project's files.",
+    role: 'pipeline-editor',
+    parameters: { path: param.text('its path in the project') },
+    http: { method: 'DELETE', path: '/pipeline-projects/:project/files' },
+    async run({ path }, { environment }) {
+      await rm(await requireFile(environment, path))
+      return { path, isDeleted: true }
+    },
   }),
   projectCommand({
     name: 'pipeline upload',

@@ -33,6 +33,7 @@ export interface PipelineDetails extends PipelineSummary {
   readonly text: string
   readonly pipeline: Pipeline
   readonly hasWebhook: boolean
+  readonly recipients: readonly string[]
   readonly partlyLoaded: number | undefined
 }
 
@@ -198,6 +199,7 @@ export const pipelineCommands: readonly AppCommand[] = [
         text,
         pipeline: parsed,
         hasWebhook,
+        recipients: info.recipients ?? [],
         partlyLoaded: info.partlyLoaded,
       }
     },

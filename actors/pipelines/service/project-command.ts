@@ -3,7 +3,7 @@ import { defineCommand, param } from 'troupe'
 import { authorizeProject } from 'troupe/identity'
 import { checkName, projectEnvironment } from '../execution/environment.ts'
 import { askCatalog, PipelineClient } from '../orchestration/pipeline-client.ts'
-import type { AppCommand, AppCommandContext } from 'troupe'
+import type { AppCommand, AppCommandContext, Caller, Node } from 'troupe'
 import type { Environment } from '../execution/environment.ts'
 
 export const roles = {
@@ -15,7 +15,7 @@ export const roles = {
 
 export type ProjectRole = keyof typeof roles
 
-interface ProjectContext extends AppCommandContext {
+interface ProjectAccess {
   readonly project: string
   readonly environment: Environment
   pipeline(this: void, name: string): PipelineClient
@@ -29,7 +29,7 @@ export const pipelineName = param.text('pipeline name')
 export function projectCommand<P extends ParameterTable, R>(
   spec: Omit<Spec<P, R>, 'run' | 'role'> & {
     readonly role: ProjectRole
-    run(input: Parameters<Spec<P, R>['run']>[0], context: ProjectContext): Promise<R>
+    run(input: Parameters<Spec<P, R>['run']>[0], context: AppCommandContext & ProjectAccess): Promise<R>
   },
 ): AppCommand {
   const { name: action, role } = spec
@@ -42,17 +42,28 @@ export function projectCommand<P extends ParameterTable, R>(
       project: param.optionOr(param.text('project name'), 'default'),
     },
     async run(input, context): Promise<unknown> {
-      const { node, caller } = context
-      const project = checkName('project', input.project)
-      await authorizeProject(node, caller, { action, role, project })
-      await askCatalog(node, (ref) => ref.ask('pipelines', project))
-      const pipeline = (name: string): PipelineClient => new PipelineClient(node, project, name)
-      return spec.run(input as never, {
-        ...context,
-        project,
-        pipeline,
-        environment: projectEnvironment(node, project),
+      const access = await enterProject(context.node, context.caller, {
+        action,
+        role,
+        project: input.project,
       })
+      return spec.run(input as never, { ...context, ...access })
     },
   })
+}
+
+/** Rejects with `access-denied` or `project-unknown`. */
+export async function enterProject(
+  node: Node,
+  caller: Caller,
+  request: { action: string; role: ProjectRole; project: string },
+): Promise<ProjectAccess> {
+  const project = checkName('project', request.project)
+  await authorizeProject(node, caller, request)
+  await askCatalog(node, (ref) => ref.ask('pipelines', project))
+  return {
+    project,
+    pipeline: (name) => new PipelineClient(node, project, name),
+    environment: projectEnvironment(node, project),
+  }
 }

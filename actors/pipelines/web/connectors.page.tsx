@@ -18,6 +18,7 @@ import {
 } from 'troupe/inspector'
 import { ConnectionDialog } from './connection-dialog.tsx'
 import { ErDiagram } from './er-diagram.tsx'
+import { FileTable, UploadForm } from './files.tsx'
 import { WithProject } from './project.tsx'
 import { RowsTable } from './rows-table.tsx'
 import type { ReactNode } from 'react'
@@ -35,12 +36,6 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
   const [source, setSource] = useUrlState('source')
   const explore = (endpoint: unknown): void => setSource(JSON.stringify(endpoint))
 
-  async function upload({ file }: { file: File }): Promise<void> {
-    const bytes = new Uint8Array(await file.arrayBuffer())
-    const base64 = btoa(Array.from(bytes, (byte) => String.fromCodePoint(byte)).join(''))
-    await call('pipeline upload', { project, file: { name: file.name, base64 } })
-    explore({ path: file.name })
-  }
   const actionsOf = (connection: ConnectionView): ReactNode => (
     <Row>
       <Button disabled={!can('editor')} onClick={() => explore({ connection: connection.name })}>
@@ -104,17 +99,14 @@ function Connectors({ project, can, picker }: ProjectProps): ReactNode {
         </Loaded>
       </Card>
       {can('editor') && (
+        <Card title="Uploads and results" flush>
+          <FileTable project={project} />
+        </Card>
+      )}
+      {can('editor') && (
         <Grid>
           <Card title="Upload a file">
-            <Form reset submit="Upload" success="Uploaded" onSubmit={upload}>
-              <Field
-                label="File"
-                name="file"
-                type="file"
-                hint="CSV, JSON, Parquet, XLSX or SQLite. It replaces a file of the same name."
-                required
-              />
-            </Form>
+            <UploadForm project={project} onUploaded={(path) => explore({ path })} />
           </Card>
           <Card title="Explore a source">
             <Form<{ text: string }> key={source} submit="Show" onSubmit={({ text }) => setSource(text)}>

@@ -2,3 +2,5 @@
 export { Dag } from './dag.tsx'
 export { ErDiagram } from './er-diagram.tsx'
 export { RowsTable } from './rows-table.tsx'
+export { useFiles, useUpload } from './files.tsx'
+export { ExploreField, RevisionCard, SourcePicker, startRequest } from './request-form.tsx'

@@ -24,6 +24,7 @@ import {
 } from 'troupe/inspector'
 import { Dag } from './dag.tsx'
 import { PipelineEditor } from './editor.tsx'
+import { RevisionCard } from './request-form.tsx'
 import { RunHistory, RunPanel } from './run-view.tsx'
 import type { ReactNode } from 'react'
 import type { PipelineDetails } from '../service/pipeline-commands.ts'
@@ -110,8 +111,12 @@ function Details(props: DetailProps): ReactNode {
           },
           { id: 'versions', title: 'Versions', content: <Versions {...props} /> },
           { id: 'triggers', title: 'Triggers', content: <Triggers {...props} /> },
+          { id: 'alerts', title: 'Alerts', content: <Alerts {...props} /> },
         ]}
       />
+      {can('editor') && details.state !== 'deleted' && (
+        <RevisionCard project={project} base={{ revise: name }} />
+      )}
     </Page>
   )
 }
@@ -245,5 +250,31 @@ function Triggers({
         </Card>
       )}
     </Grid>
+  )
+}
+
+function Alerts({ project, can, details: { name, recipients } }: DetailProps): ReactNode {
+  const save = ({ to }: { to: string }) =>
+    call('pipeline notify', {
+      project,
+      name,
+      to: to.split(/[\s,;]+/).filter(Boolean),
+      origin: location.origin,
+    })
+  return (
+    <Card title="Email about failed and unusual runs">
+      {can('owner') ? (
+        <Form submit="Save" success="Saved" onSubmit={save}>
+          <Field
+            label="Recipients"
+            name="to"
+            defaultValue={recipients.join(', ')}
+            hint="Addresses, separated by commas"
+          />
+        </Form>
+      ) : (
+        <Facts items={{ Recipients: recipients.join(', ') || 'none' }} />
+      )}
+    </Card>
   )
 }

@@ -1,5 +1,5 @@
 // The selected project and the caller's roles in it.
-import { useState } from 'react'
+import { useEffect, useState } from 'react'
 import {
   Button,
   call,
@@ -23,6 +23,9 @@ export interface ProjectProps {
   readonly picker: ReactNode
 }
 
+/** The sidebar's links have no parameters, so the browser tab remembers the project. */
+const storageKey = 'troupe-project'
+
 export function WithProject({
   page,
   view: View,
@@ -32,12 +35,17 @@ export function WithProject({
 }): ReactNode {
   const query = useCommand<{ name: string; roles: string[] }[]>('pipeline project list', {})
   const [chosen] = useUrlState('project')
+  useEffect(() => {
+    if (chosen !== '') sessionStorage.setItem(storageKey, chosen)
+  }, [chosen])
   return (
     <Loaded query={query}>
       {(projects) => {
         const project =
           chosen === ''
-            ? (projects.find(({ name }) => name === 'default') ?? projects[0])
+            ? (projects.find(({ name }) => name === sessionStorage.getItem(storageKey)) ??
+              projects.find(({ name }) => name === 'default') ??
+              projects[0])
             : projects.find(({ name }) => name === chosen)
         if (project === undefined) {
           return (

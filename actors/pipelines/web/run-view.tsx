@@ -20,6 +20,8 @@ import {
   useUrlState,
 } from 'troupe/inspector'
 import { RunDag } from './dag.tsx'
+import { Downloads } from './files.tsx'
+import { RevisionCard } from './request-form.tsx'
 import { RowsTable } from './rows-table.tsx'
 import { Status, toneOf } from './status.tsx'
 import { VerificationCard } from './verification.tsx'
@@ -88,6 +90,9 @@ function Run({ run, can, isLatest }: Access & { run: RunView; isLatest: boolean 
           {text}
         </Notice>
       ))}
+      {run.status === 'failed' && can('editor') && (
+        <RevisionCard project={run.project} base={{ revise: run.pipeline, repair: run.number }} />
+      )}
       <Card title="Tasks" actions={action}>
         <Stack>
           <RunDag run={run} selected={task?.name} onSelect={select} />
@@ -102,7 +107,8 @@ function Run({ run, can, isLatest }: Access & { run: RunView; isLatest: boolean 
 
 function Task({ run, task, can }: Access & { run: RunView; task: TaskView }): ReactNode {
   const showsRows = can('editor') && run.isExpired !== true
-  const input = { ...targetOf(run), task: task.name, limit: 20 }
+  const address = { ...targetOf(run), task: task.name }
+  const input = { ...address, limit: 20 }
   const lines = task.logs.map(({ atMs, message }) => `${formatTime(atMs)}  ${message}`)
   return (
     <>
@@ -114,6 +120,13 @@ function Task({ run, task, can }: Access & { run: RunView; task: TaskView }): Re
               : `Attempt ${task.attempt} on ${task.node}, ${formatDuration(task.durationMs)}`}
           </p>
           {task.fault && <Notice tone="bad">{task.fault.message}</Notice>}
+          {can('editor') && task.kind === 'write' && task.status === 'succeeded' && (
+            <Downloads {...address} rows="target" label="the whole target" />
+          )}
+          {showsRows && task.rows !== undefined && (
+            <Downloads {...address} rows="output" label="this run's rows" />
+          )}
+          {showsRows && task.rejected > 0 && <Downloads {...address} rows="rejected" label="the rejects" />}
           {lines.length > 0 && <Code>{lines.join('\n')}</Code>}
         </Stack>
       </Card>

@@ -106,26 +106,37 @@ export const duckdb: Driver<DuckDbOptions> = {
     for (const warning of own.warnings) workspace.warn(warning)
   },
 
-  async tables({ path, schema = 'main' }, signal) {
+  async tables({ path, schema }, signal) {
     await using own = new Workspace({ signal })
     await using _ = await attach(own, path, 'read')
     await own.confine([])
-    const inSchema = `database_name = 'file' AND lower(schema_name) = lower(${quoteText(schema)})`
+    const isDefault = `lower(schema_name) = lower(${quoteText(schema ?? 'main')})`
+    const inSchema = `database_name = 'file' AND ${schema === undefined ? "NOT starts_with(schema_name, '_troupe')" : isDefault}`
+    const prefix = `if(${isDefault}, '', schema_name || '.')`
     const columns =
-      await own.query(`SELECT table_name, column_name, data_type, is_nullable FROM duckdb_columns()
-      WHERE ${inSchema} AND NOT starts_with(table_name, '_troupe_') ORDER BY table_name, column_index`)
+      await own.query(`SELECT ${prefix} || table_name, column_name, data_type, is_nullable, comment, if(${isDefault}, NULL, schema_name)
+      FROM duckdb_columns() WHERE ${inSchema} AND NOT starts_with(table_name, '_troupe_') ORDER BY NOT ${isDefault}, 1, column_index`)
     const constraints =
-      await own.query(`SELECT table_name, to_json({columns: constraint_column_names, "table": referenced_table,
+      await own.query(`SELECT ${prefix} || table_name, to_json({columns: constraint_column_names, "table": ${prefix} || referenced_table,
         "references": referenced_column_names}), constraint_type FROM duckdb_constraints() WHERE ${inSchema}`)
     const keysOf = (table: string, kind: string): TableSchema['foreignKeys'] =>
       constraints
         .filter((row) => row[0] === table && row[2] === kind)
         .map(([, key]) => JSON.parse(key ?? '') as TableSchema['foreignKeys'][number])
     return Array.from(
-      Map.groupBy(columns as [string, string, string, string][], ([table]) => table),
+      Map.groupBy(
+        columns as [string, string, string, string, string | null, string | null][],
+        ([table]) => table,
+      ),
       ([table, rows]) => ({
         name: table,
-        columns: rows.map(([, name, type, nullable]) => ({ name, type, isNullable: nullable === 'true' })),
+        ...(rows[0]?.[5] && { schema: rows[0][5] }),
+        columns: Array.from(rows, ([, name, type, nullable, comment]) => ({
+          name,
+          type,
+          isNullable: nullable === 'true',
+          ...(comment && { comment }),
+        })),
         primaryKey: keysOf(table, 'PRIMARY KEY')[0]?.columns ?? [],
         foreignKeys: keysOf(table, 'FOREIGN KEY'),
       }),

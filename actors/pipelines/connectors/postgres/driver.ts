@@ -4,6 +4,7 @@ import { conflictClause, loadsTable, matchColumns, planLoad } from '../load-plan
 import { claimScope, hasStaleParent, inScope, isStale, reportStale } from '../load-rule.ts'
 import { project } from '../projection.ts'
 import { copyIn } from './copy-in.ts'
+import { claimLongNames } from './long-names.ts'
 import { connect, copyOut, tableName, withSchema } from './session.ts'
 import { checkNoCascade, columnTypes, prepareTarget, withEnums } from './target.ts'
 import { keepScales, planOf, plansOf, typeRows } from './values.ts'
@@ -68,6 +69,11 @@ export const postgres: Driver<
       return
     }
     const rows = await prepareTarget(workspace, client, target, { ...plan, rows: declared })
+    const names = rows.columns.map(({ name }) => name)
+    if ((await claimLongNames(client, { target, loads }, options.table, names)) && existing.length > 0)
+      workspace.warn(
+        `PostgreSQL cuts the name ${target} at 63 bytes. The existing table with the cut name is used`,
+      )
     async function stage(name: string, staged: Table): Promise<void> {
       await client.query(
         `CREATE TEMP TABLE ${name} ON COMMIT DROP AS SELECT ${nameList(staged.columns)} FROM ${target} LIMIT 0`,
@@ -135,29 +141,38 @@ const attributeNames = (relation: string, numbers: string): string => `
   (SELECT json_agg(attname ORDER BY array_position(${numbers}, attnum)) FROM pg_attribute
    WHERE attrelid = ${relation} AND attnum = ANY (${numbers}))`
 
-export async function tablesOf(client: Client, schema = 'public', only?: string): Promise<TableSchema[]> {
-  type Found = Omit<TableSchema, 'columns'> & { attributes: [string, number, number, boolean][] | null }
+/** Without `schema` and `only`, it also lists the tables that the user may read in the other schemas. */
+export async function tablesOf(client: Client, schema?: string, only?: string): Promise<TableSchema[]> {
+  type Found = Omit<TableSchema, 'columns'> & {
+    attributes: [string, number, number, boolean, string | null][] | null
+  }
+  const listedName = `CASE nspname WHEN $1 THEN '' ELSE nspname || '.' END || relname`
   const { rows } = await client.query<Found>(
-    `SELECT relname AS name,
-      (SELECT json_agg(json_build_array(attname, atttypid::int8, atttypmod, NOT attnotnull) ORDER BY attnum)
+    `SELECT ${listedName} AS name, nullif(nspname, $1) AS schema, obj_description(c.oid, 'pg_class') AS comment,
+      (SELECT json_agg(json_build_array(attname, atttypid::int8, atttypmod, NOT attnotnull, col_description(attrelid, attnum)) ORDER BY attnum)
        FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) AS attributes,
       coalesce((SELECT ${attributeNames('conrelid', 'conkey')} FROM pg_constraint
        WHERE conrelid = c.oid AND contype = 'p'), '[]') AS "primaryKey",
       coalesce((SELECT json_agg(json_build_object('columns', ${attributeNames('conrelid', 'conkey')},
-        'table', (SELECT relname FROM pg_class WHERE oid = confrelid),
+        'table', (SELECT ${listedName} FROM pg_class f JOIN pg_namespace s ON s.oid = relnamespace WHERE f.oid = confrelid),
         'references', ${attributeNames('confrelid', 'confkey')}))
        FROM pg_constraint WHERE conrelid = c.oid AND contype = 'f'), '[]') AS "foreignKeys"
      FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-     WHERE nspname = $1 AND relname = coalesce($2, relname) AND relkind IN ('r', 'p', 'v', 'm')
-       AND relname <> '${loadsTable}' ORDER BY relname`,
-    [schema, only],
+     WHERE (nspname = $1 OR $3 AND nspname !~ '^(pg_|information_schema$)'
+         AND has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT'))
+       AND relname = coalesce($2, relname) AND relkind IN ('r', 'p', 'v', 'm')
+       AND relname <> '${loadsTable}' ORDER BY nspname <> $1, nspname, relname`,
+    [schema ?? 'public', only, schema === undefined && only === undefined],
   )
-  return rows.map(({ name, attributes, primaryKey, foreignKeys }) => ({
+  return Array.from(rows, ({ name, attributes, primaryKey, foreignKeys, ...table }) => ({
     name,
-    columns: (attributes ?? []).map(([column, oid, modifier, isNullable]) => ({
+    ...(table.schema && { schema: table.schema }),
+    ...(table.comment && { comment: table.comment }),
+    columns: Array.from(attributes ?? [], ([column, oid, modifier, isNullable, comment]) => ({
       name: column,
       type: planOf(column, oid, modifier).type ?? 'DECIMAL(38,9)',
       isNullable,
+      ...(comment && { comment }),
     })),
     primaryKey,
     foreignKeys,

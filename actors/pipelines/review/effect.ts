@@ -1,0 +1,73 @@
+// Computes what the next run would do to a target, by comparing the run's rows with the stored ones.
+import { Fault } from 'troupe'
+import { changeColumn, nameList, quoteName, quoteText, scan } from '../data/columns.ts'
+import { readTarget } from '../execution/stored-rows.ts'
+import type { Table } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { Endpoint, Pipeline } from '../definition/pipeline.ts'
+import type { Environment } from '../execution/environment.ts'
+
+export interface RowChanges {
+  readonly added: number
+  /** Stored rows that have the key of a written row. */
+  readonly updated: number
+  readonly deleted: number
+}
+
+const weekdays = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday']
+
+/** @param write a sink whose variables have their values */
+export async function rowChanges(
+  workspace: Workspace,
+  write: Endpoint,
+  rows: Table,
+  environment: Environment,
+): Promise<RowChanges> {
+  const {
+    mode = 'replace',
+    key = [],
+    scope = {},
+  } = write as { mode?: string; key?: string[]; scope?: object }
+  const onlyAdded = { added: rows.rows, updated: 0, deleted: 0 }
+  if (mode === 'append') return onlyAdded
+  if (write['parent'] !== undefined || rows.columns.some(({ name }) => name === changeColumn))
+    throw new Fault('option-invalid', 'Captured changes and child rows cannot be counted before a run', {
+      hint: 'Use "pipeline verify" after the run.',
+    })
+  const stored = await readTarget(workspace, write, environment)
+  const inScope = Object.entries(scope).map(
+    ([name, value]) => `${quoteName(name)} = ${quoteText(String(value))}`,
+  )
+  const owned = stored?.rows ? `(FROM ${scan(stored)} WHERE ${inScope.join(' AND ') || 'true'})` : undefined
+  const count = async (from: string): Promise<number> =>
+    Number(await workspace.value(`SELECT count(*) FROM ${from}`))
+  if (mode !== 'upsert') return { ...onlyAdded, deleted: owned === undefined ? 0 : await count(owned) }
+
+  const columns = rows.columns.filter(({ name }) => key.includes(name))
+  const keys = `(SELECT DISTINCT ${nameList(columns)} FROM ${scan(rows)}) AS written`
+  const isSame = columns.map(
+    ({ name, type }) => `written.${quoteName(name)} = TRY_CAST(kept.${quoteName(name)} AS ${type})`,
+  )
+  const updated =
+    owned === undefined ? 0 : await count(`${keys} SEMI JOIN ${owned} AS kept ON ${isSame.join(' AND ')}`)
+  const distinct = await count(keys)
+  if (distinct < rows.rows)
+    workspace.warn(`The key ${nameList(columns)} is not unique: ${rows.rows} rows have ${distinct} keys`)
+  return { added: distinct - updated, updated, deleted: 0 }
+}
+
+export function changesText({ added, updated, deleted }: RowChanges): string {
+  return `adds ${added} ${added === 1 ? 'row' : 'rows'}, ${updated > 0 ? `updates ${updated}, ` : ''}deletes ${deleted}`
+}
+
+export function scheduleText(schedule: Pipeline['schedule']): string {
+  if (schedule === undefined) return 'has no schedule'
+  const { cron, timeZone = 'UTC' } = schedule
+  const [, minute = '', hour = '', days = ''] = /^(\d+) (\d+) (.*)$/.exec(cron) ?? []
+  const time = `at ${hour.padStart(2, '0')}:${minute.padStart(2, '0')} ${timeZone}`
+  if (days === '* * *') return `runs daily ${time}`
+  if (days === '* * 1-5') return `runs Monday to Friday ${time}`
+  if (/^\* \* [0-7]$/.test(days)) return `runs every ${weekdays[Number(days.at(-1))]} ${time}`
+  if (/^\d+ \* \*$/.test(days)) return `runs on day ${days.split(' ')[0]} of each month ${time}`
+  return cron === '0 * * * *' ? 'runs hourly' : `runs on the cron schedule "${cron}" in ${timeZone}`
+}

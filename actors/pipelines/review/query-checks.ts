@@ -1,0 +1,113 @@
+// Finds signs of a wrong result in a query that runs: filter values that match nothing, and joins that repeat or lose rows.
+// A warning quotes the query and row counts, never a value of the data, so it may be shown to a model.
+import { Fault } from 'troupe'
+import { leavesOf, partsOf, printExpression, printQuery, selectsOf, treeOf } from './query-tree.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { Select, SqlNode } from './query-tree.ts'
+
+const likeOperators: Readonly<Record<string, string>> = {
+  '~~': 'LIKE',
+  '!~~': 'LIKE',
+  '~~*': 'ILIKE',
+  '!~~*': 'ILIKE',
+}
+
+/** The query's inputs must be views of the workspace. */
+export async function* queryWarnings(workspace: Workspace, sql: string): AsyncGenerator<string> {
+  for (const select of selectsOf(await treeOf(workspace, sql)))
+    for (const part of partsOf(select.node))
+      yield* part.type === 'JOIN'
+        ? joinWarnings(workspace, select, part)
+        : filterWarnings(workspace, select, part)
+}
+
+/** Undefined if this part cannot run alone, as when it uses a column of another table or of an outer query. */
+async function count(
+  workspace: Workspace,
+  { ctes }: Select,
+  from: SqlNode,
+  where = 'true',
+): Promise<number | undefined> {
+  try {
+    const fields = { from_table: from, cte_map: { map: ctes } }
+    return Number(
+      await workspace.value(await printQuery(workspace, `SELECT count(*) WHERE ${where}`, fields)),
+    )
+  } catch (error) {
+    if (Fault.is(error) && error.code === 'sql-failed') return undefined
+    throw error
+  }
+}
+
+/** The compared expression, followed by the values that it is compared with. */
+function operandsOf({ type = '', left, right, children = [], ...call }: SqlNode): readonly SqlNode[] {
+  if (/^COMPARE_(NOT_)?IN$/.test(type)) return children
+  if (/^COMPARE_(NOT_?)?(EQUAL|DISTINCT_FROM)$/.test(type) && left && right)
+    return left.literal ? [right, left] : [left, right]
+  if (!Object.hasOwn(likeOperators, call.function_name ?? '')) return []
+  return call.arguments?.map(({ expression }) => expression) ?? []
+}
+
+async function* filterWarnings(workspace: Workspace, select: Select, part: SqlNode): AsyncGenerator<string> {
+  const [subject, ...values] = operandsOf(part)
+  const from = select.node.from_table
+  if (subject === undefined || subject.literal !== undefined || from === undefined) return
+  const operator = likeOperators[part.function_name ?? ''] ?? '='
+  // A comparison with '' or 0 is usually a guard, which is meant to match nothing.
+  for (const value of values.filter(({ literal }) => literal?.text && literal.text !== '0')) {
+    const condition = `${await printExpression(workspace, subject)} ${operator} ${await printExpression(workspace, value)}`
+    // The column's own table comes first, because a join may already have removed the value.
+    for (const table of new Set([...leavesOf(from), from])) {
+      const matches = await count(workspace, select, table, condition)
+      if (matches === undefined) continue
+      if (matches === 0 && (await count(workspace, select, table)) !== 0)
+        yield `No row has ${condition}. Check how the data spells this value`
+      break
+    }
+  }
+}
+
+const nameOf = (from: SqlNode): string =>
+  leavesOf(from)
+    .map(({ table_name: table, alias = '' }) => `"${table ?? (alias || 'subquery')}"`)
+    .join(' + ')
+
+async function* joinWarnings(workspace: Workspace, select: Select, join: SqlNode): AsyncGenerator<string> {
+  const { left, right, join_type: kind = '', ref_type: form = '' } = join
+  if (!left || !right || !['REGULAR', 'NATURAL'].includes(form) || ['SEMI', 'ANTI'].includes(kind)) return
+  const pairs = await count(workspace, select, { ...join, join_type: 'INNER' })
+  if (pairs === undefined) return
+  const sideOf = async (table: SqlNode, other: SqlNode) => {
+    const matched = await count(workspace, select, { ...join, left: table, right: other, join_type: 'SEMI' })
+    return matched === undefined ? undefined : { table, matched, isRepeated: pairs > matched }
+  }
+  const [first, second] = [await sideOf(left, right), await sideOf(right, left)]
+  if (first === undefined || second === undefined) return
+  const subject = `The join of ${nameOf(left)} with ${nameOf(right)}`
+  const repeated = first.isRepeated ? first : second
+  if (first.isRepeated && second.isRepeated)
+    yield `${subject} multiplies rows: ${first.matched} become ${pairs}, because its key is unique on neither side`
+  else if (repeated.isRepeated) {
+    const total = await totalOver(workspace, select, repeated.table)
+    if (total !== undefined)
+      yield `${subject} multiplies rows: ${repeated.matched} become ${pairs}, so ${total} counts some of them more than once`
+  }
+  if (kind !== 'INNER') return
+  // A customer without orders is normal, but an order without a customer is a lost row.
+  const details = first.isRepeated && !second.isRepeated ? second : first
+  const rows = (await count(workspace, select, details.table)) ?? 0
+  if (rows > details.matched)
+    yield `${subject} loses ${rows - details.matched} of the ${rows} rows of ${nameOf(details.table)}, which have no match`
+}
+
+/** A sum or average of the select that uses only columns of `table`. */
+async function totalOver(workspace: Workspace, select: Select, table: SqlNode): Promise<string | undefined> {
+  for (const { function_name: name = '', distinct, arguments: list = [] } of partsOf(select.node)) {
+    const hasColumn = partsOf(list).some(({ type }) => type === 'COLUMN_REF')
+    if (!/^(sum|avg|mean)$/i.test(name) || distinct === true || list[0] === undefined || !hasColumn) continue
+    const argument = await printExpression(workspace, list[0].expression)
+    if ((await count(workspace, select, table, `(${argument}) IS NULL`)) !== undefined)
+      return `${name}(${argument})`
+  }
+  return undefined
+}

@@ -1,0 +1,112 @@
+// A dry run for a person who must approve a pipeline: it also checks the queries, and computes the effect on the targets.
+import { Fault } from 'troupe'
+import { sourcesOf, taskOrder } from '../definition/graph.ts'
+import { resolveParams, substitute, substituteSql, variablesOf } from '../definition/variables.ts'
+import { evaluate } from '../execution/dry-run.ts'
+import { isIncremental, resolveEndpoint } from '../execution/endpoint.ts'
+import { localEnvironment } from '../execution/environment.ts'
+import { inWorkspace } from '../execution/inspect.ts'
+import { exposeInputs } from '../transforms/sql.ts'
+import { changesText, rowChanges, scheduleText } from './effect.ts'
+import { queryWarnings } from './query-checks.ts'
+import type { Row, Table } from '../data/columns.ts'
+import type { Workspace } from '../data/workspace.ts'
+import type { Endpoint, Pipeline } from '../definition/pipeline.ts'
+import type { DryRun, DryRunOptions } from '../execution/dry-run.ts'
+
+export interface ReviewOptions extends DryRunOptions {
+  /** Prepares the result's rows for a reader who must not see all data of the sources. */
+  mask(workspace: Workspace, result: Table, sources: readonly Table[]): Promise<Row[]>
+}
+
+export interface Review extends DryRun {
+  /** Signs that a query answers another question than intended. They quote no data. */
+  readonly doubts: string[]
+  readonly warnings: string[]
+  readonly maskedRows: Row[]
+  /** Such as `sales.db, table days (append): adds 6 rows, deletes 0, runs daily at 06:00 UTC`. */
+  readonly effect: string
+}
+
+/** Rejects with `inspection-expired` if the dry run times out. A check that times out becomes a warning. */
+export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions): Promise<Review> {
+  const { environment = localEnvironment(), signal } = options
+  const variables = variablesOf(pipeline, resolveParams(pipeline), 0, Date.now())
+  const doubts = new Set<string>()
+  const warnings: string[] = []
+  let maskedRows: Row[] = []
+  const sources: Table[] = []
+  const last = taskOrder(pipeline).at(-1)?.[0]
+  const effects: string[] = []
+
+  async function attempt<T>(
+    what: string,
+    action: (workspace: Workspace) => Promise<T>,
+  ): Promise<T | undefined> {
+    try {
+      return await inWorkspace({ environment, signal }, async (workspace) => {
+        const result = await action(workspace)
+        warnings.push(...workspace.warnings)
+        return result
+      })
+    } catch (error) {
+      signal?.throwIfAborted()
+      if (!Fault.is(error)) throw error
+      warnings.push(`Cannot ${what}: ${error.message}`)
+      return undefined
+    }
+  }
+
+  async function readsSameRowsAgain(sink: string): Promise<boolean> {
+    for (const [source] of sourcesOf(pipeline, sink)) {
+      const read = pipeline.tasks[source]?.read
+      if (read && isIncremental(await resolveEndpoint(read, 'read', { environment, variables }))) return false
+    }
+    return !/\$\{run\.|current_date|today\(|now\(/i.test(JSON.stringify(pipeline.tasks))
+  }
+
+  async function reviewSink(name: string, write: Endpoint, rows: Table): Promise<void> {
+    const { path, table, mode = 'replace' } = write as Record<string, string | undefined>
+    const target = `${path ?? write.connection ?? name}${table === undefined ? '' : `, table ${table}`}`
+    const changes = await attempt(`count the changes to ${target}`, (workspace) =>
+      rowChanges(workspace, write, rows, environment),
+    )
+    effects.push(
+      `${target} (${mode}): ${changes ? changesText(changes) : `writes ${rows.rows} rows, may delete stored rows`}`,
+    )
+    if (changes?.deleted)
+      warnings.push(`Each run replaces ${target}. The next run deletes its ${changes.deleted} stored rows`)
+    if (mode === 'append' && (await readsSameRowsAgain(name)))
+      warnings.push(
+        `Each run reads its whole sources, so a row that stays in them is appended to ${target} again`,
+      )
+  }
+
+  const tasks = await evaluate(
+    pipeline,
+    'dry-run',
+    options,
+    async (name, { inputs, rows, warnings: taskWarnings }) => {
+      const { read, sql, write } = pipeline.tasks[name] ?? {}
+      if (read) sources.push(rows)
+      if (name === last)
+        maskedRows =
+          (await attempt('mask the sample', (workspace) => options.mask(workspace, rows, sources))) ?? []
+      warnings.push(...taskWarnings)
+      if (write) await reviewSink(name, substitute(write, variables) as Endpoint, rows)
+      if (sql === undefined) return
+      await attempt(`check the filters and joins of "${name}"`, async (workspace) => {
+        await exposeInputs(workspace, inputs)
+        for await (const doubt of queryWarnings(workspace, substituteSql(sql, variables))) doubts.add(doubt)
+      })
+    },
+  )
+  return {
+    isSuccess: tasks.every(({ status }) => status === 'succeeded'),
+    tasks,
+    maskedRows,
+    doubts: [...doubts],
+    warnings: [...new Set(warnings)],
+    effect: `${effects.join('; ') || 'Writes nothing'}, ${scheduleText(pipeline.schedule)}`,
+  }
+}

@@ -1,0 +1,132 @@
+// Streams files into and out of a project, and results out of it. Commands cannot, because they hold their data in memory.
+import { hash, randomUUID } from 'node:crypto'
+import { open } from 'node:fs/promises'
+import { basename } from 'node:path'
+import { Fault } from 'troupe'
+import { inWorkspace } from '../execution/inspect.ts'
+import { receivePart, requireFile } from '../storage/project-files.ts'
+import { enterProject } from './project-command.ts'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import type { AppContext } from 'troupe'
+
+/** Time to prepare a result for download. */
+const exportMsMax = 600_000
+
+type Route<Query> = { Params: { project: string }; Querystring: Query }
+type UploadQuery = { path: string; upload?: string; offset?: number; size?: number }
+type ResultQuery = {
+  name: string
+  task: string
+  run?: number
+  rows: 'output' | 'rejected' | 'target'
+  format: 'csv' | 'xlsx'
+  decimal: '.' | ','
+}
+
+const url = '/files/pipelines/:project'
+const text = { type: 'string', minLength: 1, maxLength: 1_000 }
+const count = { type: 'integer', minimum: 0 }
+const choice = (...values: string[]): object => ({ type: 'string', enum: values, default: values[0] })
+const withQuery = (required: string[], properties: object, dependencies: object = {}) => ({
+  config: { role: 'user' },
+  schema: { querystring: { type: 'object', required, properties, dependencies } },
+})
+
+export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
+  /** `action` is the command with the same access, so that a policy about that command covers the route too. */
+  const enter = ({ caller, params }: FastifyRequest<Route<unknown>>, action: string) =>
+    enterProject(app.node, caller, { action, role: 'pipeline-editor', project: params.project })
+
+  // The handler reads the body itself, after it has checked the caller's role.
+  http.removeAllContentTypeParsers()
+  http.addContentTypeParser('*', (_request, _body, done) => done(null))
+
+  http.put<Route<UploadQuery>>(
+    url,
+    withQuery(
+      ['path'],
+      { path: text, upload: text, offset: count, size: count },
+      { upload: ['size'], size: ['upload'] },
+    ),
+    async (request, reply) => {
+      const { project, environment } = await enter(request, 'pipeline upload')
+      const { caller, headers, query } = request
+      if (headers['content-length'] === undefined)
+        throw new Fault('upload-failed', 'An upload needs the header Content-Length', {
+          hint: 'Send a file instead of a stream of unknown length.',
+          details: { status: 411 },
+        })
+      const length = Number(headers['content-length'])
+      const { path, upload = randomUUID(), offset = 0, size = length } = query
+      const id = hash('sha256', JSON.stringify([caller.id, path, upload]))
+      const isComplete = await receivePart(environment, { path, id, offset, length, size }, request.raw)
+      if (isComplete)
+        app.audit({ action: 'pipeline upload', caller, resource: project, details: { path, size } })
+      return reply.code(isComplete ? 201 : 202).send({ path, bytes: offset + length })
+    },
+  )
+
+  http.get<Route<{ path: string }>>(url, withQuery(['path'], { path: text }), async (request, reply) => {
+    const { project, environment } = await enter(request, 'connector preview')
+    const { path } = request.query
+    const file = await requireFile(environment, path)
+    app.audit({ action: 'pipeline download', caller: request.caller, resource: project, details: { path } })
+    await sendFile(reply, file, basename(file))
+    return reply
+  })
+
+  http.get<Route<ResultQuery>>(
+    `${url}/result`,
+    withQuery(['name', 'task'], {
+      name: text,
+      task: text,
+      run: count,
+      rows: choice('output', 'rejected', 'target'),
+      format: choice('csv', 'xlsx'),
+      decimal: choice('.', ','),
+    }),
+    async (request, reply) => {
+      const { project, environment, pipeline } = await enter(request, 'pipeline rows')
+      const { name, task, run, rows, format, decimal } = request.query
+      const closed = new AbortController()
+      reply.raw.once('close', () => closed.abort())
+      await inWorkspace({ environment, signal: closed.signal, timeoutMs: exportMsMax }, async (workspace) => {
+        const table = await (rows === 'target'
+          ? pipeline(name).targetTable(workspace, task, run)
+          : pipeline(name).taskTable(workspace, task, { run, rejected: rows === 'rejected' }))
+        if (table === undefined)
+          throw new Fault('artifact-missing', `The task "${task}" has no ${rows} rows`, {
+            hint: 'Choose a task that has succeeded.',
+            details: { status: 404 },
+          })
+        const { exportForExcel } = await import('../formats/excel-export.ts')
+        const file = await exportForExcel(workspace, table, format, decimal)
+        app.audit({
+          action: 'pipeline download',
+          caller: request.caller,
+          resource: `${project}/${name}`,
+          details: { task, rows },
+        })
+        await sendFile(reply, file, `${name}.${format}`)
+      })
+      return reply
+    },
+  )
+}
+
+/** Always an attachment, so that an uploaded page cannot run in the service's origin. */
+async function sendFile(reply: FastifyReply, file: string, name: string): Promise<void> {
+  const handle = await open(file)
+  const encoded = encodeURIComponent(name).replaceAll(
+    /['()*]/g,
+    (mark) => `%${mark.charCodeAt(0).toString(16)}`,
+  )
+  await reply
+    .headers({
+      'content-type': 'application/octet-stream',
+      'content-length': (await handle.stat()).size,
+      'content-disposition': `attachment; filename*=UTF-8''${encoded}`,
+      'cache-control': 'no-store',
+    })
+    .send(handle.createReadStream())
+}

@@ -1,0 +1,86 @@
+// The parts of a request to the pipeline agents: its sources, what the model may see, and the form for a revision.
+import { useState } from 'react'
+import { call, Card, Field, Form, navigate, useCommand, useSession } from 'troupe/inspector'
+import { useFiles } from './files.tsx'
+import type { ReactNode } from 'react'
+
+export async function startRequest(project: string, input: object): Promise<void> {
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
+  const { id } = await call<{ id: string }>('agents start', { project, full: true, timeZone, ...input })
+  navigate('agents', { project, id })
+}
+
+export function SourcePicker({
+  project,
+  chosen,
+  onChange,
+}: {
+  project: string
+  chosen: readonly string[]
+  onChange: (sources: string[]) => void
+}): ReactNode {
+  const files = useFiles(project).data?.files ?? []
+  const connections = useCommand<{ name: string }[]>('connector list', { project }).data ?? []
+  const names = [...connections.map(({ name }) => name), ...files.map(({ path }) => path).toSorted()]
+  return (
+    <div role="group" aria-label="Sources" style={{ maxHeight: 240, overflowY: 'auto' }}>
+      <span className="muted">
+        {names.length === 0 ? 'The project has no files or connections yet' : 'Sources'}
+      </span>
+      {names.map((name) => (
+        <Field
+          key={name}
+          type="checkbox"
+          label={name}
+          checked={chosen.includes(name)}
+          onChange={(value) =>
+            onChange(value === 'true' ? [...chosen, name] : chosen.filter((other) => other !== name))
+          }
+        />
+      ))}
+    </div>
+  )
+}
+
+export function ExploreField({ isChecked = true }: { isChecked?: boolean | undefined }): ReactNode {
+  return (
+    <Field
+      type="checkbox"
+      name="explore"
+      defaultChecked={isChecked}
+      label="Let the model look at the data, with detected personal data masked"
+    />
+  )
+}
+
+/** `base` names a pipeline (`revise`) or a request (`draft`). With `repair`, the number of a run, no words are needed. */
+export function RevisionCard({
+  project,
+  base,
+  explores,
+}: {
+  project: string
+  base: { revise?: string; draft?: string; repair?: number }
+  explores?: boolean | undefined
+}): ReactNode {
+  const [sources, setSources] = useState<string[]>([])
+  if (!useSession().apps.includes('agents')) return null
+  const isRepair = base.repair !== undefined
+  return (
+    <Card title={isRepair ? 'Repair' : 'Revise in words'}>
+      <Form
+        submit={isRepair ? 'Suggest a repair' : 'Revise'}
+        onSubmit={(values) =>
+          startRequest(project, { request: `Repair run ${base.repair}`, ...values, ...base, with: sources })
+        }
+      >
+        {!isRepair && <Field label="What should change?" name="request" rows={2} required />}
+        <details>
+          <summary>Add sources</summary>
+          <SourcePicker project={project} chosen={sources} onChange={setSources} />
+        </details>
+        <ExploreField isChecked={explores} />
+      </Form>
+    </Card>
+  )
+}
