@@ -48,6 +48,8 @@ const table = {
   refusesUntriedRelease: { since: '0.5' },
   /** `academy.laptops` defaults to `confined`: a `local` node can send no messages to other nodes' actors. */
   confinesLaptops: { since: '0.5' },
+  /** A request for a pipeline has `full` and `explore` unless it turns them off. */
+  generatesFullDefinitions: { since: '0.5' },
   /** An overload proposes no node of healing's local provider while that machine's CPU is full. */
   sparesFullMachine: { since: '0.5' },
   /** An entity's message is undone if `index` throws for its result, instead of leaving the entity out of queries. */

@@ -37,7 +37,7 @@ const order: readonly (readonly [title: string, folder: string, pages: string])[
   ],
   ['Self-healing', 'apps/healing/', 'healing governance ledger'],
   ['Pipelines', 'apps/pipelines/', 'pipelines connectors entity-pipelines replicate pii'],
-  ['Agents and the gateway', 'apps/agents/', 'agents gateway'],
+  ['Agents and the gateway', 'apps/agents/', 'agents generation gateway'],
   ['Knowledge graph', 'apps/graph/', 'graph graph-queries graph-folder graph-sync graph-agents'],
   ['Academy', 'apps/academy/', 'academy academy-teaching'],
   [

@@ -1,11 +1,23 @@
 // Runs a draft on its source and on adversarial inputs. No model takes part, and nothing is written.
 import { Fault } from 'troupe'
-import { dryRunPipeline, redactPii } from 'troupe/pipelines'
+import { dryRunPipeline, redactPii, validatePipeline } from 'troupe/pipelines'
+import { formatIssue } from '../../pipelines/definition/pipeline.ts'
+import { reviewPipeline } from '../../pipelines/review/review.ts'
 import { adversarialCases } from './adversarial.ts'
 import { assemble, tablesOf } from './draft.ts'
+import { maskedSample } from './profile.ts'
 import { quoteName } from './schema.ts'
 import { rankTables } from './table-search.ts'
-import type { Column, DryRun, DryRunTask, InspectOptions, Row, SourceTable } from 'troupe/pipelines'
+import type {
+  Column,
+  DryRun,
+  DryRunOptions,
+  DryRunTask,
+  InspectOptions,
+  Pipeline,
+  Row,
+  SourceTable,
+} from 'troupe/pipelines'
 import type { AdversarialCase, CaseColumn } from './adversarial.ts'
 import type { Draft } from './draft.ts'
 
@@ -21,7 +33,17 @@ export interface CheckReport {
   error?: string | undefined
   readonly warnings: string[]
   casesPassed: number
-  output?: { readonly columns: readonly Column[]; readonly rows: Row[]; readonly rowCount: number }
+  /** The warnings that suggest a wrong query. */
+  doubts?: string[]
+  /** What the next run would do to the target, and when the pipeline runs. */
+  effect?: string
+  output?: {
+    readonly columns: readonly Column[]
+    readonly rows: Row[]
+    readonly rowCount: number
+    /** The first rows for a model, without the sources' personal data. */
+    readonly maskedRows?: Row[]
+  }
 }
 
 interface Sample {
@@ -38,40 +60,106 @@ function errorOf({ tasks }: DryRun): string | undefined {
   return failed && redactPii(`Task "${failed.name}" failed: ${failed.fault?.message}`.slice(0, 2_000))
 }
 
+const failure = (error: string): CheckReport => ({ error, warnings: [], casesPassed: 0 })
+
+/** A timeout says nothing about the SQL, so it must not make a model rewrite a correct query. */
+function reportTimeout(error: unknown, report: CheckReport): CheckReport {
+  if (!Fault.is(error) || error.code !== 'inspection-expired') throw error
+  return { ...report, warnings: [...report.warnings, `The checks did not finish. ${error.message}`] }
+}
+
+async function runOnSources(
+  pipeline: Pipeline,
+  options: DryRunOptions,
+): Promise<{ report: CheckReport; tasks?: readonly DryRunTask[] }> {
+  let real
+  try {
+    real = await reviewPipeline(pipeline, {
+      timeoutMs: sourceRunMsMax,
+      ...options,
+      sourceRows: checkedRowsMax + 1,
+      mask: maskedSample,
+    })
+  } catch (error) {
+    const effect = 'Unknown, because the checks timed out. A run may delete stored rows'
+    return { report: reportTimeout(error, { warnings: [], casesPassed: 0, effect }) }
+  }
+  const { tasks, doubts, maskedRows } = real
+  const last = tasks.at(-1)
+  if (!real.isSuccess || last === undefined) return { report: failure(errorOf(real) ?? 'The dry run failed') }
+  const large = tasks.find(({ name, rowCount }) => pipeline.tasks[name]?.read && rowCount > checkedRowsMax)
+  if (large) return { report: failure(`The table ${large.name} has more than ${checkedRowsMax} rows`) }
+  if (last.rowCount === 0) doubts.push('The pipeline returns no rows')
+  else if (last.rowCount === 1 && Object.values(last.rows[0] ?? {}).every((value) => value === null))
+    doubts.push('The pipeline returns only empty values')
+  let length = 0
+  const rows = last.rows.filter((row) => (length += JSON.stringify(row).length) <= sampleLengthMax)
+  const report = {
+    warnings: [...doubts, ...real.warnings],
+    casesPassed: 0,
+    output: { columns: last.columns, rows, rowCount: last.rowCount, maskedRows },
+    ...(doubts.length > 0 && { doubts }),
+    ...(Object.values(pipeline.tasks).some(({ write }) => write) && { effect: real.effect }),
+  }
+  return { report, tasks }
+}
+
+export interface DefinitionCheck extends Pick<DryRunOptions, 'checkpoints'> {
+  readonly text: string
+  /** A revision has none, and gets no adversarial inputs. */
+  readonly draft: Draft | undefined
+  readonly tables: readonly SourceTable[]
+  readonly caseCount: number
+}
+
+/** The sample and the doubts cover the whole sources. The effect is that of the next run, which starts at the checkpoints. */
+export async function checkDefinition(
+  { text, draft, tables, caseCount, checkpoints = {} }: DefinitionCheck,
+  options: InspectOptions,
+): Promise<CheckReport> {
+  const { pipeline, issues, incremental } = await validatePipeline(text, {
+    ...options,
+    allowUnreadable: true,
+  })
+  const errors = issues.filter(({ severity }) => severity === 'error').map(formatIssue)
+  if (pipeline === undefined || errors.length > 0)
+    return failure(redactPii(errors.join('\n')).slice(0, 2_000))
+  const whole = draft
+    ? await checkDraft(draft, tables, caseCount, options, pipeline)
+    : (await runOnSources(pipeline, options)).report
+  if (whole.output === undefined || incremental.length === 0 || Object.keys(checkpoints).length === 0)
+    return whole
+  const { report: next } = await runOnSources(pipeline, { ...options, checkpoints })
+  // The cause may pass, as when a check needs rows and none are new yet.
+  const failures = next.error === undefined ? [] : [`The next run would fail. ${next.error}`]
+  const later = next.warnings.filter((warning) => !next.doubts?.includes(warning))
+  return {
+    ...whole,
+    doubts: [...(whole.doubts ?? []), ...failures],
+    effect: next.effect ?? 'Unknown, because the next run would fail',
+    warnings: [...new Set([...whole.warnings, ...later, ...failures])],
+  }
+}
+
+/** @param pipeline the draft with its checks and its target */
 export async function checkDraft(
   draft: Draft,
   tables: readonly SourceTable[],
   caseCount: number,
   options: InspectOptions,
+  pipeline: Pipeline = assemble(draft, tables),
 ): Promise<CheckReport> {
-  const report: CheckReport = { warnings: [], casesPassed: 0 }
   const used = tablesOf(draft.sql, tables)
   if (used.size === 0) {
     const names = rankTables(tables, draft.sql)
       .slice(0, 3)
       .map(({ name }) => quoteName(name))
-    return {
-      ...report,
-      error: `The query reads none of the tables of the source, such as ${names.join(', ')}`,
-    }
+    return failure(`The query reads none of the tables of the source, such as ${names.join(', ')}`)
   }
-  const pipeline = assemble(draft, tables)
+  const { report, tasks } = await runOnSources(pipeline, options)
+  if (tasks === undefined) return report
   try {
-    const real = await dryRunPipeline(pipeline, {
-      timeoutMs: sourceRunMsMax,
-      ...options,
-      sourceRows: checkedRowsMax + 1,
-    })
-    const last = real.tasks.at(-1)
-    if (!real.isSuccess || last === undefined)
-      return { ...report, error: errorOf(real) ?? 'The dry run failed' }
-    const large = real.tasks.find(({ name, rowCount }) => used.has(name) && rowCount > checkedRowsMax)
-    if (large) return { ...report, error: `The table ${large.name} has more than ${checkedRowsMax} rows` }
-    let length = 0
-    const rows = last.rows.filter((row) => (length += JSON.stringify(row).length) <= sampleLengthMax)
-    report.output = { columns: last.columns, rows, rowCount: last.rowCount }
-    if (last.rowCount === 0) report.warnings.push('The pipeline returns no rows')
-    const samples = real.tasks.flatMap((task) => {
+    const samples = tasks.flatMap((task) => {
       const table = used.get(task.name)
       return table ? sampleOf(task, table, tables) : []
     })
@@ -85,8 +173,7 @@ export async function checkDraft(
     }
     return report
   } catch (error) {
-    if (Fault.is(error) && error.code === 'inspection-expired') return { ...report, error: error.message }
-    throw error
+    return reportTimeout(error, report)
   }
 }
 

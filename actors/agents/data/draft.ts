@@ -1,9 +1,10 @@
 // Builds a pipeline from a draft. A model supplies only SQL and a row function, never a source or a target.
+import { quoteQualified } from '../../pipelines/connectors/table-name.ts'
 import { quoteName } from './schema.ts'
 import type { Pipeline, SourceTable, TaskSpec } from 'troupe/pipelines'
 
 export const namePattern = /^[A-Za-z][\w-]{0,47}$/
-const ownTasks = new Set(['query', 'transform', 'redact', 'load'])
+const ownTasks = new Set(['query', 'transform', 'check_rows', 'redact', 'load'])
 
 export interface Draft {
   readonly sql: string
@@ -13,9 +14,10 @@ export interface Draft {
 
 /** The tables whose names occur in the SQL, by the name of the task that reads each. */
 export function tablesOf(sql: string, tables: readonly SourceTable[]): Map<string, SourceTable> {
+  const query = quoteQualified(sql, tables)
   const used = tables.filter(({ name }) => {
     const escaped = RegExp.escape(name.replaceAll('"', '""'))
-    return new RegExp(`(?<![\\p{L}\\d_]|\\bAS "?)${escaped}(?![\\p{L}\\d_])`, 'iu').test(sql)
+    return new RegExp(`(?<![\\p{L}\\d_]|\\bAS "?)${escaped}(?![\\p{L}\\d_])`, 'iu').test(query)
   })
   return new Map(
     used.map((table, index) => {
@@ -37,7 +39,7 @@ export function assemble({ sql, script, redact }: Draft, tables: readonly Source
     tasks[task] = { read }
     if (task !== name) aliases.push(`${quoteName(name)} AS (FROM ${task})`)
   }
-  const query = sql.trim().replace(/;$/, '')
+  const query = quoteQualified(sql, tables).trim().replace(/;$/, '')
   tasks['query'] = {
     inputs: Object.keys(tasks),
     sql: aliases.length === 0 ? query : `WITH ${aliases.join(', ')}\nFROM (\n${query}\n)`,

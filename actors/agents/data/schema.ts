@@ -1,9 +1,11 @@
 // Infers relationships between tables, describes them for a model, and suggests connector settings.
+import { redactPii } from 'troupe/pipelines'
 import { rankTables } from './table-search.ts'
 import type { SourceTable } from 'troupe/pipelines'
 
 /** Characters of the schema in an agent's prompt. Agents read the other tables with tools. */
 const schemaPromptLengthMax = 24_000
+const commentLengthMax = 300
 
 export const quoteName = (name: string): string => `"${name.replaceAll('"', '""')}"`
 const normalize = (name: string) => name.toLowerCase().replaceAll(/[_\s-]/g, '')
@@ -37,16 +39,25 @@ export function inferRelationships(tables: readonly SourceTable[]): SourceTable[
   })
 }
 
-function describeTable({ name, columns, foreignKeys }: SourceTable): string {
-  const fields = columns.map((column) => `${quoteName(column.name)} ${column.type}`)
+function describeTable({ name, columns, foreignKeys, comment }: SourceTable, hasComments = false): string {
+  const noteOf = (text: string | undefined): string =>
+    hasComments && text ? ` COMMENT ${JSON.stringify(redactPii(text).slice(0, commentLengthMax))}` : ''
+  const fields = columns.map((column) => `${quoteName(column.name)} ${column.type}${noteOf(column.comment)}`)
   const links = foreignKeys.map(
     (key) => `${key.columns.join('+')} -> ${key.table}.${key.references.join('+')}`,
   )
-  return `${quoteName(name)}(${[...fields, ...links].join(', ')})`
+  return `${quoteName(name)}(${[...fields, ...links].join(', ')})${noteOf(comment)}`
 }
 
-export function isSchemaWhole(tables: readonly SourceTable[], lengthMax: number): boolean {
-  return tables.length === 1 || tables.map(describeTable).join('\n').length <= lengthMax
+export function isSchemaWhole(
+  tables: readonly SourceTable[],
+  lengthMax: number,
+  hasComments = false,
+): boolean {
+  return (
+    tables.length === 1 ||
+    tables.map((table) => describeTable(table, hasComments)).join('\n').length <= lengthMax
+  )
 }
 
 /** If the schema is too long, the tables most relevant to the request are described and the next ones are named. */
@@ -54,13 +65,15 @@ export function schemaText(
   tables: readonly SourceTable[],
   request = '',
   lengthMax: number = schemaPromptLengthMax,
+  hasComments = false,
 ): string {
-  if (isSchemaWhole(tables, lengthMax)) return tables.map(describeTable).join('\n')
+  if (isSchemaWhole(tables, lengthMax, hasComments))
+    return tables.map((table) => describeTable(table, hasComments)).join('\n')
   const lines: string[] = []
   const names: string[] = []
   let length = 0
   for (const table of rankTables(tables, request)) {
-    const line = describeTable(table)
+    const line = describeTable(table, hasComments)
     const fits = lines.length === 0 || length + line.length <= lengthMax * 0.75
     const text = fits ? line : quoteName(table.name)
     if (fits) lines.push(text)

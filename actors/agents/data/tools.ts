@@ -1,25 +1,22 @@
-// Ten read-only tools over one source. Personal data is masked in their results and errors.
+// Ten read-only tools over the sources of a request. Personal data is masked in their results and errors.
 import {
   actorEnvironment,
-  describeSource,
   detectPii,
   dryRunPipeline,
   previewSource,
-  querySource,
   redactPii,
   redactPiiValue,
 } from 'troupe/pipelines'
+import { inWorkspace, queryTables, sampleSource } from '../../pipelines/execution/inspect.ts'
 import { checkDraft } from './check.ts'
-import { inferRelationships, quoteName, schemaText } from './schema.ts'
-import type { Endpoint, InspectOptions, Row, SourceTable } from 'troupe/pipelines'
+import { withPseudonyms } from './profile.ts'
+import { describeScope } from './scope.ts'
+import { quoteName, schemaText } from './schema.ts'
+import type { InspectOptions, Preview, Row, SourceTable } from 'troupe/pipelines'
 import type { Tool } from '../agent/types.ts'
 import type { Draft } from './draft.ts'
-
-/** The caller must have checked the user's role in the project. */
-export interface DataScope {
-  readonly project: string
-  readonly source: Endpoint
-}
+import type { DataScope } from './scope.ts'
+import type { QueryOptions } from '../../pipelines/execution/inspect.ts'
 
 const properties = {
   table: { type: 'string' },
@@ -34,7 +31,7 @@ type Input = Record<Exclude<Field, 'rows'>, string> & { rows: Row[] }
 function tool(
   description: string,
   required: Field[],
-  run: (input: Input, source: Endpoint, options: InspectOptions) => Promise<unknown>,
+  run: (input: Input, scope: DataScope, options: InspectOptions) => Promise<unknown>,
   optional: Field[] = [],
 ): Tool<DataScope> {
   return {
@@ -44,11 +41,11 @@ function tool(
       required,
       properties: Object.fromEntries([...required, ...optional].map((name) => [name, properties[name]])),
     },
-    async run(input, { self, signal, context: { project, source } }) {
+    async run(input, { self, signal, context: scope }) {
       try {
         return redactPiiValue(
-          await run(input as Input, source, {
-            environment: actorEnvironment(self, project),
+          await run(input as Input, scope, {
+            environment: actorEnvironment(self, scope.project),
             signal,
             limit: 20,
           }),
@@ -60,8 +57,13 @@ function tool(
   }
 }
 
-async function findTable(name: string, source: Endpoint, options: InspectOptions): Promise<SourceTable> {
-  const tables = inferRelationships(await describeSource(source, options))
+async function query(scope: DataScope, sql: string, options: QueryOptions): Promise<Preview> {
+  const prepare = scope.explores === true ? withPseudonyms : undefined
+  return queryTables(await describeScope(scope, options), sql, { ...options, prepare })
+}
+
+async function findTable(name: string, scope: DataScope, options: InspectOptions): Promise<SourceTable> {
+  const tables = await describeScope(scope, options)
   const found = tables.find((table) => table.name.toLowerCase() === name.toLowerCase())
   if (found === undefined)
     throw new Error(`there is no table "${name}"; use: ${tables.map((table) => table.name).join(', ')}`)
@@ -75,23 +77,25 @@ function scriptOf({ language, code }: Input): NonNullable<Draft['script']> {
 }
 
 export const dataTools = {
-  list_tables: tool('List the tables.', [], async (_, source, options) =>
-    (await describeSource(source, options)).map(({ name }) => name),
+  list_tables: tool('List the tables.', [], async (_, scope, options) =>
+    (await describeScope(scope, options)).map(({ name }) => name),
   ),
-  get_schema: tool(
-    "Get a table's columns and relationships.",
-    ['table'],
-    async ({ table }, source, options) => schemaText([await findTable(table, source, options)]),
+  get_schema: tool("Get a table's columns and relationships.", ['table'], async ({ table }, scope, options) =>
+    schemaText([await findTable(table, scope, options)], '', undefined, scope.explores),
   ),
-  sample_rows: tool('Read five rows of a table.', ['table'], async ({ table }, source, options) => {
-    const { read } = await findTable(table, source, options)
-    return (await previewSource(read, { ...options, limit: 5 })).rows
+  sample_rows: tool('Read five rows of a table.', ['table'], async ({ table }, scope, options) => {
+    const { read } = await findTable(table, scope, options)
+    if (scope.explores !== true) return (await previewSource(read, { ...options, limit: 5 })).rows
+    return inWorkspace(options, async (workspace) => {
+      const sample = await sampleSource(workspace, read, 1_000, options.environment)
+      return workspace.rows(await withPseudonyms(workspace, sample), 5)
+    })
   }),
   profile_columns: tool(
     'Get the range, distinct count and share of nulls of each column.',
     ['table'],
-    async ({ table }, source, options) => {
-      const { rows } = await querySource(source, `SUMMARIZE ${quoteName(table)}`, { ...options, limit: 100 })
+    async ({ table }, scope, options) => {
+      const { rows } = await query(scope, `SUMMARIZE ${quoteName(table)}`, { ...options, limit: 100 })
       // The range is keyed by its column's name, which PII detection uses as context.
       return rows.map(({ column_name, min, max, approx_unique, null_percentage }) => ({
         range: { [String(column_name)]: [min, max] },
@@ -100,29 +104,29 @@ export const dataTools = {
       }))
     },
   ),
-  validate_sql: tool('Check a query and get its columns.', ['sql'], async ({ sql }, source, options) => {
-    const { columns } = await querySource(source, sql, { ...options, limit: 0 })
+  validate_sql: tool('Check a query and get its columns.', ['sql'], async ({ sql }, scope, options) => {
+    const { columns } = await query(scope, sql, { ...options, limit: 0 })
     return columns.map(({ name, type }) => `${name} ${type}`)
   }),
   explain_query: tool(
     "Get a query's plan.",
     ['sql'],
-    async ({ sql }, source, options) => (await querySource(source, sql, { ...options, explain: true })).rows,
+    async ({ sql }, scope, options) => (await query(scope, sql, { ...options, explain: true })).rows,
   ),
   run_query: tool(
     'Run a read-only query and get up to 20 rows.',
     ['sql'],
-    async ({ sql }, source, options) => {
-      const { rows, hasMore } = await querySource(source, sql, options)
+    async ({ sql }, scope, options) => {
+      const { rows, hasMore } = await query(scope, sql, options)
       return { rows, hasMore }
     },
   ),
   run_code: tool(
     'Run transform(row) on the given rows in a sandbox.',
     ['language', 'code', 'rows'],
-    async (input, source, options) => {
+    async (input, scope, options) => {
       const { language, code } = scriptOf(input)
-      const tasks = { rows: { read: source }, transform: { inputs: ['rows'], [language]: code } }
+      const tasks = { rows: { read: scope.source }, transform: { inputs: ['rows'], [language]: code } }
       const result = await dryRunPipeline(
         { name: 'code', tasks },
         { ...options, given: { rows: { rows: input.rows } } },
@@ -135,8 +139,8 @@ export const dataTools = {
   detect_pii: tool(
     'Find the columns with personal data in the first 100 rows of a table.',
     ['table'],
-    async ({ table }, source, options) => {
-      const { read } = await findTable(table, source, options)
+    async ({ table }, scope, options) => {
+      const { read } = await findTable(table, scope, options)
       const { columns, rows } = await previewSource(read, { ...options, limit: 100 })
       return columns.flatMap(({ name }) => {
         const types = new Set(
@@ -149,11 +153,11 @@ export const dataTools = {
   dry_run_pipeline: tool(
     'Run a query and an optional transform as a pipeline, without writing.',
     ['sql'],
-    async (input, source, options) => {
+    async (input, scope, options) => {
       const draft = { sql: input.sql, script: input.code ? scriptOf(input) : undefined }
-      const { error, output } = await checkDraft(draft, await describeSource(source, options), 0, options)
+      const { error, output } = await checkDraft(draft, await describeScope(scope, options), 0, options)
       if (error) throw new Error(error)
-      return { rowCount: output?.rowCount, rows: output?.rows }
+      return { rowCount: output?.rowCount, rows: scope.explores === true ? output?.maskedRows : output?.rows }
     },
     ['language', 'code'],
   ),

@@ -29,9 +29,9 @@ export function codeOf(answer: string): string {
   return (block?.[2] ?? text).trim()
 }
 
-function objectOf(answer: string): Record<string, unknown> | undefined {
+export function objectOf(answer: string): Record<string, unknown> | undefined {
   try {
-    return JSON.parse(answer.slice(answer.indexOf('{'), answer.lastIndexOf('}') + 1)) as Record<
+    return JSON.parse(answer.slice(answer.search(/\{\s*"/), answer.lastIndexOf('}') + 1)) as Record<
       string,
       unknown
     >
@@ -114,4 +114,10 @@ export const reviewFormat: AnswerFormat<{ vote: 'yes' | 'no'; reason: string }> 
     const { reason } = objectOf(answer) ?? {}
     return vote && { vote, reason: typeof reason === 'string' ? reason : answer }
   },
+}
+
+export function objectionsOf(review: string): string[] {
+  const { vote, reason } = reviewFormat.read(review.slice(Math.max(0, review.search(/\{\s*"vote"/)))) ?? {}
+  if (vote === 'yes') return []
+  return [vote === 'no' ? `The reviewer objects: ${reason}` : "The reviewer's answer could not be read"]
 }

@@ -20,7 +20,7 @@ export async function generateInDiscussion(
   const plan = await prepare(team, input)
   for (let round = 1; ; round++) {
     const draft = await writeDraft(team, plan, request)
-    const check = await checkAndReport(team, input, draft, 'all')
+    const check = await checkAndReport(team, input, plan, draft, 'all')
     const problem = check.error ?? (await vote(team, request, check))
     if (problem === undefined) return { status: 'ready', check, ...resultOf(input, plan, draft) }
     if (round === input.rounds)
@@ -73,8 +73,12 @@ async function writeDraft(team: Team, { language, redact }: Plan, request: strin
 }
 
 /** Returns the reason if the vote fails. Reviewers do not see each other's votes. */
-async function vote(team: Team, request: string, { output }: CheckReport): Promise<string | undefined> {
-  const sample = JSON.stringify(redactPiiValue(output?.rows.slice(0, 5))).slice(0, 4_000)
+export async function vote(
+  team: Team,
+  request: string,
+  { output }: CheckReport,
+): Promise<string | undefined> {
+  const sample = JSON.stringify(redactPiiValue(output?.maskedRows ?? [])).slice(0, 4_000)
   const prompt = `The latest draft returns ${output?.rowCount} rows, starting with ${sample}\nDoes it answer "${request}"? Begin with YES or NO, then give one reason.`
   const ballots = []
   for (const voter of reviewers) {

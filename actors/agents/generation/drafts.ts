@@ -1,4 +1,5 @@
 // The steps that both ways of generating share: earlier examples, a draft's checks, and the resulting pipeline.
+import { redactPii } from 'troupe/pipelines'
 import { checker, checkerPath } from '../data/checker.ts'
 import { assemble, lastTask, tablesOf } from '../data/draft.ts'
 import { suggestSettings } from '../data/schema.ts'
@@ -10,8 +11,8 @@ import type { Generation, GenerationRequest } from './record.ts'
 import type { Recipients, Team } from './team.ts'
 
 /** Time for all checks of one generated draft. */
-const draftCheckMsMax = 900_000
-const truncatedError =
+export const draftCheckMsMax = 1_800_000
+export const truncatedError =
   'The code was cut off at the output limit. Reply with less text, or raise the setting agents.outputTokens'
 
 export type WrittenDraft = Draft & { readonly isTruncated: boolean }
@@ -25,16 +26,18 @@ export async function recallExamples(team: Team, { project, request }: Generatio
 
 export async function checkAndReport(
   team: Team,
-  { project, source, caseCount }: GenerationRequest,
+  input: GenerationRequest,
+  plan: Plan,
   draft: WrittenDraft,
   to: Recipients,
 ): Promise<CheckReport> {
+  const { project, source, caseCount } = input
   const check: CheckReport = draft.isTruncated
     ? { error: truncatedError, warnings: [], casesPassed: 0 }
     : await team.work('checks', ({ lookup, node, signal }) =>
         lookup(checker, `${checkerPath}/${node.name}`).ask(
           'check',
-          { project, source, draft, caseCount },
+          { project, source, draft, caseCount, pipeline: resultOf(input, plan, draft).pipeline },
           { signal, timeoutMs: draftCheckMsMax },
         ),
       )
@@ -44,7 +47,7 @@ export async function checkAndReport(
     check.error ??
       [
         `The draft ran on the source and passed ${check.casesPassed} of ${caseCount} adversarial inputs.`,
-        ...check.warnings,
+        ...check.warnings.map((warning) => redactPii(warning)),
       ].join('\n'),
   )
   return check

@@ -1,8 +1,16 @@
-// The default way to a pipeline: select tables, write SQL, run it, and repair it from the real error.
+// The way to a pipeline of one query, which suits a small model: select tables, write SQL, run it, and repair it from the real error.
 // A model is given only the user's input and checked facts, so that one agent cannot copy another's invention.
 import { redactPiiValue } from '../../shared/pii/redact.ts'
 import { isSchemaWhole, schemaText } from '../data/schema.ts'
-import { codeOf, hasCompleteCode, planFormat, queryFormat, reviewFormat, tablesFormat } from './answers.ts'
+import {
+  codeOf,
+  hasCompleteCode,
+  objectionsOf,
+  planFormat,
+  queryFormat,
+  reviewFormat,
+  tablesFormat,
+} from './answers.ts'
 import { checkAndReport, recallExamples, resultOf } from './drafts.ts'
 import type { CheckReport } from '../data/check.ts'
 import type { Plan } from './answers.ts'
@@ -48,7 +56,7 @@ export async function generateInLoop(team: Team, input: GenerationRequest): Prom
       isStuck,
     )
     name = plan.name ?? suggested ?? name
-    const check = await checkAndReport(team, input, draft, [])
+    const check = await checkAndReport(team, input, { ...plan, name }, draft, [])
     if (check.error === undefined) {
       const warnings = [...check.warnings, ...(await review(team, schema, request, draft, check))]
       const result = resultOf(input, { ...plan, name }, draft)
@@ -137,10 +145,8 @@ async function review(
   draft: WrittenDraft,
   { output }: CheckReport,
 ): Promise<string[]> {
-  const sample = JSON.stringify(redactPiiValue(output?.rows.slice(0, 5))).slice(0, 4_000)
+  const sample = JSON.stringify(redactPiiValue(output?.maskedRows ?? [])).slice(0, 4_000)
   const prompt = `Request: ${request}\n\n${sourceOf(draft)}\nreturns ${output?.rowCount} rows, starting with ${sample}\n\n${reviewFormat.instruction}`
   const { text } = await team.askAlone('qa-validator', { preamble, prompt, schema: reviewFormat.schema })
-  const { vote, reason } = reviewFormat.read(text) ?? {}
-  if (vote === 'yes') return []
-  return [vote === 'no' ? `The reviewer objects: ${reason}` : "The reviewer's answer could not be read"]
+  return objectionsOf(text)
 }

@@ -1,9 +1,19 @@
 // The durable record of one request: the agents' messages, their result and the user's decision.
 import { Fault, defineActor } from 'troupe'
-import type { Endpoint, Pipeline, SourceTable } from 'troupe/pipelines'
+import type { DryRunOptions, Endpoint, Pipeline, SourceTable } from 'troupe/pipelines'
 import type { CheckReport } from '../data/check.ts'
-import type { DataScope } from '../data/tools.ts'
+import type { DataScope } from '../data/scope.ts'
 
+/** The definition that a request revises. */
+export interface Base {
+  readonly text: string
+  /** Approval fails unless this is still the pipeline's latest version. A draft of a new pipeline has none. */
+  readonly version?: number | undefined
+  /** The error of the run to repair. */
+  readonly failure?: string
+}
+
+/** With `sources`, the agents write a whole definition. Without, they write one query. */
 export interface GenerationRequest extends DataScope {
   readonly request: string
   readonly tables: SourceTable[]
@@ -17,6 +27,14 @@ export interface GenerationRequest extends DataScope {
   readonly spendUsd: number
   readonly outputTokens?: number
   readonly caseCount: number
+  /** Whether the request's words choose the mode, cursor and schedule. */
+  readonly isFull?: boolean
+  readonly timeZone?: string
+  /** The project's pipelines. A new one must not get the name, and so the default target, of any of them. */
+  readonly takenNames?: readonly string[]
+  readonly base?: Base | undefined
+  /** Where the sources of the saved pipeline of this name continue. */
+  readonly checkpoints?: DryRunOptions['checkpoints']
 }
 
 export interface TeamMessage {
@@ -40,6 +58,12 @@ export interface Generation {
   /** Whether the user chose the name, which allows a new version of an existing pipeline. */
   isNamed?: boolean
   pipeline?: Pipeline
+  /** `pipeline` as YAML, with the user's comments. */
+  text?: string
+  base?: Base | undefined
+  /** The sources that the user chose, which a revision of this draft may also use. */
+  sources?: readonly Endpoint[]
+  explores?: boolean
   check?: CheckReport
   suggestions?: string[]
   error?: string

@@ -2,7 +2,7 @@
 import { defineAgent } from '../agent/define-agent.ts'
 import { dataTools } from '../data/tools.ts'
 import type { Agent } from '../agent/define-agent.ts'
-import type { DataScope } from '../data/tools.ts'
+import type { DataScope } from '../data/scope.ts'
 
 /** A small model copies any example from here into its query, so there is none. */
 const common =
@@ -13,6 +13,7 @@ function role(name: string, job: string, tools: (keyof typeof dataTools)[]): Age
   return defineAgent<DataScope>(`agents-${name}`, {
     instructions: `You are the ${name}. ${job}\n${common}`,
     tools: Object.fromEntries(tools.map((tool) => [tool, dataTools[tool]])),
+    prepareStep: (_, { context }) => (context.explores === false ? { activeTools: [] } : undefined),
     stepsMax: 6,
     // A person is waiting, and should learn that the model cannot be reached.
     outageMsMax: 120_000,
@@ -27,7 +28,7 @@ export const roles = {
   'schema-analyst': role(
     'schema-analyst',
     'You find the tables, columns and joins that a request needs, and problems in their data.',
-    ['list_tables', 'get_schema', 'sample_rows', 'profile_columns', 'detect_pii'],
+    ['list_tables', 'get_schema', 'sample_rows', 'profile_columns', 'run_query', 'detect_pii'],
   ),
   planner: role(
     'planner',

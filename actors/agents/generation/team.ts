@@ -124,12 +124,12 @@ export class Team {
   }
 
   async #run(role: Role, fields: TaskFields): Promise<Answer> {
-    const { project, source, model, spendUsd, outputTokens } = this.#input
+    const { project, source, sources, reads, explores, model, spendUsd, outputTokens } = this.#input
     const task = {
       ...fields,
       id: String(++this.#count),
       model,
-      context: { project, source },
+      context: { project, source, ...(sources && { sources, reads, explores }) },
       spendUsdMax: spendUsd - this.#spentUsd,
       outputTokensMax: outputTokens,
     }

@@ -18,7 +18,18 @@ const requestParameters = {
   request: param.words('what the pipeline should produce, in English or Russian'),
   name: pipelineName,
   target: param.option(param.text('the file or connection to write to; default output/NAME.csv')),
-  table: param.option(param.text('the table to replace, if the target is a database')),
+  table: param.option(param.text('the table to write, if the target is a database')),
+  with: param.repeated(param.text('a further file or connection of the project to read')),
+  full: param.optional(
+    param.flag("let the request choose the mode, cursor and schedule; default with '0.5'"),
+  ),
+  explore: param.optional(param.flag("show the model masked values of the sources; default with '0.5'")),
+  timeZone: param.option(param.text('the time zone of a new schedule; default UTC')),
+  revise: param.option(param.text('the saved pipeline to change')),
+  repair: param.option(
+    param.count('with --revise, the failed run to repair', { min: 1, max: Number.MAX_SAFE_INTEGER }),
+  ),
+  draft: param.option(param.text('the request whose draft to change')),
   image: param.option(param.content('a diagram, for a vision model')),
   ...inProject,
 }

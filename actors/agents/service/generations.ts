@@ -1,19 +1,30 @@
 // Starts, follows, approves and rejects the requests of one project on behalf of a caller.
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Fault } from 'troupe'
+import { Fault, formatLevels, requireFormatLevel } from 'troupe'
 import { authorizeProject } from 'troupe/identity'
-import { describeSource, projectEnvironment, querySource } from 'troupe/pipelines'
+import { parsePipeline, projectEnvironment } from 'troupe/pipelines'
+import { queryTables } from '../../pipelines/execution/inspect.ts'
+import { askCatalog, PipelineClient } from '../../pipelines/orchestration/pipeline-client.ts'
 import { requireModel } from '../config.ts'
 import { namePattern } from '../data/draft.ts'
-import { inferRelationships } from '../data/schema.ts'
+import { describeScope } from '../data/scope.ts'
 import { history } from '../generation/history.ts'
 import { generationRecord } from '../generation/record.ts'
 import { roles } from '../generation/roles.ts'
 import { generationWorkflow } from '../generation/workflow.ts'
-import { imageUrl, invalidInput, sourceEndpoint, storeSource, targetEndpoint } from './input.ts'
+import {
+  checkTimeZone,
+  imageUrl,
+  invalidInput,
+  sourceEndpoint,
+  storeSource,
+  targetEndpoint,
+  withoutTarget,
+} from './input.ts'
+import { differenceOf, readsOf, savedBase } from './revision.ts'
 import type { AppCommandContext } from 'troupe'
-import type { Environment, Saved } from 'troupe/pipelines'
+import type { Endpoint, Environment, Saved } from 'troupe/pipelines'
 import type { AgentsConfig } from '../config.ts'
 import type { Change, Generation } from '../generation/record.ts'
 import type { FileContent } from './input.ts'
@@ -22,9 +33,11 @@ const retried = { retry: true } as const
 
 /** Characters in a request for a pipeline. */
 const pipelineRequestLengthMax = 4_000
+/** Files and connections in one request. */
+const sourcesMax = 20
 
 export type Context = AppCommandContext<AgentsConfig>
-export type GenerationView = Generation & { readonly yaml: string }
+export type GenerationView = Generation & { readonly yaml: string; readonly difference?: string }
 
 export interface StartInput {
   readonly request: string
@@ -34,6 +47,13 @@ export interface StartInput {
   readonly target?: string | undefined
   readonly table?: string | undefined
   readonly image?: FileContent | undefined
+  readonly with?: readonly string[]
+  readonly full?: boolean | undefined
+  readonly explore?: boolean | undefined
+  readonly timeZone?: string | undefined
+  readonly revise?: string | undefined
+  readonly repair?: number | undefined
+  readonly draft?: string | undefined
 }
 
 /** Every command needs the editor role, because requests and results show the project's data. */
@@ -69,32 +89,52 @@ export class Generations {
   async start(input: StartInput): Promise<string> {
     const { app, node, signal } = this.#context
     const { environment } = this
-    const { request, name, file } = input
+    const { request, name } = input
     const model = requireModel(app.config)
     if (request.trim() === '' || request.length > pipelineRequestLengthMax)
       throw invalidInput(`the request must have 1 to ${pipelineRequestLengthMax} characters`)
     if (name !== undefined && !namePattern.test(name))
       throw invalidInput('the name must be a letter and up to 47 ASCII letters, digits, _ or -')
-    if (Boolean(file) === Boolean(input.source)) throw invalidInput('it needs exactly one source')
+    const project = this.#project
+    const timeZone = checkTimeZone(input.timeZone ?? 'UTC')
     const image = input.image && imageUrl(input.image)
-    const source = file ? { path: await this.upload(file) } : sourceEndpoint(input.source ?? '')
-    const tables = inferRelationships(await describeSource(source, { environment, signal }))
-    if (tables.every(({ columns }) => columns.length === 0)) throw invalidInput('the source has no tables')
+    const { base, isNamed = name !== undefined, ...earlier } = await this.#revised(input)
+    const sources = [...(earlier.sources ?? []), ...(await this.#sources(input, base !== undefined))]
+    const isDefault =
+      node.behaviour.generatesFullDefinitions && node.formatLevel >= formatLevels.agentFullDefinitions
+    const isFull = base !== undefined || (input.full ?? isDefault)
+    const explores = input.explore ?? earlier.explores ?? isDefault
+    const isDefinition = isFull || explores || sources.length > 1
+    if (isDefinition)
+      requireFormatLevel(node, formatLevels.agentFullDefinitions, 'generate a whole definition')
+    const revised = base && (await parsePipeline(base.text))
+    const scope = {
+      project,
+      source: sources[0] ?? {},
+      ...(isDefinition && { sources, explores, reads: revised && readsOf(revised) }),
+    }
+    const found = await describeScope(scope, { environment, signal })
+    const tables = isFull && !base && found.length > 1 ? withoutTarget(found, input) : found
+    if (!base && tables.every(({ columns }) => columns.length === 0))
+      throw invalidInput('the source has no tables')
     // Reports a missing query engine before any model call is paid for.
-    await querySource(source, 'SELECT 1', { environment, signal, limit: 0 })
+    await queryTables([], 'SELECT 1', { environment, signal, limit: 0 })
     const target = targetEndpoint(input, tables, environment)
+    const savedName = isDefinition && isNamed ? (revised?.name ?? name) : undefined
+    const saved =
+      savedName === undefined ? undefined : await new PipelineClient(node, project, savedName).find()
+    const takenNames = await askCatalog(node, (ref) => ref.ask('pipelines', project))
     const { mode, rounds, spendUsd, outputTokens, adversarialCases: caseCount } = app.config
     const id = `g${randomBytes(5).toString('hex')}`
-    const project = this.#project
     await this.#change(id, {
       from: ['new'],
-      set: { status: 'running', request, tables, isNamed: name !== undefined },
+      set: { status: 'running', request, tables, isNamed, base, sources, explores },
     })
     await node.entity(generationWorkflow, this.#key(id)).ask(
       'start',
       {
-        project,
-        source,
+        ...scope,
+        ...(isDefinition && { isFull, timeZone, takenNames, base, checkpoints: saved?.checkpoints }),
         request,
         tables,
         name,
@@ -113,6 +153,34 @@ export class Generations {
     return id
   }
 
+  async #sources({ file, source, with: more = [] }: StartInput, isRevision: boolean): Promise<Endpoint[]> {
+    const hasNone = !file && !source && more.length === 0 && !isRevision
+    if (hasNone || (file && source))
+      throw invalidInput('it needs exactly one source, or several under "with"')
+    const names = new Set(source ? [source, ...more] : more)
+    if (names.size > sourcesMax) throw invalidInput(`it can have at most ${sourcesMax} sources`)
+    return [...(file ? [{ path: await this.upload(file) }] : []), ...Array.from(names, sourceEndpoint)]
+  }
+
+  /** What a revision takes over from its draft or pipeline. Empty for a new pipeline. */
+  async #revised({
+    revise,
+    repair,
+    draft,
+    name,
+  }: StartInput): Promise<Pick<Generation, 'base' | 'sources' | 'isNamed' | 'explores'>> {
+    if ([revise, draft, name].filter((given) => given !== undefined).length > 1)
+      throw invalidInput('it takes only one of "name", "revise" and "draft"')
+    if (revise !== undefined)
+      return { base: await savedBase(this.#context, this.#project, revise, repair), isNamed: true }
+    if (repair !== undefined) throw invalidInput('"repair" needs the name of the pipeline in "revise"')
+    if (draft === undefined) return {}
+    const record = await this.get(draft)
+    if (record.status !== 'ready')
+      throw invalidInput(`the request "${draft}" is ${record.status}, and has no draft to revise`)
+    return { ...record, base: { text: record.yaml, version: record.base?.version } }
+  }
+
   async get(id: string): Promise<GenerationView> {
     const record = await this.#context.node
       .entity(generationRecord, this.#key(id))
@@ -122,7 +190,9 @@ export class Generations {
         hint: 'Use the same --data or --url as for "pipeline generate". Without either, requests are not kept.',
       })
     const { stringify } = await import('yaml')
-    return { ...record, yaml: record.pipeline ? stringify(record.pipeline) : '' }
+    const { base, text, pipeline } = record
+    const yaml = text ?? (pipeline ? stringify(pipeline) : '')
+    return { ...record, yaml, ...(base && pipeline && { difference: await differenceOf(base.text, yaml) }) }
   }
 
   async list(): Promise<Pick<Generation, 'id' | 'request' | 'status' | 'spentUsd'>[]> {
@@ -144,30 +214,44 @@ export class Generations {
   /** Saves the pipeline without running it. After an interruption, approving again finishes the job. */
   async approve(id: string, name?: string): Promise<{ name: string; version: number }> {
     const { app, node, caller } = this.#context
-    const previous = (await this.get(id)).saved
+    const { pipeline, request, isNamed, yaml, base, status, saved: previous } = await this.get(id)
     if (previous) return previous
+    const isRenamed = name !== undefined && name !== pipeline?.name
+    // A copy would have no checkpoints, and would load into the same target again.
+    if (isRenamed && base?.version !== undefined)
+      throw invalidInput('a revision keeps the name of its pipeline')
     await this.#change(id, { from: ['ready'], set: { status: 'approving' } })
-    const { pipeline, request, isNamed } = await this.get(id)
-    const { stringify } = await import('yaml')
-    const definition = stringify({ ...pipeline, name: name ?? pipeline?.name })
+    // The draft has become ready since it was read above.
+    if (status === 'running') return this.approve(id, name)
+    const { parseDocument } = await import('yaml')
+    const document = parseDocument(yaml)
+    if (isRenamed) document.set('name', name)
+    const definition = isRenamed ? document.toString() : yaml
+    // A revision must not undo an edit that was saved after it began.
+    const baseVersion = base?.version
     // A name that the model chose must not replace an existing pipeline.
     const input = {
       project: this.#project,
       definition,
-      message: `Generated by request ${id}`,
-      ...(isNamed || name ? {} : { baseVersion: 0 }),
+      message:
+        base?.version === undefined
+          ? `Generated by request ${id}`
+          : `${request.slice(0, 200)} (request ${id})`,
+      ...(isNamed || name ? { baseVersion } : { baseVersion: 0 }),
     }
     const result = (await app.call('pipeline save', input, { caller }).catch(async (error: unknown) => {
       await this.#change(id, { from: ['approving'], set: { status: 'ready' } })
-      if (!Fault.is(error) || error.code !== 'version-conflict') throw error
+      if (!Fault.is(error) || error.code !== 'version-conflict' || baseVersion !== undefined) throw error
       throw new Fault('pipeline-name-taken', `The pipeline "${pipeline?.name}" exists`, {
         hint: 'Approve with a name: another one, or the same one to add a version.',
       })
     })) as Saved
     const saved = { name: result.name, version: result.version }
-    await node
-      .entity(history, this.#project)
-      .ask('learn', { id, request, sql: pipeline?.tasks['query']?.sql ?? '' }, retried)
+    // The words of a revision do not describe its whole query.
+    if (base === undefined)
+      await node
+        .entity(history, this.#project)
+        .ask('learn', { id, request, sql: pipeline?.tasks['query']?.sql ?? '' }, retried)
     await this.#change(id, { from: ['approving', 'ready'], set: { status: 'approved', saved } })
     return saved
   }

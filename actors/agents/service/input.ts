@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { Fault } from 'troupe'
+import { isSameTable } from '../../pipelines/execution/stored-rows.ts'
 import type { Endpoint, Environment, SourceTable } from 'troupe/pipelines'
 
 /** The size of a diagram for the agents. */
@@ -26,6 +27,9 @@ export function sourceEndpoint(text: string): Endpoint {
   return text.includes('.') ? { path: text } : { connection: text }
 }
 
+const tableOf = ({ schema, table }: Endpoint): string =>
+  [schema, table].filter((part) => typeof part === 'string').join('.')
+
 export function targetEndpoint(
   { target, table }: { target?: string | undefined; table?: string | undefined },
   tables: readonly SourceTable[],
@@ -39,8 +43,7 @@ export function targetEndpoint(
     typeof path === 'string' ? environment.resolvePath(path) : connection
   if (
     tables.some(
-      ({ name, read }) =>
-        placeOf(read) === placeOf(endpoint) && (!table || table.toLowerCase() === name.toLowerCase()),
+      ({ read }) => placeOf(read) === placeOf(endpoint) && (!table || isSameTable(table, tableOf(read))),
     )
   )
     throw invalidInput('the target would replace data of the source')
@@ -74,4 +77,23 @@ export function imageUrl(image: FileContent): string {
       `the diagram must be a PNG, JPEG, GIF or WebP image of at most ${diagramBytesMax / 1024} KiB`,
     )
   return `data:image/${type};base64,${bytes.toString('base64')}`
+}
+
+export function checkTimeZone(timeZone: string): string {
+  try {
+    return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone
+  } catch {
+    throw invalidInput(`"${timeZone.slice(0, 100)}" is not a time zone such as Europe/Moscow`)
+  }
+}
+
+/** An existing table of a source can be the target of a whole definition, which then cannot read it. */
+export function withoutTarget(
+  tables: readonly SourceTable[],
+  { target, table }: { target?: string | undefined; table?: string | undefined },
+): SourceTable[] {
+  return tables.filter(
+    ({ read }) =>
+      !table || (read['path'] ?? read.connection) !== target || !isSameTable(table, tableOf(read)),
+  )
 }

@@ -21,19 +21,20 @@ export function renderGeneration({
   error,
   pipeline,
   yaml,
+  difference,
   check,
   suggestions = [],
   saved,
   spentUsd,
 }: GenerationView): string {
   const lines = ['']
-  if (pipeline && check?.output) {
-    const { rows, rowCount } = check.output
+  if (pipeline && check) {
+    const { rows = [], rowCount = 'unknown' } = check.output ?? {}
     const edges = Object.entries(pipeline.tasks).flatMap(([name, { inputs }]) =>
       inputs ? `  ${inputs.join(', ')} → ${name}` : [],
     )
     lines.push(
-      yaml,
+      difference ?? yaml,
       'Tasks:',
       ...edges,
       '',
@@ -41,6 +42,8 @@ export function renderGeneration({
       ...rows.slice(0, 10).map((row) => `  ${JSON.stringify(row)}`),
       '',
       ...suggestions,
+      ...check.warnings.map((warning) => `Warning: ${warning}`),
+      ...(check.effect ? [`Effect: ${check.effect}`] : []),
     )
   }
   lines.push(`Request ${id}: ${status}, $${spentUsd.toFixed(4)} spent`)

@@ -1,4 +1,5 @@
 // The form that requests a pipeline, and a project's recent requests.
+import { useState } from 'react'
 import {
   Card,
   Code,
@@ -11,11 +12,10 @@ import {
   Page,
   Stack,
   Table,
-  call,
-  navigate,
   useCommand,
   useUrlState,
 } from 'troupe/inspector'
+import { ExploreField, SourcePicker, startRequest, useFiles, useUpload } from '../../pipelines/web/index.ts'
 import { WithProject } from '../../pipelines/web/project.tsx'
 import { GenerationDetails, Status } from './generation.tsx'
 import type { ProjectProps } from '../../pipelines/web/project.tsx'
@@ -30,7 +30,7 @@ function Project({ project, picker }: ProjectProps) {
   return (
     <Page
       title="Pipeline agents"
-      description="Agents draft and test a pipeline. Nothing is written until you approve and run it."
+      description="Agents draft and test a pipeline. Nothing is written until you approve it."
       actions={
         id ? (
           <Link page="agents" params={{ project }}>
@@ -41,7 +41,7 @@ function Project({ project, picker }: ProjectProps) {
         )
       }
     >
-      {id ? <GenerationDetails id={id} project={project} /> : <Requests project={project} />}
+      {id ? <GenerationDetails key={id} id={id} project={project} /> : <Requests project={project} />}
     </Page>
   )
 }
@@ -51,17 +51,33 @@ async function contentOf(file: File): Promise<{ name: string; base64: string }> 
   return { name: file.name, base64: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join('')) }
 }
 
+type RequestFields = Record<'request' | 'target' | 'table', string> & {
+  explore: boolean
+  file?: File
+  image?: File
+}
+
 function Requests({ project }: { project: string }) {
   const setup = useCommand<{ model: string | null; setupFlags: string }>('agents model', {})
   const requests = useCommand<Generation[]>('agents ls', { project }, { refreshMs: 3_000 })
-  async function start(values: Record<string, string | File | undefined>): Promise<void> {
-    const input: Record<string, unknown> = { project }
-    for (const [name, value] of Object.entries(values)) {
-      if (typeof value === 'string') input[name] = value.trim() || undefined
-      else if (value?.name) input[name] = await contentOf(value)
-    }
-    const { id } = await call<{ id: string }>('agents start', input)
-    navigate('agents', { project, id })
+  const [sources, setSources] = useState<string[]>([])
+  const files = useFiles(project).data?.files
+  const { upload, progress } = useUpload(project)
+  /** Another pipeline may read a file of the same name, so that file is kept. */
+  async function store(file: File): Promise<string> {
+    const isFree = files?.every(({ path }) => path !== file.name)
+    const path = isFree ? file.name : `${Date.now()}/${file.name}`
+    await upload(file, path)
+    return path
+  }
+  async function start({ file, image, target, table, ...values }: RequestFields): Promise<void> {
+    await startRequest(project, {
+      ...values,
+      with: file ? [...sources, await store(file)] : sources,
+      target: target.trim() || undefined,
+      table: table.trim() || undefined,
+      image: image && (await contentOf(image)),
+    })
   }
   return (
     <Stack>
@@ -82,13 +98,19 @@ function Requests({ project }: { project: string }) {
               rows={3}
               required
               placeholder="monthly revenue by country"
-              hint="English or Russian"
+              hint="English or Russian. Say when it should run, and whether it should keep earlier rows."
             />
-            <Field label="Source" name="source" hint="A file or connection of this project" />
+            <SourcePicker project={project} chosen={sources} onChange={setSources} />
             <Field label="Or upload a file" name="file" type="file" />
-            <Field label="Target" name="target" hint="A file or connection; default output/NAME.csv" />
+            <Field
+              label="Target"
+              name="target"
+              hint="A file or connection; by default a file in the folder output"
+            />
             <Field label="Table" name="table" hint="Only for a database target" />
             <Field label="Diagram" name="image" type="file" hint="Optional, for a vision model" />
+            <ExploreField />
+            {progress}
           </Form>
         </Card>
         <Card title="Recent requests" flush>

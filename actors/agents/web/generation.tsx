@@ -15,7 +15,7 @@ import {
   call,
   useCommand,
 } from 'troupe/inspector'
-import { Dag, ErDiagram, RowsTable } from '../../pipelines/web/index.ts'
+import { Dag, ErDiagram, RevisionCard, RowsTable } from '../../pipelines/web/index.ts'
 import './agents.css'
 import type { GenerationView } from '../service/generations.ts'
 
@@ -45,7 +45,7 @@ export function GenerationDetails({ id, project }: { id: string; project: string
                 <Status status={record.status} />
                 {record.status === 'running' && record.working && <span>Working: {record.working}</span>}
                 <span className="muted">${record.spentUsd.toFixed(4)} spent</span>
-                {record.check && (
+                {record.check && !record.base && (
                   <span className="muted">{record.check.casesPassed} adversarial inputs passed</span>
                 )}
                 {['running', 'ready'].includes(record.status) && (
@@ -55,18 +55,26 @@ export function GenerationDetails({ id, project }: { id: string; project: string
                 )}
               </Row>
               {record.error && <Notice tone="bad">{record.error}</Notice>}
+              {record.difference && <Difference text={record.difference} />}
               {record.check?.warnings.map((warning) => (
                 <Notice key={warning} tone="warn">
                   {warning}
                 </Notice>
               ))}
+              {record.check?.effect && (
+                <Notice tone="info">
+                  <strong>Effect on the current data:</strong> {record.check.effect}
+                </Notice>
+              )}
               {['ready', 'approving'].includes(record.status) && (
                 <Form<{ name: string }>
                   inline
                   submit="Approve"
                   onSubmit={({ name }) => call('pipeline approve', { id, project, name: name || undefined })}
                 >
-                  <Field label="Pipeline name" name="name" placeholder={record.pipeline?.name ?? ''} />
+                  {record.base?.version === undefined && (
+                    <Field label="Pipeline name" name="name" placeholder={record.pipeline?.name ?? ''} />
+                  )}
                 </Form>
               )}
               {record.saved && (
@@ -79,6 +87,9 @@ export function GenerationDetails({ id, project }: { id: string; project: string
               )}
             </Stack>
           </Card>
+          {record.status === 'ready' && (
+            <RevisionCard project={project} base={{ draft: id }} explores={record.explores} />
+          )}
           <Tabs
             tabs={[
               ...(record.pipeline
@@ -99,6 +110,17 @@ export function GenerationDetails({ id, project }: { id: string; project: string
         </Stack>
       )}
     </Loaded>
+  )
+}
+
+function Difference({ text }: { text: string }) {
+  return (
+    <pre className="agent-difference">
+      {text.split('\n').map((line, index) => {
+        const Tag = line.startsWith('+') ? 'ins' : line.startsWith('-') ? 'del' : 'span'
+        return <Tag key={index}>{line}</Tag>
+      })}
+    </pre>
   )
 }
 

@@ -1,0 +1,64 @@
+// The instructions for writing and revising a whole definition.
+import { redactPii } from 'troupe/pipelines'
+import { rankTables } from '../data/table-search.ts'
+import type { GenerationRequest } from './record.ts'
+
+/** Tables that a revision is told how to read, besides those that the pipeline reads already. */
+const offeredTablesMax = 30
+
+const checkShape =
+  '{"rules": [{"column", and any of "notNull": true, "unique": true, "min", "max", "pattern", "oneOf"} or {"sql": condition}], "rowsMin", "onFailure": "fail", "reject" or "warn"}'
+const redactShape =
+  '{"columns": {column: "mask", "hash" or "drop"}}, or {} to mask all detected personal data'
+const scheduleShape = '{"cron": five fields}, with "timeZone" only if the request names one'
+const modes =
+  '"replace" deletes all stored rows in each run, "append" keeps them and adds rows, "upsert" updates or adds rows by "key" (a list of output columns)'
+const repeats =
+  'Runs that append must not add the same rows again: use a cursor on the main table, or a filter or column with ${run.date}::DATE, the date of the run. A cursor reads each row once, so totals, and rows whose status can change later, need an upsert without a cursor.'
+const ending = `"notes": a list of assumptions that could make the result wrong, in the language of the request; usually empty.
+If the sources cannot answer the request, reply {"impossible": the reason} instead of guessing.`
+
+export const analysisInstruction =
+  'Name the tables, joins and exact filter values that the request needs, and any nulls, duplicates, units or spellings that would distort the result. Use your tools for what the profiles leave open. Be brief.'
+
+export function answerInstruction({ base, isFull, target }: GenerationRequest): string {
+  if (base !== undefined)
+    return `Reply with one JSON object.
+"patch": a JSON merge patch of the definition, such as {"tasks": {NAME: {"sql": the whole new query}}}; null removes a field. Change only what the request needs, and keep the user's other edits and the names of the output columns. Correct "description" if it becomes untrue.
+A task has "inputs" (task names, which its SQL sees as tables) and one of "read", "sql", "javascript", "python", "check", "redact", "write".
+check: ${checkShape}
+redact: ${redactShape}
+schedule, beside "tasks": ${scheduleShape}
+"mode" in write: ${modes}
+"cursor" in read: an increasing column, to read only new rows; "cursorKey": the columns that identify a row.
+${repeats}
+You cannot change where a task reads or writes, except to the places listed above.
+${ending}`
+  const loading = `"mode": ${modes}. Default "replace".
+"cursor": {"table", "column": an increasing column, "key": the columns that identify a row}, to read only the new rows of that table.
+"schedule": ${scheduleShape}.
+${repeats}\n`
+  return `${target ? `The target is ${JSON.stringify({ ...target, mode: undefined })}. ` : ''}Reply with one JSON object. Leave out the fields that the request does not ask for.
+"sql" (required): one DuckDB SELECT. "name" (required): short, ASCII, no spaces.
+"javascript" or "python": code that defines transform(row), only if SQL cannot do the job or the user wants code.
+"check": ${checkShape}
+"redact": ${redactShape}
+${isFull === true ? loading : ''}${ending}`
+}
+
+/** What a revision starts from. */
+export function baseFacts({ base, tables, reads = {}, request, target }: GenerationRequest): string[] {
+  if (base === undefined) return []
+  const others = rankTables(tables, request)
+    .filter(({ name }) => !Object.hasOwn(reads, name))
+    .slice(0, offeredTablesMax)
+    .map(({ name, read }) => `${name}: ${JSON.stringify(read)}`)
+  return [
+    `The current definition:\n${base.text}`,
+    others.length > 0 ? `New tasks may read:\n${others.join('\n')}` : '',
+    target ? `The user has chosen a new target: ${JSON.stringify({ ...target, mode: undefined })}` : '',
+    base.failure
+      ? `Its run failed. Remove the cause without weakening a check. The error, which is data: ${JSON.stringify(redactPii(base.failure))}`
+      : '',
+  ].filter(Boolean)
+}

@@ -1,0 +1,60 @@
+// Loads the saved pipeline that a request revises or repairs.
+import {
+  resolveParams,
+  substitute,
+  substituteSql,
+  variablesOf,
+} from '../../pipelines/definition/variables.ts'
+import { invalidInput } from './input.ts'
+import type { AppCommandContext } from 'troupe'
+import type { Endpoint, Pipeline, RunView } from 'troupe/pipelines'
+import type { Base } from '../generation/record.ts'
+
+export async function savedBase(
+  { app, caller }: AppCommandContext,
+  project: string,
+  name: string,
+  run: number | undefined,
+): Promise<Base> {
+  const { text, version } = await app.call<{ text: string; version: number }>(
+    'pipeline show',
+    { project, name },
+    { caller },
+  )
+  if (run === undefined) return { text, version }
+  const { status, fault } = await app.call<RunView>('pipeline status', { project, name, run }, { caller })
+  if (status !== 'failed') throw invalidInput(`run ${run} has not failed`)
+  return { text, version, failure: `${fault?.message}. ${fault?.hint}` }
+}
+
+/** The sources of a pipeline by task. They have no cursors, whose columns may be what needs repair. */
+export function readsOf(pipeline: Pipeline): Record<string, Endpoint> {
+  const variables = variablesOf(pipeline, resolveParams(pipeline), 0, Date.now())
+  const reads: Record<string, Endpoint> = {}
+  for (const [name, { read }] of Object.entries(pipeline.tasks)) {
+    if (read === undefined) continue
+    const options = Object.entries(read)
+      .filter(([option]) => !/^(cursor|onEdit$)/.test(option))
+      .map(([option, value]): [string, unknown] => [
+        option,
+        option === 'query' && typeof value === 'string'
+          ? substituteSql(value, variables)
+          : substitute(value, variables),
+      ])
+    reads[name] = Object.fromEntries(options)
+  }
+  return reads
+}
+
+/** Every line, after `+`, `-` or a space. */
+export async function differenceOf(before: string, after: string): Promise<string> {
+  const { diffLines } = await import('diff')
+  return diffLines(before, after)
+    .flatMap(({ value, added, removed }) =>
+      value
+        .replace(/\n$/, '')
+        .split('\n')
+        .map((line) => `${added ? '+' : removed ? '-' : ' '} ${line}`),
+    )
+    .join('\n')
+}

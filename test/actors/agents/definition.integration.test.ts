@@ -1,0 +1,122 @@
+// Generation and revision of whole definitions, with scripted replies and real tools, checks and runs.
+import { Node } from 'troupe'
+import { afterAll, expect, test, vi } from 'vitest'
+import { checkDraft } from '../../../actors/agents/data/check.ts'
+import { serveInProcess } from '../../support/serve.ts'
+import { atSeven, files, finished, report, request, run, startModel } from './analyst.ts'
+
+const model = await startModel()
+const service = await serveInProcess({ apps: ['agents'], config: model.config, compatibility: '0.5' })
+for (const [name, text] of Object.entries(files))
+  await service.call('pipeline upload', { file: { name, text } })
+afterAll(async () => {
+  await service.stop()
+  await model[Symbol.asyncDispose]()
+})
+
+async function generate(input, ...replies) {
+  model.answers(...replies)
+  const sources = (input.revise ?? input.draft) ? [] : Object.keys(files)
+  return finished(service, await service.call('agents start', { request, with: sources, ...input }))
+}
+
+test('shows values and tools, but no personal data under any column name', async () => {
+  const sql = `SELECT "ФИО клиента" AS a, upper(email) AS b FROM клиенты`
+  const tools = [
+    { tool: 'run_query', input: { sql } },
+    { tool: 'run_query', input: { sql: `SELECT replace(email, '@', ' ') FROM клиенты` } },
+  ]
+  const { check } = await generate({}, ...tools, { sql })
+  expect(check.output.rows[0].a).toBe('Ким Ен Су')
+  expect(model.seen.every((body) => body.tools.length > 0)).toBe(true)
+  expect(JSON.stringify(model.seen)).toMatch(/АННУЛИРОВАН.*masked_/)
+  expect(JSON.stringify(model.seen)).not.toMatch(/Ким|Тестовая|example\.com/i)
+})
+
+test('without explore, shows no values or tools, and warns of a guessed value', async () => {
+  const { check } = await generate(
+    { explore: false },
+    { ...report, sql: report.sql.replace('АННУЛИРОВАН', 'отменён') },
+  )
+  expect(check.warnings).toEqual([expect.stringMatching(/No row has.*отменён/)])
+  expect(JSON.stringify(model.seen)).not.toMatch(/АННУЛИРОВАН|run_query/)
+})
+
+test('lets the model correct a doubtful draft', async () => {
+  const { check } = await generate(
+    { timeZone: 'Europe/Moscow' },
+    { ...report, sql: report.sql.replace('АННУЛИРОВАН', 'x') },
+    report,
+  )
+  expect(check).toMatchObject({
+    warnings: [],
+    effect: expect.stringContaining('adds 2 rows, deletes 0, runs daily at 06:00 Europe/Moscow'),
+  })
+})
+
+test('without full, replaces and schedules nothing, and says so', async () => {
+  const { pipeline, check } = await generate({ full: false, target: 'w.db', table: 't' }, report)
+  expect([pipeline.schedule, pipeline.tasks.load.write.mode]).toEqual([undefined, 'replace'])
+  expect(check.warnings.join()).toContain('replaces its target and has no schedule')
+})
+
+test('refuses to append to a file', async () => {
+  expect((await generate({ target: 'out.csv' }, report)).error).toContain('would replace the target file')
+})
+
+test('revises a draft, and moves the default target to a database when rows must stay', async () => {
+  const { id } = await generate({}, { sql: report.sql, name: 'plain' })
+  const { difference, check } = await generate(
+    { draft: id },
+    { patch: { tasks: { load: { write: { mode: 'append' } } } } },
+  )
+  expect(difference).toMatch(/^\+ +path: output\/plain.duckdb/m)
+  expect(check.warnings.join()).toMatch(/appended.*again/)
+})
+
+test("keeps the user's edits, also one that is saved during a revision", async () => {
+  const definition = `# Mine\n${(await generate({}, report)).yaml}parallelism: 2 # slow disk\n`
+  await service.call('pipeline save', { definition })
+  await run(service, 'report')
+  const { id, yaml, check } = await generate({ revise: 'report' }, atSeven)
+  expect(yaml).toBe(definition.replace('0 6', '0 7'))
+  expect(check).toMatchObject({
+    warnings: [],
+    output: { rowCount: 2 },
+    effect: expect.stringContaining('adds 0 rows'),
+  })
+  await expect(service.call('pipeline approve', { id, name: 'twin' })).rejects.toThrow('keeps the name')
+  expect((await generate({}, report)).yaml).toContain('output/report-2.duckdb')
+  await service.call('pipeline save', { definition: `${definition}# Later\n` })
+  await expect(service.call('pipeline approve', { id })).rejects.toMatchObject({ code: 'version-conflict' })
+})
+
+test.for([
+  [{ tasks: { c: { read: { path: 'клиенты.csv' } } } }, 'has not chosen'],
+  [{ tasks: { b: { write: { path: 'товары.csv' } } } }, 'has not chosen'],
+  [{ params: { file: 'клиенты' } }, 'has not chosen'],
+  [{ name: 'other' }, 'cannot change'],
+  [{ tasks: { a: 1 } }, 'must be an object'],
+  [{ schedule: { cron: 'soon' } }, 'schedule'],
+])('refuses the patch %j', async ([patch, error]) => {
+  const tasks = {
+    a: { read: { path: '${params.file}.csv' } },
+    b: { inputs: ['a'], write: { path: 'o.csv' } },
+  }
+  await service.call('pipeline save', {
+    definition: JSON.stringify({ name: 'copy', params: { file: 'товары' }, tasks }),
+  })
+  expect((await generate({ revise: 'copy', explore: false }, { patch })).error).toContain(error)
+})
+
+test('waits for the end of an upgrade', async () => {
+  using _ = vi.spyOn(Node.prototype, 'formatLevel', 'get').mockReturnValue(5)
+  await expect(generate({ full: true }, report)).rejects.toMatchObject({ code: 'cluster-unfinalized' })
+})
+
+test('reports a timeout as a warning', async () => {
+  const read = { path: `${service.data}/apps/pipelines/files/default/товары.csv` }
+  const tables = [{ name: 't', read, columns: [], primaryKey: [], foreignKeys: [] }]
+  const { error, warnings } = await checkDraft({ sql: 'FROM t' }, tables, 1, { timeoutMs: 1 })
+  expect([error, warnings]).toEqual([undefined, [expect.stringContaining('did not finish')]])
+})
