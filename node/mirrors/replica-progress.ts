@@ -1,5 +1,5 @@
 // Tracks one actor's replica on a peer and sends its missing records in order.
-import { isNewer, positionIn, resumePoint, versionOf } from './resume-point.ts'
+import { hasDiverged, isNewer, positionIn, resumePoint, versionOf } from './resume-point.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { ResumePoint } from './resume-point.ts'
 import type { Append, Journal, JournalHead, JournalRecord } from '../../runtime/contracts/journal.ts'
@@ -258,7 +258,7 @@ export class ReplicaProgress {
   async #open(): Promise<void> {
     const { id } = this
     const { journal } = this.#deps
-    const head = await journal.head(id)
+    let head = await journal.head(id)
     const inCluster = this.#deps.ownerOf(id)
     if (head === undefined || inCluster === undefined) throw this.#lost()
     let owner = Math.max(inCluster, head.epoch)
@@ -269,6 +269,8 @@ export class ReplicaProgress {
       found = await this.#ask(owner)
     }
     if (!found.isOpen) return
+    // The actor may have written during the request.
+    if (found.seq > 0) head = (await journal.head(id)) ?? head
     const start = await this.#prepare(head, found)
     if (this.#isOver) return
     this.#owner = owner
@@ -302,8 +304,9 @@ export class ReplicaProgress {
       const { kind } = (await recordAt(head.firstSeq)) ?? {}
       if (kind === 'whole' || kind === 'end') return { shift: found.seq - sent, sent, isAnew: false }
     }
+    const isDiverged = hasDiverged(found, head, await recordAt(sent))
     await beforeReset?.(id)
-    if (!this.#isOver && setsAside?.(sent >= head.firstSeq) === true && !(await client.setAside(id))) {
+    if (!this.#isOver && setsAside?.(isDiverged) === true && !(await client.setAside(id))) {
       this.#deps.setFailing(id, !this.#isOver)
       throw this.#lost()
     }

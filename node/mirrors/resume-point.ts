@@ -1,6 +1,7 @@
 // Decides where replication resumes, given the replica's last record.
 
 import { numberingSpan } from '../../runtime/contracts/journal.ts'
+import type { JournalRecord } from '../../runtime/contracts/journal.ts'
 
 /** Sequence number and epoch together identify a record. */
 export interface Mark {
@@ -42,6 +43,23 @@ export async function resumePoint(there: Mark, original: PrimaryLog): Promise<Re
 /** The replica's last sequence number in the primary's numbering. */
 export function positionIn({ seq }: Pick<PrimaryLog, 'seq'>, there: Mark): number {
   return seq - (seq % numberingSpan) + (there.seq % numberingSpan)
+}
+
+/**
+ * Whether a replica that must be reset is known to have a record that the primary never had. A replica that is only
+ * behind cannot be compared once a later state has replaced its last record.
+ * @param own the primary's record at the replica's position, if that is still kept
+ */
+export function hasDiverged(
+  there: Mark,
+  original: Pick<PrimaryLog, 'seq'>,
+  own: Pick<JournalRecord, 'kind' | 'epoch'> | undefined,
+): boolean {
+  const position = positionIn(original, there)
+  if (position > original.seq) return true
+  // A reset writes an `end` in the place of the replaced record, but with the epoch of the following one.
+  if (own?.kind === 'end' && position < original.seq) return there.epoch > own.epoch
+  return own !== undefined && own.epoch !== there.epoch
 }
 
 /** How recent a copy is: the last writer's epoch and the record count. */

@@ -1,7 +1,7 @@
 // Where replication resumes or resets, and how sequence numbers are mapped.
 import { describe, expect, test } from 'vitest'
 import fc from 'fast-check'
-import { resumePoint } from '../../../node/mirrors/resume-point.ts'
+import { hasDiverged, resumePoint } from '../../../node/mirrors/resume-point.ts'
 import { numberingSpan } from '../../../runtime/contracts/journal.ts'
 import type { PrimaryLog } from '../../../node/mirrors/resume-point.ts'
 
@@ -78,4 +78,14 @@ describe('a replica', () => {
       }),
     )
   })
+})
+
+test.each([
+  ['the primary has a record of another writer', 4, { kind: 'commit', epoch: 6 }, true],
+  ['the primary has not written that far', 9, undefined, true],
+  ['another writer has ended the actor', 5, { kind: 'end', epoch: 6 }, true],
+  ['a later state has replaced the record', 4, undefined, false],
+  ["the primary's own copy began with a reset", 4, { kind: 'end', epoch: 6 }, false],
+] as const)('whether a replica has diverged if, at its last record, %s', (_, seq, own, expected) => {
+  expect(hasDiverged({ seq, epoch: 5 }, { seq: 5 }, own)).toBe(expected)
 })

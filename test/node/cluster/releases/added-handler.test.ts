@@ -2,6 +2,8 @@
 import { defineActor, defineApp, defineEntity, defineWorkflow, workflowResult } from 'troupe'
 import { expect, test } from 'vitest'
 import { restoreState, snapshotState } from '../../../../runtime/cluster/state/state-snapshot.ts'
+import { seededRandom } from '../../../../runtime/contracts/random.ts'
+import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { Bank, stores } from '../membership/bank.ts'
 
 const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
@@ -80,4 +82,36 @@ test.each(stores)('%s: a moved entity stays on its node until that leaves', asyn
   await expect(move('n2')).rejects.toMatchObject({ code: 'move-refused' })
   await cluster.advance(2_000)
   expect([await ask('a'), node.cluster.facts.shardOf('card/k').pin]).toEqual(['aa', undefined])
+})
+
+test.each(stores)('%s: a release and its rollback fail no ask, and set no copy aside', async (store) => {
+  await using cluster = new Bank(store)
+  const names = ['n1', 'n2', 'n3']
+  const serving = new Map()
+  const [asks, failures, warnings] = [[], [], []]
+  const random = seededRandom(1)
+  const start = async (name, code) =>
+    serving.set(name, { code, node: (await cluster.start(name, code)).node })
+  for (const name of names) await start(name, first)
+  await cluster.advance(2_000)
+  const sending = (async () => {
+    for (; serving.size > 0; await pause(cluster.clock, 25)) {
+      const { node, code } = [...serving.values()][random.integer(serving.size)]
+      const ask = node.entity(code.card, `k${random.integer(100)}`).ask(code === first ? 'a' : 'b')
+      asks.push(ask.catch(({ message }) => failures.push(message)))
+    }
+  })()
+  for (const code of [second, first])
+    for (const name of names) {
+      await cluster.advance(1_500)
+      const { node } = serving.get(name)
+      serving.delete(name)
+      await cluster.through(Promise.all(asks))
+      warnings.push(...node.runtime.host.events.recent().map(({ detail }) => detail?.message ?? ''))
+      await cluster.through(cluster.stop(name))
+      await start(name, code)
+    }
+  serving.clear()
+  await cluster.through(Promise.all([sending, ...asks]))
+  expect([failures, warnings.filter((text) => text.includes('The local copy'))]).toEqual([[], []])
 })
