@@ -4,6 +4,9 @@ import type { ClientRelease } from '../http/client-release.ts'
 import type { Listener } from '../http/listener.ts'
 import type { Node } from '../node.ts'
 
+/** How long WebSocket clients get to move, on a node without a stop timeout. */
+const untimedReleaseMs = 1_000
+
 /**
  * @param untilSiblingsDrained waits for the requests of the nodes that stop together with this one, which need its shards
  * @returns how many requests did not finish in time
@@ -15,13 +18,18 @@ export async function finishRequests(
   untilSiblingsDrained?: () => Promise<void>,
 ): Promise<number> {
   const stop = node.beginTimedStop()
+  const { cluster } = node
+  const hasSuccessor = cluster !== undefined && hasConnectedTarget(cluster)
   if (stop === undefined) {
+    if (hasSuccessor && clients.sessions.size > 0) {
+      listener.beginLeaving()
+      await clients.releaseAll(untimedReleaseMs)
+    }
     const unfinished = await listener.drain()
     await untilSiblingsDrained?.()
     return unfinished
   }
-  const { cluster } = node
-  if (cluster !== undefined && hasConnectedTarget(cluster)) {
+  if (hasSuccessor) {
     listener.beginLeaving()
     const released = clients.releaseAll(stop.leftMs / 3)
     // This node's requests may need handlers that no other node has, so it keeps its shards until they are done.

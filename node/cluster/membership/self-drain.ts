@@ -12,7 +12,7 @@ import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { anyInput, rpcMethod } from '../../rpc/rpc-table.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { moveFailoverRoots } from '../moves/drain.ts'
-import { SlownessMeter, slowSyncMs } from './slowness.ts'
+import { SlownessMeter } from './slowness.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { RpcMethod } from '../../rpc/rpc-table.ts'
@@ -23,11 +23,9 @@ import type { DrainContext } from '../moves/drain.ts'
 import type { Slowness, SpeedReport } from './slowness.ts'
 
 /** How long a drained node must have no symptom. It doubles with each relapse, up to `longest`. */
-const probationMs = { first: 60_000, longest: 960_000 }
+const probationMs = { first: 45_000, longest: 960_000 }
 /** A drain that begins this soon after the previous one ended is a relapse. */
 const relapseWithinMs = 600_000
-/** How many times faster than this node's disk the disk of a healthy peer is. */
-const peerSpeedup = 5
 /** An owner and its mirror. */
 const remainingNodesNeeded = 2
 const reviewEveryMs = 1_000
@@ -83,8 +81,7 @@ export class SelfDrain {
     if (this.#cluster.facts.formatLevel < formatLevels.sickNodeDrain) return
     const epoch = this.#leaseEpoch
     const { slowness } = this.meter
-    // All nodes share the database, so no other node would be faster.
-    if (epoch === undefined && (slowness === undefined || slowness.cause === 'database')) return
+    if (epoch === undefined && slowness === undefined) return
     this.#isReviewing = true
     try {
       if (epoch !== undefined) await this.#whileDrained(epoch)
@@ -120,8 +117,8 @@ export class SelfDrain {
     }
     this.#drain.seenMs = nowMs
     const successors = this.#successors()
-    const isStillSlow = (this.meter.slowness?.cause ?? 'database') !== 'database'
-    const hasRecovered = !isStillSlow && nowMs - this.meter.lastSymptomMs >= this.#drain.probationMs
+    const hasRecovered = this.meter.isWellFor(this.#drain.probationMs)
+    if (hasRecovered) this.meter.forgetPauses()
     if (hasRecovered || successors.length < remainingNodesNeeded) {
       await this.#cluster.leases.release(sickLeaseName, epoch)
       if (hasRecovered) this.#cluster.note('node-recovered')
@@ -150,16 +147,14 @@ export class SelfDrain {
     return entityTypes.every((type) => others.some(({ hosts }) => hosts.includes(type))) ? others : []
   }
 
-  async #isHealthy({ number }: Member, { cause }: Slowness): Promise<boolean> {
+  async #isHealthy({ number }: Member, slowness: Slowness): Promise<boolean> {
     const asked = this.#cluster.call(number, 'speed', undefined) as Promise<SpeedReport>
     const report = await within(
       this.#clock,
       { ms: reportTimeoutMs },
       asked.catch(() => undefined),
     )
-    if (report === expired || report === undefined) return false
-    if (report.pauses > 0 || report.syncMs > slowSyncMs) return false
-    return cause !== 'disk' || report.syncMs * peerSpeedup < this.meter.syncMs
+    return report !== expired && report !== undefined && this.meter.isSlowerThan(report, slowness)
   }
 
   #yieldLeadership(candidates: readonly Member[]): void {

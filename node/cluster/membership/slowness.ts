@@ -1,10 +1,10 @@
-// Measures whether this node is slow: its process pauses, its disk syncs slowly, or its database commits slowly.
+// Measures whether this node is slow: its main thread pauses or lags, or its disk or database is slow to commit.
 import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { SyncTimes } from '../../journal/sync-timer.ts'
 
 /** A sync or commit that takes longer counts as slow. */
-export const slowSyncMs = 500
+const slowSyncMs = 500
 const slowSyncsForMs = 5_000
 const longPauseMs = 1_000
 const pausesKeptMs = 60_000
@@ -12,6 +12,13 @@ const repeatedPauses = 2
 /** Loading the apps blocks a starting node. */
 const warmUpMs = 10_000
 const sampleEveryMs = 200
+/** Five seconds on a healthy node, and longer on a node that lags. */
+const samplesKept = 25
+const recentSamples = 5
+/** A write takes about ten turns of the event loop, so it needs a second when each turn is this late. */
+const longLagMs = 100
+/** How many times faster than a slow node a healthy peer is. */
+const peerSpeedup = 5
 
 /** Why a node works, but slowly. */
 export interface Slowness {
@@ -26,6 +33,8 @@ export interface SpeedReport {
   readonly syncMs: number
   /** Long pauses within the last minute. */
   readonly pauses: number
+  /** The median delay of its main thread's timers. */
+  readonly lagMs: number
 }
 
 export interface SlownessMeterDeps {
@@ -38,10 +47,11 @@ export interface SlownessMeterDeps {
 }
 
 export class SlownessMeter {
-  /** When the last long pause or slow sync was seen. */
+  /** When the last long pause, lasting lag or slow sync was seen. */
   lastSymptomMs: number = -Infinity
   readonly #deps: SlownessMeterDeps
   #pauses: { readonly endMs: number; readonly lengthMs: number }[] = []
+  #samples = Array.from({ length: samplesKept }, () => ({ lagMs: 0, commitMs: 0 }))
   /** Since when probes have run without a fast result. */
   #probedSinceMs: number | undefined
   #isProbing = false
@@ -58,14 +68,20 @@ export class SlownessMeter {
 
   get slowness(): Slowness | undefined {
     const { clock, commitMs } = this.#deps
+    const hint = 'Check for CPU limits, swapping, and long synchronous work on the main thread.'
     if (this.#pauses.length >= repeatedPauses) {
       const longestMs = Math.round(Math.max(...this.#pauses.map(({ lengthMs }) => lengthMs)))
       return {
         cause: 'pauses',
         message: `its main thread paused ${this.#pauses.length} times within a minute, for up to ${longestMs} ms`,
-        hint: 'Check for CPU limits, swapping, and long synchronous work on the main thread.',
+        hint,
       }
     }
+    const lagMs = this.#lagMs(samplesKept)
+    if (lagMs > longLagMs)
+      return { cause: 'pauses', message: `its main thread is saturated, and runs ${lagMs} ms late`, hint }
+    // Syncs and commits are timed on the main thread, so its lag would be blamed on them.
+    if (this.#lagMs(recentSamples) > longLagMs) return undefined
     if (this.#probedSinceMs !== undefined && clock.now() - this.#probedSinceMs >= slowSyncsForMs)
       return {
         cause: 'disk',
@@ -86,7 +102,33 @@ export class SlownessMeter {
 
   /** Tests the disk first, because an idle node does not know that its disk is slow too. */
   async report(): Promise<SpeedReport> {
-    return { syncMs: (await this.#deps.syncTimes?.probe()) ?? 0, pauses: this.#pauses.length }
+    const syncMs = (await this.#deps.syncTimes?.probe()) ?? Math.max(...this.#commitTimes())
+    return { syncMs, pauses: this.#pauses.length, lagMs: this.#lagMs(samplesKept) }
+  }
+
+  /** Whether the peer is healthy, and much faster in what makes this node slow. */
+  isSlowerThan(peer: SpeedReport, { cause }: Slowness): boolean {
+    if (peer.pauses > 0 || peer.syncMs > slowSyncMs || peer.lagMs > longLagMs) return false
+    switch (cause) {
+      case 'pauses':
+        return this.#pauses.length >= repeatedPauses || peer.lagMs * peerSpeedup < this.#lagMs(samplesKept)
+      case 'disk':
+        return peer.syncMs * peerSpeedup < this.syncMs
+      case 'database':
+        // The nodes notice a change of the database at different moments. So this node's best time of the last
+        // seconds is compared with the peer's worst, and only a slow link of its own makes the difference.
+        return Math.max(slowSyncMs, peer.syncMs * peerSpeedup) < Math.min(...this.#commitTimes())
+    }
+  }
+
+  /** Whether there was no symptom for that long, and no probe of the disk is overdue. */
+  isWellFor(durationMs: number): boolean {
+    return this.slowness?.cause !== 'disk' && this.#deps.clock.now() - this.lastSymptomMs >= durationMs
+  }
+
+  /** After a recovery, the pauses that caused the drain must not cause another. */
+  forgetPauses(): void {
+    this.#pauses = []
   }
 
   /** Appends are also slow under load, so only probes decide whether the disk is slow. */
@@ -104,17 +146,29 @@ export class SlownessMeter {
     this.#alarm?.cancel()
   }
 
+  /** The median of the latest samples, which one long pause does not raise. */
+  #lagMs(count: number): number {
+    const lags = this.#samples.slice(-count).map(({ lagMs }) => lagMs)
+    return Math.round(lags.toSorted((a, b) => a - b)[Math.floor(count / 2)] ?? 0)
+  }
+
+  #commitTimes(): number[] {
+    return this.#samples.map(({ commitMs }) => commitMs)
+  }
+
   #schedule(warmMs: number): void {
-    const { clock, syncTimes, sampled } = this.#deps
+    const { clock, commitMs, syncTimes, sampled } = this.#deps
     const dueMs = nextTickMs(clock.now(), sampleEveryMs)
     this.#alarm = clock.alarm(dueMs, () => {
       const nowMs = clock.now()
       this.#schedule(warmMs)
       this.#pauses = this.#pauses.filter(({ endMs }) => nowMs - endMs < pausesKeptMs)
-      if (nowMs - dueMs > longPauseMs && dueMs >= warmMs) {
-        this.#pauses.push({ endMs: nowMs, lengthMs: nowMs - dueMs })
+      const sample = { lagMs: dueMs >= warmMs ? nowMs - dueMs : 0, commitMs: commitMs() ?? 0 }
+      this.#samples = [...this.#samples.slice(1), sample]
+      const isPause = sample.lagMs > longPauseMs
+      if (isPause) this.#pauses.push({ endMs: nowMs, lengthMs: sample.lagMs })
+      if (isPause || sample.commitMs > slowSyncMs || this.#lagMs(samplesKept) > longLagMs)
         this.lastSymptomMs = nowMs
-      }
       if (this.#probedSinceMs !== undefined || (syncTimes?.appendMs ?? 0) > slowSyncMs) void this.probe()
       sampled()
     })

@@ -3,6 +3,8 @@ import { LoadReporter } from './load-report.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 
+const idleShare = 0.1
+
 /** The subset of `Cluster` that load reporting needs. */
 export interface LoadReportContext {
   readonly councilClient: CouncilClient
@@ -22,7 +24,11 @@ export function startLoadReport(
   const report = new LoadReporter({
     clock,
     usage,
-    threadShares: () => coordinator.workerPool.serving.map(({ loadShare }) => loadShare),
+    // An idle dedicated thread has no room for other actors, so it must not lower the average.
+    threadShares: () =>
+      coordinator.workerPool.serving
+        .filter(({ kind, loadShare }) => kind !== 'dedicated' || loadShare > idleShare)
+        .map(({ loadShare }) => loadShare),
     hosts,
     member: () => councilClient.facts.member(context.member),
     propose: (command) => councilClient.proposals.propose(command),

@@ -50,13 +50,8 @@ export function openShardHandoff(
   return new ShardHandoff({
     ...shared,
     clock,
-    pauses() {
-      const { facts, member } = cluster
-      // On a sick node all handlers are slow, so no pause would succeed.
-      return facts.formatLevel < formatLevels.servingHandoffs || sickMemberOf(facts) === member
-        ? undefined
-        : pauses
-    },
+    pauses: () => (cluster.facts.formatLevel < formatLevels.servingHandoffs ? undefined : pauses),
+    isSick: () => sickMemberOf(cluster.facts) === cluster.member,
     entities: () => [...directory.homes.entries()].flatMap(({ isEntity, top }) => (isEntity ? [top] : [])),
     passivate: (shards) => coordinator.passivateShards(shards, cluster.facts.shardGroups),
     async beforeRelease(shards) {

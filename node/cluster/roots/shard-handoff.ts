@@ -24,6 +24,8 @@ const pauseShare = 1 / 16
 /** After a pause has failed, the shard serves for this many times as long. */
 const servingPerPause = 3
 const servingPollMs = 200
+/** A sick node serves slowly, so its shards wait no longer than this for tasks, whatever its stop timeout is. */
+const sickTaskWaitMs = 8_000
 
 /** `ShardPause` on all threads. */
 export interface ShardPauses {
@@ -60,6 +62,7 @@ export interface ShardHandoffDeps {
   stop(path: string): void
   /** Without them, a shard is released at once, and its idle entities wait for the busy ones. */
   pauses?(): ShardPauses | undefined
+  isSick?(): boolean
 }
 
 export class ShardHandoff {
@@ -140,6 +143,7 @@ export class ShardHandoff {
         handoff.phase = 'releasing'
     const open = [...this.#handoffs.values()].filter(({ phase }) => phase !== 'releasing')
     if (pauses === undefined || open.length === 0) return
+    if (this.#deps.isSick?.() === true) return await this.#releaseAfterTasks(open, pauses)
 
     const busy = new Set(await pauses.findBusy(open.map((handoff) => this.#requestFor(handoff))))
     for (const handoff of open)
@@ -147,6 +151,17 @@ export class ShardHandoff {
     pauses.reopened()
     const pausing = open.filter(({ phase }) => phase === 'pausing')
     if (pausing.length > 0) await this.#pause(pausing, pauses)
+  }
+
+  /** On a sick node all handlers are slow, so no pause would succeed. An interrupted step would run again, though. */
+  async #releaseAfterTasks(handoffs: readonly Handoff[], pauses: ShardPauses): Promise<void> {
+    const nowMs = this.#deps.clock.now()
+    const requests = handoffs
+      .filter(({ sinceMs }) => nowMs - sinceMs < sickTaskWaitMs)
+      .map(({ shard }) => ({ shard, withinMs: sickTaskWaitMs, awaitsTasks: true }))
+    const busy = new Set(await pauses.findBusy(requests))
+    for (const handoff of handoffs) handoff.phase = busy.has(handoff.shard) ? 'serving' : 'releasing'
+    pauses.reopened()
   }
 
   async #pause(handoffs: readonly Handoff[], pauses: ShardPauses): Promise<void> {

@@ -124,7 +124,7 @@ export class Heartbeat implements StoreLease {
     const sentMs = clock.now()
     const leaseMs = this.#nextLeaseMs(sentMs)
     const { isRenewed, lastIndex, others } = await backend.heartbeat(member, this.#watched(member), leaseMs)
-    if (isRenewed) this.#times.record(sentMs, clock.now())
+    const committedMs = clock.now()
     const expired = this.#observer.observe(others, clock.now(), (other) =>
       this.#gone.includes(other) ? 0 : toleratedSilenceMs(this.#deps.facts()),
     )
@@ -134,6 +134,7 @@ export class Heartbeat implements StoreLease {
     const hasGrown = member !== this.#renewed.member || leaseMs > (this.#storedMs ?? 0)
     if (lastIndex !== log.applied || isAfterGap || hasGrown) await log.catchUp()
     if (isRenewed) {
+      this.#times.record(sentMs, committedMs, clock.now())
       this.#renewed = { member, sentMs, leaseMs }
       this.#storedMs = leaseMs
     }

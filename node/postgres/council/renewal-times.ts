@@ -8,7 +8,7 @@ const windowMs = 60_000
 const typicalSampleCount = 5
 
 export class RenewalTimes {
-  #samples: { readonly endMs: number; readonly tookMs: number }[] = []
+  #samples: { readonly endMs: number; readonly commitMs: number; readonly tookMs: number }[] = []
 
   /** The lease that the last minute's slowest renewal needs. */
   get neededLeaseMs(): number {
@@ -18,12 +18,13 @@ export class RenewalTimes {
 
   /** The median of the latest renewals, which one pause of this process does not raise. */
   get typicalMs(): number {
-    const latest = this.#samples.slice(-typicalSampleCount).map(({ tookMs }) => tookMs)
+    const latest = this.#samples.slice(-typicalSampleCount).map(({ commitMs }) => commitMs)
     return latest.toSorted((a, b) => a - b)[Math.floor((latest.length - 1) / 2)] ?? 0
   }
 
-  record(sentMs: number, endMs: number): void {
+  /** @param endMs when the lease began to count, which may take a read of the log after the commit */
+  record(sentMs: number, committedMs: number, endMs: number): void {
     this.#samples = this.#samples.filter((sample) => endMs - sample.endMs < windowMs)
-    this.#samples.push({ endMs, tookMs: endMs - sentMs })
+    this.#samples.push({ endMs, commitMs: committedMs - sentMs, tookMs: endMs - sentMs })
   }
 }

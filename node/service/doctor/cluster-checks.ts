@@ -146,7 +146,7 @@ function* nodeFindings({ name, status, statistics, rttMs }: NodeReport, askedMs:
     yield problem(
       'node',
       `${name} has no lease and runs no actors`,
-      'It must reach a majority: start the other nodes.',
+      statistics.slowness?.hint ?? 'It must reach a majority: start the other nodes.',
     )
   else if (status === 'up') yield { check: 'node', level: 'ok', message: `${name} runs ${actors} actors` }
   else yield warning('node', `${name} is ${status}`, 'It takes no new actors; see "nodes".')

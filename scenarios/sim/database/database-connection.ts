@@ -25,6 +25,8 @@ export class DatabaseServer {
   isUp = true
   /** How much longer a statement takes if it writes. */
   commitMs = 0
+  /** Replaces `commitMs` for the nodes of these names. */
+  readonly slowLinksMs: Map<string, number> = new Map()
   /** The `lease_ms` of nodes that start from now on. */
   leaseMs: number = storeLeaseMsDefault
   /** Names of the nodes that cannot reach the database. */
@@ -73,7 +75,8 @@ export class DatabaseConnection implements StoreConnection {
 
   /** Delays a writing statement by the server's sync. Others see its changes only afterwards. */
   async commit<T>(send: () => Promise<T>): Promise<T> {
-    if (this.#server.commitMs > 0) await pause(this.#process.clock, this.#server.commitMs)
+    const delayMs = this.#server.slowLinksMs.get(this.#process.name) ?? this.#server.commitMs
+    if (delayMs > 0) await pause(this.#process.clock, delayMs)
     return await send()
   }
 

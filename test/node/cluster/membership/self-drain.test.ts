@@ -36,7 +36,7 @@ test.each(['a', 'c'])('all writes are fast again 20 s after the disk of %s becom
   expect(await speedFindings(bank)).toEqual([expect.stringContaining(`${name} is slow: its disk takes`)])
 
   slowSyncs(bank, name, 0)
-  await bank.advance(55_000)
+  await bank.advance(40_000)
   expect(sick.health.status).toBe('draining')
   await bank.advance(10_000)
   expect([bank.statuses, b.cluster.facts.lastMember]).toEqual([['ok', 'ok', 'ok'], 3])
@@ -58,6 +58,9 @@ test('a slow database is named as the cause, and drains no node', async () => {
   await bank.advance(15_000)
   expect(bank.statuses).toEqual(['ok', 'ok', 'ok'])
   expect(await speedFindings(bank)).toEqual(Array(3).fill(expect.stringContaining('PostgreSQL takes 12')))
+  bank.database.commitMs = 0
+  await bank.advance(10_000)
+  expect(bank.statuses).toEqual(['ok', 'ok', 'ok'])
 })
 
 test.each(stores)('%s: a third pause delays no write, and a relapse doubles the probation', async (store) => {
@@ -67,10 +70,10 @@ test.each(stores)('%s: a third pause delays no write, and a relapse doubles the 
   bank.freeze('a')
   expect(await bank.depositFor('b', 2_000)).toBe(1)
   bank.thaw('a')
-  await bank.advance(63_000)
+  await bank.advance(48_000)
   expect(bank.statuses).toEqual(['ok', 'ok', 'ok'])
   await pauseTwice(bank, 'a')
-  await bank.advance(110_000)
+  await bank.advance(80_000)
   expect(bank.statuses).toEqual(['draining', 'ok', 'ok'])
   await bank.advance(12_000)
   expect(bank.statuses).toEqual(['ok', 'ok', 'ok'])
@@ -97,4 +100,34 @@ test('a drained node returns at once when it is needed as a mirror', async () =>
   expect(bank.statuses).toEqual(['ok', 'ok'])
   expect(await bank.deposit('b')).toBe(1)
   expect(await bank.wrongAccounts('b')).toEqual([])
+})
+
+test.each(stores)(
+  '%s: a main thread that is blocked for 400 ms at a time is named and drained',
+  async (store) => {
+    await using bank = new Bank(store)
+    await bank.open()
+    await bank.advance(10_000)
+    for (let round = 0; round < 30; round++) {
+      await bank.pause('c', 400)
+      await bank.advance(10)
+    }
+    expect(bank.statuses).toEqual(['ok', 'ok', 'draining'])
+    expect(await speedFindings(bank)).toEqual([expect.stringContaining('its main thread is saturated')])
+    await bank.advance(55_000)
+    expect(bank.statuses).toEqual(['ok', 'ok', 'ok'])
+  },
+)
+
+test('a node whose own link to the database is slow drains until the link is repaired', async () => {
+  await using bank = new Bank('postgres')
+  await bank.open()
+  bank.database.slowLinksMs.set('c', 1_200)
+  await bank.advance(20_000)
+  expect(await bank.depositFor('b', 2_000)).toBe(1)
+  await bank.advance(50_000)
+  expect(bank.statuses).toEqual(['ok', 'ok', 'draining'])
+  bank.database.slowLinksMs.clear()
+  await bank.advance(55_000)
+  expect(bank.statuses).toEqual(['ok', 'ok', 'ok'])
 })
