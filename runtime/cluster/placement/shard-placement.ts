@@ -36,7 +36,10 @@ export function placeShards(shards: readonly Shard[], facts: ShardPlacementFacts
     const inSync = candidates[index] ?? []
     const best = inSync.includes(wanted) ? wanted : (inSync[0] ?? wanted)
     const writer = writerOf(before)
-    const owner = best !== writer && mustComplete(before, inSync, facts) ? before.owner : best
+    // A handoff to other versions can be reversed, so that a failed canary gets no further shard.
+    const isReversed =
+      best === writer && before.from !== 0 && releaseOf(writer).join() !== releaseOf(before.owner).join()
+    const owner = !isReversed && mustComplete(before, inSync, facts) ? before.owner : best
     const from = writer !== owner && isLiving(writer) ? writer : 0
     const target = wanted === owner || wanted === 0 ? undefined : wanted
     const needs = raiseNeeds(before.needs ?? noNeeds, releaseOf(owner))

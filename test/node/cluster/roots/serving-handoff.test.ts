@@ -1,5 +1,5 @@
 // A moving shard keeps serving, and a stop with a deadline lets running work finish.
-import { workflowResult } from 'troupe'
+import { defineApp, workflowResult } from 'troupe'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../../runtime/contracts/random.ts'
 import { pause } from '../../../../runtime/scheduling/pause.ts'
@@ -91,6 +91,34 @@ test('the last node finishes its running step, starts no other, and names what t
   expect(shop.steps).toEqual(keys(4, 'k '))
 })
 
+test('a sick node lets its running steps finish', async () => {
+  await using cluster = new Bank()
+  const [a, , c] = await start(cluster, ['a', 'b', 'c'])
+  await cluster.advance(10_000)
+  await cluster.pause('c', 1_500)
+  shop.steps = []
+  await cluster.through(Promise.all(keys(12).map((key) => a.entity(order, key).ask('start', key))))
+  await cluster.advance(1_000)
+  await cluster.pause('c', 1_500)
+  await cluster.advance(12_000)
+  expect([c.cluster.health.status, isSettled(a)]).toEqual(['draining', true])
+  expect(shop.steps.toSorted()).toEqual(
+    keys(12)
+      .flatMap((key) => keys(2, `${key} `))
+      .toSorted(),
+  )
+})
+
+test("the deadline also limits the apps' stop hooks, and each of them is called", async () => {
+  await using cluster = new Bank()
+  const called = []
+  const apps = keys(3).map((name) => defineApp({ name, stop: () => new Promise(() => called.push(name)) }))
+  const { node } = await cluster.start('a', { apps })
+  node.stopTimeoutMs = 10_000
+  await cluster.through(cluster.stop('a'), 10_000)
+  expect(called).toEqual(['k2', 'k1', 'k0'])
+})
+
 const seeds = keys(Number(process.env.TEST_RUNS ?? 2), '').map(Number)
 
 test.each(stores.flatMap((store) => seeds.map((seed) => [store, seed])))(
@@ -135,5 +163,20 @@ test.each(stores.flatMap((store) => seeds.map((seed) => [store, seed])))(
         expect(numbers).toEqual([...new Set(numbers)].toSorted((x, y) => x - y))
       }
     }
+  },
+)
+
+test.each([0, 15, 30, 45, 60])(
+  'no mailbox is lost if the recipient drains %d ms into a handoff',
+  async (ms) => {
+    await using cluster = new Bank('postgres')
+    const [a] = await start(cluster, ['a'])
+    cluster.database.commitMs = 20
+    const rendered = Promise.all(keys(60).map(() => askAll(a, keys(8), 'render', 50, 60_000)))
+    const starting = cluster.begin('b', { load })
+    while (isSettled(a)) await cluster.advance(5)
+    await cluster.advance(ms)
+    await cluster.through(Promise.all([a.cluster.drain(2), starting]))
+    expect(await cluster.through(rendered)).toHaveLength(60)
   },
 )
