@@ -78,6 +78,7 @@ export async function runChaos(options: ChaosRunOptions): Promise<ChaosOutcome> 
     ...plan,
     ...(workload && { workload }),
     database: options.database,
+    hasZones: [...plan.faults, ...(plan.steps ?? []).map(({ fault }) => fault)].includes('zone-lost'),
   })
   // Disposing the cluster rejects all pending requests.
   signal.addEventListener('abort', () => void cluster[Symbol.asyncDispose]())

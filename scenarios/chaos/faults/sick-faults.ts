@@ -1,6 +1,7 @@
 // Lasting faults that make a node or the database slow instead of stopping it.
 import { ProcessControl } from '../hosts/process-control.ts'
 import { netOf, nothingToUndo } from './chaos-fault.ts'
+import type { ChaosCluster } from '../members/chaos-cluster.ts'
 import type { ChaosFault } from './chaos-fault.ts'
 
 const pauseMs = 2_500
@@ -56,14 +57,14 @@ export const sickFaults: readonly ChaosFault[] = [
     name: 'host-lost',
     tells: 'kills a node whose machine then answers no packets',
     needs: ['namespaces'],
-    async begin({ cluster, victim }) {
-      await netOf(cluster).isolate(cluster.hostOf(victim))
-      await cluster.kill(victim)
-      return async () => {
-        await netOf(cluster).heal()
-        await cluster.restart(victim)
-      }
-    },
+    begin: ({ cluster, victim }) => loseHosts(cluster, [victim]),
+  },
+  {
+    ...lasting,
+    name: 'zone-lost',
+    tells: 'kills the nodes in one of three zones, whose machines then answer no packets',
+    needs: ['namespaces'],
+    begin: ({ cluster, victim }) => loseHosts(cluster, cluster.zoneMembersOf(victim)),
   },
   {
     ...lasting,
@@ -90,3 +91,13 @@ export const sickFaults: readonly ChaosFault[] = [
     },
   },
 ]
+
+/** @returns what brings them back */
+async function loseHosts(cluster: ChaosCluster, names: readonly string[]): Promise<() => Promise<void>> {
+  for (const name of names) await netOf(cluster).isolate(cluster.hostOf(name))
+  await Promise.all(names.map((name) => cluster.kill(name)))
+  return async () => {
+    await netOf(cluster).heal()
+    await Promise.all(names.map((name) => cluster.restart(name)))
+  }
+}

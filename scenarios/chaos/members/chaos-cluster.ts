@@ -17,6 +17,7 @@ const startMs = 90_000
 /** Enough that every node owns some. */
 const ledgerEntities = 16
 const convergencePollMs = 100
+const zoneCount = 3
 
 export interface Convergence {
   readonly isReached: boolean
@@ -29,6 +30,8 @@ export interface ChaosClusterOptions extends Pick<MemberPlan, 'workload'> {
   /** Message interval per node and root. */
   readonly driveEveryMs?: number
   readonly threads?: number
+  /** Whether the nodes get the label `zone`. */
+  readonly hasZones?: boolean
   /** The nodes use this database instead of their disks. */
   readonly database?: RunDatabase | undefined
 }
@@ -77,6 +80,11 @@ export class ChaosCluster implements AsyncDisposable {
     return this.#configs.get(name)?.host ?? 0
   }
 
+  /** The running nodes in the zone of this one, which is among them. */
+  zoneMembersOf(name: string): string[] {
+    return [...this.running.keys()].filter((one) => zoneOf(this.hostOf(one)) === zoneOf(this.hostOf(name)))
+  }
+
   /** Logs an event of the controller. */
   note(event: RunEvent, node = 'run'): void {
     this.#own.push({ atMs: machineMs(), node, ...event })
@@ -96,6 +104,7 @@ export class ChaosCluster implements AsyncDisposable {
       folder: join(this.testbed.record.folder, name),
       ...(kind === 'local' ? {} : { listen: [this.#listenAddress(host)] }),
       seeds,
+      ...(this.#options.hasZones === true && { labels: [`zone=${zoneOf(host)}`] }),
       ...options,
     }
     const { threads, workload } = this.#options
@@ -280,6 +289,10 @@ export class ChaosCluster implements AsyncDisposable {
   async #each(order: MemberRequest): Promise<void> {
     await Promise.all([...this.running.values()].map((member) => member.ask(order)))
   }
+}
+
+function zoneOf(host: number): number {
+  return host % zoneCount
 }
 
 /** On an overloaded machine, nodes go on losing their leases after the last injected fault. */
