@@ -362,7 +362,7 @@ export class Node implements AsyncDisposable {
     if (to.node !== undefined && this.#cluster !== undefined)
       await this.#cluster.moves.move(path, to, { signal: to.signal })
     else if (this.#coordinator === undefined || to.thread === undefined) throw noMoveTarget(path)
-    else await this.#coordinator.move(path, to.thread, to.deadlineMs)
+    else await this.#coordinator.move(path, to.thread, to.deadlineMs, to.sharesDedicated)
   }
 
   /**
@@ -503,7 +503,7 @@ export class Node implements AsyncDisposable {
     this.reminderPoller?.close()
     this.entityManager.stuck.close()
     this.#contracts.onStopping?.()
-    if (this.definitions.apps.size > 0) await this.apps.stop()
+    if (this.definitions.apps.size > 0) await this.apps.stop(timed?.hooksUntilMs)
     if (this.#cluster !== undefined && timed === undefined) {
       this.#cluster.shardHandoff.forceAfter(handoffGraceMsMax)
       await drainBeforeShutdown(this.#cluster, this.#contracts.clock, () => owesReplies(this.#coordinator))

@@ -50,6 +50,11 @@ export class TimedStop {
     return Math.max(0, this.#workUntilMs - this.#node.runtime.host.clock.now())
   }
 
+  /** When the apps' `stop` hooks must have ended, on the node's clock. The rest of the reserve is for the node. */
+  get hooksUntilMs(): number {
+    return this.#workUntilMs + (2 * this.#reserveMs) / 3
+  }
+
   /** Waits for a stage, but at most for that share of the remaining time. */
   async forShare(share: number, stage: Promise<unknown> | undefined): Promise<void> {
     if (stage !== undefined) await within(this.#node.runtime.host.clock, { ms: share * this.leftMs }, stage)

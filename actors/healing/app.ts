@@ -18,6 +18,7 @@ import { eraseMessages } from './execute/set-aside.ts'
 import { addUpgradeAction } from './execute/upgrade.ts'
 import { messagePayload } from './knowledge/message-payload.ts'
 import { store, storePath } from './knowledge/store.ts'
+import { loopWorker } from './loop-worker.ts'
 import { monitor } from './monitor/monitor.ts'
 import { nodeActor, nodesPath, pathOfName, refuseStageMove, stages, supervised } from './node-actor.ts'
 import { budgetUsed } from './plan/policy.ts'
@@ -30,9 +31,9 @@ export const app: App = defineApp({
   name: 'healing',
   summary: 'Detect, diagnose and repair problems within voted limits.',
   requires: ['ledger', 'governance'],
-  actors: [monitor, ...Object.values(stages)],
+  actors: [monitor, loopWorker, ...Object.values(stages)],
   entities: [messagePayload],
-  // On the main thread, a faulty actor in a worker cannot block its own repair.
+  // The store waits on the main thread, where no faulty worker can block it, until the loop has its own thread.
   singletons: { [storePath]: { definition: store, place: 'main', ...supervised } },
   perNode: { [nodesPath]: { definition: nodeActor, place: 'main' } },
   config: configTable,

@@ -4,6 +4,7 @@ import { notifier } from './alerts/notifier.ts'
 import { analyzer } from './analyze/analyzer.ts'
 import { executor } from './execute/executor.ts'
 import { storePath } from './knowledge/store.ts'
+import { workersPath } from './loop-worker.ts'
 import { monitor } from './monitor/monitor.ts'
 import { planner } from './plan/planner.ts'
 import { serviceOf, stagePath } from './service.ts'
@@ -62,7 +63,7 @@ export function pathOfName(name: string, { members }: Service): string | undefin
 }
 
 export function refuseStageMove({ path, node }: AppMove): false {
-  if (!path.startsWith(`${nodesPath}/`)) return false
+  if (![nodesPath, workersPath].some((parent) => path.startsWith(`${parent}/`))) return false
   throw new Fault('move-refused', `Cannot move "${path}": every node has its own`, {
     hint: `To run the loop there, use "move ${loopName} ${node}".`,
   })

@@ -1,7 +1,7 @@
 // What the stages and commands of one node share: extensions, the store and the other nodes.
 import { Fault, appSettings } from 'troupe'
 import { Forecaster } from './analyze/forecaster.ts'
-import { History } from './monitor/history.ts'
+import { WorkerControl } from './loop-worker.ts'
 import { Fields, settingInvalid } from '../shared/fields.ts'
 import { StoreClient } from './knowledge/store-client.ts'
 import { storePath } from './knowledge/store.ts'
@@ -48,8 +48,7 @@ export class Service implements Healing, Loop {
   readonly peers: Peers
   readonly excluded: readonly string[]
   readonly forecaster: Forecaster = new Forecaster()
-  /** The series of whole definitions. They are updated on the leader only. */
-  readonly clusterHistory: History = new History()
+  readonly worker: WorkerControl
   readonly sensors: Map<string, Sensor> = new Map()
   readonly actions: Map<string, Action> = new Map()
   /** The attempts that this process is executing. They outlive a restart of the executor. */
@@ -68,6 +67,7 @@ export class Service implements Healing, Loop {
     this.config = app.config
     this.excluded = [...ownSubtrees, ...app.config.ignore]
     this.store = new StoreClient(app)
+    this.worker = new WorkerControl(app.node)
     this.peers = app.peers
     this.peers.provide('ping', () => true)
     this.peers.provide('analysis', () => this.latest)

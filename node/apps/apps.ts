@@ -230,12 +230,13 @@ export class Apps {
       if (this.has(app.name)) await respawnMissing(app, this.get(app.name))
   }
 
-  /** Runs the `stop` hooks in reverse order. @internal */
-  async stop(): Promise<void> {
+  /** Runs the `stop` hooks in reverse order. After `untilMs` they are still called, but not awaited. @internal */
+  async stop(untilMs: number = Infinity): Promise<void> {
     this.#isStopped = true
     for (const { spec, context, controller } of [...this.#running.values()].toReversed()) {
       controller.abort()
-      await this.#runHook(context, 'stop', appStopMsMax, () => spec.stop?.(context))
+      const leftMs = Math.max(1, Math.round(untilMs - this.#node.runtime.host.clock.now()))
+      await this.#runHook(context, 'stop', Math.min(appStopMsMax, leftMs), () => spec.stop?.(context))
       this.#running.delete(spec.name)
     }
   }

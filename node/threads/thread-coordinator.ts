@@ -266,8 +266,13 @@ export class ThreadCoordinator {
    * Moves a root and its descendants to another thread.
    * @throws {Fault} those of `ThreadMoves.move`
    */
-  move(path: string, slot: number, deadlineMs: number = moveDeadlineMsDefault): Promise<MoveOutcome> {
-    return this.threadMoves.move(path, slot, { deadlineMs })
+  move(
+    path: string,
+    slot: number,
+    deadlineMs: number = moveDeadlineMsDefault,
+    sharesDedicated?: boolean,
+  ): Promise<MoveOutcome> {
+    return this.threadMoves.move(path, slot, { deadlineMs, sharesDedicated })
   }
 
   /** Audits the message counters of all threads. */

@@ -1,41 +1,26 @@
-// The loop stage that collects the monitors' reports, finds root causes and averages the forecast models.
+// The loop stage that collects the monitors' reports, has the worker analyze them, and averages the forecast models.
 import { errorText } from '../../shared/error-text.ts'
 import { GuardLeases } from '../execute/guard-leases.ts'
 import { monitor } from '../monitor/monitor.ts'
 import { stagePath } from '../service.ts'
 import { defineStage } from '../stage.ts'
-import { clusterFindings, demandOf } from './cluster-rules.ts'
-import { Confirmation } from './confirmation.ts'
 import { averageWeights } from './forecaster.ts'
-import { diagnose } from './root-cause.ts'
-import { ServiceLevels } from './service-levels.ts'
-import { OperationFeed } from './operation-feed.ts'
-import { ServiceErrors } from './service-errors.ts'
 import { loadWeights, saveWeights } from './stored-weights.ts'
 import type { Finding } from '../finding.ts'
 import type { MonitorReport } from '../monitor/monitor.ts'
 import type { Service } from '../service.ts'
 import type { Stage } from '../stage.ts'
-import type { ClusterReading } from './cluster-rules.ts'
+import type { Learned } from './cluster-analysis.ts'
 import type { Weights } from './forecaster.ts'
 
 const roundsPerAverage = 60
 const roundsPerSave = 5 * roundsPerAverage
 
-interface Knowledge {
-  readonly feed: OperationFeed
-  readonly errors: ServiceErrors
-  readonly levels: ServiceLevels
-  readonly untrusted: Set<string>
-}
-
 class Analyzer implements Stage {
   readonly #service: Service
-  readonly #confirmation: Confirmation
-  /** Loaded when this node becomes the leader. */
-  #knowledge: Knowledge | undefined
+  /** The untrusted members, also lost ones. Loaded together with the worker when this node becomes the leader. */
+  #untrusted: Set<string> | undefined
   readonly #guards: GuardLeases
-  #busy = { atMs: Infinity, nodes: 0 }
   #managed: string[] | undefined
   #hasWeights = false
   #isListing = false
@@ -44,7 +29,6 @@ class Analyzer implements Stage {
   constructor(service: Service) {
     this.#service = service
     this.#guards = new GuardLeases(service)
-    this.#confirmation = new Confirmation(service.config.confirmSamples)
   }
 
   async run(atMs: number): Promise<void> {
@@ -55,50 +39,43 @@ class Analyzer implements Stage {
     }
     if (!service.isLeader) {
       service.latest = undefined
-      this.#busy.nodes = 0
-      this.#knowledge = undefined
+      this.#untrusted = undefined
+      if (service.leader !== service.node.name) await service.worker.stop()
       return
     }
-    const { members, trustedNodes, config } = service
+    await service.worker.start()
+    const { members, trustedNodes } = service
     const reports = await fulfilled(members.map((name) => this.#report(name)))
     const nodes = reports.filter((report) => report !== undefined)
-    const open = nodes
+    const targets = nodes
       .filter(({ node }) => trustedNodes.includes(node) && service.statusOf(node) === 'up')
       .toSorted((a, b) => a.load - b.load)
+      .map(({ node }) => node)
     const view = await service.store.view()
     void this.#guards.renew(view, atMs)
-    const knowledge = (this.#knowledge ??= await this.#load(view.open.map(({ cause }) => cause)))
-    const { feed, errors, levels, untrusted } = knowledge
-    const expectedLoad = levels.addLoad(open, atMs)
-    if (open.length !== this.#busy.nodes || demandOf(open, expectedLoad) * 100 > config.loadPercent / 3)
-      this.#busy = { atMs, nodes: open.length }
+    const untrusted = (this.#untrusted ??= await this.#load(view.open.map(({ cause }) => cause)))
     if (!nodes.some(({ hasProvider }) => hasProvider)) this.#managed = undefined
     else if (this.#round % 5 === 0) void this.#listManaged()
 
-    const reading: ClusterReading = {
+    const cluster = {
       leader: service.node.name,
-      nodes: open,
       memberCount: trustedNodes.length,
       lost: service.app.cluster.lost(),
-      untrusted,
+      untrusted: new Set(untrusted),
       isProviderFull: nodes.some(({ isProviderFull }) => isProviderFull === true),
       managed: this.#managed,
       poolSizes: view.poolSizes,
-      expectedLoad,
-      idleForMs: atMs - this.#busy.atMs,
     }
-    for (const { cause } of view.open.filter(({ status }) => status === 'dismissed')) {
-      levels.accept(cause)
-      errors.accept(cause)
+    const dismissed = view.open.filter(({ status }) => status === 'dismissed').map(({ cause }) => cause)
+    const result = await service.worker.ref.ask('analyze', { atMs, nodes, targets, dismissed, cluster })
+    if (result === undefined) {
+      this.#untrusted = undefined
+      return
     }
-    const failing = errors.add(feed.add(nodes, atMs))
-    const { traffic, successRates } = feed
-    const unusual = levels.add({ atMs, leader: service.node.name, nodes, traffic })
-    this.#save(knowledge).catch((error: unknown) => service.warn('Cannot store a baseline', errorText(error)))
-    const findings = [
-      ...nodes.flatMap((node) => node.findings).map((finding) => withSuccessRate(finding, successRates)),
-      ...this.#confirmation.next([...clusterFindings(reading, config), ...failing, ...unusual]),
-    ]
+    const { unsaved, ...found } = result
+    this.#save(unsaved, untrusted).catch((error: unknown) =>
+      service.warn('Cannot store a baseline', errorText(error)),
+    )
     const previous = new Map(service.latest?.nodes.map((node) => [node.node, node.atMs]))
     service.latest = {
       atMs,
@@ -106,32 +83,26 @@ class Analyzer implements Stage {
       stale: members.filter(
         (name) => !nodes.some((node) => node.node === name && node.atMs !== previous.get(name)),
       ),
-      targets: open.map(({ node }) => node),
+      targets,
       managed: this.#managed,
-      traffic,
-      successRates,
-      levels: levels.latest,
-      findings,
-      diagnoses: diagnose(findings),
+      ...found,
     }
     if (++this.#round % roundsPerAverage === 0) await this.#averageModels()
   }
 
-  async #load(open: readonly Finding[]): Promise<Knowledge> {
-    const { store, config, clusterHistory } = this.#service
-    return {
-      feed: new OperationFeed(config.expectedFaults),
-      errors: new ServiceErrors(await store.records('failures'), open),
-      levels: new ServiceLevels(await store.records('baseline'), clusterHistory),
-      untrusted: new Set((await store.records('untrusted')).keys()),
-    }
+  /** Gives the worker what was learned. @returns the stored names of the untrusted members */
+  async #load(open: readonly Finding[]): Promise<Set<string>> {
+    const { store, worker } = this.#service
+    const learned = { failures: await store.records('failures'), baselines: await store.records('baseline') }
+    await worker.ref.ask('load', { learned, open })
+    return new Set((await store.records('untrusted')).keys())
   }
 
-  async #save({ levels, errors, untrusted }: Knowledge): Promise<void> {
+  async #save({ baselines, failures }: Learned, untrusted: Set<string>): Promise<void> {
     const { store, app } = this.#service
     const writes = [
-      ...levels.takeUnsaved().map(([name, baseline]) => store.put('baseline', name, baseline)),
-      ...errors.takeUnsaved().map(([name, usual]) => store.put('failures', name, usual)),
+      ...Array.from(baselines, ([name, baseline]) => store.put('baseline', name, baseline)),
+      ...Array.from(failures, ([name, usual]) => store.put('failures', name, usual)),
     ]
     const current = new Set(
       [
@@ -183,13 +154,6 @@ class Analyzer implements Stage {
 }
 
 export const analyzer = defineStage('analyzer', (service) => new Analyzer(service))
-
-/** A queue also shrinks when its jobs fail or expire, so only successes count as throughput. */
-function withSuccessRate(finding: Finding, rates: ReadonlyMap<string, number>): Finding {
-  return finding.measuredBy === undefined
-    ? finding
-    : { ...finding, throughput: rates.get(finding.measuredBy) ?? 0 }
-}
 
 async function fulfilled<T>(requests: readonly Promise<T>[]): Promise<T[]> {
   const results = await Promise.allSettled(requests)

@@ -66,6 +66,25 @@ export interface Action<A = Args, B = unknown> {
   undo?(context: ActionContext<A, B>): unknown
 }
 
+/** What planning needs to know about an action. Unlike the action, it can be sent to a worker. */
+export interface ActionTraits {
+  readonly canUndo: boolean
+  readonly settleSamples: number
+  readonly raisesThroughput: boolean
+  readonly isCumulative: boolean
+  readonly isRepeatable: boolean
+}
+
+export function traitsOf(actions: ReadonlyMap<string, Action>): Map<string, ActionTraits> {
+  const traits = new Map<string, ActionTraits>()
+  for (const [name, action] of actions) {
+    const { settleSamples = 0, raisesThroughput = false, isCumulative = false, isRepeatable = false } = action
+    const canUndo = action.undo !== undefined
+    traits.set(name, { canUndo, settleSamples, raisesThroughput, isCumulative, isRepeatable })
+  }
+  return traits
+}
+
 /** What the built-in actions use. */
 export interface Loop {
   readonly app: AppContext<Config>

@@ -5,9 +5,8 @@ import { serviceOf } from '../service.ts'
 import { Observer } from './observer.ts'
 import { Sampler } from './sampler.ts'
 import { TerminatedActors } from './terminated-actors.ts'
-import type { Self } from 'troupe'
 import type { NodeHealth } from '../finding.ts'
-import type { Anomaly, History, SeriesData } from './history.ts'
+import type { Anomaly, SeriesData } from './history.ts'
 
 export interface MonitorReport extends NodeHealth {
   readonly hasProvider: boolean
@@ -64,28 +63,28 @@ export const monitor = defineActor('healing-monitor', {
     forget: (self, path: string): void => self.state.terminated.dismiss(path),
     relearn: (self, series: string): void => self.state.parts?.observer.relearn(series),
     report: (self): MonitorReport | undefined => self.state.report,
-    seriesNames: (self): string[] =>
-      histories(self)
-        .flatMap(({ names }) => names)
-        .toSorted(),
-    anomalies: (self): Anomaly[] =>
-      histories(self)
-        .flatMap(({ anomalies }) => anomalies)
-        .toSorted((a, b) => a.atMs - b.atMs),
 
-    series(self, { name, count }: { name: string; count: number }): SeriesReport {
-      const [series] = histories(self).flatMap((history) => history.get(name) ?? [])
-      if (series !== undefined)
-        return { ...series.last(count), forecast: serviceOf(self)?.forecaster.latest(name) ?? [] }
+    // The loop's worker has the series of whole definitions.
+    async seriesNames(self): Promise<string[]> {
+      const shared = (await serviceOf(self)?.worker.running?.ask('seriesNames')) ?? []
+      return [...(self.state.parts?.observer.history.names ?? []), ...shared].toSorted()
+    },
+
+    async anomalies(self): Promise<Anomaly[]> {
+      const shared = (await serviceOf(self)?.worker.running?.ask('anomalies')) ?? []
+      const own = self.state.parts?.observer.history.anomalies ?? []
+      return [...own, ...shared].toSorted((a, b) => a.atMs - b.atMs)
+    },
+
+    async series(self, { name, count }: { name: string; count: number }): Promise<SeriesReport> {
+      const service = serviceOf(self)
+      const series =
+        self.state.parts?.observer.history.get(name)?.last(count) ??
+        (await service?.worker.running?.ask('series', { name, count }))
+      if (series !== undefined) return { ...series, forecast: service?.forecaster.latest(name) ?? [] }
       throw new Fault('series-unknown', `Cannot find the series "${name}" on ${self.node.name}`, {
         hint: 'List the series with "healing series".',
       })
     },
   },
 })
-
-function histories(self: Pick<Self<MonitorState>, 'ref' | 'state'>): History[] {
-  return [self.state.parts?.observer.history, serviceOf(self)?.clusterHistory].filter(
-    (one) => one !== undefined,
-  )
-}

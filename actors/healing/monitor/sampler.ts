@@ -92,7 +92,9 @@ export class Sampler implements Disposable {
       slowness: statistics.slowness,
       blockingSteps: statistics.blockingSteps,
       checks: [...this.#checks.values()],
-      workers: statistics.threads.map(({ slot }) => slot).filter((slot) => slot > 0),
+      workers: statistics.threads
+        .map(({ slot }) => slot)
+        .filter((slot) => slot > 0 && slot !== this.#service.worker.thread),
       silentThreads,
     }
   }
@@ -120,7 +122,7 @@ export class Sampler implements Disposable {
     for (const { slot, heapBytes } of now.threads) gauges[`heapBytes ${slot}`] = heapBytes
     return {
       cpu: rate('cpuMs') / 1_000,
-      load: loadOf(before, now),
+      load: loadOf(before, now, this.#service.worker.thread),
       memory: now.memoryShare,
       rssBytes: now.rssBytes,
       disk: this.#disk,
@@ -240,8 +242,8 @@ function seriesName(name: string, labels: Readonly<Record<string, string>>): str
   return pairs.length === 0 ? name : `${name}{${pairs.join(',')}}`
 }
 
-/** A thread that does not respond counts as fully used. */
-function loadOf(before: NodeStatistics, now: NodeStatistics): number {
+/** A thread that does not respond counts as fully used. The loop's own thread is no capacity for the apps. */
+function loadOf(before: NodeStatistics, now: NodeStatistics, loopThread: number | undefined): number {
   const workers: number[] = now.silentThreads.map(() => 1)
   let main = 0
   for (const thread of now.threads) {
@@ -249,7 +251,7 @@ function loadOf(before: NodeStatistics, now: NodeStatistics): number {
     const activeMs = thread.activeMs - earlier.activeMs
     const share = Math.min(1, activeMs / Math.max(1, activeMs + thread.idleMs - earlier.idleMs))
     if (thread.slot === 0) main = share
-    else workers.push(share)
+    else if (thread.slot !== loopThread) workers.push(share)
   }
   return Math.max(main, workers.reduce((sum, share) => sum + share, 0) / Math.max(1, workers.length))
 }

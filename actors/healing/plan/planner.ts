@@ -1,42 +1,35 @@
-// The loop stage that opens incidents, chooses actions, follows their votes and verifies their effect.
+// The loop stage that opens incidents, and carries out the worker's decisions about them.
 import { Fault } from 'troupe'
+import { traitsOf } from '../execute/action.ts'
 import { isUnder, keyOf } from '../finding.ts'
-import { activeAttempt, endAttempt, newIncident, setStatus, updateAttempt } from '../incident.ts'
-import { storePath } from '../knowledge/store.ts'
+import { endAttempt, newIncident, updateAttempt } from '../incident.ts'
 import { monitor } from '../monitor/monitor.ts'
-import { isWithin } from '../monitor/usual-range.ts'
 import { stagePath } from '../service.ts'
 import { defineStage } from '../stage.ts'
 import { followChoice } from './choice.ts'
 import { attachProfile, extendEvidence } from './evidence.ts'
 import { rankOptions } from './options.ts'
-import { planRepair, planRequest } from './policy.ts'
-import { hasRecovered, lacksData, noProgress, trackProgress, verify } from './verification.ts'
 import { voteOn, withdrawVote } from './votes.ts'
 import type { Analysis, Diagnosis, Finding } from '../finding.ts'
 import type { Attempt, Incident } from '../incident.ts'
 import type { StoreView } from '../knowledge/store.ts'
 import type { Service } from '../service.ts'
 import type { Stage } from '../stage.ts'
-import type { Progress } from './verification.ts'
+import type { Step } from './next-step.ts'
 
 class Planner implements Stage {
   readonly #service: Service
-  /** By incident and revision. It is not stored: a new leader verifies from the start. */
-  #progress = new Map<string, Progress>()
   #analysis: Analysis | undefined
-  #hasPlacedStore = false
 
   constructor(service: Service) {
     this.#service = service
   }
 
   async run(nowMs: number): Promise<void> {
-    const { store, latest, isLeader } = this.#service
-    if (!isLeader) this.#hasPlacedStore = false
+    const { store, worker, actions, latest, isLeader } = this.#service
     if (!isLeader || latest === undefined || latest === this.#analysis) return
     this.#analysis = latest
-    await this.#tolerate(() => this.#placeStore())
+    await this.#tolerate(() => worker.fetchStore())
     const view = await store.view()
     if (view.mode === 'off') return
     const analysis = { ...latest, atMs: nowMs }
@@ -48,14 +41,11 @@ class Planner implements Stage {
       })
     this.#service.unrecorded = unrecorded
 
-    const previous = this.#progress
-    this.#progress = new Map()
-    for (const incident of open) {
-      const key = `${incident.id} ${incident.revision}`
-      const progress = trackProgress(previous.get(key) ?? noProgress, incident, analysis)
-      this.#progress.set(key, progress)
+    if (open.length === 0) return
+    const steps = await worker.ref.ask('plan', { open, analysis, actions: traitsOf(actions) })
+    for (const [index, incident] of open.entries()) {
       await this.#tolerate(async () => {
-        const next = await this.#advance(incident, progress, analysis, view)
+        const next = await this.#carryOut(incident, steps[index] as Step, analysis, view)
         if (next === incident) return
         const isClosed = next.closedMs !== undefined
         await store.save(
@@ -94,80 +84,52 @@ class Planner implements Stage {
     }
   }
 
-  async #advance(
+  async #carryOut(
     incident: Incident,
-    progress: Progress,
+    step: Step,
     analysis: Analysis,
     view: Required<StoreView>,
   ): Promise<Incident> {
-    const { config, actions, store, app } = this.#service
-    const { verifySamples, cooldownMs } = config
-    const { atMs } = analysis
-    const attempt = activeAttempt(incident)
-    const isRequest = incident.cause.kind === 'request'
-    if (attempt?.phase === 'running' || attempt?.phase === 'undoing') return incident
-    if (attempt?.phase === 'verifying')
-      return verify(incident, attempt, {
-        progress,
-        analysis,
-        verifySamples,
-        action: actions.get(attempt.option.action),
-      })
-    // An open warning must not hide the outage that it has become.
-    const { finding } = progress
-    const isOutgrown =
-      finding?.kind === 'service-errors' &&
-      finding.isConfirmed === true &&
-      finding.severity === 'critical' &&
-      incident.cause.severity !== 'critical'
-    if (isOutgrown || (!isRequest && hasRecovered(progress, verifySamples))) {
-      if (attempt?.phase === 'voting') await withdrawVote(app, attempt)
-      const idle =
-        attempt === undefined
-          ? incident
-          : endAttempt(incident, 'cancelled', { atMs, text: 'The action is no longer needed' })
-      if (isOutgrown)
-        return setStatus(idle, 'failed', {
-          atMs,
-          text: 'It has become an outage, which gets its own incident',
-        })
-      return setStatus(idle, 'resolved', { atMs, text: 'The symptom has ended' })
+    const { app } = this.#service
+    switch (step.kind) {
+      case 'wait':
+        return incident
+      case 'save':
+        if (step.withdrawn !== undefined) await withdrawVote(app, step.withdrawn)
+        return step.incident
+      case 'follow-vote':
+        return this.#followVote(incident, step.attempt, analysis.atMs)
+      case 'relearn': {
+        const { node, series = '' } = step.diagnosis.cause
+        app.node.lookup(monitor, stagePath(node, 'monitor')).tell('relearn', series)
+        return incident
+      }
+      case 'repair':
+        return this.#repair(incident, step.diagnosis, analysis, view)
     }
-    if (attempt?.phase === 'voting')
-      return isRequest || progress.healthy === 0 ? this.#followVote(incident, attempt, atMs) : incident
-    if (attempt !== undefined || incident.status === 'dismissed') return incident
-    if (isRequest) return planRequest(incident, atMs)
+  }
 
-    const diagnosis = analysis.diagnoses.find(({ cause }) => keyOf(cause) === keyOf(incident.cause))
-    if (diagnosis === undefined) {
-      const waitingFor = 'No traffic or reading shows that the symptom has ended'
-      const isNews = lacksData(progress, verifySamples) && incident.waitingFor !== waitingFor
-      return isNews ? { ...incident, waitingFor } : incident
-    }
-    if (diagnosis.cause.isReportOnly === true) {
-      const waitingFor =
-        incident.cause.kind === 'pool-overload'
-          ? 'New workers are taking over their keys'
-          : 'No handler has held up other messages for long enough to be ended'
-      return incident.waitingFor === waitingFor ? incident : { ...incident, waitingFor }
-    }
-    if (incident.cause.kind === 'metric' && hasLearnedAnomaly(incident.cause, diagnosis.cause)) {
-      const { node, series = '' } = diagnosis.cause
-      app.node.lookup(monitor, stagePath(node, 'monitor')).tell('relearn', series)
-      return incident
-    }
+  /** The options are listed on the main thread, because apps register their actions there. */
+  async #repair(
+    incident: Incident,
+    diagnosis: Diagnosis,
+    analysis: Analysis,
+    { mode, budget }: Required<StoreView>,
+  ): Promise<Incident> {
+    const { config, actions, store, worker } = this.#service
     const history = await store.ref.ask('attempts')
     const options = rankOptions(this.#service, diagnosis.cause, analysis, history)
-    const next = planRepair(incident, options, {
-      atMs,
-      mode: view.mode,
-      budget: view.budget,
-      cooldownMs,
+    const policy = {
+      atMs: analysis.atMs,
+      mode,
+      budget,
+      cooldownMs: config.cooldownMs,
       history,
       offersChoice: config.choiceMs !== undefined,
-      actions,
-    })
-    return next === incident ? incident : { ...next, ...diagnosis }
+      actions: traitsOf(actions),
+    }
+    const next = await worker.ref.ask('choose', { incident, options, policy })
+    return next === undefined ? incident : { ...next, ...diagnosis }
   }
 
   async #followVote(incident: Incident, attempt: Attempt, atMs: number): Promise<Incident> {
@@ -179,14 +141,6 @@ class Planner implements Stage {
     return updateAttempt(decided, { phase: 'approved' }, { atMs, event: 'approved', text })
   }
 
-  /** After a failover the store starts in a worker thread, where a faulty actor could block it. */
-  async #placeStore(): Promise<void> {
-    if (this.#hasPlacedStore) return
-    const { admin } = this.#service.node
-    if ((await admin.actor(storePath))?.thread !== 0) await admin.move(storePath, { thread: 0 })
-    this.#hasPlacedStore = true
-  }
-
   /** A fault with one incident must not hold up the others. */
   async #tolerate(step: () => Promise<unknown>): Promise<void> {
     try {
@@ -196,11 +150,6 @@ class Planner implements Stage {
       this.#service.warn(`The planner will retry after ${error.code}`, error.message)
     }
   }
-}
-
-/** A monitor that restarts during an anomaly learns it as normal, and would report the recovery as an anomaly. */
-function hasLearnedAnomaly({ usual: original }: Finding, { usual }: Finding): boolean {
-  return original !== undefined && usual !== undefined && !isWithin((usual.low + usual.high) / 2, original)
 }
 
 /** Actors of one definition that fail or wait alike probably share a cause, so they get one incident at a time. */

@@ -18,7 +18,7 @@ export interface Policy {
   readonly cooldownMs: number
   readonly offersChoice?: boolean
   readonly history: readonly AttemptRecord[]
-  readonly actions: ReadonlyMap<string, Action>
+  readonly actions: ReadonlyMap<string, Pick<Action, 'isRepeatable'>>
 }
 
 export function budgetUsed(history: readonly AttemptRecord[], nowMs: number): number {

@@ -2,7 +2,7 @@
 import { isUnder, keyOf, measuredBy, regressions } from '../finding.ts'
 import { endAttempt, setStatus } from '../incident.ts'
 import { isWithin } from '../monitor/usual-range.ts'
-import type { Action } from '../execute/action.ts'
+import type { ActionTraits } from '../execute/action.ts'
 import type { Analysis, Finding } from '../finding.ts'
 import type { Attempt, Incident } from '../incident.ts'
 
@@ -96,7 +96,7 @@ export function lacksData({ healthy, isProven }: Progress, verifySamples: number
 export interface Verification {
   readonly progress: Progress
   readonly analysis: Analysis
-  readonly action: Action | undefined
+  readonly action: ActionTraits | undefined
   readonly verifySamples: number
 }
 
@@ -107,7 +107,7 @@ export function verify(
   { progress, analysis, action, verifySamples }: Verification,
 ): Incident {
   const { atMs } = analysis
-  const canUndo = action?.undo !== undefined
+  const canUndo = action?.canUndo === true
   const damage = canUndo ? sideEffect(attempt, analysis) : undefined
   if (damage !== undefined)
     return endAttempt(incident, 'harmful', { atMs, text: `A new problem appeared: ${damage.summary}` }, true)
@@ -139,7 +139,7 @@ export function verify(
   if (isWorse(finding, attempt))
     return endAttempt(incident, 'harmful', { atMs, text: `It got worse: ${finding.summary}` }, canUndo)
   const text = `The symptom remains: ${finding.summary}`
-  return endAttempt(incident, 'ineffective', { atMs, text }, canUndo && action.isCumulative !== true)
+  return endAttempt(incident, 'ineffective', { atMs, text }, canUndo && !action.isCumulative)
 }
 
 /** A symptom also ends when requests fail faster or stop coming, which is no repair. */

@@ -22,7 +22,11 @@ import type { Respawner } from '../../threads/recovery/respawner.ts'
 export const moveDeadlineMsDefault = 5_000
 
 /** The target of a move: a node, a thread, or both. `signal` cancels a node move until it commits. */
-export type MoveTarget = { readonly deadlineMs?: number } & (
+export type MoveTarget = {
+  readonly deadlineMs?: number
+  /** Lets a root join the dedicated thread of another root on this node. @internal */
+  readonly sharesDedicated?: boolean
+} & (
   | { readonly node: string; readonly thread?: number; readonly signal?: CancelSignal }
   | { readonly node?: undefined; readonly thread: number }
 )
@@ -38,7 +42,9 @@ export interface ThreadMovesDeps {
   leave(thread: number, order: ThreadMoveRequest): Promise<MoveOutcome>
 }
 
-export type ThreadMoveOptions = Pick<ThreadMoveRequest, 'deadlineMs' | 'isPassing'>
+export type ThreadMoveOptions = Pick<ThreadMoveRequest, 'deadlineMs' | 'isPassing'> & {
+  readonly sharesDedicated?: boolean | undefined
+}
 
 export interface ThreadMovePlan {
   readonly entry: HomeEntry
@@ -56,9 +62,13 @@ export class ThreadMoves {
    * Moves a root and all below it to another thread.
    * @throws {Fault} `actor-unknown` `thread-unknown` `move-refused` `moves-full`, and those of the move itself
    */
-  async move(path: string, slot: number, { deadlineMs, isPassing }: ThreadMoveOptions): Promise<MoveOutcome> {
+  async move(
+    path: string,
+    slot: number,
+    { deadlineMs, isPassing, sharesDedicated }: ThreadMoveOptions,
+  ): Promise<MoveOutcome> {
     const { directory, leave, nowMs } = this.#deps
-    const { entry, target } = this.plan(path, slot)
+    const { entry, target } = this.plan(path, slot, sharesDedicated)
     if (target === entry.thread) return { actors: 0, pausedMs: 0 }
     const decision = directory.decisions.begin()
     if (decision === undefined) throw movesFull(path)
@@ -84,13 +94,13 @@ export class ThreadMoves {
   }
 
   /** @throws {Fault} `actor-unknown` `thread-unknown` `move-refused` */
-  plan(path: string, slot: number): ThreadMovePlan {
+  plan(path: string, slot: number, sharesDedicated: boolean = false): ThreadMovePlan {
     const { workerPool, isHosted } = this.#deps
     const entry = this.movable(path)
     const member = slot === 0 ? undefined : workerPool.inSlot(slot)
     const target = slot === 0 ? 0 : member?.id
     if (target === undefined) throw threadUnknown(path, slot)
-    if (member?.kind === 'dedicated' && !member.isForTrials && target !== entry.thread)
+    if (member?.kind === 'dedicated' && !member.isForTrials && !sharesDedicated && target !== entry.thread)
       throw dedicatedTo(path, slot)
     const { definition } = entry.order
     if (target !== 0 && target !== entry.thread && !isHosted(definition)) throw unhosted(path, definition)
