@@ -10,6 +10,9 @@ import type { AnswerFormat } from './answers.ts'
 import type { Generation, GenerationRequest } from './record.ts'
 import type { Role } from './roles.ts'
 
+/** Model requests and checks have their own limits. Without a timeout, a slow but healthy step would be listed as hung. */
+const stepTimeoutMs = 86_400_000
+
 const retry = {
   attemptsMax: 6,
   delayMs: 1_000,
@@ -41,7 +44,7 @@ export class Team {
   }
 
   step<T>(name: string, run: (context: StepContext) => Promise<T>): Promise<T> {
-    return this.#flow.step(name, run, { retry })
+    return this.#flow.step(name, run, { retry, timeoutMs: stepTimeoutMs })
   }
 
   /** A step that shows the user who is working. */
