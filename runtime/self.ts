@@ -19,7 +19,7 @@ import { cancelTimer, checkTimer, startTimer } from './scheduling/actor-timer.ts
 import { lastExit, unwatchCell, unwatchPredecessor, watchCell, watchRemote } from './lifecycle/watches.ts'
 import { entityPath } from './entity-key.ts'
 import { noMetadata } from './messaging/call-message.ts'
-import { checkWritable, currentMessage, findActivity, workOf } from './work/activities.ts'
+import { checkWritable, currentMessage, findActivity, workOf, readersOf } from './work/activities.ts'
 import { callNode, nodeAccessOf, requestMove, servicesOf } from './work/node-access.ts'
 import { completeReply, deferReply, forwardMessage } from './work/replies.ts'
 import { subscribe, unsubscribe } from './work/subscriptions.ts'
@@ -209,7 +209,10 @@ export class ActorSelf implements Self {
   }
 
   heartbeat(): void {
-    alive(this, this.#cell).noteProgress()
+    const cell = alive(this, this.#cell)
+    cell.noteProgress()
+    const reader = readersOf(cell).find(({ envelope }) => envelope === currentMessage(cell))
+    if (reader !== undefined) reader.progressMs = cell.host.clock.now()
   }
 
   random(): number {

@@ -183,6 +183,8 @@ export const relay = defineActor('gateway-relay', {
     },
   },
   readOnly: ['chat', 'stream', 'cost'],
+  // A model may be silent for ten minutes, and then a fallback begins.
+  stuckMs: 3_600_000,
 })
 
 /**

@@ -1,6 +1,7 @@
 // Notices the handlers and workflow steps of a thread that wait without end, and reports them to the node's `HungTable`.
 import { outOfContext } from '../../runtime/context.ts'
 import { Fault } from '../../runtime/fault.ts'
+import { readersOf } from '../../runtime/work/activities.ts'
 import { AppClock } from '../platform/app-clock.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
@@ -105,8 +106,15 @@ export class HangMonitor {
     this.#hangs = new Map()
     for (const cell of this.#cells) {
       const { current, progressMs = nowMs, definition } = cell
-      if (current === undefined || !isWaiting(cell)) this.#cells.delete(cell)
-      else if (nowMs - progressMs >= (definition.spec.stuckMs ?? hungMsDefault))
+      const [readers, hungMs] = [readersOf(cell), definition.spec.stuckMs ?? hungMsDefault]
+      for (const reader of readers.filter((each) => nowMs - each.progressMs >= hungMs)) {
+        const { name } = reader.envelope
+        note(reader, reader.progressMs, { kind: 'handler', path: cell.path, name }, () =>
+          reader.fail(endedByOperator(cell, name)),
+        )
+      }
+      if (!isWaiting(cell) && readers.length === 0) this.#cells.delete(cell)
+      if (current !== undefined && isWaiting(cell) && nowMs - progressMs >= hungMs)
         note(current, progressMs, { kind: 'handler', path: cell.path, name: current.name }, (action) =>
           endHandler(cell, action),
         )
@@ -130,9 +138,14 @@ function isWaiting(cell: Cell): boolean {
 
 /** A refusal ends stored work, and an error leaves it to be retried. Only a restart stops an actor's code from going on. */
 function endHandler(cell: Cell, action: StuckRequest['action']): void {
-  const message = `An operator has ended the hung handler "${cell.current?.name}" of "${cell.path}"`
-  const refusal = new Fault('command-cancelled', message, {
+  const refusal = endedByOperator(cell, cell.current?.name)
+  cell.failHandler?.(
+    action === 'discard' && cell.definition.isAtomic ? refusal : new TypeError(refusal.message),
+  )
+}
+
+function endedByOperator({ path }: Cell, handler: string | undefined): Fault {
+  return new Fault('command-cancelled', `An operator has ended the hung handler "${handler}" of "${path}"`, {
     hint: 'Its changes are undone, but not its calls to other services.',
   })
-  cell.failHandler?.(action === 'discard' && cell.definition.isAtomic ? refusal : new TypeError(message))
 }

@@ -44,7 +44,7 @@ export interface NodeServices {
   registerEntity(definition: ActorDefinition): void
   /** Takes a `Cell` and its `Durable`, and returns a `RoomContext`. Those types import this one. */
   openRoom(cell: never, durable: never): unknown
-  /** Takes each `Cell` whose handler has returned a promise. */
+  /** Takes each `Cell` whose handler has returned a promise, also a read-only handler. */
   readonly hangs: { watchHandler(cell: never): void }
   /** In a worker: tells why stored work must not run in this thread. */
   readonly withheld?: { check(attempt: StoredAttempt): StuckFault | undefined }

@@ -6,7 +6,7 @@ import { runHook } from '../lifecycle/hook.ts'
 import { Envelope } from '../messaging/envelope.ts'
 import { Work } from './work.ts'
 import type { Cell } from '../cell.ts'
-import type { Activity } from './work.ts'
+import type { Reader, Activity } from './work.ts'
 
 /** Tasks, deferred replies, cancellable calls and running read-only handlers per actor, in total. */
 export const activitiesMax = 100_000
@@ -132,4 +132,11 @@ export function checkWritable(cell: Cell, attempt: string): void {
       hint: 'Send the actor a message that makes the change, or remove the handler from readOnly.',
     },
   )
+}
+
+export function readersOf({ extrasIfAny }: Cell): Reader[] {
+  const work = extrasIfAny?.work
+  return work === undefined || work.readers === 0
+    ? []
+    : [...work.activities.values()].flatMap(({ reader }) => reader ?? [])
 }

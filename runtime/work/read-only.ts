@@ -55,11 +55,17 @@ function awaitReader(
   const activity: Activity = {
     key: `reader:${cell.handled}`,
     awaitedAs: envelope.name,
+    reader: isAwaited
+      ? { envelope, progressMs: sinceMs ?? cell.host.clock.now(), fail: (error) => finish({ error }) }
+      : undefined,
     abort,
     handOver: () => abort(streamInterrupted(cell)),
   }
   addActivity(cell, activity)
-  if (isAwaited) work.readers++
+  if (isAwaited) {
+    work.readers++
+    cell.host.services?.hangs.watchHandler(cell as never)
+  }
   const finish = (outcome: Outcome): void => {
     if (!removeActivity(cell, activity)) return
     complete(cell, envelope, outcome, sinceMs)

@@ -8,6 +8,13 @@ export interface HandOverMessage extends Message {
   readonly origin?: Origin | undefined
 }
 
+export interface Reader {
+  readonly envelope: Envelope
+  /** Its start or its last heartbeat. */
+  progressMs: number
+  fail(error: unknown): void
+}
+
 /** One piece of pending work. It is already unregistered when either method is called. */
 export interface Activity {
   /** Unique per actor, and prefixed with the kind of activity. */
@@ -16,6 +23,8 @@ export interface Activity {
   readonly isUninterruptible?: boolean
   /** Its name in the log, if a shard handoff or a stop with a deadline waits for it. */
   readonly awaitedAs?: string | undefined
+  /** Of a read-only handler that is no stream, so that it can be listed as hung and ended. */
+  readonly reader?: Reader | undefined
   /** The incarnation has ended. */
   abort(fault: Fault): void
   /** The actor is about to move. Returns the message that continues the work or reports its end. */

@@ -38,4 +38,6 @@ export const checker = defineActor('agents-checker', {
     ): Promise<string> => profileTables(tables, optionsOf(self, project)),
   },
   readOnly: ['check', 'checkDefinition', 'profile'],
+  // A check reads whole sources.
+  stuckMs: 3_600_000,
 })

@@ -24,7 +24,9 @@ export const plan = defineEntity('plan', {
       state.renewals++
     },
     count: ({ state }) => state.renewals,
+    peek: misbehave,
   },
+  readOnly: ['peek'],
 })
 
 const slots = defineQueue('slots', { concurrency: 1 })

@@ -85,6 +85,23 @@ test.each([
   expect([await ask('a', 'count'), await call('stuck ls')]).toEqual([renewals, { items: [], total: 0 }])
 })
 
+test('a hung read-only handler is listed, and ending it refuses its ask', async () => {
+  await using cluster = new TestCluster()
+  const { node, call } = await open(cluster)
+  const reply = node
+    .entity(plan, 'a')
+    .ask('peek', 'hang', { timeoutMs: 600_000 })
+    .catch(({ code }) => code)
+  await cluster.advance(40_000)
+  const { hung } = await call('stuck ls')
+  expect(hung).toMatchObject([{ path: 'plan/a', name: 'peek' }])
+  await call('stuck discard', { id: hung[0].id })
+  expect([await cluster.through(reply), (await call('stuck ls')).hung]).toEqual([
+    'command-cancelled',
+    undefined,
+  ])
+})
+
 test('a hung step is listed with the queue that it blocks, and ending it frees the queue', async () => {
   await using cluster = new TestCluster()
   const { ask, call } = await open(cluster)
