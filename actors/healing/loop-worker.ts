@@ -110,8 +110,8 @@ export class WorkerControl {
     this.#storeThread = undefined
   }
 
-  async stop(): Promise<void> {
-    await this.running?.stop()
+  stop(): void {
+    this.running?.stop()
     this.thread = undefined
   }
 

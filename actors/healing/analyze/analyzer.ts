@@ -40,7 +40,7 @@ class Analyzer implements Stage {
     if (!service.isLeader) {
       service.latest = undefined
       this.#untrusted = undefined
-      if (service.leader !== service.node.name) await service.worker.stop()
+      if (service.leader !== service.node.name) service.worker.stop()
       return
     }
     await service.worker.start()

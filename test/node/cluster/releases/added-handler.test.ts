@@ -8,9 +8,14 @@ import { Bank, stores } from '../membership/bank.ts'
 
 const keys = Array.from({ length: 12 }, (_, index) => `k${index}`)
 
+const slow = { wait: () => Promise.resolve() }
+
 function release(...names) {
   const on = Object.fromEntries(names.map((name) => [name, ({ state }) => (state.marks += name)]))
-  const spec = { state: () => ({ marks: '' }), on: { ...on, where: ({ node }) => node.name } }
+  const spec = {
+    state: () => ({ marks: '' }),
+    on: { ...on, where: ({ node }) => node.name, work: () => slow.wait() },
+  }
   const [card, desk] = [defineEntity('card', spec), defineActor('desk', spec)]
   const errand = defineWorkflow('errand', (flow, key) => flow.ask(card, key, names.at(-1)))
   return {
@@ -114,4 +119,23 @@ test.each(stores)('%s: a release and its rollback fail no ask, and set no copy a
   serving.clear()
   await cluster.through(Promise.all([sending, ...asks]))
   expect([failures, warnings.filter((text) => text.includes('The local copy'))]).toEqual([[], []])
+})
+
+test('beside a long handler in its shard, a new message with `retry` takes effect once and in order', async () => {
+  await using cluster = new Bank()
+  const [old, , next] = await startMixed(cluster)
+  slow.wait = () => pause(cluster.clock, 15_000)
+  const shardOf = (key) => old.cluster.facts.shardOf(`card/${key}`)
+  const onOld = Array.from({ length: 200 }, (_, index) => `k${index}`).filter(
+    (key) => shardOf(key).owner === 1,
+  )
+  const [busy, idle] = Map.groupBy(onOld, shardOf)
+    .values()
+    .find(({ length }) => length > 1)
+  const worked = old.entity(first.card, busy).ask('work', undefined, { timeoutMs: 20_000 })
+  await cluster.advance(500)
+  const card = next.entity(second.card, idle)
+  for (const name of 'ba') card.tell(name)
+  const [marks] = await cluster.through(Promise.all([card.ask('b', undefined, { retry: true }), worked]))
+  expect(marks).toBe('bab')
 })
