@@ -37,7 +37,7 @@ export const mirrorMutants: readonly Mutant[] = [
   {
     name: 'a diverging copy is overwritten',
     file: 'node/mirrors/replica-progress.ts',
-    find: 'setsAside?.(sent >= head.firstSeq)',
+    find: 'setsAside?.(isDiverged)',
     plant: 'setsAside?.(false)',
   },
   {

@@ -141,9 +141,9 @@ export class ShardHandoff {
     for (const handoff of this.#handoffs.values())
       if (pauses === undefined || !active.has(handoff.shard) || this.#isOverdue(handoff))
         handoff.phase = 'releasing'
+    if (pauses !== undefined && this.#deps.isSick?.() === true) return await this.#releaseAfterTasks(pauses)
     const open = [...this.#handoffs.values()].filter(({ phase }) => phase !== 'releasing')
     if (pauses === undefined || open.length === 0) return
-    if (this.#deps.isSick?.() === true) return await this.#releaseAfterTasks(open, pauses)
 
     const busy = new Set(await pauses.findBusy(open.map((handoff) => this.#requestFor(handoff))))
     for (const handoff of open)
@@ -154,13 +154,19 @@ export class ShardHandoff {
   }
 
   /** On a sick node all handlers are slow, so no pause would succeed. An interrupted step would run again, though. */
-  async #releaseAfterTasks(handoffs: readonly Handoff[], pauses: ShardPauses): Promise<void> {
+  async #releaseAfterTasks(pauses: ShardPauses): Promise<void> {
+    const handoffs = [...this.#handoffs.values()]
     const nowMs = this.#deps.clock.now()
     const requests = handoffs
       .filter(({ sinceMs }) => nowMs - sinceMs < sickTaskWaitMs)
       .map(({ shard }) => ({ shard, withinMs: sickTaskWaitMs, awaitsTasks: true }))
     const busy = new Set(await pauses.findBusy(requests))
-    for (const handoff of handoffs) handoff.phase = busy.has(handoff.shard) ? 'serving' : 'releasing'
+    for (const handoff of handoffs) {
+      const isBusy = busy.has(handoff.shard)
+      if (handoff.phase !== 'releasing') handoff.phase = isBusy ? 'serving' : 'releasing'
+      // An entity that was still loading can begin a step after its shard has stopped serving.
+      if (isBusy) handoff.stopMs = nowMs + handoffGraceMsMax
+    }
     pauses.reopened()
   }
 

@@ -24,7 +24,7 @@ export const moveDeadlineMsDefault = 5_000
 /** The target of a move: a node, a thread, or both. `signal` cancels a node move until it commits. */
 export type MoveTarget = {
   readonly deadlineMs?: number
-  /** Lets a root join the dedicated thread of another root on this node. @internal */
+  /** Allows a `thread` that is dedicated to another root. It applies only without `node`. */
   readonly sharesDedicated?: boolean
 } & (
   | { readonly node: string; readonly thread?: number; readonly signal?: CancelSignal }
