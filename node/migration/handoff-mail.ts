@@ -54,6 +54,11 @@ export class HandoffMail {
     return this.#byEntity.has(entity)
   }
 
+  /** The entity's stored messages. It is the same array until they are delivered or passed on. */
+  storedFor(entity: string): readonly Envelope[] | undefined {
+    return this.#byEntity.get(entity)
+  }
+
   /** Collects a departing entity's message on the main thread. */
   collect(entity: string, envelope: Envelope): void {
     if (this.#endpoint.thread === 0) this.#store(entity, envelope)

@@ -19,6 +19,8 @@ export interface Unit {
   readonly isMirrored: boolean
   /** The member that needs a copy in order to take over. */
   readonly target?: number | undefined
+  /** The member to which a handoff is under way. It must stay in sync even if the target has changed since. */
+  readonly recipient?: number | undefined
 }
 
 export interface OwnershipDeps {
@@ -94,6 +96,7 @@ function unitAt(facts: ClusterFacts, key: string): Unit | undefined {
     epoch,
     isMirrored: true,
     target,
+    recipient: from === 0 ? undefined : owner,
     ...rangeOf(from === 0 ? epoch : epoch - 1),
   }
 }

@@ -182,7 +182,7 @@ export class ReplicaSets {
       isOpen: member !== undefined && isOpen(member),
       isLate: this.#deps.isLate(number),
       isMirror,
-      isWanted: isMirror || number === unit.target,
+      isWanted: isMirror || number === unit.target || number === unit.recipient,
       isDiverged: resets.some((reset) => reset.member === number),
     }
   }

@@ -176,10 +176,14 @@ export class NodeDirectory implements DirectoryClient {
    * node, the handoff has taken the mail by then.
    */
   deliverHandoffMail(entity: string): void {
+    const { handoffMail } = this.#rootHost()
+    const mail = handoffMail.storedFor(entity)
     const awaken = (): void =>
-      this.awaken(entity, 0, (found) =>
-        this.#rootHost().handoffMail.fail(entity, typeof found === 'string' ? found : 'node-lost'),
-      )
+      this.awaken(entity, 0, (found) => {
+        // By now the entity may have taken this mail, and left new mail for its next handoff.
+        if (handoffMail.storedFor(entity) === mail)
+          handoffMail.fail(entity, typeof found === 'string' ? found : 'node-lost')
+      })
     const entry = this.homes.get(entity)
     if (entry !== undefined && this.clusterDirectory?.keeps(entity) === false) entry.whenGone(awaken)
     // This node's replica may not show the handoff yet.
