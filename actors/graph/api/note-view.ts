@@ -3,7 +3,7 @@ import { findLinks, findTags } from '../markup.ts'
 import type { Conflict, Edge, GraphNode } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 
-const edgesShown = 500
+export const edgesShown = 500
 
 export interface NoteView extends GraphNode {
   /** Empty for an earlier version. */

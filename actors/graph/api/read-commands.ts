@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { defineCommand, param } from 'troupe'
 import { anyCount, deviceOf, nodeId, paging, reader } from './command-parts.ts'
 import { folderEntries, linkTargets, mentionsOf } from './navigation.ts'
-import { neighbourhood, noteView } from './note-view.ts'
+import { edgesShown, neighbourhood, noteView } from './note-view.ts'
 import { versionAt } from './version-at.ts'
 import type { AppCommand } from 'troupe'
 import type { Query } from '../query/query.ts'
@@ -76,6 +76,8 @@ export const readCommands: readonly AppCommand[] = [
       const facts = Object.entries(lists).flatMap(([name, items]) =>
         items.length > 0 ? `${name}: ${items.join(', ')}` : [],
       )
+      if (Math.max(node.edges.length, node.backlinks.length) >= edgesShown)
+        facts.push(`At most ${edgesShown} links and backlinks are shown; "graph edges" lists all.`)
       return [`${node.title} (${node.type}, version ${node.version})`, ...facts, '', node.text]
         .join('\n')
         .trimEnd()

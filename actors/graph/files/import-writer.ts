@@ -6,10 +6,12 @@ import { Fault } from 'troupe'
 import { conflictsOf } from '../store/conflicts.ts'
 import { isStorageError } from '../store/database.ts'
 import { modifiedField, setField } from '../store/node-state.ts'
+import { isDeclaredKey } from '../tables/declared-columns.ts'
 import { messageOf } from '../validation.ts'
-import type { EdgeOperation } from '../model.ts'
+import type { EdgeOperation, PutOperation } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 import type { Transaction } from '../store/transaction.ts'
+import type { EdgeBase } from './edge-base.ts'
 import type { Imported } from './record.ts'
 import type { Reimport } from './reimport.ts'
 import type { Source } from './source-file.ts'
@@ -17,9 +19,25 @@ import type { Source } from './source-file.ts'
 /** The most problems that the report of a graph import lists. Further problems are counted. */
 const graphImportProblemsMax = 10_000
 const batchOperations = 250
+/** On a slow or busy machine, batches shrink to about this time. */
+const batchMs = 100
+const smallestBatch = 20
 const batchLength = 1_000_000
-/** A request takes several turns of the event loop, which should not wait for a batch each. */
-const pauseMs = 2
+/** Follows each batch, as a share of its time. A request takes several turns, which should not wait for a batch each. */
+const pauseShare = 0.1
+
+/** Notes that are given once, with a count and an example. */
+const summaries = {
+  replaced: (cases: string) =>
+    `rows replace the values of stored edges (${cases}); "graph diff" shows the earlier values, and --edges-as-nodes keeps every row`,
+  kept: (cases: string) =>
+    `edges that were changed or removed in the graph stay so, because their rows have not changed (${cases})`,
+  moved: (cases: string) => `rows connect other nodes than in the last import (${cases})`,
+  direct: (cases: string) =>
+    `stored edges also connect the ends of these rows (${cases}); unlink them if they come from the same rows`,
+  misread: (cases: string) =>
+    `an earlier release imported these rows under their names (${cases}); delete those nodes`,
+}
 
 export interface ImportReport {
   added: number
@@ -36,6 +54,8 @@ interface Item {
   readonly file: string
   readonly operation: Imported
   readonly source?: Source
+  /** The edge that the node stands for. */
+  readonly edge?: EdgeOperation | undefined
 }
 
 export const edgeName = ({ type, from, to }: EdgeOperation): string => `"${type}" from "${from}" to "${to}"`
@@ -47,13 +67,22 @@ export class ImportWriter {
   readonly #root: string
   readonly #author: string | undefined
   readonly #deleted = new Set<string>()
+  readonly #movedRows = new Set<string>()
   #batch: Item[] = []
   #length = 0
   #unlistedProblems = 0
-  /** The stored edges that got other values, and the first of them. */
-  #replaced: { count: number; file: string; name: string } | undefined
+  #batchSize = batchOperations
+  readonly #edgeBase: EdgeBase
+  readonly #summaries = new Map<keyof typeof summaries, { count: number; file: string; example: string }>()
 
-  constructor(graph: Graph, reimport: Reimport, root: string, author: string | undefined) {
+  constructor(
+    graph: Graph,
+    reimport: Reimport,
+    edgeBase: EdgeBase,
+    root: string,
+    author: string | undefined,
+  ) {
+    this.#edgeBase = edgeBase
     this.#graph = graph
     this.#reimport = reimport
     this.#root = root
@@ -62,9 +91,12 @@ export class ImportWriter {
 
   async add(item: Item): Promise<void> {
     this.#length += JSON.stringify(item).length
-    if (this.#batch.push(item) < batchOperations && this.#length < batchLength) return
+    if (this.#batch.push(item) < this.#batchSize && this.#length < batchLength) return
+    const startedMs = performance.now()
     this.#flush()
-    await delay(pauseMs)
+    const tookMs = performance.now() - startedMs
+    this.#batchSize = Math.max(smallestBatch, Math.min(batchOperations, (this.#batchSize * batchMs) / tookMs))
+    await delay(tookMs * pauseShare)
   }
 
   finish(): void {
@@ -74,12 +106,9 @@ export class ImportWriter {
         file: `${this.#unlistedProblems} more rows or files`,
         problem: `only the first ${graphImportProblemsMax} problems are listed`,
       })
-    if (this.#replaced === undefined) return
-    const { count, file, name } = this.#replaced
-    this.report.notes.push({
-      file,
-      note: `rows replace the values of stored edges (${count} in all, such as ${name}); "graph diff" shows the earlier values, and --edges-as-nodes keeps every row`,
-    })
+    for (const [kind, { count, file, example }] of this.#summaries)
+      this.report.notes.push({ file, note: summaries[kind](`${count} in all, such as ${example}`) })
+    this.#edgeBase.save()
   }
 
   /** Throws a failure of the graph itself, which ends the import. */
@@ -106,7 +135,7 @@ export class ImportWriter {
     }, this.#author)
   }
 
-  #apply(transaction: Transaction, { file, operation, source = {} }: Item): void {
+  #apply(transaction: Transaction, { file, operation, source = {}, edge }: Item): void {
     if (operation.op !== 'put') return this.#link(transaction, file, operation)
     const id = this.#reimport.idOf(source) ?? operation.id
     const note = (text: string): void => void this.report.notes.push({ file, note: text })
@@ -133,15 +162,43 @@ export class ImportWriter {
     else if (wasDeleted) note(`the deleted node "${id}" is restored, because its source has changed`)
     if (state.exists && conflictsOf(state).length > 0)
       note(`the node "${id}" has a conflict; see "graph conflicts"`)
+    if (edge !== undefined) this.#moveEnds(transaction, file, id, edge)
+    if (outcome === 'added') this.#noteMisread(file, operation)
     this.report[transaction.hasChanged(id) ? outcome : 'unchanged']++
   }
 
   #link(transaction: Transaction, file: string, edge: EdgeOperation): void {
     if (this.#deleted.has(edge.from) || this.#deleted.has(edge.to)) return
+    const isOfRow = this.#movedRows.has(edge.from) || this.#movedRows.has(edge.to)
+    if (!isOfRow && this.#edgeBase.keepEdit(edge)) return this.#summarize('kept', file, edgeName(edge))
     const before = transaction.changeEdge(edge)
     if (before === JSON.stringify(edge.properties)) return
     this.report.edges++
-    if (before !== undefined && before !== '{}')
-      (this.#replaced ??= { count: 0, file, name: edgeName(edge) }).count++
+    if (before !== undefined && before !== '{}') this.#summarize('replaced', file, edgeName(edge))
+  }
+
+  /** Removes the edges to the earlier ends of a row that is a node. */
+  #moveEnds(transaction: Transaction, file: string, id: string, edge: EdgeOperation): void {
+    const [{ index }, { from, type, to }] = [this.#graph, edge]
+    if (index.edgeJson(from, type, to) !== undefined) this.#summarize('direct', file, edgeName(edge))
+    if (index.typeOf(id) === undefined) return
+    const ends = [index.edges({ to: id, type }), index.edges({ from: id, type })]
+    const stale = ends.flat().filter((end) => end.from !== from && end.to !== to)
+    for (const end of stale) transaction.apply({ ...end, op: 'unlink' })
+    if (stale.length === 0) return
+    this.#movedRows.add(id)
+    this.#summarize('moved', file, `"${id}"`)
+  }
+
+  /** Release 0.4.0 took the ID column of Neo4j and Gremlin for a property. */
+  #noteMisread(file: string, { title }: PutOperation): void {
+    const earlier = title === undefined ? undefined : this.#graph.index.get(title)
+    if (earlier !== undefined && Object.keys(earlier.properties).some(isDeclaredKey))
+      this.#summarize('misread', file, `"${title}"`)
+  }
+
+  #summarize(kind: keyof typeof summaries, file: string, example: string): void {
+    const summary = this.#summaries.get(kind) ?? { count: 0, file, example }
+    this.#summaries.set(kind, { ...summary, count: summary.count + 1 })
   }
 }

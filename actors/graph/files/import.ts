@@ -9,6 +9,7 @@ import { graphFileBytesMax } from '../store/graph.ts'
 import { openStage } from '../tables/open-stage.ts'
 import { isTable, placeOf } from '../tables/table-stage.ts'
 import { messageOf } from '../validation.ts'
+import { EdgeBase } from './edge-base.ts'
 import { ImportWriter, edgeName } from './import-writer.ts'
 import { isLogseqFolder, listFiles } from './listing.ts'
 import { readMarkdown } from './markdown.ts'
@@ -17,7 +18,7 @@ import { operationsOf } from './record.ts'
 import { Reimport } from './reimport.ts'
 import { idOf, isMarkdown, markdownSource, storableBytes, suffixedId } from './source-file.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
-import type { PutOperation } from '../model.ts'
+import type { EdgeOperation, PutOperation } from '../model.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Graph } from '../store/graph.ts'
 import type { Stage } from '../tables/open-stage.ts'
@@ -51,7 +52,7 @@ export async function importPath(
     })
   })
   const [folder, only] = info.isDirectory() ? [path] : [dirname(path), basename(path)]
-  return new Importer(graph, log, await realpath(folder), author, options).run(only)
+  return new Importer(graph, log, { root: await realpath(folder), only }, author, options).run(only)
 }
 
 class Importer {
@@ -73,13 +74,25 @@ class Importer {
   /** Beside notes, a table is kept as a file, and also gives its rows if it is a table of nodes or edges. */
   #noteIds = new Set<string>()
 
-  constructor(graph: Graph, log: FeedLog, root: string, author: string | undefined, options: ImportOptions) {
+  constructor(
+    graph: Graph,
+    log: FeedLog,
+    { root, only = '' }: { root: string; only: string | undefined },
+    author: string | undefined,
+    options: ImportOptions,
+  ) {
     this.#graph = graph
     this.#reimport = new Reimport(graph, log, root)
     this.#root = root
     this.#author = author
     this.#options = options
-    this.#writer = new ImportWriter(graph, this.#reimport, root, author)
+    this.#writer = new ImportWriter(
+      graph,
+      this.#reimport,
+      new EdgeBase(graph.index, log, join(root, only)),
+      root,
+      author,
+    )
     this.#report = this.#writer.report
     this.#isLogseq = isLogseqFolder(root)
   }
@@ -142,9 +155,9 @@ class Importer {
     this.#mayHaveNodes ||= this.#report.problems.length > problems
     let rows = await stage.call('rows', [file, 0])
     while (rows.length > 0) {
-      for (const { record, content } of rows) {
+      for (const { record, content, edge } of rows) {
         if (typeof content === 'string') this.#writer.reportProblem(placeOf(file, record), content)
-        else await this.#addNode(placeOf(file, record), content)
+        else await this.#addNode(placeOf(file, record), content, {}, edge)
       }
       this.#advance(rows.length)
       await stage.call('addEdges', [this.#edges.splice(0)])
@@ -161,7 +174,7 @@ class Importer {
         note: `rows that repeat an earlier edge replace its values (${repeats} in all, such as ${edgeName(example.operation)}); to keep them all, import with --edges-as-nodes`,
       })
     this.#progress.all = this.#progress.done + edges
-    if (!this.#mayHaveNodes && this.#noteIds.size === 0) await this.#addVertices(stage)
+    if (!this.#mayHaveNodes) await this.#addVertices(stage)
     for await (const batch of batchesOf((offset) => stage.call('edges', [offset]))) {
       for (const edge of batch) await this.#writer.add(edge)
       this.#advance(batch.length)
@@ -173,9 +186,10 @@ class Importer {
     const { index } = this.#graph
     const missing: string[] = []
     for await (const ends of batchesOf((offset) => stage.call('ends', [offset]))) {
+      if (ends.some((id) => this.#noteIds.has(id))) return
       const ids = ends.filter((id) => !this.#seen.has(id))
       if (ids.some((id) => (index.typeOf(id) ?? vertexType) !== vertexType)) return
-      missing.push(...ids.filter((id) => index.documents.named(id) === undefined))
+      missing.push(...ids.filter((id) => index.typeOf(id) === undefined))
     }
     const file = [...this.#tables].join(', ')
     if (missing.length > 0)
@@ -253,7 +267,12 @@ class Importer {
     return path
   }
 
-  async #addNode(file: string, operations: readonly Imported[], origin: Source = {}): Promise<void> {
+  async #addNode(
+    file: string,
+    operations: readonly Imported[],
+    origin: Source,
+    edge?: EdgeOperation,
+  ): Promise<void> {
     for (const operation of operations) {
       if (operation.op !== 'put') {
         this.#edges.push({ file, operation })
@@ -270,7 +289,7 @@ class Importer {
       this.#seen.add(operation.id)
       await this.#attempt(file, () => this.#readAttachments(operation))
       const source = origin.file === undefined ? { put: operation } : origin
-      await this.#writer.add({ file, operation, source })
+      await this.#writer.add({ file, operation, source, edge })
     }
   }
 

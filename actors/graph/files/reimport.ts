@@ -68,6 +68,7 @@ export class Reimport {
 
   /** A deleted node returns only if its source has changed. */
   merge(id: string, state: NodeState, source: Source): void {
+    this.#retype(state, source)
     const last = getField(state, this.#field) as ImportRecord | null
     if (last !== null && (last.digest ?? digestOf(last)) === digestOf(source)) return
     const imported = { ...stateOf(source), id: state.id }
@@ -119,6 +120,19 @@ export class Reimport {
       continued.find(({ field }) => field === getField(state, latestSourceField)) ??
       continued[0]
     return found?.base ?? (others.length === 0 ? this.#hashedImport(id, state) : undefined)
+  }
+
+  /** A cell that was read as text before, and is now read as a number, is no edit of its row. */
+  #retype(state: NodeState, { put }: Source): void {
+    const last = getField(state, this.#field) as ImportRecord | null
+    const properties: Record<string, unknown> = last?.put?.properties ?? {}
+    for (const [name, text] of Object.entries(properties)) {
+      const number = put?.properties?.[name]
+      if (typeof text !== 'string' || !/[.e]/i.test(text) || Number(text) !== number) continue
+      properties[name] = number
+      setField(state, this.#field, last)
+      if (getField(state, `property:${name}`) === text) setField(state, `property:${name}`, number)
+    }
   }
 
   get #files(): Map<string, ImportRow> {

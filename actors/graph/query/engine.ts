@@ -44,9 +44,11 @@ export class QueryEngine {
         this.#walkers[Number(link)]?.ends(isForward === 1, Number(origin), end as number | null),
       ),
     )
-    connection.function('numeric', (value, name) => {
-      if (typeof value !== 'string') return value
-      throw check.fault(`${String(name)} needs numbers, but one value is "${value.slice(0, 40)}"`)
+    connection.function('aggregated', (json, name) => {
+      const value: unknown = JSON.parse(String(json))
+      if (value === null || typeof value === 'number') return value
+      if (typeof value === 'string' && /^(min|max)/.test(String(name))) return this.#budget.measure(value)
+      throw check.fault(`${String(name)} cannot use the value ${String(json).slice(0, 40)}`)
     })
   }
 

@@ -177,6 +177,10 @@ export class Pattern {
   #field(name: string): Field {
     const dot = name.indexOf('.')
     const variable = this.#variables.get(dot < 0 ? name : name.slice(0, dot))
+    if (variable === undefined && /^\w+\(/.test(name))
+      throw check.fault(
+        `"${name}" is not a field; select and order also take count, sum, avg, min and max, in lower case`,
+      )
     if (variable === undefined) throw check.fault(`"${name}" does not begin with a variable of match`)
     const field = dot < 0 ? undefined : name.slice(dot + 1)
     if (variable.kind === 'path') {

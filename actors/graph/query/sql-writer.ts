@@ -62,9 +62,10 @@ export class SqlWriter {
     let value = this.#field(field, aggregate === undefined ? arrow : '->>')
     if (aggregate?.name === 'count' && variable.kind === 'edge' && !name.includes('.'))
       value = `json_array(${variable.table}.source, ${value}, ${variable.table}.target)`
-    if (aggregate?.name === 'sum' || aggregate?.name === 'avg')
-      value = `numeric(${value}, ${this.bind(name)})`
-    else if (column === 'text' || jsonColumns.has(column)) value = `measured(${value})`
+    if (aggregate !== undefined && aggregate.name !== 'count') {
+      const json = isJson({ name, field }) ? this.#field(field, '->') : `json_quote(${value})`
+      value = `aggregated(${json}, ${this.bind(name)})`
+    } else if (column === 'text' || jsonColumns.has(column)) value = `measured(${value})`
     return aggregate === undefined
       ? value
       : `${aggregate.name}(${aggregate.isDistinct ? 'DISTINCT ' : ''}${value})`

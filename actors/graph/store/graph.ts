@@ -34,8 +34,9 @@ const graphUpdateBytesMax = 16_777_216
 /** The largest table that a graph imports, and the largest attachment that it takes from memory. */
 export const graphFileBytesMax = 268_435_456
 const indexingSliceMs = 50
-/** Received entries are applied in slices of this size, about one batch of an import, so that the node stays responsive. */
-const receivedSliceBytes = 8_192
+const slicePauseMs = 5
+/** Received entries are applied in groups of this size, until the time of a slice is over. */
+const receivedGroupBytes = 4_096
 /** The author of the changes that are read from a linked folder. */
 export const folderAuthor = 'folder'
 
@@ -272,9 +273,13 @@ export class Graph extends EventEmitter<{ changed: [] }> {
   /** Like `applyReceived`, but an entry waits for the attachments that were stored before it. @internal */
   applyAfterAttachments(): void {
     if (this.#nextSlice !== undefined) return
-    const hasMore = this.#assignVersions(this.#gate.admit(this.#pendingPositions()), receivedSliceBytes)
-    if (hasMore) this.#nextSlice = setTimeout(() => this.#applyNextSlice(), 2)
-    this.#catchUp()
+    const deadlineMs = performance.now() + indexingSliceMs
+    for (let hasMore = true; hasMore;) {
+      if (performance.now() > deadlineMs)
+        return void (this.#nextSlice = setTimeout(() => this.#applyNextSlice(), slicePauseMs))
+      hasMore = this.#assignVersions(this.#gate.admit(this.#pendingPositions()), receivedGroupBytes)
+      this.#catchUp()
+    }
   }
 
   #applyNextSlice(): void {

@@ -30,6 +30,8 @@ const roles = new Map<string, Role>([
 const valueTypes =
   /^(byte|short|int|long|float|double|bool|boolean|char|string|date|(local)?(date)?time|duration|point)$/
 
+const isInteger = (type: string): boolean => /^(byte|short|int|long)$/.test(type)
+
 export const isDeclaredKey = (cell: string): boolean =>
   /:(ID|START_ID)($|[({])/.test(cell) || /^[~:](id|from|start_id)\b/i.test(cell)
 
@@ -37,6 +39,9 @@ export class DeclaredColumns implements Columns {
   readonly isExact: boolean = false
   readonly #columns: Column[]
   readonly #isEdges: boolean
+  /** From an option such as `:ID{label:Person}`. */
+  readonly #labels: string[]
+  readonly #withLongIntegers = new Set<string>()
 
   constructor(header: readonly string[]) {
     const columns = header.map((cell, index) => parseColumn(cell || `column ${index + 1}`))
@@ -47,16 +52,19 @@ export class DeclaredColumns implements Columns {
     const repeated = keys.find((key, index) => key !== '' && keys.indexOf(key) < index)
     if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
     this.#columns = columns
+    this.#labels = header.flatMap((cell) => /:ID\b.*[{, ]label: *['"]?([^,}'"]+)/i.exec(cell)?.[1] ?? [])
     this.#isEdges = columns.some(({ role }) => role === 'from')
   }
 
   read(cells: readonly string[]): Row {
     const keys: Partial<Record<Role, string>> = {}
-    const labels: string[] = []
+    const labels = [...this.#labels]
     const values: [string, unknown][] = []
     for (const [index, column] of this.#columns.entries()) {
       const [cell, { name, role, prefix, isList }] = [cells[index], column]
       if (!cell) continue
+      if (isInteger(column.type) && Math.abs(Number(cell)) > Number.MAX_SAFE_INTEGER)
+        this.#withLongIntegers.add(name)
       if (role === 'label') labels.push(...(this.#isEdges ? [cell] : itemsOf(cell)))
       else if (role !== undefined) keys[role] = prefix + cell
       if (name !== '')
@@ -65,7 +73,11 @@ export class DeclaredColumns implements Columns {
           isList ? itemsOf(cell).map((item) => valueOf(column, item)) : valueOf(column, cell),
         ])
     }
-    const [{ id, from, to }, [type, ...tags], properties] = [keys, labels, Object.fromEntries(values)]
+    const [{ id, from, to }, [type, ...tags], properties] = [
+      keys,
+      new Set(labels),
+      Object.fromEntries(values),
+    ]
     if (this.#isEdges)
       return { from, to, type, properties: id === undefined ? properties : { id, ...properties } }
     if (id === undefined) throw new Error('its ID is empty')
@@ -73,6 +85,13 @@ export class DeclaredColumns implements Columns {
       .map((wanted) => values.find(([name]) => wanted.test(name))?.[1])
       .find((value) => typeof value === 'string')
     return { id, type, title, tags, properties }
+  }
+
+  notes(): string[] {
+    return [...this.#withLongIntegers].map(
+      (name) =>
+        `some integers in the column "${name}" stay text, because they have more digits than a number can keep`,
+    )
   }
 }
 
@@ -103,7 +122,7 @@ function itemsOf(cell: string): string[] {
 }
 
 function valueOf({ name, type }: Column, cell: string): unknown {
-  if (/^(byte|short|int|long)$/.test(type)) {
+  if (isInteger(type)) {
     // As in JSON, an integer that a number cannot hold stays text.
     if (/^[+-]?\d+(\.00?)?$/.test(cell)) return Number.isSafeInteger(Number(cell)) ? Number(cell) : cell
   } else if (type === 'float' || type === 'double') {

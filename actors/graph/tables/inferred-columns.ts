@@ -45,7 +45,12 @@ export class InferredColumns implements Columns {
   }
 
   notes(): string[] {
-    return this.#columns.flatMap((column) => column.note() ?? [])
+    const has = (name: string): boolean => this.#columns.some((column) => column.name === name)
+    const naming = ['title', 'name', 'text'].find(has)
+    const notes = this.#columns.flatMap((column) => column.note() ?? [])
+    if (naming !== undefined && (['from', 'to'].every(has) || ['source', 'target'].every(has)))
+      notes.push(`rows with a "${naming}" are nodes; if they are edges, rename that column`)
+    return notes
   }
 }
 

@@ -2,7 +2,7 @@
 // sorted by their source, so that each node's document is written once, and memory does not grow with the table.
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { basename, extname } from 'node:path'
+import { extname } from 'node:path'
 import { readJson, readJsonLines } from '../files/json.ts'
 import { operationsOf, withoutFence } from '../files/record.ts'
 import { Database, connect, isStorageError } from '../store/database.ts'
@@ -34,6 +34,8 @@ export interface TableFile {
 export interface StagedRow {
   readonly record: number
   readonly content: Imported[] | string
+  /** The edge that the node stands for. */
+  readonly edge?: EdgeOperation
 }
 
 export interface StagedEdge {
@@ -77,10 +79,8 @@ export class TableStage {
 
   /** The next rows of a file that are not edges. */
   rows(file: string, afterRecord: number): StagedRow[] {
-    const sql = `SELECT record, json FROM rows WHERE file = ? AND record > ? ORDER BY record LIMIT ${batchRows}`
-    return this.#database
-      .all<{ record: number; json: string }>(sql, file, afterRecord)
-      .map(({ record, json }) => ({ record, content: JSON.parse(json) as StagedRow['content'] }))
+    const sql = `SELECT json FROM rows WHERE file = ? AND record > ? ORDER BY record LIMIT ${batchRows}`
+    return this.#database.column<string>(sql, file, afterRecord).map((json) => JSON.parse(json) as StagedRow)
   }
 
   addEdges(edges: readonly StagedEdge[]): void {
@@ -131,14 +131,19 @@ export class TableStage {
 
   /** Returns the kind of the row, unless it is invalid. */
   #add({ file, edgesAsNodes }: TableFile, row: unknown, record: number): Imported['op'] | undefined {
-    const store = (content: StagedRow['content']): void =>
-      this.#database.run('INSERT INTO rows VALUES (?, ?, ?)', file, record, JSON.stringify(content))
+    const store = (content: StagedRow['content'], edge?: EdgeOperation): void =>
+      this.#database.run(
+        'INSERT INTO rows VALUES (?, ?, ?)',
+        file,
+        record,
+        JSON.stringify({ record, content, edge }),
+      )
     try {
       if (row instanceof Error) throw row
       const operations = operationsOf(row)
       const [operation] = operations
       if (operation?.op !== 'link') store(operations)
-      else if (edgesAsNodes) store(this.#asNode(operation, file))
+      else if (edgesAsNodes) store(this.#asNode(operation, file), operation)
       else this.addEdges([{ file: placeOf(file, record), operation }])
       return operation?.op
     } catch (error) {
@@ -152,13 +157,22 @@ export class TableStage {
   #asNode({ from, type, to, properties = {} }: EdgeOperation, file: string): Imported[] {
     let name = properties['id']
     if (typeof name !== 'string' && typeof name !== 'number') {
-      const values = Object.entries(properties).toSorted(([a], [b]) => (a < b ? -1 : 1))
-      const digest = hash('sha256', JSON.stringify([basename(file), from, type, to, values])).slice(0, 20)
+      // Later rows may show that a text is a number, which must not change the ID.
+      const values = Object.entries(properties)
+        .map(
+          ([key, value]) =>
+            [
+              key,
+              typeof value === 'string' && Number.isFinite(Number(value)) ? Number(value) : value,
+            ] as const,
+        )
+        .toSorted(([a], [b]) => (a < b ? -1 : 1))
+      const digest = hash('sha256', JSON.stringify([from, type, to, values])).slice(0, 20)
       const sql =
         'INSERT INTO occurrences VALUES (?, 1) ON CONFLICT DO UPDATE SET count = count + 1 RETURNING count'
       name = `${digest}-${this.#database.value<number>(sql, digest)}`
     }
-    const id = `${type}/${String(name)}`
+    const id = `${file.slice(0, -extname(file).length)}/${String(name)}`
     return [
       ...operationsOf({ id, type, properties, edges: [{ type, to }] }),
       ...operationsOf({ from, type, to: id }),

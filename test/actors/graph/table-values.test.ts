@@ -1,4 +1,6 @@
 // An import keeps what a table says.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { folderWith, open } from './support.ts'
 
@@ -115,4 +117,44 @@ test('the headers of Neo4j and Gremlin declare IDs, labels and types', async () 
     { from: 'Firm/1', type: 'MADE', to: 'Film/1', properties: { roles: ['a', 'b'] } },
     { from: '7', type: 'route', to: '7', properties: { id: 'e1', name: 'loop' } },
   ])
+})
+
+test('edges as nodes equal their files after corrections, additions and a second file with the same IDs', async () => {
+  const [device, folder] = [await open(), folderWith()]
+  for (const [file, text] of [
+    ['jan.csv', 'id,from,to,amount\n1,a,b,1\n'],
+    ['feb.csv', 'id,from,to,amount\n1,c,d,2\n'],
+    ['jan.csv', 'id,from,to,amount\n1,b,c,1\n'],
+    ['mar.csv', 'from,to,amount\na,d,3.125\n'],
+    ['mar.csv', 'from,to,amount\na,d,3.125\na,d,4.5\n'],
+  ] as const) {
+    writeFileSync(join(folder, file), text)
+    await device.import(join(folder, file), undefined, { edgesAsNodes: true })
+  }
+  const match = [
+    { node: 'p', type: 'related' },
+    { from: 'a', to: 'p' },
+    { from: 'p', to: 'b' },
+  ]
+  const { rows } = device.graph.query({ match, select: ['a', 'b', 'p.amount'], order: ['p.amount'] })
+  expect(rows.map((row) => Object.values(row).join())).toEqual(['b,c,1', 'c,d,2', 'a,d,3.125', 'a,d,4.5'])
+})
+
+test('repeated imports keep edits until their rows change, also when a text becomes a number', async () => {
+  const [nodes, edges] = ['id,lat\na,1.125\nb,2.125\nc,3.125\n', 'from,to,km\na,b,1\nb,a,2\n']
+  const { graph, folder, ...device } = await imported({ 'nodes.csv': nodes, 'edges.csv': edges })
+  graph.update([
+    { op: 'unlink', from: 'a', type: 'related', to: 'b' },
+    { op: 'link', from: 'b', type: 'related', to: 'a', properties: { km: 9 } },
+    { op: 'put', id: 'b', properties: { lat: 7 } },
+    { op: 'delete', id: 'c' },
+  ])
+  writeFileSync(join(folder, 'nodes.csv'), `${nodes}d,4.5\n`)
+  const values = () =>
+    [...graph.index.nodes(), ...graph.edges()].flatMap(({ properties }) => Object.values(properties))
+  for (let round = 0; round < 2; round++) await device.import(folder)
+  expect([values(), graph.conflicts()]).toEqual([[1.125, 7, 4.5, 9], []])
+  writeFileSync(join(folder, 'edges.csv'), edges.replace('2', '3'))
+  await device.import(folder)
+  expect(values()).toEqual([1.125, 7, 4.5, 3])
 })

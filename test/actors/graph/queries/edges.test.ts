@@ -39,7 +39,10 @@ test('a received import is applied over several turns', async () => {
     folderWith({ 'a.csv': `id\n${Array.from({ length: 1_000 }, (_, n) => `n${n}\n`).join('')}` }),
   )
   for (let entry = 0; entry < sender.graph.version; entry++) receiver.log.receive(nextEntry(sender, receiver))
+  let nowMs = 0
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 20))
   receiver.graph.applyAfterAttachments()
+  clock.mockRestore()
   expect(receiver.graph.index.size).toBeLessThanOrEqual(500)
   await eventually(() => receiver.graph.index.size).toBe(1_000)
 })
