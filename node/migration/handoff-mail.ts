@@ -8,7 +8,6 @@ import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import { RemoteOrigin } from '../../transports/rpc/remote-origin.ts'
 import { SenderFence } from '../../transports/routing/sender-fence.ts'
 import { isCarriedAsk } from './validate-capture.ts'
-import { isNode } from '../../transports/link/id-translation.ts'
 import { isPath } from '../../runtime/path.ts'
 import { deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
@@ -82,7 +81,7 @@ export class HandoffMail {
     }
   }
 
-  /** Passes an entity's messages on to a thread or node. Those that fail become dead letters. */
+  /** Passes an entity's messages on to a thread or node. Those that certainly fail become dead letters. */
   async sendTo(target: number, entity: string): Promise<void> {
     await Promise.all(this.#take(entity).map((envelope) => this.#send(target, entity, envelope)))
   }
@@ -147,9 +146,13 @@ export class HandoffMail {
     try {
       await this.#endpoint.callInBulk(target, 'handoff-mail', message)
     } catch (error) {
-      const isLost = Fault.is(error) && error.outcome === 'unknown'
-      const reason = isLost ? (isNode(target) ? 'node-lost' : 'thread-lost') : 'payload-unencodable'
-      rejectUndeliverable(host, envelope, reason, Fault.is(error) ? error : undefined)
+      const fault = Fault.is(error) ? error : undefined
+      if (fault?.outcome !== 'unknown')
+        return rejectUndeliverable(host, envelope, 'payload-unencodable', fault)
+      // The target may have the message, so replaying a dead letter could handle it twice.
+      origin?.refuse(fault)
+      const warning = `The message "${name}" may have been lost in a handoff: ${fault.message}`
+      if (!isAsk) host.events.emit('log', { path: to.path }, { level: 'warn', message: warning })
     }
   }
 }
