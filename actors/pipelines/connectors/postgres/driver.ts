@@ -4,7 +4,7 @@ import { conflictClause, loadsTable, matchColumns, planLoad } from '../load-plan
 import { claimScope, hasStaleParent, inScope, isStale, reportStale } from '../load-rule.ts'
 import { project } from '../projection.ts'
 import { copyIn } from './copy-in.ts'
-import { claimLongNames } from './long-names.ts'
+import { adoptCutTable, claimLongNames } from './long-names.ts'
 import { connect, copyOut, tableName, withSchema } from './session.ts'
 import { checkNoCascade, columnTypes, prepareTarget, withEnums } from './target.ts'
 import { keepScales, planOf, plansOf, typeRows } from './values.ts'
@@ -72,7 +72,7 @@ export const postgres: Driver<
     const names = rows.columns.map(({ name }) => name)
     if ((await claimLongNames(client, { target, loads }, options.table, names)) && existing.length > 0)
       workspace.warn(
-        `PostgreSQL cuts the name ${target} at 63 bytes. The existing table with the cut name is used`,
+        await adoptCutTable(client, { target, loads }, loadId, plan.clears || plan.key.length > 0),
       )
     async function stage(name: string, staged: Table): Promise<void> {
       await client.query(
