@@ -5,7 +5,7 @@ import { formatIssue } from '../../pipelines/definition/pipeline.ts'
 import { reviewPipeline } from '../../pipelines/review/review.ts'
 import { adversarialCases } from './adversarial.ts'
 import { assemble, tablesOf } from './draft.ts'
-import { maskedSample } from './profile.ts'
+import { maskOutcome } from './masking.ts'
 import { quoteName } from './schema.ts'
 import { rankTables } from './table-search.ts'
 import type {
@@ -53,11 +53,13 @@ interface Sample {
   readonly sample: Row[]
 }
 
-function errorOf({ tasks }: DryRun): string | undefined {
+function errorOf({ tasks }: DryRun, message?: string): string | undefined {
   const failed = tasks.find(({ fault }) => fault)
   // No draft can repair a missing package.
   if (failed?.fault?.code === 'library-missing') throw Fault.from(failed.fault)
-  return failed && redactPii(`Task "${failed.name}" failed: ${failed.fault?.message}`.slice(0, 2_000))
+  return (
+    failed && redactPii(`Task "${failed.name}" failed: ${message ?? failed.fault?.message}`.slice(0, 2_000))
+  )
 }
 
 const failure = (error: string): CheckReport => ({ error, warnings: [], casesPassed: 0 })
@@ -78,15 +80,20 @@ async function runOnSources(
       timeoutMs: sourceRunMsMax,
       ...options,
       sourceRows: checkedRowsMax + 1,
-      mask: maskedSample,
+      mask: (workspace, evaluation) => maskOutcome(workspace, pipeline, evaluation, options),
     })
   } catch (error) {
     const effect = 'Unknown, because the checks timed out. A run may delete stored rows'
     return { report: reportTimeout(error, { warnings: [], casesPassed: 0, effect }) }
   }
-  const { tasks, doubts, maskedRows } = real
+  const { tasks, doubts, masked } = real
   const last = tasks.at(-1)
-  if (!real.isSuccess || last === undefined) return { report: failure(errorOf(real) ?? 'The dry run failed') }
+  if (!real.isSuccess || last === undefined)
+    return {
+      report: failure(
+        errorOf(real, masked?.error ?? 'its error could not be masked') ?? 'The dry run failed',
+      ),
+    }
   const large = tasks.find(({ name, rowCount }) => pipeline.tasks[name]?.read && rowCount > checkedRowsMax)
   if (large) return { report: failure(`The table ${large.name} has more than ${checkedRowsMax} rows`) }
   if (last.rowCount === 0) doubts.push('The pipeline returns no rows')
@@ -97,7 +104,7 @@ async function runOnSources(
   const report = {
     warnings: [...doubts, ...real.warnings],
     casesPassed: 0,
-    output: { columns: last.columns, rows, rowCount: last.rowCount, maskedRows },
+    output: { columns: last.columns, rows, rowCount: last.rowCount, maskedRows: masked?.rows ?? [] },
     ...(doubts.length > 0 && { doubts }),
     ...(Object.values(pipeline.tasks).some(({ write }) => write) && { effect: real.effect }),
   }

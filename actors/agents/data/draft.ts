@@ -5,6 +5,8 @@ import type { Pipeline, SourceTable, TaskSpec } from 'troupe/pipelines'
 
 export const namePattern = /^[A-Za-z][\w-]{0,47}$/
 const ownTasks = new Set(['query', 'transform', 'check_rows', 'redact', 'load'])
+const russianLetters = 'абвгдеёжзийклмнопрстуфхцчшщыэюя'
+const latinLetters = 'a b v g d e e zh z i y k l m n o p r s t u f kh ts ch sh shch y e yu ya'.split(' ')
 
 export interface Draft {
   readonly sql: string
@@ -19,12 +21,25 @@ export function tablesOf(sql: string, tables: readonly SourceTable[]): Map<strin
     const escaped = RegExp.escape(name.replaceAll('"', '""'))
     return new RegExp(`(?<![\\p{L}\\d_]|\\bAS "?)${escaped}(?![\\p{L}\\d_])`, 'iu').test(query)
   })
+  const taken = new Set([...ownTasks, ...used.map(({ name }) => name.toLowerCase())])
   return new Map(
     used.map((table, index) => {
-      const isUsable = namePattern.test(table.name) && !ownTasks.has(table.name.toLowerCase())
-      return [isUsable ? table.name : `source_table_${index + 1}`, table]
+      if (namePattern.test(table.name) && !ownTasks.has(table.name.toLowerCase())) return [table.name, table]
+      // The prefix keeps the name from being a keyword of SQL.
+      const latin = `read_${transliterate(table.name)}`
+      const isUsable = /[а-яё]/i.test(table.name) && /^\w{1,48}$/.test(latin) && !taken.has(latin)
+      taken.add(latin)
+      return [isUsable ? latin : `source_table_${index + 1}`, table]
     }),
   )
+}
+
+/** A task's name must be ASCII, and should still tell a Russian reader which table it reads. */
+function transliterate(name: string): string {
+  return name
+    .toLowerCase()
+    .replaceAll(/[ .-]/g, '_')
+    .replaceAll(/[а-яё]/g, (letter) => latinLetters[russianLetters.indexOf(letter)] ?? '')
 }
 
 export function lastTask({ tasks }: Pick<Pipeline, 'tasks'>): string {

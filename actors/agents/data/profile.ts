@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto'
 import { Fault } from 'troupe'
 import { detectPii, redactPii } from 'troupe/pipelines'
-import { quoteText, scan } from '../../pipelines/data/columns.ts'
+import { scan } from '../../pipelines/data/columns.ts'
 import { inWorkspace, sampleSource } from '../../pipelines/execution/inspect.ts'
 import { quoteName } from './schema.ts'
-import type { InspectOptions, Row, SourceTable, Table, Workspace } from 'troupe/pipelines'
+import type { InspectOptions, SourceTable, Table, Workspace } from 'troupe/pipelines'
 
 export const profiledTablesMax = 12
 const profiledRowsMax = 100_000
@@ -16,7 +16,6 @@ const profilesLengthMax = 24_000
 const listedValuesMax = 25
 const exampleCount = 3
 const valueLengthMax = 60
-const sampleRows = 5
 const detectionRows = 200
 /** Keeps a model from finding a value by hashing its guesses. */
 const salt = randomUUID()
@@ -25,17 +24,35 @@ const salt = randomUUID()
 const sensitiveHeader =
   /address|street|birth|(?<![a-z])dob(?![a-z])|passw|secret|token$|api_?key|адрес|улиц|рожден|парол/i
 
-/** The columns with a sensitive header, or in which at least half of the first values consist mostly of personal data. */
-async function personalColumns(workspace: Workspace, table: Table): Promise<string[]> {
+/** A surname with initials. In free text, one initial is too weak a sign for `detectPii`. */
+const nameWithInitials = /^(\p{Lu}\p{Ll}[\p{L}-]+( ?\p{Lu}\.){1,2}|(\p{Lu}\. ?){1,2}\p{Lu}\p{Ll}[\p{L}-]+)$/u
+
+/** The columns with a sensitive header, or in which at least half of the first non-empty values are mostly personal data. */
+export async function personalColumns(workspace: Workspace, table: Table): Promise<string[]> {
   const rows = (await Array.fromAsync(workspace.textRows(table, detectionRows))).flat()
-  return table.columns.flatMap(({ name }, index) => {
-    if (sensitiveHeader.test(name) && !/(id|city|country|state|region|type)$/i.test(name)) return name
-    const values = rows.map((row) => row[index] ?? '').filter(Boolean)
-    const personal = values.filter((value) =>
-      detectPii(value, { label: name }).some(({ text }) => text.length >= value.length / 2),
-    )
-    return personal.length > 0 && personal.length >= values.length / 2 ? name : []
-  })
+  const names: string[] = []
+  for (const [index, { name }] of table.columns.entries()) {
+    let values = rows.map((row) => row[index] ?? '').filter(Boolean)
+    if (values.length < rows.length / 2 && table.rows > rows.length) {
+      const text = `${quoteName(name)}::VARCHAR`
+      const filled = await workspace.query(
+        `SELECT ${text} FROM ${scan(table)} WHERE ${text} <> '' LIMIT ${detectionRows}`,
+      )
+      values = filled.map(([value]) => value ?? '')
+    }
+    if (isPersonal(name, values)) names.push(name)
+  }
+  return names
+}
+
+function isPersonal(label: string, values: readonly string[]): boolean {
+  if (sensitiveHeader.test(label) && !/(id|city|country|state|region|type)$/i.test(label)) return true
+  const personal = values.filter(
+    (value) =>
+      nameWithInitials.test(value) ||
+      detectPii(value, { label }).some(({ text }) => text.length >= value.length / 2),
+  )
+  return personal.length > 0 && personal.length >= values.length / 2
 }
 
 /**
@@ -52,32 +69,6 @@ export async function withPseudonyms(workspace: Workspace, table: Table): Promis
   return list.length === 0
     ? table
     : workspace.table(`SELECT * REPLACE (${list.join(', ')}) FROM ${scan(table)}`)
-}
-
-/** The first rows of a result. A text that contains a value of a personal column is masked, whatever its own column's name. */
-export async function maskedSample(
-  workspace: Workspace,
-  result: Table,
-  sources: readonly Table[],
-): Promise<Row[]> {
-  const sample = await workspace.rows(result, sampleRows)
-  const texts = sample.flatMap((row) => Object.values(row).map((value) => quoteText(JSON.stringify(value))))
-  const masked = new Set<string | null | undefined>()
-  for (const table of texts.length === 0 ? [] : sources)
-    for (const name of await personalColumns(workspace, table)) {
-      const found = await workspace.query(`SELECT cell FROM unnest([${texts.join(', ')}]) AS cells(cell)
-        SEMI JOIN (SELECT DISTINCT lower(${quoteName(name)}::VARCHAR) AS known FROM ${scan(table)})
-        ON length(known) > 2 AND contains(lower(cell), known)`)
-      for (const [cell] of found) masked.add(cell)
-    }
-  return sample.map((row) =>
-    Object.fromEntries(
-      Object.entries(row).map(([name, value]) => [
-        name,
-        masked.has(JSON.stringify(value)) ? '[REDACTED]' : value,
-      ]),
-    ),
-  )
 }
 
 export async function profileTables(

@@ -1,6 +1,6 @@
 // Writes or revises a whole definition: look at the data, propose, check, and correct.
 // An error always starts another round. Doubts about a draft that runs start one round, and then go to the user.
-import { redactPiiValue } from 'troupe/pipelines'
+import { sampleText } from '../data/masking.ts'
 import { checker, checkerPath } from '../data/checker.ts'
 import { profiledTablesMax } from '../data/profile.ts'
 import { schemaText } from '../data/schema.ts'
@@ -120,12 +120,7 @@ async function review(
   subject: string,
   { output, effect, doubts = [] }: CheckReport,
 ): Promise<string[]> {
-  const sample = JSON.stringify(redactPiiValue(output?.maskedRows ?? [])).slice(0, 4_000)
-  const outcome = [
-    `Effect: ${effect}`,
-    `It returns ${output?.rowCount} rows, starting with this data: ${sample}`,
-    ...doubts,
-  ]
+  const outcome = [`Effect: ${effect}`, `It returns ${sampleText(output)}`, ...doubts]
   const prompt = `${subject}\n${outcome.join('\n')}\n\n${reviewFormat.instruction}`
   return objectionsOf((await team.askAlone('qa-validator', { preamble, prompt })).text)
 }

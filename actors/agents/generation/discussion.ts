@@ -1,7 +1,7 @@
 // The mode `team`: all agents read each other's answers. They analyse, plan, then draft, check and vote in bounded rounds.
 import { Fault } from 'troupe'
 import { applyRule, countVotes } from 'troupe/governance'
-import { redactPiiValue } from '../../shared/pii/redact.ts'
+import { sampleText } from '../data/masking.ts'
 import { schemaText } from '../data/schema.ts'
 import { codeOf, hasCompleteCode, planFormat, planInstructions, voteFormat } from './answers.ts'
 import { checkAndReport, recallExamples, resultOf } from './drafts.ts'
@@ -78,8 +78,7 @@ export async function vote(
   request: string,
   { output }: CheckReport,
 ): Promise<string | undefined> {
-  const sample = JSON.stringify(redactPiiValue(output?.maskedRows ?? [])).slice(0, 4_000)
-  const prompt = `The latest draft returns ${output?.rowCount} rows, starting with ${sample}\nDoes it answer "${request}"? Begin with YES or NO, then give one reason.`
+  const prompt = `The latest draft returns ${sampleText(output)}\nDoes it answer "${request}"? Begin with YES or NO, then give one reason.`
   const ballots = []
   for (const voter of reviewers) {
     // An abstention does not count towards two thirds.

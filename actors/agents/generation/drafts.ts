@@ -2,6 +2,7 @@
 import { redactPii } from 'troupe/pipelines'
 import { checker, checkerPath } from '../data/checker.ts'
 import { assemble, lastTask, tablesOf } from '../data/draft.ts'
+import { maskQuoted } from '../data/masking.ts'
 import { suggestSettings } from '../data/schema.ts'
 import { history } from './history.ts'
 import type { CheckReport } from '../data/check.ts'
@@ -47,7 +48,9 @@ export async function checkAndReport(
     check.error ??
       [
         `The draft ran on the source and passed ${check.casesPassed} of ${caseCount} adversarial inputs.`,
-        ...check.warnings.map((warning) => redactPii(warning)),
+        ...check.warnings.map((warning) =>
+          maskQuoted(redactPii(warning), JSON.stringify([resultOf(input, plan, draft), input.tables])),
+        ),
       ].join('\n'),
   )
   return check

@@ -1,6 +1,6 @@
 // The way to a pipeline of one query, which suits a small model: select tables, write SQL, run it, and repair it from the real error.
 // A model is given only the user's input and checked facts, so that one agent cannot copy another's invention.
-import { redactPiiValue } from '../../shared/pii/redact.ts'
+import { sampleText } from '../data/masking.ts'
 import { isSchemaWhole, schemaText } from '../data/schema.ts'
 import {
   codeOf,
@@ -145,8 +145,7 @@ async function review(
   draft: WrittenDraft,
   { output }: CheckReport,
 ): Promise<string[]> {
-  const sample = JSON.stringify(redactPiiValue(output?.maskedRows ?? [])).slice(0, 4_000)
-  const prompt = `Request: ${request}\n\n${sourceOf(draft)}\nreturns ${output?.rowCount} rows, starting with ${sample}\n\n${reviewFormat.instruction}`
+  const prompt = `Request: ${request}\n\n${sourceOf(draft)}\nreturns ${sampleText(output)}\n\n${reviewFormat.instruction}`
   const { text } = await team.askAlone('qa-validator', { preamble, prompt, schema: reviewFormat.schema })
   return objectionsOf(text)
 }

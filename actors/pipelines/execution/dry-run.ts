@@ -62,11 +62,24 @@ interface TaskOutcome {
   readonly warnings: readonly string[]
 }
 
+export interface Evaluation {
+  readonly tasks: readonly DryRunTask[]
+  /** The results of the tasks that succeeded. */
+  readonly tables: ReadonlyMap<string, Table>
+}
+
+interface EvaluateOptions extends DryRunOptions {
+  /** The results of tasks that are skipped. */
+  readonly givenTables?: ReadonlyMap<string, Table>
+  /** Called after the last task, before the tables are deleted. */
+  readonly finish?: ((evaluation: Evaluation) => Promise<void>) | undefined
+}
+
 /** With `review`, a cursor reacts to an edit of later tasks as it would in a real run. */
 export function evaluate(
   pipeline: Pipeline,
   mode: 'dry-run' | 'validate',
-  options: DryRunOptions,
+  options: EvaluateOptions,
   review?: (task: string, outcome: TaskOutcome) => Promise<void>,
 ): Promise<DryRunTask[]> {
   const { environment = localEnvironment(), sourceRows = sampleRowsDefault } = options
@@ -79,7 +92,7 @@ export function evaluate(
     const store = await environment.store()
     const common = { environment, connections: pipeline.connections, mode, params, variables, store, limit }
     await using shared = new Workspace({ signal, parent: environment.temporaryFolder })
-    const tables = new Map<string, Table>()
+    const tables = new Map(options.givenTables)
     const results: DryRunTask[] = []
     for (const [name, task] of taskOrder(pipeline)) {
       const result: DryRunTask = {
@@ -92,6 +105,7 @@ export function evaluate(
         logs: [],
       }
       results.push(result)
+      if (tables.has(name)) continue
       const inputs = new Map([...tables].filter(([input]) => task.inputs?.includes(input) === true))
       if (task.inputs?.some((input) => !inputs.has(input)) === true) continue
       const log = (line: string): void => void (result.logs.length < 50 && result.logs.push(line))
@@ -123,6 +137,7 @@ export function evaluate(
         if (mode === 'validate') tables.set(name, await tableOf(shared, []))
       }
     }
+    await options.finish?.({ tasks: results, tables })
     return results
   })
 }

@@ -83,7 +83,12 @@ export function restartsForTargets(
         hint: 'Set "onEdit: continue" on the source to write only new rows, or "onEdit: restart" to read everything again.',
       },
     )
-  workspace.warn(`${what}, which applies only to new rows; "pipeline reset" reads the earlier ones again`)
+  const caution = allowsRepeats
+    ? ''
+    : '. Empty the target before a reset, or a sink that appends repeats its rows'
+  workspace.warn(
+    `${what}, which applies only to new rows; "pipeline reset" reads the earlier ones again${caution}`,
+  )
   return false
 }
 

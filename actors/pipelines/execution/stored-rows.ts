@@ -16,6 +16,7 @@ export async function readTarget(
   workspace: Workspace,
   write: Endpoint,
   environment: Environment,
+  limit: number = storedRowsMax + 1,
 ): Promise<Table | undefined> {
   const { connector, options } = await resolveEndpoint(write, 'write', { environment })
   const { path, table } = options
@@ -29,7 +30,7 @@ export async function readTarget(
   )
   let stored: Table
   try {
-    stored = await sampleSource(workspace, read, storedRowsMax + 1, environment)
+    stored = await sampleSource(workspace, read, limit, environment)
   } catch (error) {
     if (typeof table !== 'string') throw error
     // Each database reports a missing table in its own words, so its list of tables decides.

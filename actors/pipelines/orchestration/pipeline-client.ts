@@ -4,7 +4,7 @@ import { setTimeout } from 'node:timers/promises'
 import { Fault, formatLevels, requireFormatLevel, withRetry } from 'troupe'
 import { isBuiltIn } from '../connectors/catalog.ts'
 import { messageOf } from '../data/libraries.ts'
-import { criticalPath, dependenciesOf, taskOrder } from '../definition/graph.ts'
+import { criticalPath, dependenciesOf, sourcesOf, taskOrder } from '../definition/graph.ts'
 import { nextScheduled, parsePipeline, pipelineInvalid } from '../definition/parse.ts'
 import { kindOf } from '../definition/pipeline.ts'
 import { resolveParams, substitute, variablesOf } from '../definition/variables.ts'
@@ -333,7 +333,15 @@ export class PipelineClient {
 
   async reset(signal: AbortSignal): Promise<{ name: string; isReset: true; warnings: string[] }> {
     await this.ask((ref) => ref.ask('reset'))
-    return { name: this.name, isReset: true, warnings: await this.releaseSources(signal) }
+    const warnings = await this.releaseSources(signal)
+    const { pipeline, incremental } = await this.info()
+    for (const [name, { write }] of Object.entries(pipeline.tasks))
+      if (
+        write?.['mode'] === 'append' &&
+        [...sourcesOf(pipeline, name)].some(([source]) => incremental.includes(source))
+      )
+        warnings.push(`The task "${name}" appends, so the next run repeats rows unless you empty its target`)
+    return { name: this.name, isReset: true, warnings }
   }
 
   #tasks(number: number) {

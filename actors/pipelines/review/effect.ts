@@ -56,6 +56,26 @@ export async function rowChanges(
   return { added: distinct - updated, updated, deleted: 0 }
 }
 
+/** A sink that keeps rows adds a renamed column beside the old one, which splits the values between the two. */
+export async function warnOfNewColumns(
+  workspace: Workspace,
+  write: Endpoint,
+  rows: Table,
+  environment: Environment,
+): Promise<void> {
+  const stored = await readTarget(workspace, write, environment, 1)
+  if (stored === undefined || stored.rows === 0) return
+  const [added, omitted] = [columnsOnlyIn(rows, stored), columnsOnlyIn(stored, rows)]
+  if (added === '') return
+  const rest = omitted === '' ? '' : `, and the result has no column ${omitted}`
+  workspace.warn(`The stored rows have no values for ${added}${rest}`)
+}
+
+function columnsOnlyIn(table: Table, other: Table): string {
+  const known = new Set([changeColumn, ...other.columns.map(({ name }) => name.toLowerCase())])
+  return nameList(table.columns.filter(({ name }) => !known.has(name.toLowerCase())))
+}
+
 export function changesText({ added, updated, deleted }: RowChanges): string {
   return `adds ${added} ${added === 1 ? 'row' : 'rows'}, ${updated > 0 ? `updates ${updated}, ` : ''}deletes ${deleted}`
 }

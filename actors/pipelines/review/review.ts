@@ -1,29 +1,35 @@
 // A dry run for a person who must approve a pipeline: it also checks the queries, and computes the effect on the targets.
 import { Fault } from 'troupe'
-import { sourcesOf, taskOrder } from '../definition/graph.ts'
+import { sourcesOf } from '../definition/graph.ts'
 import { resolveParams, substitute, substituteSql, variablesOf } from '../definition/variables.ts'
 import { evaluate } from '../execution/dry-run.ts'
 import { isIncremental, resolveEndpoint } from '../execution/endpoint.ts'
 import { localEnvironment } from '../execution/environment.ts'
 import { inWorkspace } from '../execution/inspect.ts'
 import { exposeInputs } from '../transforms/sql.ts'
-import { changesText, rowChanges, scheduleText } from './effect.ts'
+import { changesText, rowChanges, scheduleText, warnOfNewColumns } from './effect.ts'
 import { queryWarnings } from './query-checks.ts'
 import type { Row, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
 import type { Endpoint, Pipeline } from '../definition/pipeline.ts'
-import type { DryRun, DryRunOptions } from '../execution/dry-run.ts'
+import type { DryRun, DryRunOptions, Evaluation } from '../execution/dry-run.ts'
+
+/** The first rows of the result, or the first error, for a reader who must not see all data of the sources. */
+export interface Masked {
+  readonly rows: Row[]
+  readonly error?: string
+}
 
 export interface ReviewOptions extends DryRunOptions {
-  /** Prepares the result's rows for a reader who must not see all data of the sources. */
-  mask(workspace: Workspace, result: Table, sources: readonly Table[]): Promise<Row[]>
+  mask(workspace: Workspace, evaluation: Evaluation): Promise<Masked>
 }
 
 export interface Review extends DryRun {
   /** Signs that a query answers another question than intended. They quote no data. */
   readonly doubts: string[]
   readonly warnings: string[]
-  readonly maskedRows: Row[]
+  /** Undefined if masking failed. */
+  readonly masked: Masked | undefined
   /** Such as `sales.db, table days (append): adds 6 rows, deletes 0, runs daily at 06:00 UTC`. */
   readonly effect: string
 }
@@ -34,9 +40,7 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
   const variables = variablesOf(pipeline, resolveParams(pipeline), 0, Date.now())
   const doubts = new Set<string>()
   const warnings: string[] = []
-  let maskedRows: Row[] = []
-  const sources: Table[] = []
-  const last = taskOrder(pipeline).at(-1)?.[0]
+  let masked: Masked | undefined
   const effects: string[] = []
 
   async function attempt<T>(
@@ -74,6 +78,10 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
     effects.push(
       `${target} (${mode}): ${changes ? changesText(changes) : `writes ${rows.rows} rows, may delete stored rows`}`,
     )
+    if (changes && mode !== 'replace')
+      await attempt(`compare the columns of ${target}`, (workspace) =>
+        warnOfNewColumns(workspace, write, rows, environment),
+      )
     if (changes?.deleted)
       warnings.push(`Each run replaces ${target}. The next run deletes its ${changes.deleted} stored rows`)
     if (mode === 'append' && (await readsSameRowsAgain(name)))
@@ -82,16 +90,16 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
       )
   }
 
+  async function finish(evaluation: Evaluation): Promise<void> {
+    masked = await attempt('mask the sample', (workspace) => options.mask(workspace, evaluation))
+  }
+
   const tasks = await evaluate(
     pipeline,
     'dry-run',
-    options,
+    { ...options, finish },
     async (name, { inputs, rows, warnings: taskWarnings }) => {
-      const { read, sql, write } = pipeline.tasks[name] ?? {}
-      if (read) sources.push(rows)
-      if (name === last)
-        maskedRows =
-          (await attempt('mask the sample', (workspace) => options.mask(workspace, rows, sources))) ?? []
+      const { sql, write } = pipeline.tasks[name] ?? {}
       warnings.push(...taskWarnings)
       if (write) await reviewSink(name, substitute(write, variables) as Endpoint, rows)
       if (sql === undefined) return
@@ -104,7 +112,7 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
   return {
     isSuccess: tasks.every(({ status }) => status === 'succeeded'),
     tasks,
-    maskedRows,
+    masked,
     doubts: [...doubts],
     warnings: [...new Set(warnings)],
     effect: `${effects.join('; ') || 'Writes nothing'}, ${scheduleText(pipeline.schedule)}`,

@@ -5,12 +5,11 @@ import { defineCommand, Fault, param } from 'troupe'
 import { vault } from 'troupe/identity'
 import { getConnector, listConnectors } from '../connectors/catalog.ts'
 import { isRecord } from '../data/json.ts'
-import { messageOf } from '../data/libraries.ts'
 import { checkOptions, hidePassword } from '../execution/endpoint.ts'
 import { checkName, connectionSecret } from '../execution/environment.ts'
 import { describeSource, inWorkspace, previewSource, querySource } from '../execution/inspect.ts'
 import { publishFile } from '../storage/files.ts'
-import { listFiles, requireFile } from '../storage/project-files.ts'
+import { listFiles, requireFile, uploadProblem } from '../storage/project-files.ts'
 import { limit } from './parameters.ts'
 import { projectCommand } from './project-command.ts'
 import { previewText } from './render.ts'
@@ -179,7 +178,7 @@ export const connectorCommands: readonly AppCommand[] = [
         const temporary = workspace.file('upload')
         await writeFile(temporary, file.bytes)
         await publishFile(temporary, environment.resolvePath(path), true).catch((error: unknown) => {
-          throw new Fault('upload-failed', `Cannot store "${path}": ${messageOf(error)}`, {
+          throw new Fault('upload-failed', `Cannot store "${path}": ${uploadProblem(error)}`, {
             hint: 'Use another path.',
           })
         })

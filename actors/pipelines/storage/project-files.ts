@@ -3,6 +3,7 @@ import { constants, existsSync } from 'node:fs'
 import { mkdir, open, readdir, rm, stat } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { getSystemErrorMap } from 'node:util'
 import { Fault } from 'troupe'
 import { messageOf } from '../data/libraries.ts'
 import { publishFile } from './files.ts'
@@ -34,14 +35,14 @@ export interface UploadPart {
   readonly size: number
 }
 
-/** The most recently changed files, without hidden ones. */
+/** The most recently changed files, without hidden files and locks. */
 export async function listFiles(environment: Environment): Promise<ProjectFile[]> {
   const root = dirname(environment.resolvePath(uploadsFolder))
   const files: ProjectFile[] = []
   for (const entry of existsSync(root) ? await readdir(root, { recursive: true, withFileTypes: true }) : []) {
     const file = join(entry.parentPath, entry.name)
     const names = relative(root, file).split(sep)
-    if (names.some((name) => name.startsWith('.'))) continue
+    if (names.some((name) => name.startsWith('.')) || entry.name.endsWith('.duckdb.lock')) continue
     const stats = await stat(file).catch(() => undefined)
     if (stats?.isFile())
       files.push({ path: names.join('/'), bytes: stats.size, modified: stats.mtime.toISOString() })
@@ -91,10 +92,18 @@ export async function receivePart(
     await publishFile(partial, target, true)
   } catch (error) {
     if (offset === 0) await rm(partial, { force: true })
-    throw failure(messageOf(error), 'Check the path and the free disk space, and upload the file again.')
+    throw failure(uploadProblem(error), 'Check the path and the free disk space, and upload the file again.')
   }
   await rm(partial, { force: true })
   return true
+}
+
+/** The cause of a failed upload, without the server's paths that the message of a system error has. */
+export function uploadProblem(error: unknown): string {
+  const { code, errno } = error as NodeJS.ErrnoException
+  if (code === 'EISDIR') return 'a folder has this name'
+  if (code === 'EEXIST' || code === 'ENOTDIR') return 'a file has the name of one of its folders'
+  return getSystemErrorMap().get(errno ?? 0)?.[1] ?? messageOf(error)
 }
 
 async function removeAbandoned(folder: string): Promise<void> {

@@ -45,7 +45,8 @@ export function RunDag({
       nodes={run.tasks.map(({ name, status, rows }) => ({
         id: name,
         label: name,
-        detail: rows === undefined ? status : `${status} · ${formatNumber(rows)} rows`,
+        detail:
+          rows === undefined ? status : `${status} · ${formatNumber(rows)} ${rows === 1 ? 'row' : 'rows'}`,
         tone: toneOf(status),
       }))}
       edges={run.tasks.flatMap(({ name: to, dependencies }) =>

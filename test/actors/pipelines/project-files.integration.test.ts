@@ -20,6 +20,9 @@ test('publishes only complete files, and only for editors', async () => {
   expect([await put('path=../x.csv', 'a'), await put('path=а', 'a'), await put('', 'a')]).toEqual([
     403, 400, 400,
   ])
+  expect([await put('path=a.duckdb.lock', 'a'), await paths()]).toEqual([201, ['а/б.csv']])
+  const refused = await service.fetch(`${url}?path=а`, { method: 'PUT', body: 'a' })
+  expect((await refused.json()).error.message).toBe('Cannot store "а": a folder has this name')
 
   const user = { name: 'ada', password: crypto.randomUUID() }
   await service.call('user create', { ...user, role: ['pipeline-viewer'] })

@@ -7,7 +7,7 @@ import { postgresBin, startPostgres } from '../../support/postgres.ts'
 import { project } from './fixtures.ts'
 
 const review = (tasks, environment?) =>
-  reviewPipeline({ name: 'p', tasks }, { environment, mask: async () => [] })
+  reviewPipeline({ name: 'p', tasks }, { environment, mask: async () => ({ rows: [] }) })
 const tables = {
   orders: {
     sql: `FROM (VALUES (1, 1, 'PAID', 10), (2, 1, 'VOID', 20), (3, 2, 'PAID', 5)) t(id, buyer, status, total)`,
@@ -97,5 +97,27 @@ test.skipIf(postgresBin() === undefined)(
     await client.query(`DROP TABLE "${january}"`)
     await load(february, { [january]: 1 })
     await expect(load(february, { [february]: 2 })).rejects.toThrow('column names')
+
+    const runAs = (name, table, n) =>
+      project().run({
+        name,
+        tasks: {
+          rows: { sql: `SELECT ${n} AS n` },
+          load: { inputs: ['rows'], write: { connection: 'db', table, mode: 'replace' } },
+        },
+        connections: { db: database },
+      })
+    await client.query(`DROP TABLE "${january}"`)
+    await runAs('first', january, 1)
+    // 0.4.0 recorded its loads, but no names.
+    await client.query(`DELETE FROM _troupe_loads WHERE id LIKE 'name:%'`)
+    expect((await runAs('second', february, 2)).fault.message).toContain(
+      'rows of the task default/first/load',
+    )
+    const { warnings } = await runAs('first', february, 3)
+    expect((await client.query(`TABLE ${/kept in (\S+);/.exec(warnings.join())[1]}`)).rows).toEqual([
+      { n: '1' },
+    ])
+    expect(await runAs('first', february, 4)).toMatchObject({ status: 'succeeded', warnings: [] })
   },
 )
