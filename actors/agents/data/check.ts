@@ -156,7 +156,7 @@ export async function checkDraft(
   options: InspectOptions,
   pipeline: Pipeline = assemble(draft, tables),
 ): Promise<CheckReport> {
-  const used = tablesOf(draft.sql, tables)
+  const used = tablesOf(draft.sql, tables, draft.transliterates)
   if (used.size === 0) {
     const names = rankTables(tables, draft.sql)
       .slice(0, 3)
@@ -194,7 +194,7 @@ async function runCases(
 ): Promise<Map<AdversarialCase, string | undefined>> {
   const errors = new Map<AdversarialCase, string | undefined>()
   const outputs: { test: AdversarialCase; rows: Row[]; columns: readonly Column[] }[] = []
-  const pipeline = assemble(draft.script ? { sql: draft.sql } : draft, tables)
+  const pipeline = assemble(draft.script ? { ...draft, script: undefined, redact: false } : draft, tables)
   for (const test of cases) {
     const given = Object.fromEntries(
       samples.map(({ name, columns, sample }, index) => [

@@ -12,10 +12,16 @@ export interface Draft {
   readonly sql: string
   readonly script?: { readonly language: 'javascript' | 'python'; readonly code: string } | undefined
   readonly redact?: boolean
+  /** Names tasks after Russian tables. A request without newer options keeps the released `source_table_N`. */
+  readonly transliterates?: boolean
 }
 
 /** The tables whose names occur in the SQL, by the name of the task that reads each. */
-export function tablesOf(sql: string, tables: readonly SourceTable[]): Map<string, SourceTable> {
+export function tablesOf(
+  sql: string,
+  tables: readonly SourceTable[],
+  transliterates = false,
+): Map<string, SourceTable> {
   const query = quoteQualified(sql, tables)
   const used = tables.filter(({ name }) => {
     const escaped = RegExp.escape(name.replaceAll('"', '""'))
@@ -27,7 +33,8 @@ export function tablesOf(sql: string, tables: readonly SourceTable[]): Map<strin
       if (namePattern.test(table.name) && !ownTasks.has(table.name.toLowerCase())) return [table.name, table]
       // The prefix keeps the name from being a keyword of SQL.
       const latin = `read_${transliterate(table.name)}`
-      const isUsable = /[а-яё]/i.test(table.name) && /^\w{1,48}$/.test(latin) && !taken.has(latin)
+      const isUsable =
+        transliterates && /[а-яё]/i.test(table.name) && /^\w{1,48}$/.test(latin) && !taken.has(latin)
       taken.add(latin)
       return [isUsable ? latin : `source_table_${index + 1}`, table]
     }),
@@ -47,10 +54,13 @@ export function lastTask({ tasks }: Pick<Pipeline, 'tasks'>): string {
 }
 
 /** The result has no write task. */
-export function assemble({ sql, script, redact }: Draft, tables: readonly SourceTable[]): Pipeline {
+export function assemble(
+  { sql, script, redact, transliterates }: Draft,
+  tables: readonly SourceTable[],
+): Pipeline {
   const tasks: Record<string, TaskSpec> = {}
   const aliases: string[] = []
-  for (const [task, { name, read }] of tablesOf(sql, tables)) {
+  for (const [task, { name, read }] of tablesOf(sql, tables, transliterates)) {
     tasks[task] = { read }
     if (task !== name) aliases.push(`${quoteName(name)} AS (FROM ${task})`)
   }

@@ -73,13 +73,14 @@ function create(answer: Fields, input: GenerationRequest): Proposal {
   const code = [python, javascript].find(Boolean)
   const draft: Draft = {
     sql: codeOf(sql),
+    transliterates: true,
     script: typeof code === 'string' ? { language: python ? 'python' : 'javascript', code } : undefined,
   }
   const tasks: Record<string, TaskSpec> = { ...assemble(draft, input.tables).tasks }
   if (cursor) {
     const { table, column, key: rowKey } = cursor as Fields
     const [task, source] =
-      tablesOf(draft.sql, input.tables)
+      tablesOf(draft.sql, input.tables, draft.transliterates)
         .entries()
         .find(([, each]) => each.name === table) ?? []
     if (task === undefined || typeof column !== 'string')
