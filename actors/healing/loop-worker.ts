@@ -117,13 +117,14 @@ export class WorkerControl {
 
   /**
    * Brings the store into the worker's thread. It starts on the main thread, and after a failover or a move in a
-   * shared thread, where a faulty actor could block it. Call it in each round.
+   * shared thread, where a faulty actor could block it. Call it in each round. It moves the store once for each
+   * worker, so an operator's move to another thread lasts.
    */
   async fetchStore(): Promise<void> {
     if (this.#storeThread === 0 || this.#rounds++ % roundsPerStoreCheck !== 0) return
     const { admin } = this.#node
     const thread = (this.thread = (await admin.actor(this.ref.path))?.thread)
-    if (thread === undefined) return
+    if (thread === undefined || thread === this.#storeThread) return
     const store = await admin.actor(storePath)
     if (store !== undefined && store.node !== this.#node.name) return
     if (store?.thread !== thread)

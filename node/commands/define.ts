@@ -20,6 +20,8 @@ export interface Command<I = unknown, D = unknown, X = never> extends AnySignatu
   readonly result?: StandardSchemaV1 | undefined
   readonly across?: FanOut<I, D> | StreamFanOut<I, D>
   readonly acceptsNames?: true
+  /** Refuses such a name with the path as a hint, because access is checked by path. @internal */
+  readonly explainsNames?: boolean
   where?(input: I): Routing<D> | StreamRouting<D>
   subject?(input: I): string | undefined
   /** The input must come from `inputOf`. */
@@ -66,6 +68,8 @@ export type Declaration<I, D> = Omit<CommandMetadata, 'risk' | 'examples'> &
     readonly parameters?: Parameters<I>
     /** Its parameter `actor` may also be a name that an app resolves. */
     readonly acceptsNames?: true
+    /** Refuses such a name with the path as a hint, because access is checked by path. @internal */
+    readonly explainsNames?: boolean
     /** When it runs in a main thread: the actor whose node should run it. */
     subject?(input: I): string | undefined
   }

@@ -75,7 +75,7 @@ function pinnedFault(root: Cell, cell: Cell): Fault {
     'move-refused',
     `Cannot move "${root.path}": ${who} is a "${cell.definition.name}", which does not move`,
     {
-      hint: 'Remove moves: false from the definition to allow moves.',
+      hint: 'If the definition is your own, remove moves: false from it to allow moves.',
       details: { path: cell.path, definition: cell.definition.name },
     },
   )

@@ -1,5 +1,6 @@
 // The loop stage that opens incidents, and carries out the worker's decisions about them.
 import { Fault } from 'troupe'
+import { errorText } from '../../shared/error-text.ts'
 import { traitsOf } from '../execute/action.ts'
 import { isUnder, keyOf } from '../finding.ts'
 import { endAttempt, newIncident, updateAttempt } from '../incident.ts'
@@ -19,6 +20,8 @@ import type { Step } from './next-step.ts'
 
 class Planner implements Stage {
   readonly #service: Service
+  /** The incidents whose step waits for the governance app. */
+  readonly #consulting = new Set<number>()
   #analysis: Analysis | undefined
 
   constructor(service: Service) {
@@ -30,6 +33,8 @@ class Planner implements Stage {
     if (!isLeader || latest === undefined || latest === this.#analysis) return
     this.#analysis = latest
     await this.#tolerate(() => worker.fetchStore())
+    // Copied first, because the view may lack what these steps are about to save.
+    const consulting = new Set(this.#consulting)
     const view = await store.view()
     if (view.mode === 'off') return
     const analysis = { ...latest, atMs: nowMs }
@@ -44,17 +49,35 @@ class Planner implements Stage {
     if (open.length === 0) return
     const steps = await worker.ref.ask('plan', { open, analysis, actions: traitsOf(actions) })
     for (const [index, incident] of open.entries()) {
-      await this.#tolerate(async () => {
-        const next = await this.#carryOut(incident, steps[index] as Step, analysis, view)
-        if (next === incident) return
-        const isClosed = next.closedMs !== undefined
-        await store.save(
-          isClosed
-            ? { ...next, evidence: await extendEvidence(this.#service, next.cause, next.evidence) }
-            : next,
-        )
-      })
+      if (consulting.has(incident.id)) continue
+      const step = steps[index] as Step
+      const advanced = this.#tolerate(() => this.#advance(incident, step, analysis, view))
+      if (step.kind === 'follow-vote' || (step.kind === 'save' && step.withdrawn !== undefined))
+        void this.#consult(incident.id, advanced)
+      else await advanced
     }
+  }
+
+  /** Governance runs in the apps' threads, which may be blocked. Only the incident that needs the vote waits for it. */
+  async #consult(id: number, advanced: Promise<void>): Promise<void> {
+    this.#consulting.add(id)
+    await advanced.catch((error: unknown) => this.#service.warn('Cannot follow a vote', errorText(error)))
+    this.#consulting.delete(id)
+  }
+
+  async #advance(
+    incident: Incident,
+    step: Step,
+    analysis: Analysis,
+    view: Required<StoreView>,
+  ): Promise<void> {
+    const service = this.#service
+    const next = await this.#carryOut(incident, step, analysis, view)
+    if (next === incident) return
+    const isClosed = next.closedMs !== undefined
+    await service.store.save(
+      isClosed ? { ...next, evidence: await extendEvidence(service, next.cause, next.evidence) } : next,
+    )
   }
 
   /** Adds a diagnosis to `open`, as an incident or as an effect of one. Returns false if the store is full. */

@@ -6,7 +6,7 @@ import { runRemote } from './command-client.ts'
 import { askThread, gather, queryOf, servingThreads } from './gather.ts'
 import { isNode } from '../../../transports/link/id-translation.ts'
 import { locatedAt } from './location.ts'
-import { byPathOrName } from './other-names.ts'
+import { byPathOrName, pathNeeded } from './other-names.ts'
 import { inMain } from './routing.ts'
 import { readStored } from './stored-entity.ts'
 import type { StoredEntity } from './stored-entity.ts'
@@ -45,11 +45,14 @@ export function executeOnNode<I, D>(
   input: I,
   context: CommandContext,
 ): D | Promise<D> {
-  if (command.acceptsNames !== true || context.isRemote === true || node.apps.nameResolvers.length === 0)
+  const { acceptsNames = false, explainsNames = false } = command
+  if (!(acceptsNames || explainsNames) || context.isRemote === true || node.apps.nameResolvers.length === 0)
     return route(node, command, input, context)
-  return byPathOrName(node, (input as { actor: string }).actor, (actor) =>
-    route(node, command, { ...input, actor }, context),
-  )
+  const name = (input as { actor: string }).actor
+  return byPathOrName(node, name, (actor) => {
+    if (!acceptsNames && actor !== name) throw pathNeeded(name, actor)
+    return route(node, command, { ...input, actor }, context)
+  })
 }
 
 function route<I, D>(

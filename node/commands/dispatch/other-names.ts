@@ -1,4 +1,5 @@
 // Lets a command take an app's own name for an actor, such as that of a node or an avatar.
+import { Fault } from '../../../runtime/fault.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { isUnknown } from './actor-home.ts'
 import type { CommandNode } from '../context.ts'
@@ -18,8 +19,18 @@ export async function byPathOrName<D>(
     for (const pathOf of node.apps.nameResolvers) {
       const asked = Promise.try(pathOf, name).catch(() => undefined)
       const path = await within(node.runtime.host.clock, { ms: lookupMs }, asked)
-      if (path !== expired && path !== undefined) return await run(path)
+      if (path !== expired && path !== undefined && path !== name) return await run(path)
     }
     throw error
   }
+}
+
+export function pathNeeded(name: string, path: string): Fault {
+  return new Fault(
+    'actor-unknown',
+    `Cannot use the name "${name}" here: this command takes an actor's path`,
+    {
+      hint: `Use "${path}".`,
+    },
+  )
 }

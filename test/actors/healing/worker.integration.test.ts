@@ -23,6 +23,12 @@ test('the worker and the store share a dedicated thread, and repair after a kill
   let repairs = 0
   healing(node).addAction({ name: 'oil', risk: 'low', run: () => repairs++ })
   await expect.poll(areDedicated).toBe(true)
+  await expect(call('kill', { actor: 'healing/loop' })).rejects.toMatchObject({
+    hint: 'Use "healing/store".',
+  })
+  await expect(call('ask', { actor: node.name, message: 'status' })).rejects.toMatchObject({
+    hint: `Use "healing/node/${node.name}".`,
+  })
   for (const actor of paths) {
     await call('kill', { actor })
     await expect.poll(areDedicated).toBe(true)
@@ -31,4 +37,15 @@ test('the worker and the store share a dedicated thread, and repair after a kill
   }
   expect(repairs).toBe(2)
   await expect.poll(async () => (await node.admin.statistics()).threads.length).toBe(3)
+
+  // A vote that does not answer holds up no other repair, and a move between threads lasts.
+  healing(node).addAction({ name: 'replace', risk: 'high', run() {} })
+  const voted = await call('healing run', { action: 'replace' })
+  await incidentWith(call, voted.incident, { waitingFor: expect.stringContaining('open') })
+  await node.admin.suspend(`governance-proposal/${voted.proposal}`)
+  await call('move', { actor: 'healing/loop', to: '0' })
+  for (let round = 0; round < 3; round++)
+    await incidentWith(call, (await call('healing run', { action: 'oil' })).incident, { status: 'resolved' })
+  expect((await node.admin.actor('healing/store')).thread).toBe(0)
+  await node.admin.resume(`governance-proposal/${voted.proposal}`)
 })
