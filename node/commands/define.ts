@@ -20,7 +20,7 @@ export interface Command<I = unknown, D = unknown, X = never> extends AnySignatu
   readonly result?: StandardSchemaV1 | undefined
   readonly across?: FanOut<I, D> | StreamFanOut<I, D>
   readonly acceptsNames?: true
-  /** Refuses such a name with the path as a hint, because access is checked by path. @internal */
+  /** Refuses such a name with the path as a hint, because a mistyped path must not reach another actor. @internal */
   readonly explainsNames?: boolean
   where?(input: I): Routing<D> | StreamRouting<D>
   subject?(input: I): string | undefined

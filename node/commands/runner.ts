@@ -60,7 +60,7 @@ export class CommandRunner {
 
   /** Built-in and app commands. An app's command hides a built-in one, so that a new built-in breaks no app. */
   async all(): Promise<BoundCommand[]> {
-    this.#builtIn ??= bindBuiltIns(this.#node)
+    this.#builtIn ??= bindBuiltIns(this.#node, this.#access)
     return [...(await this.#builtIn).filter(({ name }) => !this.#added.has(name)), ...this.added]
   }
 
@@ -150,19 +150,23 @@ export class CommandRunner {
   }
 }
 
-async function bindBuiltIns(node: CommandNode): Promise<BoundCommand[]> {
+async function bindBuiltIns(node: CommandNode, access: Access): Promise<BoundCommand[]> {
   const { builtInCommands } = await import('./registry.ts')
   const { runOnNode } = await import('./dispatch/execute.ts')
   const bind = (command: Command): BoundCommand => ({
     ...command,
     run: (input, context) =>
-      runOnNode(node, command, withSender(node.runtime.host, command.name, input, context.caller), context),
+      runOnNode(node, command, withSender(node.runtime.host, command.name, input, context.caller), {
+        ...context,
+        authorizePath: (actor) =>
+          access.authorize(context.caller, accessRequest(command, { ...(input as object), actor })),
+      }),
   })
   return builtInCommands.map(bind)
 }
 
 /** The resource is the first parameter that is an actor path. */
-function accessRequest({ name, role, parameters }: BoundCommand, given: object): AccessRequest {
+function accessRequest({ name, role, parameters }: Command | BoundCommand, given: object): AccessRequest {
   const input = given as Readonly<Record<string, unknown>>
   const path = input[Object.keys(parameters).find((key) => parameters[key]?.kind === 'path') ?? '']
   return { action: name, role, input, resource: typeof path === 'string' ? path : undefined }

@@ -49,7 +49,8 @@ export function executeOnNode<I, D>(
   if (!(acceptsNames || explainsNames) || context.isRemote === true || node.apps.nameResolvers.length === 0)
     return route(node, command, input, context)
   const name = (input as { actor: string }).actor
-  return byPathOrName(node, name, (actor) => {
+  return byPathOrName(node, name, async (actor) => {
+    if (actor !== name) await context.authorizePath?.(actor)
     if (!acceptsNames && actor !== name) throw pathNeeded(name, actor)
     return route(node, command, { ...input, actor }, context)
   })
