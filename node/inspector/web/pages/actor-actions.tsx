@@ -41,6 +41,14 @@ export function ActorActions({ info: { path: actor, status, journal, entity } }:
       >
         Restart
       </Button>
+      <Button
+        requires="operate"
+        success={`Killed ${actor}`}
+        onClick={() => call('kill', { actor })}
+        confirm={`${actor} fails at once, and its supervisor decides whether it restarts. The message in progress becomes a dead letter.`}
+      >
+        Kill
+      </Button>
       <Button primary requires="operate" onClick={() => setMoving(true)}>
         Move
       </Button>
