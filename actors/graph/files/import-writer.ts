@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { Fault } from 'troupe'
 import { conflictsOf } from '../store/conflicts.ts'
 import { isStorageError } from '../store/database.ts'
@@ -66,7 +67,8 @@ export class ImportWriter {
   readonly #reimport: Reimport
   readonly #root: string
   readonly #author: string | undefined
-  readonly #deleted = new Set<string>()
+  /** Nodes that stay deleted or were refused. Their edges are left out. */
+  readonly #leftOut = new Set<string>()
   readonly #movedRows = new Set<string>()
   #batch: Item[] = []
   #length = 0
@@ -140,6 +142,10 @@ export class ImportWriter {
     const id = this.#reimport.idOf(source) ?? operation.id
     const note = (text: string): void => void this.report.notes.push({ file, note: text })
     let state = transaction.state(id)
+    if (edge !== undefined && state.exists && !this.#reimport.isKnown(state) && !this.#isSameRow(id, edge)) {
+      this.#leftOut.add(id)
+      throw new Error(`the node "${id}" has another row, from another folder; rename this file to keep both`)
+    }
     const moved =
       state.exists || this.#reimport.isKnown(state) ? undefined : this.#reimport.moves.take(source)
     if (moved !== undefined) {
@@ -157,7 +163,7 @@ export class ImportWriter {
         modifiedField,
         statSync(join(this.#root, source.file), { throwIfNoEntry: false })?.mtime.getTime(),
       )
-    if (!state.exists) this.#deleted.add(id)
+    if (!state.exists) this.#leftOut.add(id)
     if (!state.exists) note(`the node "${id}" stays deleted, because its source has not changed`)
     else if (wasDeleted) note(`the deleted node "${id}" is restored, because its source has changed`)
     if (state.exists && conflictsOf(state).length > 0)
@@ -168,13 +174,19 @@ export class ImportWriter {
   }
 
   #link(transaction: Transaction, file: string, edge: EdgeOperation): void {
-    if (this.#deleted.has(edge.from) || this.#deleted.has(edge.to)) return
+    if (this.#leftOut.has(edge.from) || this.#leftOut.has(edge.to)) return
     const isOfRow = this.#movedRows.has(edge.from) || this.#movedRows.has(edge.to)
     if (!isOfRow && this.#edgeBase.keepEdit(edge)) return this.#summarize('kept', file, edgeName(edge))
     const before = transaction.changeEdge(edge)
     if (before === JSON.stringify(edge.properties)) return
     this.report.edges++
     if (before !== undefined && before !== '{}') this.#summarize('replaced', file, edgeName(edge))
+  }
+
+  #isSameRow(id: string, { from, type, to, properties }: EdgeOperation): boolean {
+    const { index } = this.#graph
+    const hasEnds = index.edgeJson(from, type, id) !== undefined && index.edgeJson(id, type, to) !== undefined
+    return hasEnds && isDeepStrictEqual(index.get(id)?.properties, properties)
   }
 
   /** Removes the edges to the earlier ends of a row that is a node. */

@@ -131,6 +131,8 @@ test('edges as nodes equal their files after corrections, additions and a second
     writeFileSync(join(folder, file), text)
     await device.import(join(folder, file), undefined, { edgesAsNodes: true })
   }
+  const otherYear = folderWith({ 'jan.csv': 'id,from,to,amount\n1,a,b,9\n' })
+  expect((await device.import(otherYear, undefined, { edgesAsNodes: true })).problems).toHaveLength(1)
   const match = [
     { node: 'p', type: 'related' },
     { from: 'a', to: 'p' },
