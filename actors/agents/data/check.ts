@@ -5,7 +5,7 @@ import { formatIssue } from '../../pipelines/definition/pipeline.ts'
 import { reviewPipeline } from '../../pipelines/review/review.ts'
 import { adversarialCases } from './adversarial.ts'
 import { assemble, tablesOf } from './draft.ts'
-import { maskOutcome } from './masking.ts'
+import { maskOutcome, warnOfUnredacted } from './masking.ts'
 import { quoteName } from './schema.ts'
 import { rankTables } from './table-search.ts'
 import type {
@@ -72,7 +72,7 @@ function reportTimeout(error: unknown, report: CheckReport): CheckReport {
 
 async function runOnSources(
   pipeline: Pipeline,
-  options: DryRunOptions,
+  options: DryRunOptions & { readonly ignoresCheckpoints?: boolean },
 ): Promise<{ report: CheckReport; tasks?: readonly DryRunTask[] }> {
   let real
   try {
@@ -80,7 +80,10 @@ async function runOnSources(
       timeoutMs: sourceRunMsMax,
       ...options,
       sourceRows: checkedRowsMax + 1,
-      mask: (workspace, evaluation) => maskOutcome(workspace, pipeline, evaluation, options),
+      mask: async (workspace, evaluation) => {
+        await warnOfUnredacted(workspace, pipeline, evaluation)
+        return maskOutcome(workspace, pipeline, evaluation, options)
+      },
     })
   } catch (error) {
     const effect = 'Unknown, because the checks timed out. A run may delete stored rows'
@@ -131,11 +134,12 @@ export async function checkDefinition(
   const errors = issues.filter(({ severity }) => severity === 'error').map(formatIssue)
   if (pipeline === undefined || errors.length > 0)
     return failure(redactPii(errors.join('\n')).slice(0, 2_000))
+  const ignoresCheckpoints = incremental.length > 0 && Object.keys(checkpoints).length > 0
+  const fromStart = { ...options, ignoresCheckpoints }
   const whole = draft
-    ? await checkDraft(draft, tables, caseCount, options, pipeline)
-    : (await runOnSources(pipeline, options)).report
-  if (whole.output === undefined || incremental.length === 0 || Object.keys(checkpoints).length === 0)
-    return whole
+    ? await checkDraft(draft, tables, caseCount, fromStart, pipeline)
+    : (await runOnSources(pipeline, fromStart)).report
+  if (whole.output === undefined || !ignoresCheckpoints) return whole
   const { report: next } = await runOnSources(pipeline, { ...options, checkpoints })
   // The cause may pass, as when a check needs rows and none are new yet.
   const failures = next.error === undefined ? [] : [`The next run would fail. ${next.error}`]

@@ -141,3 +141,29 @@ async function maskMentions(
     ),
   )
 }
+
+/** `redact` finds personal data by its patterns, so it leaves some columns that are hidden from the model, such as addresses. */
+export async function warnOfUnredacted(
+  workspace: Workspace,
+  pipeline: Pipeline,
+  { tables }: Evaluation,
+): Promise<void> {
+  for (const [task, { redact, inputs = [] }] of Object.entries(pipeline.tasks)) {
+    const [before, after] = [tables.get(inputs[0] ?? ''), tables.get(task)]
+    if (redact === undefined || before === undefined || after === undefined) continue
+    for (const name of await personalColumns(workspace, before)) {
+      if (!after.columns.some((column) => column.name === name)) continue
+      const values = [before, after].map(
+        (table) => `SELECT ${quoteName(name)}::VARCHAR AS cell FROM ${scan(table)}`,
+      )
+      if (
+        Number(
+          await workspace.value(`SELECT count(*) FROM (${values.join(' INTERSECT ')}) WHERE cell <> ''`),
+        ) > 0
+      )
+        workspace.warn(
+          `The column ${quoteName(name)} looks personal, but "${task}" leaves values of it unmasked. Ask to mask it by its name`,
+        )
+    }
+  }
+}

@@ -15,7 +15,7 @@ const scheduleShape = '{"cron": five fields}, with "timeZone" only if the reques
 const modes =
   '"replace" deletes all stored rows in each run, "append" keeps them and adds rows, "upsert" updates or adds rows by "key" (a list of output columns)'
 const repeats =
-  'Runs that append must not add the same rows again: use a cursor on the main table, or a filter or column with ${run.date}::DATE, the date of the run. A cursor reads each row once, so totals, and rows whose status can change later, need an upsert without a cursor.'
+  'Runs that append must not add the same rows again: use a cursor on the main table, or a filter or column with ${run.date}::DATE, the date of the run. SQL casts a time with a zone to its date in UTC. A cursor reads each row once, so totals, and rows whose status can change later, need an upsert without a cursor.'
 const ending = `"notes": a list of assumptions that could make the result wrong, in the language of the request; usually empty.
 If the sources cannot answer the request, reply {"impossible": the reason} instead of guessing.`
 

@@ -1,8 +1,9 @@
 // Turns a model's answer into a definition. The answer can never add a source or a target that the user has not chosen.
 import { isDeepStrictEqual } from 'node:util'
-import { isMap, parseDocument, stringify } from 'yaml'
+import { isMap, isSeq, stringify } from 'yaml'
 import { isRecord } from '../../pipelines/data/json.ts'
 import { assemble, lastTask, namePattern, tablesOf } from '../data/draft.ts'
+import { editableDocument } from '../data/yaml-document.ts'
 import { codeOf, hasCompleteCode, objectOf } from './answers.ts'
 import { truncatedError } from './drafts.ts'
 import type { Document } from 'yaml'
@@ -129,7 +130,7 @@ function defaultTarget(name: string, accumulates: boolean): Endpoint {
 /** The patch changes the YAML document in place, so everything that it does not name stays, including comments. */
 function revise(patch: unknown, text: string, input: GenerationRequest): Proposal {
   if (!isRecord(patch)) return invalid('The reply needs "patch", an object')
-  const document = parseDocument(text)
+  const document = editableDocument(text)
   const before = document.toJS() as Pipeline & Fields
   const fixed = Object.keys(patch).find(
     (field) => !revisableFields.has(field) && patch[field] !== before[field],
@@ -174,8 +175,23 @@ function mergePatch(document: Document, path: readonly string[], current: Fields
       const content = isRecord(old) ? old : {}
       if (!isMap(document.getIn(at))) document.setIn(at, document.createNode(content))
       mergePatch(document, at, content, value)
-    } else document.setIn(at, value)
+    } else if (Array.isArray(value) && Array.isArray(old)) replaceList(document, at, old, value)
+    else document.setIn(at, value)
   }
+}
+
+/** Unchanged items keep their comments. */
+function replaceList(
+  document: Document,
+  at: readonly string[],
+  old: readonly unknown[],
+  items: readonly unknown[],
+): void {
+  const list = document.getIn(at)
+  if (!isSeq(list)) return document.setIn(at, items)
+  list.items = items.map(
+    (item) => list.items[old.findIndex((each) => isDeepStrictEqual(each, item))] ?? document.createNode(item),
+  )
 }
 
 function placeOf(endpoint: Endpoint, { params = {} }: Pipeline): unknown {

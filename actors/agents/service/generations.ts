@@ -223,9 +223,16 @@ export class Generations {
     await this.#change(id, { from: ['ready'], set: { status: 'approving' } })
     // The draft has become ready since it was read above.
     if (status === 'running') return this.approve(id, name)
-    const { parseDocument } = await import('yaml')
-    const document = parseDocument(yaml)
+    const document = (await import('../data/yaml-document.ts')).editableDocument(yaml)
     if (isRenamed) document.set('name', name)
+    // The default target is named after the pipeline, and may by now belong to another pipeline with that name.
+    const target = ['tasks', 'load', 'write', 'path']
+    for (const extension of isRenamed && !isNamed ? ['csv', 'duckdb'] : [])
+      if (
+        document.getIn(target) === `output/${pipeline?.name}.${extension}` &&
+        (await this.#hasPipeline(pipeline?.name))
+      )
+        document.setIn(target, `output/${name}.${extension}`)
     const definition = isRenamed ? document.toString() : yaml
     // A revision must not undo an edit that was saved after it began.
     const baseVersion = base?.version
@@ -254,6 +261,10 @@ export class Generations {
         .ask('learn', { id, request, sql: pipeline?.tasks['query']?.sql ?? '' }, retried)
     await this.#change(id, { from: ['approving', 'ready'], set: { status: 'approved', saved } })
     return saved
+  }
+
+  async #hasPipeline(name: string = ''): Promise<boolean> {
+    return (await askCatalog(this.#context.node, (ref) => ref.ask('pipelines', this.#project))).includes(name)
   }
 
   async reject(id: string): Promise<void> {

@@ -149,5 +149,13 @@ function cellOf(text: string | null, type: string): Cell {
     const format = type === 'DATE' ? 'yyyy-mm-dd' : 'yyyy-mm-dd hh:mm:ss'
     return { type: Date, value: new Date(`${text}Z`), format }
   }
-  return { type: String, value: text, format: '@' }
+  return { type: String, value: escaped(text), format: '@' }
+}
+
+/** XML cannot hold control characters, so a workbook writes them as `_x001D_`, and escapes text of that form. */
+function escaped(text: string): string {
+  return text.replaceAll(
+    /[^\t\n -\uffff]|_(?=x[\da-fA-F]{4}_)/g,
+    (sign) => `_x${sign.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}_`,
+  )
 }

@@ -247,7 +247,7 @@ export class PipelineClient {
     })
   }
 
-  /** All rows that are now in the file or table to which a task of a run has written. */
+  /** All rows that are now in the table to which a task of a run has written, or that it has written to a file. */
   async targetTable(
     workspace: Workspace,
     task: string,
@@ -257,6 +257,12 @@ export class PipelineClient {
     const { pipeline } = await this.#tasks(run.number)
     const write = pipeline?.tasks[task]?.write
     if (pipeline === undefined || write === undefined) return undefined
+    // A run replaces a file as a whole, and reading the file back would guess its types again.
+    if (write['path'] !== undefined && write['table'] === undefined)
+      return this.taskTable(workspace, pipeline.tasks[task]?.inputs?.[0] ?? task, {
+        run: run.number,
+        rejected: false,
+      })
     const variables = variablesOf(pipeline, { ...pipeline.params, ...run.params }, run.number, run.logicalMs)
     return readTarget(
       workspace,

@@ -35,6 +35,10 @@ export async function rowChanges(
       hint: 'Use "pipeline verify" after the run.',
     })
   const stored = await readTarget(workspace, write, environment)
+  if (stored !== undefined && /\.xlsx$/i.test(String(write['path'])))
+    workspace.warn(
+      'A run replaces the whole workbook, and deletes its other sheets. Their rows are not counted',
+    )
   const inScope = Object.entries(scope).map(
     ([name, value]) => `${quoteName(name)} = ${quoteText(String(value))}`,
   )
@@ -53,7 +57,17 @@ export async function rowChanges(
   const distinct = await count(keys)
   if (distinct < rows.rows)
     workspace.warn(`The key ${nameList(columns)} is not unique: ${rows.rows} rows have ${distinct} keys`)
-  return { added: distinct - updated, updated, deleted: 0 }
+  const overwritten =
+    updated === 0 ? 0 : await count(`${owned} AS kept SEMI JOIN ${keys} ON ${isSame.join(' AND ')}`)
+  if (overwritten > updated)
+    workspace.warn(
+      `The key ${nameList(columns)} is not unique in the target: ${overwritten} stored rows would become copies of ${updated}`,
+    )
+  if (
+    (await count(`${keys} WHERE ${columns.map(({ name }) => `${quoteName(name)} IS NULL`).join(' OR ')}`)) > 0
+  )
+    workspace.warn(`The run will fail, because some rows have no value in the key ${nameList(columns)}`)
+  return { added: distinct - updated, updated: overwritten, deleted: 0 }
 }
 
 /** A sink that keeps rows adds a renamed column beside the old one, which splits the values between the two. */
@@ -66,9 +80,37 @@ export async function warnOfNewColumns(
   const stored = await readTarget(workspace, write, environment, 1)
   if (stored === undefined || stored.rows === 0) return
   const [added, omitted] = [columnsOnlyIn(rows, stored), columnsOnlyIn(stored, rows)]
+  if (added === '' && omitted !== '')
+    workspace.warn(`The result has no column ${omitted}, but the stored rows keep their values in it`)
   if (added === '') return
   const rest = omitted === '' ? '' : `, and the result has no column ${omitted}`
   workspace.warn(`The stored rows have no values for ${added}${rest}`)
+}
+
+/** Counts the stored rows that a write matches, by its key or else in all columns, and the others. */
+export async function storedMatches(
+  workspace: Workspace,
+  write: Endpoint,
+  rows: Table,
+  environment: Environment,
+): Promise<{ matched: number; unmatched: number }> {
+  const stored = await readTarget(workspace, write, environment)
+  const key = write['mode'] === 'upsert' ? (write['key'] as string[]) : undefined
+  const isSame = rows.columns
+    .filter(
+      ({ name }) => (key?.includes(name) ?? true) && stored?.columns.some((column) => column.name === name),
+    )
+    .map(
+      ({ name, type }) =>
+        `written.${quoteName(name)} IS NOT DISTINCT FROM TRY_CAST(kept.${quoteName(name)} AS ${type})`,
+    )
+  if (stored === undefined || isSame.length === 0) return { matched: 0, unmatched: stored?.rows ?? 0 }
+  const matched = Number(
+    await workspace.value(
+      `SELECT count(*) FROM ${scan(stored)} AS kept SEMI JOIN ${scan(rows)} AS written ON ${isSame.join(' AND ')}`,
+    ),
+  )
+  return { matched, unmatched: stored.rows - matched }
 }
 
 function columnsOnlyIn(table: Table, other: Table): string {

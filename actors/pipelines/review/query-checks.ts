@@ -12,12 +12,17 @@ const likeOperators: Readonly<Record<string, string>> = {
   '!~~*': 'ILIKE',
 }
 
-/** The query's inputs must be views of the workspace. */
-export async function* queryWarnings(workspace: Workspace, sql: string): AsyncGenerator<string> {
-  for (const select of selectsOf(await treeOf(workspace, sql)))
+/** The query's inputs must be views of the workspace. Those in `readOnce` deliver each row in one run only. */
+export async function* queryWarnings(
+  workspace: Workspace,
+  sql: string,
+  readOnce: ReadonlySet<string>,
+): AsyncGenerator<string> {
+  const selects = [...selectsOf(await treeOf(workspace, sql))]
+  for (const select of selects)
     for (const part of partsOf(select.node))
       yield* part.type === 'JOIN'
-        ? joinWarnings(workspace, select, part)
+        ? joinWarnings(workspace, select, part, selects, readOnce)
         : filterWarnings(workspace, select, part)
 }
 
@@ -72,7 +77,13 @@ const nameOf = (from: SqlNode): string =>
     .map(({ table_name: table, alias = '' }) => `"${table ?? (alias || 'subquery')}"`)
     .join(' + ')
 
-async function* joinWarnings(workspace: Workspace, select: Select, join: SqlNode): AsyncGenerator<string> {
+async function* joinWarnings(
+  workspace: Workspace,
+  select: Select,
+  join: SqlNode,
+  all: readonly Select[],
+  readOnce: ReadonlySet<string>,
+): AsyncGenerator<string> {
   const { left, right, join_type: kind = '', ref_type: form = '' } = join
   if (!left || !right || !['REGULAR', 'NATURAL'].includes(form) || ['SEMI', 'ANTI'].includes(kind)) return
   const pairs = await count(workspace, select, { ...join, join_type: 'INNER' })
@@ -88,21 +99,37 @@ async function* joinWarnings(workspace: Workspace, select: Select, join: SqlNode
   if (first.isRepeated && second.isRepeated)
     yield `${subject} multiplies rows: ${first.matched} become ${pairs}, because its key is unique on neither side`
   else if (repeated.isRepeated) {
-    const total = await totalOver(workspace, select, repeated.table)
+    const total = await totalOver(workspace, select, repeated.table, all)
     if (total !== undefined)
       yield `${subject} multiplies rows: ${repeated.matched} become ${pairs}, so ${total} counts some of them more than once`
   }
   if (kind !== 'INNER') return
   // A customer without orders is normal, but an order without a customer is a lost row.
-  const details = first.isRepeated && !second.isRepeated ? second : first
+  // A row behind a cursor is lost too, because it is not joined again when its match arrives.
+  const behindCursor = [first, second].find(({ table }) =>
+    leavesOf(table).some(({ table_name: name = '' }) => readOnce.has(name)),
+  )
+  const details = behindCursor ?? (first.isRepeated && !second.isRepeated ? second : first)
   const rows = (await count(workspace, select, details.table)) ?? 0
   if (rows > details.matched)
     yield `${subject} loses ${rows - details.matched} of the ${rows} rows of ${nameOf(details.table)}, which have no match`
 }
 
-/** A sum or average of the select that uses only columns of `table`. */
-async function totalOver(workspace: Workspace, select: Select, table: SqlNode): Promise<string | undefined> {
-  for (const { function_name: name = '', distinct, arguments: list = [] } of partsOf(select.node)) {
+/** A sum or average that uses only columns of `table`. If the select passes its rows on, it may be in another select. */
+async function totalOver(
+  workspace: Workspace,
+  select: Select,
+  table: SqlNode,
+  all: readonly Select[],
+): Promise<string | undefined> {
+  const passesRowsOn = !partsOf(select.node).some(
+    ({ type, function_name: name = '' }) =>
+      type === 'DISTINCT_MODIFIER' || /^(sum|avg|min|max|count.*)$/i.test(name),
+  )
+  const readers = passesRowsOn ? all.filter(({ ctes }) => ctes.length >= select.ctes.length) : [select]
+  for (const { function_name: name = '', distinct, arguments: list = [] } of readers.flatMap(({ node }) =>
+    partsOf(node).toArray(),
+  )) {
     const hasColumn = partsOf(list).some(({ type }) => type === 'COLUMN_REF')
     if (!/^(sum|avg|mean)$/i.test(name) || distinct === true || list[0] === undefined || !hasColumn) continue
     const argument = await printExpression(workspace, list[0].expression)

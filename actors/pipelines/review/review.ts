@@ -7,7 +7,7 @@ import { isIncremental, resolveEndpoint } from '../execution/endpoint.ts'
 import { localEnvironment } from '../execution/environment.ts'
 import { inWorkspace } from '../execution/inspect.ts'
 import { exposeInputs } from '../transforms/sql.ts'
-import { changesText, rowChanges, scheduleText, warnOfNewColumns } from './effect.ts'
+import { changesText, rowChanges, scheduleText, storedMatches, warnOfNewColumns } from './effect.ts'
 import { queryWarnings } from './query-checks.ts'
 import type { Row, Table } from '../data/columns.ts'
 import type { Workspace } from '../data/workspace.ts'
@@ -21,6 +21,8 @@ export interface Masked {
 }
 
 export interface ReviewOptions extends DryRunOptions {
+  /** The next run will start at checkpoints that this review ignores. */
+  readonly ignoresCheckpoints?: boolean
   mask(workspace: Workspace, evaluation: Evaluation): Promise<Masked>
 }
 
@@ -61,30 +63,63 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
     }
   }
 
-  async function readsSameRowsAgain(sink: string): Promise<boolean> {
-    for (const [source] of sourcesOf(pipeline, sink)) {
+  async function readsIncrements(task: string): Promise<boolean> {
+    for (const [source] of sourcesOf(pipeline, task)) {
       const read = pipeline.tasks[source]?.read
-      if (read && isIncremental(await resolveEndpoint(read, 'read', { environment, variables }))) return false
+      if (read && isIncremental(await resolveEndpoint(read, 'read', { environment, variables }))) return true
     }
-    return !/\$\{run\.|current_date|today\(|now\(/i.test(JSON.stringify(pipeline.tasks))
+    return false
+  }
+
+  async function warnOfKeptRows(target: string, write: Endpoint, rows: Table): Promise<void> {
+    const { matched = 0, unmatched = 0 } =
+      (await attempt(`compare the rows of ${target}`, async (workspace) => {
+        await warnOfNewColumns(workspace, write, rows, environment)
+        return storedMatches(workspace, write, rows, environment)
+      })) ?? {}
+    if (write['mode'] === 'append' && matched > 0 && options.ignoresCheckpoints !== true)
+      warnings.push(`The next run appends rows that ${target} already has (${matched})`)
+    if (write['mode'] === 'upsert' && unmatched > 0 && options.checkpoints === undefined)
+      warnings.push(`Stored rows that the result lacks stay in ${target} (${unmatched})`)
+  }
+
+  async function warnOfQuery(name: string, sql: string): Promise<void> {
+    const { timeZone = 'UTC' } = pipeline.schedule ?? {}
+    if (timeZone !== 'UTC' && /\b(current_date|today\(\))/i.test(sql))
+      doubts.add(`The query's current date is in UTC. Use \${run.date} for the date in ${timeZone}`)
+    if (!(await readsIncrements(name))) return
+    if (
+      /\b(SELECT\s+DISTINCT|LIMIT\s+\d|OVER\s*\(|GROUP\s+BY)|\(\s*SELECT\s+(sum|avg|min|max|count)\b/i.test(
+        sql,
+      )
+    )
+      warnings.push(
+        `With a cursor, the totals, windows, DISTINCT and LIMIT of "${name}" cover only the new rows of each run`,
+      )
   }
 
   async function reviewSink(name: string, write: Endpoint, rows: Table): Promise<void> {
     const { path, table, mode = 'replace' } = write as Record<string, string | undefined>
     const target = `${path ?? write.connection ?? name}${table === undefined ? '' : `, table ${table}`}`
+    if (mode === 'upsert' && mayHashKey(pipeline, write['key'] as string[])) {
+      // A dry run does not have the project's hash key.
+      effects.push(`${target} (upsert): adds or updates ${rows.rows} rows, deletes 0`)
+      warnings.push(
+        `A hashed key cannot be compared before a run. Rows that ${target} has under unhashed keys stay beside the new rows`,
+      )
+      return
+    }
     const changes = await attempt(`count the changes to ${target}`, (workspace) =>
       rowChanges(workspace, write, rows, environment),
     )
     effects.push(
       `${target} (${mode}): ${changes ? changesText(changes) : `writes ${rows.rows} rows, may delete stored rows`}`,
     )
-    if (changes && mode !== 'replace')
-      await attempt(`compare the columns of ${target}`, (workspace) =>
-        warnOfNewColumns(workspace, write, rows, environment),
-      )
+    if (changes && mode !== 'replace') await warnOfKeptRows(target, write, rows)
     if (changes?.deleted)
       warnings.push(`Each run replaces ${target}. The next run deletes its ${changes.deleted} stored rows`)
-    if (mode === 'append' && (await readsSameRowsAgain(name)))
+    const isDated = /\$\{run\.|current_date|today\(|now\(/i.test(JSON.stringify(pipeline.tasks))
+    if (mode === 'append' && !isDated && !(await readsIncrements(name)))
       warnings.push(
         `Each run reads its whole sources, so a row that stays in them is appended to ${target} again`,
       )
@@ -103,9 +138,13 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
       warnings.push(...taskWarnings)
       if (write) await reviewSink(name, substitute(write, variables) as Endpoint, rows)
       if (sql === undefined) return
+      await warnOfQuery(name, sql)
       await attempt(`check the filters and joins of "${name}"`, async (workspace) => {
         await exposeInputs(workspace, inputs)
-        for await (const doubt of queryWarnings(workspace, substituteSql(sql, variables))) doubts.add(doubt)
+        const readOnce = new Set<string>()
+        for (const input of inputs.keys()) if (await readsIncrements(input)) readOnce.add(input)
+        for await (const doubt of queryWarnings(workspace, substituteSql(sql, variables), readOnce))
+          doubts.add(doubt)
       })
     },
   )
@@ -117,4 +156,10 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
     warnings: [...new Set(warnings)],
     effect: `${effects.join('; ') || 'Writes nothing'}, ${scheduleText(pipeline.schedule)}`,
   }
+}
+
+function mayHashKey({ tasks }: Pipeline, key: readonly string[]): boolean {
+  return Object.values(tasks).some(({ redact }) =>
+    key.some((name) => (redact?.columns?.[name] ?? redact?.action) === 'hash'),
+  )
 }

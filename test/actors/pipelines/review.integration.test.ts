@@ -26,6 +26,7 @@ test.for([
   [`WITH a AS (FROM orders), b AS (FROM a WHERE status NOT LIKE 'c%') FROM b`, /LIKE 'c%'/],
   [`SELECT sum(CASE WHEN 'paid' = status THEN total END) FROM orders`, /'paid'/],
   [`SELECT sum(o.total) FROM orders o JOIN lines l ON l.id = o.id`, /2 become 3, so sum\(o.total\)/],
+  [`WITH j AS (FROM orders JOIN lines USING (id)) SELECT sum(total) FROM j`, /2 become 3, so sum/],
   [`FROM orders LEFT JOIN cards USING (buyer)`, /2 become 4/],
   [`FROM orders JOIN (SELECT 1 AS buyer) USING (buyer)`, /loses 1 of the 3 rows of "orders"/],
 ])('checks %s', async ([sql, ...expected]) => {
@@ -47,6 +48,9 @@ test.for([{ mode: 'replace' }, { mode: 'append' }, { mode: 'upsert', key: ['id']
     await run({ tasks: load('0, 5', 'old') })
     expect((await review(load('3', 'new', 'missing'), environment)).effect).toContain(
       'adds 3 rows, deletes 0',
+    )
+    expect((await review(load('3, 9', 'old'), environment)).warnings[0]).toMatch(
+      { replace: /deletes its 5/, append: /already has \(2\)/, upsert: /lacks stay .* \(3\)/ }[options.mode],
     )
     const { effect } = await review(load('3, 9', 'new'), environment)
     const [added, updated, deleted] = ['adds', 'updates', 'deletes'].map((verb) =>
