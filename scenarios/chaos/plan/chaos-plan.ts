@@ -131,7 +131,7 @@ export const builtInPlans: readonly ChaosPlan[] = [
     driveEveryMs: 150,
     lastsMs: 30 * 60_000,
     faults: [],
-    restMs: [500, 5_000],
+    restMs: [500, 4_000],
     overlap: 0.3,
     healMs: 30_000,
   },
