@@ -4,7 +4,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { handOf } from './rules.ts'
-import { host } from './system.ts'
+import { gameRooms, host } from './system.ts'
 import type { Player } from './rules.ts'
 import type { Counters } from './server-entry.ts'
 import type { Send, System } from './system.ts'
@@ -14,7 +14,7 @@ export type Figure = readonly [metric: string, value: number, unit: string]
 const seconds = Number(process.env['SECONDS'] ?? 10)
 /** `perSecond` is the updates that all clients together get at full pace. */
 const loads = {
-  game: { kind: 'game', rooms: 10, size: 8, everyMs: 50, value: { dx: 2, dy: 1 }, perSecond: 1_600 },
+  game: { kind: 'game', rooms: gameRooms, size: 8, everyMs: 50, value: { dx: 2, dy: 1 }, perSecond: 1_600 },
   editor: { kind: 'editor', rooms: 10, size: 4, everyMs: 200, value: 'k', perSecond: 600 },
   chat: { kind: 'chat', rooms: 1, size: 200, everyMs: 20_000, value: 'm'.repeat(60), perSecond: 2_000 },
   idle: {
@@ -63,9 +63,13 @@ async function measureUpdates(): Promise<Figure[]> {
   }
   await window()
   const grown = await growthDuring(window)
-  return [
+  const time: Figure[] = [
     ['pace', (1e5 * grown('delivered')) / grown('ms') / perSecond, '%'],
     ['CPU per update', grown('cpuUs') / grown('delivered'), 'µs'],
+  ]
+  if (system.processes !== undefined) return time
+  return [
+    ...time,
     ['sent per update', grown('downBytes') / grown('delivered'), 'B'],
     ['received per update', grown('upBytes') / grown('delivered'), 'B'],
   ]

@@ -9,15 +9,15 @@ import type { Workloads } from '../standalone.ts'
 import type { Figure } from './load-entry.ts'
 
 export const workloads: Workloads = {
-  game: beside('game', 'colyseus'),
+  game: beside('game', 'colyseus', 'troupe-remote'),
   chat: beside('chat', 'colyseus'),
   editor: beside('editor', 'hocuspocus'),
   idle: beside('idle', 'colyseus'),
 }
 
-function beside(workload: string, rival: string): Workloads[string] {
+function beside(workload: string, ...others: string[]): Workloads[string] {
   return async (report) => {
-    for (const peer of ['ws', rival, 'troupe'].filter((name) =>
+    for (const peer of ['ws', ...others, 'troupe'].filter((name) =>
       new RegExp(process.env['ONLY'] ?? '').test(name),
     )) {
       using data = mkdtempDisposableSync(join(tmpdir(), 'troupe-rooms-'))
