@@ -1,4 +1,5 @@
 // Pending request/response state and its timeout.
+import { askExtensionMsMax, extendCallers, extendsBelowMs } from './ask-extension.ts'
 import { unsentReply } from './late-fault.ts'
 import { Fault } from '../fault.ts'
 import type { Operation } from '../diagnostics/operations.ts'
@@ -49,6 +50,7 @@ export class Ask implements Origin, TimerEntry {
   convertReply: ((reply: unknown) => unknown) | undefined = undefined
   operation: Operation | undefined = undefined
   #timeoutMs = 0
+  #extendedMs = 0
   #isOpen = true
   #resolve: ((reply: unknown) => void) | undefined = undefined
   #reject: ((fault: Fault) => void) | undefined = undefined
@@ -75,6 +77,17 @@ export class Ask implements Origin, TimerEntry {
     this.#timeoutMs = timeoutMs
     if (timeoutMs === timeoutMsDefault) this.#timers.addInOrder(this, nowMs + timeoutMs)
     else this.#timers.add(this, nowMs + timeoutMs)
+  }
+
+  extend(): undefined {
+    const leftMs = this.dueMs - this.#timers.now()
+    if (!this.#isOpen || this.#timeoutMs !== timeoutMsDefault || leftMs >= extendsBelowMs) return
+    const addedMs = Math.min(Math.floor(timeoutMsDefault - leftMs), askExtensionMsMax - this.#extendedMs)
+    if (addedMs === 0) return
+    this.#extendedMs += addedMs
+    this.#timers.remove(this)
+    this.#timers.add(this, this.dueMs + addedMs)
+    if (this.cause !== undefined) extendCallers(this.cause)
   }
 
   get sinceMs(): number {
@@ -114,11 +127,12 @@ export class Ask implements Origin, TimerEntry {
     this.#counters.expired++
     const attempt = `Cannot ask "${this.#to.path}" for "${this.name}"`
     const cause = this.#counters.explainTimeout?.(this.#to.path)
+    const waitedMs = this.#timeoutMs + this.#extendedMs
     const why = cause === undefined ? '' : `. ${cause.message}`
     this.#fail(
       new Fault(
         'ask-expired',
-        `${attempt}: no reply within ${this.#timeoutMs} ms, the outcome is unknown${why}`,
+        `${attempt}: no reply within ${waitedMs} ms, the outcome is unknown${why}`,
         {
           hint: 'Inspect the actor with "why"; retry only if the message is idempotent.',
           outcome: 'unknown',

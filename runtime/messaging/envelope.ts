@@ -30,6 +30,8 @@ export interface Origin {
   readonly keepsKeys?: boolean
   /** Whether `settle` keeps no reference to the reply. */
   readonly serializesReply?: boolean
+  /** Asks the caller for more time; see `ask-extension.ts`. Resolves once `dueMs` shows its answer. */
+  extend?(): Promise<void> | undefined
   /** The handler has ended with this reply. */
   settle(reply: unknown): void
   /** The message was not handled, or its handler has failed. */

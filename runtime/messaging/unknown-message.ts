@@ -3,6 +3,7 @@
 import { detached, ended, heldForHandoff } from '../cell-flags.ts'
 import { roomName } from '../durable/room-context.ts'
 import { onceName, reliableName } from '../durable/system-messages.ts'
+import { extendQueuedAsks } from './ask-extension.ts'
 import { callName } from './call-message.ts'
 import type { Cell } from '../cell.ts'
 import type { Message } from './call-message.ts'
@@ -25,7 +26,8 @@ export function holdsForOtherCode(cell: Cell, envelope: Envelope): boolean {
   if (search === undefined) return false
   cell.mailbox.unshift(envelope)
   cell.flags |= heldForHandoff
-  void search.then(() => {
+  void search.then((isMoving) => {
+    if (isMoving) extendQueuedAsks(cell)
     cell.flags &= ~heldForHandoff
     if ((cell.flags & (ended | detached)) === 0) cell.wake()
   })

@@ -67,6 +67,10 @@ export class IncomingCall implements Origin, Activity {
     return this.#request?.cause
   }
 
+  extend(): Promise<void> | undefined {
+    return this.#request?.extend?.()
+  }
+
   settle(reply: unknown): void {
     this.release()?.settle(this.#items === undefined ? reply : ({ items: this.#items } satisfies StreamBatch))
   }
@@ -159,6 +163,8 @@ export class IncomingCall implements Origin, Activity {
   }
 
   #expire(): void {
+    const isExtended = (this.#request?.dueMs ?? 0) > (this.#deadline?.dueMs ?? 0)
+    if (isExtended) return this.#setRequest(this.#request)
     // The caller reports its own timeout.
     this.#request = undefined
     this.cancel()

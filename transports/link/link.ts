@@ -230,6 +230,10 @@ export class Link {
     this.#signal(record.refusal, { id }, fault)
   }
 
+  extend(id: number, askId: number): void {
+    this.#signal(record.extend, { id }, askId)
+  }
+
   call(id: number, method: string, input: unknown): void {
     this.#signal(record.call, { id }, [method, input])
   }

@@ -32,6 +32,8 @@ export const control = 15
 
 /** A placeholder for the large message `id` to `to`, which arrives on the bulk wire. */
 export const parcel = 17
+/** Requests more time for the ask whose id is the payload. The reply is the time that it has left. */
+export const extend = 18
 
 /** The message was not accepted and travels back towards its origin. */
 export const returnedFlag = 1

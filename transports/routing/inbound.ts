@@ -64,6 +64,8 @@ export class InboundHandler {
     if (kind === record.reply) this.#relay.settle(replyRouter.take(id, link.thread), payload)
     else if (kind === record.refusal) replyRouter.take(id, link.thread)?.refuse(faultOf(payload))
     else if (kind === record.call || kind === record.control) handleRpc(rpc, link, received)
+    else if (kind === record.extend && typeof payload === 'number')
+      void replyRouter.extendPending(payload, link.thread).then((leftMs) => link.reply(id, leftMs))
     else if (to === undefined) return
     else if (kind <= record.kill) {
       if (isMessage(kind)) link.messagesRead++

@@ -1,5 +1,6 @@
 // The reply target of an ask whose caller is in another runtime.
 import { Ask } from '../../runtime/messaging/ask.ts'
+import { extendsBelowMs } from '../../runtime/messaging/ask-extension.ts'
 import type { Operation } from '../../runtime/diagnostics/operations.ts'
 import type { Envelope, Origin } from '../../runtime/messaging/envelope.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -19,6 +20,8 @@ export interface ReplySender {
   nowMs(): number
   reply(ask: RemoteAsk, reply: unknown): void
   refuse(ask: RemoteAsk, fault: Fault): void
+  /** Resolves with the time that the caller will still wait. */
+  extend(ask: RemoteAsk): Promise<number>
   /** Whether the ask has come back to the runtime that sent it. */
   isOwn(ask: RemoteAsk): boolean
   /** If this runtime sent an ask in the chain, returns the message that was being handled at the time. */
@@ -27,10 +30,11 @@ export interface ReplySender {
 
 export class RemoteOrigin implements Origin {
   readonly isAsk = true
-  readonly ask: RemoteAsk
-  readonly sinceMs: number
+  ask: RemoteAsk
+  sinceMs: number
   readonly operation: Operation | undefined
   readonly #replies: ReplySender
+  #extension: Promise<void> | undefined = undefined
 
   constructor(ask: RemoteAsk, replies: ReplySender, operation?: Operation) {
     this.operation = operation
@@ -54,6 +58,18 @@ export class RemoteOrigin implements Origin {
 
   get serializesReply(): boolean {
     return !this.#replies.isOwn(this.ask)
+  }
+
+  extend(): Promise<void> | undefined {
+    const askedMs = this.#replies.nowMs()
+    if (!this.wanted || this.dueMs - askedMs >= extendsBelowMs) return undefined
+    return (this.#extension ??= this.#replies.extend(this.ask).then((leftMs) => {
+      const addedMs = Math.max(0, askedMs + leftMs - this.dueMs)
+      this.ask = { ...this.ask, dueMs: this.dueMs + addedMs }
+      // The wait must not look like overload.
+      this.sinceMs += addedMs
+      this.#extension = undefined
+    }))
   }
 
   settle(reply: unknown): void {

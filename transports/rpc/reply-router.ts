@@ -1,5 +1,6 @@
 // Routes replies to the local or remote caller that awaits them.
-import { Ask } from '../../runtime/messaging/ask.ts'
+import { Ask, timeoutMsDefault } from '../../runtime/messaging/ask.ts'
+import { ProxiedAsk } from './request-proxy.ts'
 import { RemoteOrigin } from './remote-origin.ts'
 import { unsentReply } from '../../runtime/messaging/late-fault.ts'
 import type { Fault } from '../../runtime/fault.ts'
@@ -83,6 +84,29 @@ export class ReplyRouter implements ReplySender {
 
   isOwn({ thread }: RemoteAsk): boolean {
     return thread === this.#thread
+  }
+
+  extend({ thread, id, dueMs }: RemoteAsk): Promise<number> {
+    if (thread === this.#thread) return this.extendPending(id, thread)
+    return new Promise((resolve) => {
+      const request: PendingRequest = {
+        settle: (leftMs) => resolve(typeof leftMs === 'number' ? Math.min(leftMs || 0, timeoutMsDefault) : 0),
+        refuse: () => resolve(0),
+        isOver: () => this.nowMs() >= dueMs,
+      }
+      this.#links.when(thread, (link) =>
+        link === undefined ? resolve(0) : link.extend(this.#replies.open(request, thread), id),
+      )
+    })
+  }
+
+  /** Extends an ask that this runtime has sent or passed on. @returns the time that it has left */
+  async extendPending(id: number, from: number): Promise<number> {
+    const pending = this.#replies.peek(id, from)
+    const origin = pending instanceof ProxiedAsk ? pending.origin : pending
+    if (!(origin instanceof Ask || origin instanceof RemoteOrigin)) return 0
+    await origin.extend()
+    return origin.dueMs - this.#host.clock.now()
   }
 
   reply({ thread, id }: RemoteAsk, reply: unknown): void {

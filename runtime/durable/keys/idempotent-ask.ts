@@ -164,6 +164,10 @@ class IdempotentAsk implements Origin, Receipt {
     return this.#request.origin.cause
   }
 
+  extend(): Promise<void> | undefined {
+    return this.#request.origin.extend?.()
+  }
+
   get receipt(): Receipt {
     return this
   }

@@ -14,7 +14,12 @@ function release(...names) {
   const on = Object.fromEntries(names.map((name) => [name, ({ state }) => (state.marks += name)]))
   const spec = {
     state: () => ({ marks: '' }),
-    on: { ...on, where: ({ node }) => node.name, work: () => slow.wait() },
+    on: {
+      ...on,
+      where: ({ node }) => node.name,
+      work: () => slow.wait(),
+      pass: (self, key) => self.entity(card, key).ask(names.at(-1)),
+    },
   }
   const [card, desk] = [defineEntity('card', spec), defineActor('desk', spec)]
   const errand = defineWorkflow('errand', (flow, key) => flow.ask(card, key, names.at(-1)))
@@ -121,21 +126,55 @@ test.each(stores)('%s: a release and its rollback fail no ask, and set no copy a
   expect([failures, warnings.filter((text) => text.includes('The local copy'))]).toEqual([[], []])
 })
 
-test('beside a long handler in its shard, a new message with `retry` takes effect once and in order', async () => {
-  await using cluster = new Bank()
+/** Starts work of this length on an old node, and returns another entity of the same shard. */
+async function besideLongWork(cluster, workMs) {
   const [old, , next] = await startMixed(cluster)
-  slow.wait = () => pause(cluster.clock, 15_000)
+  slow.wait = () => pause(cluster.clock, workMs)
   const shardOf = (key) => old.cluster.facts.shardOf(`card/${key}`)
-  const onOld = Array.from({ length: 200 }, (_, index) => `k${index}`).filter(
-    (key) => shardOf(key).owner === 1,
-  )
-  const [busy, idle] = Map.groupBy(onOld, shardOf)
+  const keysOn = (owner) =>
+    Array.from({ length: 200 }, (_, index) => `k${index}`).filter((key) => shardOf(key).owner === owner)
+  const [busy, idle] = Map.groupBy(keysOn(1), shardOf)
     .values()
     .find(({ length }) => length > 1)
-  const worked = old.entity(first.card, busy).ask('work', undefined, { timeoutMs: 20_000 })
+  const worked = old.entity(first.card, busy).ask('work', undefined, { timeoutMs: workMs + 5_000 })
   await cluster.advance(500)
-  const card = next.entity(second.card, idle)
-  for (const name of 'ba') card.tell(name)
-  const [marks] = await cluster.through(Promise.all([card.ask('b', undefined, { retry: true }), worked]))
-  expect(marks).toBe('bab')
+  return { idle, worked, card: next.entity(second.card, idle), onNew: old.entity(first.card, keysOn(3)[0]) }
+}
+
+test.each(
+  stores.flatMap((store) => [
+    [store, { retry: true }],
+    [store, undefined],
+  ]),
+)(
+  '%s: beside a long handler, a new message with the options %j takes effect once and in order',
+  async (store, options) => {
+    await using cluster = new Bank(store)
+    const { card, worked } = await besideLongWork(cluster, 15_000)
+    for (const name of 'ba') card.tell(name)
+    const [marks] = await cluster.through(Promise.all([card.ask('b', undefined, options), worked]))
+    expect(marks).toBe('bab')
+  },
+)
+
+test.each([undefined, { idempotencyKey: 'once' }, { signal: new AbortController().signal }])(
+  'asks that depend on a waiting message wait too, with the options %j',
+  async (options) => {
+    await using cluster = new Bank()
+    const { idle, onNew } = await besideLongWork(cluster, 15_000)
+    const replies = [onNew.ask('pass', idle, options), onNew.ask('a')]
+    expect(await cluster.through(Promise.all(replies))).toEqual(['b', 'a'])
+  },
+)
+
+test('a waiting ask expires after its own timeout or a further minute, and then has no effect', async () => {
+  await using cluster = new Bank()
+  const { card, worked } = await besideLongWork(cluster, 70_000)
+  const sinceMs = cluster.clock.now()
+  const ends = [{ timeoutMs: 3_000 }, { timeoutMs: 8_000 }, undefined].map((options) =>
+    card.ask('b', undefined, options).catch(() => Math.round((cluster.clock.now() - sinceMs) / 1_000)),
+  )
+  expect(await cluster.through(Promise.all(ends), 70_000)).toEqual([3, 8, 65])
+  await cluster.through(worked)
+  expect(await cluster.through(card.ask('a'))).toBe('a')
 })

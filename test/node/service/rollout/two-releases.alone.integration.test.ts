@@ -1,6 +1,7 @@
 // Two releases serve side by side, and the clients of a stopping node move without noticing.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { openFleet, request } from './fleet.ts'
 
 let fleet, old, next
@@ -29,6 +30,19 @@ test('the old node passes on what only the new one knows, which decides about ac
   await expect(visitor.call('audit cafe', { key: 'k' })).rejects.toMatchObject({ code: 'auth-required' })
   await expect(visitor.call('nonsense')).rejects.toMatchObject({ code: 'command-unknown' })
   visitor.close()
+})
+
+test('a new message outlasts its default timeout behind a long handler of its shard', async () => {
+  const [client, shard] = [fleet.client(old, { sendsToOwner: false }), shardOf('oven/slow')]
+  const [first, second] = upTo(9_999)
+    .map(String)
+    .filter((key) => shardOf(`card/${key}`) === shard)
+  await client.call('move', { actor: 'oven/slow', to: 'n0', yes: true })
+  const baked = client.entity('oven', 'slow').ask('bake', 8_000, { timeoutMs: 60_000 })
+  await sleep(500)
+  const overSocket = client.entity('card', first).ask('stampGold')
+  const overHttp = request(`${next}/api/v1/commands/visit`, { key: second })
+  expect(await Promise.all([baked, overSocket, overHttp])).toEqual(['baked', 1, '1'])
 })
 
 test('a watch of a new read moves its client to the new release', async () => {
