@@ -1,5 +1,6 @@
 // Computes what the next run would do to a target, by comparing the run's rows with the stored ones.
 import { Fault } from 'troupe'
+import { isStale } from '../connectors/load-rule.ts'
 import { changeColumn, nameList, quoteName, quoteText, scan } from '../data/columns.ts'
 import { readTarget } from '../execution/stored-rows.ts'
 import type { Table } from '../data/columns.ts'
@@ -9,7 +10,7 @@ import type { Environment } from '../execution/environment.ts'
 
 export interface RowChanges {
   readonly added: number
-  /** Stored rows that have the key of a written row. */
+  /** Stored rows that have the key of a written row, and no higher version. */
   readonly updated: number
   readonly deleted: number
 }
@@ -67,7 +68,21 @@ export async function rowChanges(
     (await count(`${keys} WHERE ${columns.map(({ name }) => `${quoteName(name)} IS NULL`).join(' OR ')}`)) > 0
   )
     workspace.warn(`The run will fail, because some rows have no value in the key ${nameList(columns)}`)
-  return { added: distinct - updated, updated: overwritten, deleted: 0 }
+  const changes = { added: distinct - updated, updated: overwritten, deleted: 0 }
+  const version = rows.columns.find(({ name }) => name === write['version'])
+  const hasVersions = stored?.columns.some(({ name }) => name.toLowerCase() === version?.name.toLowerCase())
+  if (overwritten === 0 || hasVersions !== true) return changes
+  const isOlder = isStale(
+    { version },
+    'upsert',
+    (row, { name, type }) =>
+      `TRY_CAST(${row === 'stored' ? 'kept' : 'written'}.${quoteName(name)} AS ${type})`,
+  )
+  const wins = [...isSame, `NOT ${isOlder}`].join(' AND ')
+  return {
+    ...changes,
+    updated: await count(`${owned} AS kept SEMI JOIN ${scan(rows)} AS written ON ${wins}`),
+  }
 }
 
 /** A sink that keeps rows adds a renamed column beside the old one, which splits the values between the two. */

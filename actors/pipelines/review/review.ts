@@ -1,6 +1,7 @@
 // A dry run for a person who must approve a pipeline: it also checks the queries, and computes the effect on the targets.
 import { Fault } from 'troupe'
-import { sourcesOf } from '../definition/graph.ts'
+import { ruleOf } from '../connectors/load-rule.ts'
+import { cursorOf, sourcesOf } from '../definition/graph.ts'
 import { resolveParams, substitute, substituteSql, variablesOf } from '../definition/variables.ts'
 import { evaluate } from '../execution/dry-run.ts'
 import { isIncremental, resolveEndpoint } from '../execution/endpoint.ts'
@@ -109,9 +110,16 @@ export async function reviewPipeline(pipeline: Pipeline, options: ReviewOptions)
       )
       return
     }
-    const changes = await attempt(`count the changes to ${target}`, (workspace) =>
-      rowChanges(workspace, write, rows, environment),
-    )
+    const changes = await attempt(`count the changes to ${target}`, async (workspace) => {
+      const sink = await resolveEndpoint(write, 'write', { environment, variables })
+      const [, { version }] = await ruleOf(workspace, rows, sink, cursorOf(pipeline, name))
+      return rowChanges(
+        workspace,
+        { ...write, ...(typeof version === 'string' && { version }) },
+        rows,
+        environment,
+      )
+    })
     effects.push(
       `${target} (${mode}): ${changes ? changesText(changes) : `writes ${rows.rows} rows, may delete stored rows`}`,
     )

@@ -63,6 +63,21 @@ test.for([{ mode: 'replace' }, { mode: 'append' }, { mode: 'upsert', key: ['id']
   },
 )
 
+test('does not count a stored row with a higher version as updated', async () => {
+  const { run, sql, environment } = project()
+  const load = (version, age) => ({
+    rows: { sql: `SELECT range AS id, ${version} AS v, '${age}' AS age FROM range(5)` },
+    load: {
+      inputs: ['rows'],
+      write: { path: 'w.db', table: 't', mode: 'upsert', key: ['id'], version: 'v' },
+    },
+  })
+  await run({ tasks: load('range', 'old') })
+  expect((await review(load(2, 'new'), environment)).effect).toContain('adds 0 rows, updates 3,')
+  await run({ tasks: load(2, 'new') })
+  expect(sql('w.db', `SELECT id FROM t WHERE age = 'new'`)).toHaveLength(3)
+})
+
 test('lists and queries all schemas of DuckDB', async () => {
   const { path } = project()
   const instance = await (await import('@duckdb/node-api')).DuckDBInstance.create(path('a.duckdb'))
