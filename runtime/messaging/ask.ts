@@ -130,16 +130,12 @@ export class Ask implements Origin, TimerEntry {
     const waitedMs = this.#timeoutMs + this.#extendedMs
     const why = cause === undefined ? '' : `. ${cause.message}`
     this.#fail(
-      new Fault(
-        'ask-expired',
-        `${attempt}: no reply within ${waitedMs} ms, the outcome is unknown${why}`,
-        {
-          hint: 'Inspect the actor with "why"; retry only if the message is idempotent.',
-          outcome: 'unknown',
-          details: { timeoutMs: this.#timeoutMs },
-          ...(cause === undefined ? {} : { cause, hint: cause.hint }),
-        },
-      ),
+      new Fault('ask-expired', `${attempt}: no reply within ${waitedMs} ms, the outcome is unknown${why}`, {
+        hint: 'Inspect the actor with "why"; retry only if the message is idempotent.',
+        outcome: 'unknown',
+        details: { timeoutMs: this.#timeoutMs },
+        ...(cause === undefined ? {} : { cause, hint: cause.hint }),
+      }),
     )
   }
 

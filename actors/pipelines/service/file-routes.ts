@@ -24,6 +24,8 @@ type ResultQuery = {
 }
 
 const url = '/files/pipelines/:project'
+/** A form, or the input of the command `pipeline upload`, would be stored together with its wrapping. */
+const wrappingTypes = /^(multipart\/|application\/(json|x-www-form-urlencoded)\b)/i
 const text = { type: 'string', minLength: 1, maxLength: 1_000 }
 const count = { type: 'integer', minimum: 0 }
 const choice = (...values: string[]): object => ({ type: 'string', enum: values, default: values[0] })
@@ -40,6 +42,15 @@ export function addFileRoutes(http: FastifyInstance, app: AppContext): void {
   // The handler reads the body itself, after it has checked the caller's role.
   http.removeAllContentTypeParsers()
   http.addContentTypeParser('*', (_request, _body, done) => done(null))
+
+  http.addHook('onRequest', async ({ method, headers }) => {
+    const type = headers['content-type'] ?? ''
+    if (method === 'PUT' && wrappingTypes.test(type))
+      throw new Fault('upload-failed', `Cannot store a body of the type ${type} as a file`, {
+        hint: 'Send only the bytes of the file, as application/octet-stream. With curl, use -T FILE.',
+        details: { status: 415 },
+      })
+  })
 
   http.put<Route<UploadQuery>>(
     url,

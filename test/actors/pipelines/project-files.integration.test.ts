@@ -11,7 +11,8 @@ const python = pythonBin('aiosmtpd')
 
 test('publishes only complete files, and only for editors', async () => {
   await using service = await serveInProcess({ apps: ['pipelines'] })
-  const put = async (query, body) => (await service.fetch(`${url}?${query}`, { method: 'PUT', body })).status
+  const put = async (query, body) =>
+    (await service.fetch(`${url}?${query}`, { method: 'PUT', body: Buffer.from(body) })).status
   const paths = async () => (await service.call('pipeline file list', {})).files.map(({ path }) => path)
   const parts = 'path=а/б.csv&upload=1&size=4'
   expect([await put(parts, 'ab'), await put(parts, 'ab'), await paths()]).toEqual([202, 202, []])
@@ -21,8 +22,11 @@ test('publishes only complete files, and only for editors', async () => {
     403, 400, 400,
   ])
   expect([await put('path=a.duckdb.lock', 'a'), await paths()]).toEqual([201, ['а/б.csv']])
-  const refused = await service.fetch(`${url}?path=а`, { method: 'PUT', body: 'a' })
+  const refused = await service.fetch(`${url}?path=а`, { method: 'PUT', body: Buffer.from('a') })
   expect((await refused.json()).error.message).toBe('Cannot store "а": a folder has this name')
+
+  for (const body of [new FormData(), new URLSearchParams('a=1'), '{"text":"a"}'])
+    expect((await service.fetch(`${url}?path=form.csv`, { method: 'PUT', body })).status).toBe(415)
 
   const user = { name: 'ada', password: crypto.randomUUID() }
   await service.call('user create', { ...user, role: ['pipeline-viewer'] })
