@@ -23,7 +23,7 @@ import type { AnonymousRoot } from '../../../runtime/cluster/placement/drain-pla
 /** Maximum anonymous roots in one response. */
 export const namelessMax = 10_000
 
-export interface MoveHandlerDeps extends Pick<ClusterDeps, 'coordinator' | 'definitions'> {
+export interface MoveHandlerDeps extends Pick<ClusterDeps, 'coordinator' | 'definitions' | 'runtime'> {
   readonly councilClient: CouncilClient
   readonly inbound: InboundMoves
   readonly requests: MoveRequests
@@ -82,11 +82,18 @@ export class MoveHandler {
 
   /** Lists the local anonymous roots that are not registered with the council. */
   nameless(): AnonymousRoot[] {
-    const { coordinator, councilClient } = this.#deps
+    const { coordinator, councilClient, runtime } = this.#deps
+    // Such an actor serves this node's own sockets, and ends with them.
+    const belongsToNode = (path: string): boolean => {
+      const spec = runtime.host.cellAt(path)?.definition.spec
+      return spec?.internal === true && spec.moves === false
+    }
     return [...coordinator.directory.homes.entries()]
       .filter(
         ({ top: rootPath, order }) =>
-          order.number !== undefined && councilClient.facts.home(rootPath) === undefined,
+          order.number !== undefined &&
+          councilClient.facts.home(rootPath) === undefined &&
+          !belongsToNode(rootPath),
       )
       .slice(0, namelessMax)
       .map(({ top: rootPath, order }) => ({

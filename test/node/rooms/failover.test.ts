@@ -4,6 +4,16 @@ import { Venue } from './venue.ts'
 const nodes = ['a', 'b', 'c']
 
 describe.each(['embedded', 'postgres'])('on the %s store', (store) => {
+  test('a node with seated clients drains completely', async () => {
+    await using venue = await Venue.open(nodes, { store })
+    const [, edge] = venue.around()
+    const ada = await venue.join('ada', [edge])
+    ada.entity.watch()
+    await venue.advance(500)
+    const { staying } = await venue.through(venue.node(edge).node.apps.call('drain', { node: edge }))
+    expect([staying, ada.seat.isConnected]).toEqual([[], true])
+  })
+
   test('sockets stay open and miss nothing while their room moves', async () => {
     await using venue = await Venue.open(nodes, { store, threads: 1 })
     const [owner, edge] = venue.around()
