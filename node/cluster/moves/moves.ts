@@ -29,7 +29,7 @@ export const movesAtOnceDefault = 16
 
 export interface NodeMovesDeps extends Pick<
   ClusterDeps,
-  'coordinator' | 'definitions' | 'clock' | 'usage' | 'failpoint'
+  'coordinator' | 'definitions' | 'clock' | 'usage' | 'failpoint' | 'runtime'
 > {
   readonly councilClient: CouncilClient
   member(): number
