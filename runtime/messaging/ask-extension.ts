@@ -1,15 +1,15 @@
 // Keeps asks from expiring while their actor waits to move to a newer release, which can take as long as the slowest
 // handler in its shard. The receiver asks for more time, and the caller decides: it restarts only the default timeout.
 // Each runtime on the way then adopts the caller's deadline, so an expired ask is still never handled.
-import type { Cell } from '../cell.ts'
-import type { Envelope } from './envelope.ts'
+import type { Addressable, Envelope } from './envelope.ts'
+import type { Mailbox } from './mailbox.ts'
 
 /** How much longer an ask with the default timeout waits for a handler that a rollout adds. */
 export const askExtensionMsMax = 60_000
 /** An ask with more time left is not extended. This also ends a cycle of actors that wait for each other. */
 export const extendsBelowMs = 4_000
 
-export function extendQueuedAsks({ mailbox }: Partial<Cell>): void {
+export function extendQueuedAsks({ mailbox }: Addressable & { readonly mailbox?: Mailbox }): void {
   for (const { origin } of mailbox?.peek(mailbox.count) ?? []) void origin?.extend?.()
 }
 
