@@ -127,7 +127,7 @@ export class Ask implements Origin, TimerEntry {
     this.#counters.expired++
     const attempt = `Cannot ask "${this.#to.path}" for "${this.name}"`
     const cause = this.#counters.explainTimeout?.(this.#to.path)
-    const waitedMs = String(this.#timeoutMs + this.#extendedMs)
+    const waitedMs = this.#timeoutMs + this.#extendedMs
     const why = cause === undefined ? '' : `. ${cause.message}`
     this.#fail(
       new Fault('ask-expired', `${attempt}: no reply within ${waitedMs} ms, the outcome is unknown${why}`, {
