@@ -43,6 +43,7 @@ export class TimedStop {
     this.#timeoutMs = timeoutMs
     this.#reserveMs = Math.min(reserve.longestMs, reserve.share * timeoutMs)
     this.#workUntilMs = node.runtime.host.clock.now() + timeoutMs - this.#reserveMs
+    node.cluster?.shardHandoff.finishWorkBy(this.#workUntilMs)
   }
 
   /** How long running work may still take. */
@@ -76,6 +77,8 @@ export class TimedStop {
       await pause(clock, pollMs)
       unfinished = await this.#unfinished(false)
     }
+    if (this.leftMs === 0 && owesReplies(this.#node.coordinator))
+      unfinished.push('replies that pass through this node')
     for (let at = 0; at < unfinished.length; at += namesPerLogLine) {
       const names = unfinished.slice(at, at + namesPerLogLine).join(', ')
       const message = `The stop timeout of ${this.#timeoutMs} ms interrupts ${names}`

@@ -33,8 +33,19 @@ export const quiescePending = 8192
 export const resourcesClosed = 65536
 /** Takes no further message until its node has decided whether it moves now. */
 export const heldForHandoff = 1048576
+/** Its next message is slow, and waits for the shard to move. */
+export const postponed = 2097152
 export const blocked: number =
-  resourcesClosed | heldForHandoff | busy | suspended | down | ended | killPending | paused | detached
+  resourcesClosed |
+  heldForHandoff |
+  postponed |
+  busy |
+  suspended |
+  down |
+  ended |
+  killPending |
+  paused |
+  detached
 /** Signals are processed only while none of these is set. */
 export const signalsBlocked: number = resourcesClosed | busy | ended | killPending | paused | detached
 /** Just moved here. Local sends queue behind earlier messages that its previous home may still return. */

@@ -239,6 +239,8 @@ export interface Host {
   deferred: number
   /** Undefined while no subtree is quiescing. */
   quiescence: QuiescenceListener | undefined
+  /** Set while shards wait to move. Returns true if it has blocked the cell instead of letting it take a message. */
+  postpones: ((cell: Cell) => boolean) | undefined
   /** Creates `self` for a new incarnation. */
   makeSelf(cell: Cell): Self
 }

@@ -127,6 +127,7 @@ export class Runtime {
       hasGates: false,
       deferred: 0,
       quiescence: undefined,
+      postpones: undefined,
       makeSelf: (cell) => new ActorSelf(cell),
     }
     this.guardian = guardianOf(this.host)

@@ -4,6 +4,7 @@ import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { subtree } from '../../runtime/migration/quiesce.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { backgroundWorkOf, handlerAgeMs, requestWindDown } from '../../runtime/work/running-work.ts'
+import { SlowMessageHold } from './slow-message-hold.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 import type { ShardGroups } from '../../runtime/cluster/placement/shard-of.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
@@ -19,17 +20,22 @@ export interface PauseRequest {
   readonly withinMs: number
   /** Whether tasks and streams must finish too. Otherwise the handoff interrupts them. */
   readonly awaitsTasks: boolean
+  /** Whether no workflow step may start, even while the shard waits for a long handler. */
+  readonly isUrgent?: boolean
 }
 
 export interface PauseRequests {
   readonly requests: readonly PauseRequest[]
   readonly groups: ShardGroups
+  /** On a stopping node: the time until its deadline. */
+  readonly stopLeftMs?: number | undefined
 }
 
 export class ShardPause {
   readonly #host: Host
   readonly #activations: ActivationTable
   readonly #handOff: (cell: Cell) => void
+  readonly #slowMessages: SlowMessageHold
   #held = new Map<number, Cell[]>()
   #expiry: Alarm | undefined
 
@@ -37,6 +43,7 @@ export class ShardPause {
     this.#host = host
     this.#activations = activations
     this.#handOff = handOff
+    this.#slowMessages = new SlowMessageHold(host)
   }
 
   /** @returns the shards that would not pause in time */
@@ -44,11 +51,15 @@ export class ShardPause {
     const nowMs = this.#host.clock.now()
     const entities = this.#entitiesOf(input)
     const busy: number[] = []
-    for (const { shard, withinMs, awaitsTasks } of input.requests) {
+    this.#slowMessages.sample({ ...input, entities })
+    for (const { shard, withinMs, awaitsTasks, isUrgent = false } of input.requests) {
       const roots = entities.get(shard) ?? []
       const cells = roots.flatMap(subtree)
       const hasLongHandler = cells.some((cell) => (handlerAgeMs(cell, nowMs) ?? 0) > withinMs)
-      if (awaitsTasks && !hasLongHandler) for (const root of roots) requestWindDown(root, nowMs)
+      // A long handler may await a run, so steps go on beside it unless somebody is waiting for the move.
+      const windsDown =
+        !hasLongHandler || isUrgent || roots.some((root) => this.#slowMessages.isHolding(root))
+      if (awaitsTasks && windsDown) for (const root of roots) requestWindDown(root, nowMs)
       if (hasLongHandler || (awaitsTasks && cells.some(hasBackgroundWork))) busy.push(shard)
     }
     return busy

@@ -7,6 +7,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import { RemoteOrigin } from '../../transports/rpc/remote-origin.ts'
 import { SenderFence } from '../../transports/routing/sender-fence.ts'
+import { introduceSuccessor } from './direct-replies.ts'
 import { isCarriedAsk } from './validate-capture.ts'
 import { isPath } from '../../runtime/path.ts'
 import { deliver, rejectUndeliverable } from '../../runtime/messaging/router.ts'
@@ -15,6 +16,7 @@ import type { ShardGroups } from '../../runtime/cluster/placement/shard-of.ts'
 import type { CarriedAsk } from './carried-asks.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { DeadReason } from '../../runtime/messaging/dead-letters.ts'
+import type { Origin } from '../../runtime/messaging/envelope.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
 
 /** The wire form. */
@@ -81,16 +83,25 @@ export class HandoffMail {
     }
   }
 
-  /** Passes an entity's messages on to a thread or node. Those that certainly fail become dead letters. */
-  async sendTo(target: number, entity: string): Promise<void> {
-    await Promise.all(this.#take(entity).map((envelope) => this.#send(target, entity, envelope)))
+  /**
+   * Passes an entity's messages on to a thread or node. Those that certainly fail become dead letters.
+   * @param isLeaving whether the replies should bypass this node
+   */
+  async sendTo(target: number, entity: string, isLeaving: boolean = false): Promise<void> {
+    const mail = this.#take(entity)
+    const origins = mail.map(({ origin }) => origin)
+    const direct = isLeaving ? await introduceSuccessor(this.#endpoint, target, origins) : undefined
+    await Promise.all(mail.map((envelope) => this.#send(target, entity, envelope, direct)))
   }
 
   /** @param source a node, or any thread of this one */
   receive(source: number, { entity, to, name, payload, from, isFromPeer, ask }: HandoffMessage): void {
     const origin = ask === undefined ? undefined : originOfCarried(this.#endpoint, source, ask)
-    // This node's own ask may have been waiting for a reply from the source.
-    if (origin instanceof Ask) this.#endpoint.replies.track(origin, this.#endpoint.thread)
+    const { replies, thread } = this.#endpoint
+    // An ask that this runtime sent or passed on must outlive the source, from which it expected the reply.
+    if (origin instanceof Ask) replies.track(origin, thread)
+    else if (origin instanceof RemoteOrigin && origin.ask.thread === thread)
+      replies.sentTo(origin.ask.id, thread)
     const sender = from === undefined ? undefined : new RemoteAddress(from)
     this.#store(entity, new Envelope(new RemoteAddress(to), name, payload, sender, origin, isFromPeer))
   }
@@ -136,12 +147,19 @@ export class HandoffMail {
   }
 
   /** One call per message, so that the mailbox has no size limit and a bad payload fails alone. */
-  async #send(target: number, entity: string, envelope: Envelope): Promise<void> {
+  async #send(
+    target: number,
+    entity: string,
+    envelope: Envelope,
+    direct?: ReadonlyMap<Origin, CarriedAsk>,
+  ): Promise<void> {
     const { to, name, payload, from, origin, isFromPeer } = envelope
     const { host } = this.#endpoint.runtime
     if (origin?.wanted === false) return rejectUndeliverable(host, envelope, 'message-unwanted')
     const isAsk = origin instanceof Ask || origin instanceof RemoteOrigin
-    const ask = isAsk ? new CarriedAsks(this.#endpoint, target).take(origin) : undefined
+    const ask = isAsk
+      ? (direct?.get(origin) ?? new CarriedAsks(this.#endpoint, target).take(origin))
+      : undefined
     const message: HandoffMessage = { entity, to: to.path, name, payload, from: from?.path, isFromPeer, ask }
     try {
       await this.#endpoint.callInBulk(target, 'handoff-mail', message)

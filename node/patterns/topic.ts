@@ -1,4 +1,5 @@
 // Publish and subscribe across threads and nodes, built on groups.
+import { topicListenerName } from '../cluster/moves/node-bound.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
 import { defineActor } from '../../runtime/definition.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -70,7 +71,7 @@ async function listen(
   listener: (message: never) => unknown,
 ): Promise<() => Promise<void>> {
   let isListening = true
-  const definition = defineActor('topic-listener', {
+  const definition = defineActor(topicListenerName, {
     moves: false,
     on: {
       async published(self, published: Published<never>) {

@@ -301,7 +301,11 @@ export class ThreadCoordinator {
    * Sends the mailboxes and undelivered messages of these shards' former entities to the new owners.
    * @throws {Fault} if a fence is not acknowledged in time
    */
-  async transferHandoffMail(released: readonly Shard[], groups: ShardGroups): Promise<void> {
+  async transferHandoffMail(
+    released: readonly Shard[],
+    groups: ShardGroups,
+    isLeaving: boolean,
+  ): Promise<void> {
     const { runtime, entities } = this.#deps
     const { handoffMail, endpoint } = this.rootHost
     const owners = new Map(released.map(({ shard, owner }) => [shard, owner]))
@@ -315,7 +319,7 @@ export class ThreadCoordinator {
     await Promise.all(
       handoffMail.entities.flatMap((entity) => {
         const owner = owners.get(shardOf(entity, groups))
-        return owner === undefined ? [] : [handoffMail.sendTo(-owner, entity)]
+        return owner === undefined ? [] : [handoffMail.sendTo(-owner, entity, isLeaving)]
       }),
     )
   }

@@ -19,10 +19,7 @@ export function holdsForOtherCode(cell: Cell, envelope: Envelope): boolean {
   // An unwrapped message was checked together with its wrapper.
   if (cell.host.remoting === undefined || (envelope.call ?? envelope.origin?.receipt) !== undefined)
     return false
-  const search = seekHandler(
-    cell,
-    envelope.name === roomName ? roomHandlerOf(envelope) : innerNameOf(envelope),
-  )
+  const search = seekHandler(cell, handlerNameOf(envelope))
   if (search === undefined) return false
   cell.mailbox.unshift(envelope)
   cell.flags |= heldForHandoff
@@ -51,6 +48,11 @@ export function seekHandler(cell: Cell, name: string): Promise<boolean> | undefi
         failedSearches.set(cell, { name, untilMs: host.clock.now() + failedSearchKeptMs })
       return isMoving === true
     })
+}
+
+/** The handler that a queued message will run, whatever wraps it. */
+export function handlerNameOf(envelope: Envelope): string {
+  return envelope.name === roomName ? roomHandlerOf(envelope) : innerNameOf(envelope)
 }
 
 function innerNameOf(outer: Message): string {

@@ -53,6 +53,7 @@ export function takeTurn(cell: Cell, budget: number): number {
       break
     }
     if ((cell.flags & enlisted) !== 0 && relocks(cell)) continue
+    if (cell.host.postpones?.(cell) === true) continue
     const envelope = count < budget ? cell.mailbox.shift() : undefined
     if (envelope === undefined) {
       // Stop even if the budget is spent, rather than queueing another turn just to terminate.

@@ -76,6 +76,7 @@ export function takeTaskResult(cell: Cell, key: unknown): Message | { readonly e
 
 class Task implements Activity {
   readonly key: string
+  readonly startedBy: string
   outcome: Outcome | undefined = undefined
   readonly #cell: Cell
   readonly #options: TaskOptions
@@ -86,7 +87,9 @@ class Task implements Activity {
     this.key = `task:${options.key}`
     this.#cell = cell
     this.#options = options
-    this.#metadata = currentMessage(cell)?.call?.metadata
+    const message = currentMessage(cell)
+    this.startedBy = message?.name ?? taskName
+    this.#metadata = message?.call?.metadata
   }
 
   get isUninterruptible(): boolean {

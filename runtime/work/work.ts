@@ -23,6 +23,8 @@ export interface Activity {
   readonly isUninterruptible?: boolean
   /** Its name in the log, if a shard handoff or a stop with a deadline waits for it. */
   readonly awaitedAs?: string | undefined
+  /** Of a task: the message whose handler started it. */
+  readonly startedBy?: string | undefined
   /** Of a read-only handler that is no stream, so that it can be listed as hung and ended. */
   readonly reader?: Reader | undefined
   /** The incarnation has ended. */

@@ -23,6 +23,8 @@ interface Entry {
   readonly waiting: PendingRequest
   /** The runtime that the request was last sent to. */
   thread: number
+  /** The runtime to which that one has passed the request. Either may answer. */
+  successor: number | undefined
 }
 
 export class ReplyTable {
@@ -53,7 +55,7 @@ export class ReplyTable {
     do this.#last = this.#last === numberMax ? 1 : this.#last + 1
     while (this.#open.has(this.#last))
     if (this.#open.size >= this.#sweepAt) this.#sweep()
-    this.#open.set(this.#last, { waiting, thread })
+    this.#open.set(this.#last, { waiting, thread, successor: undefined })
     return this.#last
   }
 
@@ -74,10 +76,18 @@ export class ReplyTable {
     if (open !== undefined) open.thread = thread
   }
 
+  /** Records that `from`, which has the request, is passing it to `successor`. */
+  addSuccessor(id: number, from: number, successor: number): void {
+    const open = this.#open.get(id)
+    if (open === undefined || !mayAnswer(open, from)) return
+    open.thread = from
+    open.successor = successor
+  }
+
   /** @param from the replying runtime. Ids are guessable, so another node matches only requests sent to it. */
   peek(id: number, from: number = 0): PendingRequest | undefined {
     const open = this.#open.get(id)
-    return open !== undefined && isNode(from) && open.thread !== from ? undefined : open?.waiting
+    return open !== undefined && mayAnswer(open, from) ? open.waiting : undefined
   }
 
   /**
@@ -94,8 +104,13 @@ export class ReplyTable {
     this.#open.delete(id)
   }
 
-  /** Removes all requests sent to a runtime. */
+  /** Removes all requests that only this runtime could answer. */
   takeAll(thread: number): PendingRequest[] {
+    for (const open of this.#open.values()) {
+      if (open.successor === undefined || (open.thread !== thread && open.successor !== thread)) continue
+      if (open.thread === thread) open.thread = open.successor
+      open.successor = undefined
+    }
     const found = [...this.#open].filter(([, open]) => open.thread === thread)
     for (const [id] of found) this.#open.delete(id)
     return found.map(([, open]) => open.waiting)
@@ -106,4 +121,8 @@ export class ReplyTable {
     for (const [id, { waiting }] of this.#open) if (waiting.isOver?.() === true) this.#open.delete(id)
     this.#sweepAt = Math.max(sweepFrom, this.#open.size * 2)
   }
+}
+
+function mayAnswer({ thread, successor }: Entry, from: number): boolean {
+  return !isNode(from) || from === thread || from === successor
 }

@@ -7,7 +7,9 @@ import {
   isStringArray,
   parseMoveRequest,
 } from './move-protocol.ts'
+import { expectReplies, parseIntroduction } from '../../migration/direct-replies.ts'
 import { parseHandoffMessage } from '../../migration/handoff-mail.ts'
+import { isBoundToNode } from './node-bound.ts'
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
 import { notOwnerFault } from '../../mirrors/ownership.ts'
 import { trafficSampleMsMax, sampleTraffic } from './traffic-sample.ts'
@@ -54,6 +56,9 @@ export class MoveHandler {
       'handoff-mail': rpcMethod('trusted', parseHandoffMessage, (message, member) =>
         coordinator.rootHost.handoffMail.receive(-member, message),
       ),
+      'expect-replies': rpcMethod('trusted', parseIntroduction, (introduction, member) =>
+        expectReplies(coordinator.rootHost.endpoint, -member, introduction),
+      ),
       'move-talk': rpcMethod('trusted', parseSampleMs, (ms) => sampleTraffic(coordinator, ms)),
       'move-nameless': rpcMethod('trusted', anyInput, () => this.nameless()),
       'move-trace': rpcMethod(
@@ -83,10 +88,9 @@ export class MoveHandler {
   /** Lists the local anonymous roots that are not registered with the council. */
   nameless(): AnonymousRoot[] {
     const { coordinator, councilClient, runtime } = this.#deps
-    // Such an actor serves this node's own sockets, and ends with them.
     const belongsToNode = (path: string): boolean => {
-      const spec = runtime.host.cellAt(path)?.definition.spec
-      return spec?.internal === true && spec.moves === false
+      const definition = runtime.host.cellAt(path)?.definition
+      return definition !== undefined && isBoundToNode(definition)
     }
     return [...coordinator.directory.homes.entries()]
       .filter(

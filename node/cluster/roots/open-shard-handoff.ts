@@ -40,8 +40,10 @@ export function openShardHandoff(
     warn: (message) => cluster.warn(message),
   }
   const pauses: ShardPauses = {
-    findBusy: async (requests) =>
-      (await coordinator.callAll('find-busy-shards', { requests, groups: cluster.facts.shardGroups })).flat(),
+    async findBusy(requests, stopLeftMs) {
+      const groups = cluster.facts.shardGroups
+      return (await coordinator.callAll('find-busy-shards', { requests, groups, stopLeftMs })).flat()
+    },
     pause: async (requests) =>
       (await coordinator.callAll('pause-shards', { requests, groups: cluster.facts.shardGroups })).flat(),
     finish: (released) => coordinator.callAll('finish-pause', released),
@@ -59,7 +61,10 @@ export function openShardHandoff(
       while (shards.some(({ shard }) => resolver.isHolding(shard))) await pause(clock, handoffRetryMs)
       await downgradeShards(downgrades, shards)
       await cluster.mirrors?.upgrade.beforeHandoff(shards)
-      await coordinator.transferHandoffMail(shards, cluster.facts.shardGroups)
+      const { facts, member } = cluster
+      const isLeaving =
+        facts.formatLevel >= formatLevels.servingHandoffs && facts.member(member)?.status === 'draining'
+      await coordinator.transferHandoffMail(shards, facts.shardGroups, isLeaving)
     },
     stop: (path) => coordinator.handOffEntity(path),
   })

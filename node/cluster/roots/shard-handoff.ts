@@ -21,6 +21,8 @@ export const handoffGraceMsMax = 2_000
 const firstPauseMs = 250
 /** The pause grows to this share of the time waited, so that a shard whose handlers always overlap still moves. */
 const pauseShare = 1 / 16
+/** Asks outlast this pause with their default timeout. `SlowMessageHold` deals with longer handlers. */
+const longestPauseMs = 2_000
 /** After a pause has failed, the shard serves for this many times as long. */
 const servingPerPause = 3
 const servingPollMs = 200
@@ -29,7 +31,7 @@ const sickTaskWaitMs = 8_000
 
 /** `ShardPause` on all threads. */
 export interface ShardPauses {
-  findBusy(requests: readonly PauseRequest[]): Promise<number[]>
+  findBusy(requests: readonly PauseRequest[], stopLeftMs?: number): Promise<number[]>
   pause(requests: readonly PauseRequest[]): Promise<number[]>
   finish(released: readonly number[]): Promise<unknown>
   /** Some shards are `serving` again. */
@@ -71,6 +73,7 @@ export class ShardHandoff {
   readonly #deps: ShardHandoffDeps
   #handoffs = new Map<number, Handoff>()
   #forcedFromMs: number | undefined
+  #stopsAtMs: number | undefined
   #isShedding = false
   #isClosed = false
 
@@ -89,6 +92,11 @@ export class ShardHandoff {
   /** Whether this node still activates the entities of a shard that it hands off. */
   isServing(shard: number): boolean {
     return this.#handoffs.get(shard)?.phase === 'serving'
+  }
+
+  /** For a stopping node: entities start no work that would outlast this time on the node's clock. */
+  finishWorkBy(deadlineMs: number): void {
+    this.#stopsAtMs = deadlineMs
   }
 
   /** For a stopping node: after this time, shards no longer wait for long work. */
@@ -145,7 +153,8 @@ export class ShardHandoff {
     const open = [...this.#handoffs.values()].filter(({ phase }) => phase !== 'releasing')
     if (pauses === undefined || open.length === 0) return
 
-    const busy = new Set(await pauses.findBusy(open.map((handoff) => this.#requestFor(handoff))))
+    const requests = open.map((handoff) => this.#requestFor(handoff))
+    const busy = new Set(await pauses.findBusy(requests, this.#stopLeftMs()))
     for (const handoff of open)
       handoff.phase = busy.has(handoff.shard) || clock.now() < handoff.nextAttemptMs ? 'serving' : 'pausing'
     pauses.reopened()
@@ -197,9 +206,14 @@ export class ShardHandoff {
     const waitedMs = this.#deps.clock.now() - sinceMs
     return {
       shard,
-      withinMs: Math.max(firstPauseMs, pauseShare * waitedMs),
+      withinMs: Math.min(longestPauseMs, Math.max(firstPauseMs, pauseShare * waitedMs)),
       awaitsTasks: waitedMs < (this.taskWaitMs() ?? handoffGraceMsMax),
+      isUrgent: waitedMs >= (this.#stopLeftMs() ?? Infinity),
     }
+  }
+
+  #stopLeftMs(): number | undefined {
+    return this.#stopsAtMs === undefined ? undefined : this.#stopsAtMs - this.#deps.clock.now()
   }
 
   #due(): Shard[] {

@@ -9,6 +9,7 @@ import { defineCommand } from '../define.ts'
 import { perNodeMatcher } from '../../cluster/roots/per-node.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Cluster } from '../../cluster/cluster.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { FaultRecord } from '../../../runtime/fault.ts'
 import type { Command } from '../define.ts'
 import type { CommandContext } from '../context.ts'
@@ -73,23 +74,56 @@ export const drain: Command<DrainInput, DrainResult> = defineCommand({
     const order = undo ? cluster.councilClient.proposals.order({ type: 'up', number }) : cluster.drain(number)
     await unlessAborted<unknown>(context.signal, order)
     if (undo || noMove) return await answerOf(cluster, name, nothingMoved)
-    const away = await moveRootsOff(cluster, number, isWanted, context)
-    await awaitShardHandoff(cluster, number, { clock: node.runtime.host.clock, signal: context.signal })
+    const report = progressReporter(cluster, number, context.progress)
+    const away = await moveRootsOff(cluster, number, isWanted, { ...context, progress: report })
+    const timeoutMs = Math.max(shardsMsMax, cluster.shardHandoff.taskWaitMs() ?? 0)
+    await awaitShardHandoff(cluster, number, {
+      clock: node.runtime.host.clock,
+      signal: context.signal,
+      timeoutMs,
+      report,
+    })
     return await answerOf(cluster, name, away)
   },
 })
 
-/** Timeout for shard handoff: a busy entity can be slow to passivate. */
+/** How long `drain` waits for shards with running work, unless the stop timeout is longer. */
 const shardsMsMax = 10_000
+
+/** Returns a function that adds the member's shards to the counts of its roots, or to the last such counts. */
+function progressReporter(
+  { facts }: Cluster,
+  number: number,
+  progress: CommandContext['progress'],
+): (moved?: number, all?: number) => void {
+  const shards = shardsOn(facts, number)
+  const roots = { moved: 0, all: 0 }
+  return (moved = roots.moved, all = roots.all) => {
+    Object.assign(roots, { moved, all })
+    if (all + shards > 0) progress?.(moved + Math.max(0, shards - shardsOn(facts, number)), all + shards)
+  }
+}
+
+function shardsOn(facts: ClusterFacts, number: number): number {
+  return facts.shards().filter(({ owner, from }) => (from === 0 ? owner : from) === number).length
+}
+
+interface HandoffWait {
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly timeoutMs: number
+  report(this: void): void
+}
 
 /** Waits until the member has no pending shard handoffs. */
 async function awaitShardHandoff(
   { facts, councilClient }: Cluster,
   number: number,
-  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+  { clock, signal, timeoutMs, report }: HandoffWait,
 ): Promise<void> {
   const gone = Promise.withResolvers<void>()
   const look = (): void => {
+    report()
     if (
       facts
         .shards()
@@ -100,7 +134,7 @@ async function awaitShardHandoff(
   const unwatch = councilClient.directory.watch(look, look)
   try {
     look()
-    await within(clock, { ms: shardsMsMax, signal }, gone.promise)
+    await within(clock, { ms: timeoutMs, signal }, gone.promise)
   } finally {
     unwatch()
   }
@@ -162,6 +196,6 @@ async function answerOf(
     pausedMsMax,
     roots: remaining.length,
     staying,
-    shards: facts.shards().filter(({ owner, from }) => (from === 0 ? owner : from) === number).length,
+    shards: shardsOn(facts, number),
   }
 }

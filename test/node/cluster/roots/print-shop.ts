@@ -5,11 +5,24 @@ export const shop = { wait: (_ms) => Promise.resolve(), steps: [] }
 
 export const poster = defineEntity('poster', {
   state: () => ({ marks: [] }),
+  readOnly: ['preview'],
   on: {
     async render(self, ms) {
       await shop.wait(ms)
       return self.node.name
     },
+    async *narrate(self, ms) {
+      yield 'first'
+      await shop.wait(ms)
+      yield 'last'
+    },
+    async preview(self, ms) {
+      await shop.wait(ms)
+      return self.node.name
+    },
+    dry: (self, ms) => void self.task(() => shop.wait(ms), { done: 'dried', failed: 'smudged' }),
+    dried: ({ state }) => void state.marks.push('dried'),
+    smudged: ({ state }) => void state.marks.push('smudged'),
     mark: ({ state }, mark) => void state.marks.push(mark),
     marks: ({ state }) => [...state.marks],
   },
