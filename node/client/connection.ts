@@ -1,6 +1,7 @@
 // One WebSocket to one of several nodes, with reconnection and the table of open operations.
 import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { mayRetry } from '../../runtime/messaging/outage.ts'
+import { invariant } from '../../runtime/invariant.ts'
 import { systemPlatform } from './platform.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { CookieLogin } from './cookie-login.ts'
@@ -9,6 +10,7 @@ import { pathOf } from './message-path.ts'
 import { NextSocket, socketUrl } from './next-socket.ts'
 import { PreviousSocket } from './previous-socket.ts'
 import { heartbeatMs } from './protocol.ts'
+import { SeatMove } from './seat-move.ts'
 import { TopicOverlap } from './topic-overlap.ts'
 import type { Socket } from './next-socket.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
@@ -49,6 +51,8 @@ interface Pending {
   readonly isResumable: boolean
   /** The server has it, on the current socket. */
   isSent?: boolean
+  /** It is a presence that a room has admitted through the current socket. */
+  isSeated?: boolean
   /** For whom it was started. It never runs as anybody else. */
   caller: string | undefined
   /** What it was last sent with. */
@@ -86,6 +90,8 @@ export class Connection {
   #socket: Socket | undefined
   #next: NextSocket | undefined
   #previous: PreviousSocket[] = []
+  /** By the id of the presence. */
+  readonly #seatMoves = new Map<number, SeatMove>()
   /** Fires when the node has been silent for too long, or when it is time to reconnect. */
   #timer: Alarm | undefined
   /** The token that the server has for the current socket. */
@@ -230,13 +236,17 @@ export class Connection {
 
   cancel(id: number): void {
     if (this.#take(id) === undefined) return
+    this.#seatMoves.get(id)?.abandon()
     for (const previous of this.#previous) previous.cancel(id)
     this.send({ type: 'cancel', id })
   }
 
   send(frame: ClientFrame | SendFrame): void {
-    const previous = 'count' in frame ? this.#previousWith(frame.id) : undefined
-    if (previous !== undefined) previous.socket.send(JSON.stringify(frame))
+    const seatMove = 'type' in frame ? undefined : this.#seatMoves.get(frame[0])
+    const isForStream = 'count' in frame && this.#pending.get(frame.id)?.isRenewed !== true
+    const previous = isForStream ? this.#previousWith(frame.id) : undefined
+    if (seatMove !== undefined) seatMove.defer({ send: () => this.send(frame), isSeatMessage: true })
+    else if (previous !== undefined) previous.socket.send(JSON.stringify(frame))
     else if (this.status === 'open') this.#socket?.send(JSON.stringify(frame))
   }
 
@@ -296,7 +306,8 @@ export class Connection {
   #opened(): void {
     this.#sentToken = undefined
     this.#problem = undefined
-    for (const pending of this.#pending.values()) if (!this.#isOnPrevious(pending)) this.#transmit(pending)
+    for (const pending of this.#pending.values())
+      if (!this.#isOnPrevious(pending) && !this.#seatMoves.has(pending.id)) this.#transmit(pending)
     this.#expectWithin(3 * heartbeatMs)
     this.#setStatus('open')
   }
@@ -316,17 +327,21 @@ export class Connection {
         : undefined
   }
 
-  /** Requests finish on the previous socket. Watches and subscriptions start again on the new one. */
+  /** Requests finish on the previous socket. Watches, subscriptions and seats start again on the new one. */
   #moveTo(socket: Socket, url: URL): void {
+    for (const move of this.#seatMoves.values()) move.abandon()
     const previous = this.#retire(this.#socket as Socket)
     for (const pending of this.#pending.values()) {
       const { id, operation, isSent, isResumable, isRenewed } = pending
       if (isSent !== true || this.#isOnPrevious(pending)) continue
-      if (isResumable) previous.socket.send(JSON.stringify({ type: 'cancel', id }))
+      if (pending.isSeated === true) this.#moveSeat(pending, previous)
+      else if (isResumable) previous.socket.send(JSON.stringify({ type: 'cancel', id }))
       else previous.add(id, actorOf(operation))
       if (isRenewed && !isResumable) pending.overlap ??= new TopicOverlap()
     }
-    const presences = [...this.#pending.values()].filter(({ operation }) => operation.type === 'presence')
+    const presences = [...this.#pending.values()].filter(
+      ({ id, operation }) => operation.type === 'presence' && !this.#seatMoves.has(id),
+    )
     const interruption = connectionLost(this.url, 'the client moves to another node')
     if (this.#home === undefined) this.#index = this.#urls.findIndex(({ href }) => href === url.href)
     else this.#urls[0] = url
@@ -339,12 +354,41 @@ export class Connection {
     for (const { receiver } of presences) receiver.interrupted?.(interruption)
   }
 
+  #moveSeat(pending: Pending, previous: PreviousSocket): void {
+    const { id, operation } = pending
+    invariant(operation.type === 'presence', 'Only a presence is seated')
+    const move = new SeatMove(pathOf({ path: operation.input.type, key: operation.input.key }), {
+      join: () => this.#resend(pending),
+      deliver: (frame) => this.#deliver(pending, frame),
+      ended: () => this.#seatMoves.delete(id),
+    })
+    pending.isSeated = pending.isSent = false
+    previous.add(id, undefined)
+    this.#seatMoves.set(id, move)
+  }
+
+  /** A fault that would end the seat on the current socket, such as the room's `close`, also ends it here. */
+  #previousSeatEnded({ id, receiver }: Pending, fault: Fault): void {
+    const move = this.#seatMoves.get(id)
+    if (move === undefined) return
+    if (isPassing(fault)) return move.previousEnded(() => receiver.interrupted?.(fault))
+    this.cancel(id)
+    receiver.fail(fault)
+  }
+
+  /** Sends an operation that has waited, unless it has ended or has been sent meanwhile. */
+  #resend(pending: Pending): void {
+    if (this.#pending.has(pending.id) && this.status === 'open' && pending.isSent !== true)
+      this.#transmit(pending)
+  }
+
   #retire(socket: Socket): PreviousSocket {
-    const { url } = this
+    const stopped = connectionLost(this.url, 'its node has stopped')
     const previous: PreviousSocket = new PreviousSocket(socket, {
       schedule: (run, delayMs) => this.schedule(run, delayMs),
       resend: (id) => {
         const pending = this.#pending.get(id)
+        if (pending?.isResumable === true) return this.#previousSeatEnded(pending, stopped)
         if (pending === undefined || pending.isRenewed) return this.#endOverlap(pending)
         if (this.status === 'open') this.#transmit(pending)
         else this.#awaitConnection(id, pending)
@@ -356,6 +400,9 @@ export class Connection {
       receive: (frame) => {
         const pending = this.#pending.get(frame.id)
         if (pending?.isRenewed !== true) this.#dispatch(frame)
+        else if (pending.isResumable && frame.type === 'error')
+          this.#previousSeatEnded(pending, Fault.from(frame.error))
+        else if (pending.isResumable) this.#seatMoves.get(frame.id)?.fromPrevious(frame)
         else if (frame.type === 'error') this.#endOverlap(pending)
         else if (frame.type === 'data') {
           pending.overlap?.fromPrevious(frame)
@@ -365,8 +412,9 @@ export class Connection {
       closed: (lost) => {
         this.#previous = this.#previous.filter((one) => one !== previous)
         for (const pending of lost.flatMap((id) => this.#pending.get(id) ?? []))
-          if (pending.isRenewed) this.#endOverlap(pending)
-          else this.#take(pending.id)?.fail(connectionLost(url, 'its node has stopped'))
+          if (pending.isResumable) this.#previousSeatEnded(pending, stopped)
+          else if (pending.isRenewed) this.#endOverlap(pending)
+          else this.#take(pending.id)?.fail(stopped)
       },
     })
     this.#previous.push(previous)
@@ -399,8 +447,13 @@ export class Connection {
   #transmit(pending: Pending): void {
     if (this.#sentToken !== this.#credentials.token) this.#authenticate()
     pending.timer?.cancel()
-    const actor = this.#previous.length === 0 ? undefined : actorOf(pending.operation)
-    if (actor !== undefined && this.#previous.some((previous) => previous.holds(pending.id, actor)))
+    const isMoving = this.#previous.length + this.#seatMoves.size > 0
+    const actor = isMoving ? actorOf(pending.operation) : undefined
+    const seatMove = isMoving ? [...this.#seatMoves.values()].find((move) => move.actor === actor) : undefined
+    if (seatMove !== undefined) {
+      pending.isSent = false
+      seatMove.defer({ send: () => this.#resend(pending), isSeatMessage: false })
+    } else if (actor !== undefined && this.#previous.some((previous) => previous.holds(pending.id, actor)))
       pending.isSent = false
     else this.#socket?.send(this.#frameOf(pending))
   }
@@ -431,8 +484,18 @@ export class Connection {
     if (frame.type === 'subscribed' && pending.overlap !== undefined)
       this.schedule(() => this.#previousWith(frame.id)?.cancel(frame.id), overlapMs)
     if (frame.type === 'caller') return this.#identified(frame.id, pending, frame.caller ?? undefined)
-    if (frame.type === 'error') return void this.#refused(frame.id, pending, Fault.from(frame.error))
-    if (frame.type === 'result') this.#take(frame.id)
+    const seatMove = this.#seatMoves.get(frame.id)
+    if (frame.type === 'error') {
+      seatMove?.abandon()
+      void this.#refused(frame.id, pending, Fault.from(frame.error))
+    } else if (seatMove === undefined) this.#deliver(pending, frame)
+    else seatMove.fromCurrent(frame)
+  }
+
+  #deliver(pending: Pending, frame: ServerFrame): void {
+    if (!this.#pending.has(pending.id)) return
+    if (frame.type === 'result') this.#take(pending.id)
+    if (frame.type === 'subscribed') pending.isSeated = frame.isConnection === true
     // Any other operation has now had an effect, which must not be repeated.
     pending.mayReauthenticate = pending.isRenewed
     pending.receiver.receive(frame)
@@ -458,15 +521,13 @@ export class Connection {
 
   /** Sends an operation again after a passing fault or with a newer token, or fails it. */
   async #refused(id: number, pending: Pending, fault: Fault): Promise<void> {
-    const resend = (): void => {
-      if (this.#pending.has(id) && this.status === 'open' && pending.isSent !== true) this.#transmit(pending)
-    }
+    const resend = (): void => this.#resend(pending)
     const resumeLater = (cause: Fault): void => {
       pending.timer = this.schedule(resend, resumeDelayMs * (0.5 + this.platform.random()))
       if (this.#pending.has(id)) pending.receiver.interrupted?.(cause)
     }
-    pending.isSent = false
-    if (pending.isRenewed && (hasTrait(fault, 'resumable') || mayRetry(fault))) return resumeLater(fault)
+    pending.isSeated = pending.isSent = false
+    if (pending.isRenewed && isPassing(fault)) return resumeLater(fault)
     if (fault.code !== 'auth-required' || !pending.mayReauthenticate) return this.#take(id)?.fail(fault)
     const { cookieLogin } = this
     if (cookieLogin !== undefined && !pending.isRenewed && this.#caller === undefined) {
@@ -517,8 +578,10 @@ export class Connection {
     const delayMs = Math.min(reconnectDelayMsMax, 100 * 2 ** rounds) * (0.5 + this.platform.random() / 2)
     this.#timer = this.schedule(() => this.#connect(), delayMs)
     this.#setStatus('connecting')
+    for (const move of this.#seatMoves.values()) move.abandon()
     for (const [id, pending] of ended) {
       if (!this.#pending.has(id)) continue
+      pending.isSeated = false
       if (pending.isRenewed) pending.receiver.interrupted?.(cause)
       else if (started?.includes(id) === false) this.#awaitConnection(id, pending)
       else this.#take(id)?.fail(fault)
@@ -543,6 +606,10 @@ export class Connection {
 function actorOf(operation: Operation): string | undefined {
   const isMessage = operation.type === 'ask' || operation.type === 'tell' || operation.type === 'ask-stream'
   return isMessage ? pathOf(operation.input) : undefined
+}
+
+function isPassing(fault: Fault): boolean {
+  return hasTrait(fault, 'resumable') || mayRetry(fault)
 }
 
 function connectionLost(url: string, reason: string): Fault {

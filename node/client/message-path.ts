@@ -4,7 +4,7 @@ import { isPath } from '../../runtime/path.ts'
 import type { MessageRequest } from './protocol.ts'
 
 /** The path that the server will use. It refuses an invalid one. */
-export function pathOf({ path, key }: MessageRequest): string {
+export function pathOf({ path, key }: Pick<MessageRequest, 'path' | 'key'>): string {
   const [name = '', segment] = path.split('/')
   try {
     if (key !== undefined) return entityPath({ name: path }, key)

@@ -106,6 +106,8 @@ export type ServerFrame =
     }
   /** Precedes the other frames of an operation whose `as` is not its caller. Null stands for anonymous. */
   | { readonly type: 'caller'; readonly id: number; readonly caller: string | null }
+  /** Of a seat whose client has `moved`: the room has all its messages, and then: the room uses another socket. */
+  | { readonly type: 'flushed' | 'replaced'; readonly id: number }
   | { readonly type: 'progress'; readonly id: number; readonly done: number; readonly all: number }
   | { readonly type: 'patch'; readonly id: number; readonly version?: number; readonly patch: Patch }
   | { readonly type: 'error' | 'stale'; readonly id: number; readonly error: FaultRecord }

@@ -124,6 +124,7 @@ export class SocketSession implements ReleasedSession {
   }
 
   get isIdle(): boolean {
+    if (this.#phase === 'moved' && this.#seats.size > 0) return false
     return this.#operations.values().every(({ awaited }) => awaited === undefined)
   }
 
@@ -172,7 +173,7 @@ export class SocketSession implements ReleasedSession {
 
   #receive(frame: JsonObject, size: FrameSize): void {
     const { type, id, token, count } = frame
-    if (type === 'moved') return void (this.#phase = 'moved')
+    if (type === 'moved') return this.#moved()
     if (type === 'auth') {
       this.#token = typeof token === 'string' ? token : undefined
       return void this.#endForeign([...this.#operations.values()])
@@ -190,6 +191,12 @@ export class SocketSession implements ReleasedSession {
       open.resume?.()
     } else if (open === undefined) void this.#serve(id, frame, size)
     else throw requestInvalid('"id" is in use')
+  }
+
+  #moved(): void {
+    if (this.#phase === 'moved') return
+    this.#phase = 'moved'
+    for (const seat of this.#seats.values()) void seat.flush()
   }
 
   async #serve(id: number, frame: JsonObject, { bytes, values }: FrameSize): Promise<void> {

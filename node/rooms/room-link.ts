@@ -26,6 +26,8 @@ export interface Peer {
   /** The entity has closed it. */
   closed(code: number, reason: string): void
   failed(fault: Fault): void
+  /** Precedes `failed` if the client has joined through another socket, and so has missed nothing. */
+  replaced?(): void
 }
 
 interface Place {
@@ -193,7 +195,10 @@ export class RoomLink {
     this.#places.delete(output.socket)
     if (output.type === 'close') place.peer.closed(output.code, output.reason)
     else if (output.type === 'refused') place.peer.failed(output.fault)
-    else place.peer.failed(liveUnavailable(this.#room.path, 'a newer socket has replaced this one'))
+    else {
+      place.peer.replaced?.()
+      place.peer.failed(liveUnavailable(this.#room.path, 'a newer socket has replaced this one'))
+    }
     this.#endIfUnused()
   }
 

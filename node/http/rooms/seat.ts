@@ -7,6 +7,7 @@ import { messageName, readName } from '../client-message.ts'
 import { decodePayload } from '../value-codec.ts'
 import { ConnectionLimits } from './connection-limits.ts'
 import type { WebSocket } from 'ws'
+import type { ServerFrame } from '../../client/protocol.ts'
 import type { Caller } from '../../commands/access.ts'
 import type { LiveEntity } from '../../live/state-replica.ts'
 import type { Node } from '../../node.ts'
@@ -92,6 +93,20 @@ export class Seat implements Peer {
     return this.#link.sync()
   }
 
+  /** Tells a moving client when the entity has all that the seat has sent, so that another socket may replace it. */
+  async flush(): Promise<void> {
+    await this.#channel.inOrder(this.#entity.path, () => Promise.resolve())
+    // A failure ends the link, and with it this seat.
+    await this.#link.sync().then(
+      () => this.#report('flushed'),
+      () => undefined,
+    )
+  }
+
+  replaced(): void {
+    this.#report('replaced')
+  }
+
   /** Only the first call counts. */
   leave(reason: 'left' | 'lost'): void {
     this.#unwatchSilence?.()
@@ -121,6 +136,11 @@ export class Seat implements Peer {
 
   failed(fault: Fault): void {
     this.#channel.controller.abort(fault)
+  }
+
+  #report(type: 'flushed' | 'replaced'): void {
+    const { id, socket, controller } = this.#channel
+    if (!controller.signal.aborted) socket.send(JSON.stringify({ type, id } satisfies ServerFrame))
   }
 
   async #forward(name: string, payload: unknown, weight: number): Promise<void> {

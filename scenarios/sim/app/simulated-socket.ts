@@ -20,6 +20,7 @@ export class SimulatedSocket extends SimulatedWire {
   readonly keyed: { readonly input: MessageRequest; readonly reply: unknown }[] = []
   /** The operations that an entity has ended with `close`. */
   readonly #closed = new Set<number>()
+  #session: SocketSession | undefined
 
   constructor(arena: Arena, random: Random, user: string | undefined) {
     super(arena, random)
@@ -36,8 +37,14 @@ export class SimulatedSocket extends SimulatedWire {
   connect(server: ClusterNode, context: HttpContext): void {
     const request = { headers: {}, socket: this.serverEnd }
     const session = new SocketSession(this.serverEnd, request as never, context, () => this.reset())
+    this.#session = session
     session.listen()
-    this.open(server, '', () => session.send({ type: 'heartbeat' }))
+    this.open(server, '', () => session.beat())
+  }
+
+  /** Asks the client to move to another node, as a stopping node does. */
+  release(): void {
+    this.#session?.setLeaving(true)
   }
 
   override send(text: string): void {

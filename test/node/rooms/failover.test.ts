@@ -14,6 +14,14 @@ describe.each(['embedded', 'postgres'])('on the %s store', (store) => {
     expect([staying, ada.seat.isConnected]).toEqual([[], true])
   })
 
+  test('a node with a topic listener drains completely', async () => {
+    await using venue = await Venue.open(nodes, { store })
+    const [, edge] = venue.around()
+    await venue.through(venue.user('ada', [edge]).client.subscribe('hall/main', () => undefined).ready)
+    const { staying } = await venue.through(venue.node(edge).node.apps.call('drain', { node: edge }))
+    expect(staying).toEqual([])
+  })
+
   test('sockets stay open and miss nothing while their room moves', async () => {
     await using venue = await Venue.open(nodes, { store, threads: 1 })
     const [owner, edge] = venue.around()

@@ -28,8 +28,13 @@ export class Venue extends TestCluster {
   /** A user who connects to the first of `nodes` that runs. Change `nodes` and `troubles` at any time. */
   user(id, nodes = ['a']) {
     const [{ clock }, troubles] = [this, []]
-    const reachable = () =>
-      nodes.flatMap((name) => this.running.filter((one) => one.name === name)).slice(0, 1)
+    const former = []
+    const running = (names) => names.flatMap((name) => this.running.filter((one) => one.name === name))
+    // A new socket goes to the one listed node. Those to a former node stay open.
+    const reachable = () => {
+      const first = running(nodes).slice(0, 1)
+      return Object.assign(first, { includes: (one) => [...first, ...running(former)].includes(one) })
+    }
     const users = new SimulatedUsers({
       cluster: Object.defineProperty({ clock }, 'running', { get: reachable }),
       random: seededRandom(`${id} ${this.#users.length}`),
@@ -39,7 +44,11 @@ export class Venue extends TestCluster {
       troubles,
     })
     this.#users.push(users)
-    return { client: users.logins.clientOf(id), sockets: users.sockets, nodes, troubles }
+    const moveTo = (name) => {
+      former.push(...nodes.splice(0, 1, name))
+      users.sockets.at(-1).release()
+    }
+    return { client: users.logins.clientOf(id), sockets: users.sockets, nodes, troubles, moveTo }
   }
 
   async join(id, nodes, type = 'hall') {
