@@ -31,7 +31,12 @@ type Upgrade = (decided: Compatibility) => Promise<void>
  * @example
  * await using node = await startNode({ name: 'amsterdam' })
  */
-export async function startNode(options: NodeOptions = {}): Promise<Node> {
+export function startNode(options: NodeOptions = {}): Promise<Node> {
+  return startObservedNode(options, () => undefined)
+}
+
+/** @param loaded is called when the apps have loaded and chosen the compatibility, before the node joins its cluster */
+export async function startObservedNode(options: NodeOptions, loaded: (node: Node) => void): Promise<Node> {
   requireNodeJs()
   checkOptions(options)
   if (options.cluster !== undefined)
@@ -69,6 +74,7 @@ export async function startNode(options: NodeOptions = {}): Promise<Node> {
   try {
     for (const file of options.load ?? []) await node.definitions.load(file)
     await node.apps.prepare()
+    loaded(node)
     // If the app does not load, the previous release of Troupe must still be able to run it.
     await upgradeFolder?.(node.runtime.host.compatibility())
     await node.openThreads()

@@ -40,7 +40,7 @@ const table = {
   hidesBugText: { since: '0.5' },
   /** A node that is silent, but does not refuse connections, is removed after 3.5 s instead of 2.8 s. */
   toleratesLongerSilence: { since: '0.5' },
-  /** `troupe serve` has a `--stop-timeout` of 25 s, instead of fixed limits of 4 to 10 s for each stage of a stop. */
+  /** `troupe serve` has a `--stop-timeout` of 25 s, instead of fixed limits of 4 to 10 s, and requests wait for its start. */
   hasStopTimeout: { since: '0.5' },
   /** `troupe serve --store` without `--listen` listens for other nodes on the host of `--http`, instead of loopback. */
   listensBesideHttp: { since: '0.5' },

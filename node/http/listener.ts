@@ -21,6 +21,11 @@ import type { HttpOptions } from './http-options.ts'
 /** How long a shutdown waits for requests in progress. */
 export const requestDrainMsMax = 10_000
 
+/** How long a request waits for a node that is starting, if the node has a stop timeout. */
+export const startWaitMsMax = 30_000
+/** Requests that wait for a starting node. Further ones are refused with 503. */
+export const startWaitingMax = 4_096
+
 /** Time for the request on a connection that was accepted just before the port closed. */
 const lastRequestsMs = 100
 const readinessPaths: ReadonlySet<string | undefined> = new Set(['/readyz', '/health'])
@@ -54,6 +59,8 @@ export class Listener {
   /** Set once the node is leaving. It outlasts the port. */
   #lastAddress: AddressInfo | undefined
   #handler: RequestListener | undefined
+  /** While the node starts: continues each request that waits for it. */
+  #waiting: Set<() => void> | undefined
   #upgrades: UpgradeListener | undefined
   #tunnels: ((upgrade: TunnelUpgrade) => void) | undefined
 
@@ -101,6 +108,18 @@ export class Listener {
     return this.#lastAddress ?? (this.server.address() as AddressInfo)
   }
 
+  /** Lets requests wait for the start. A proxy without health checks would pass a refusal on to its client. */
+  holdRequests(): void {
+    this.#waiting ??= new Set()
+  }
+
+  /** Serves the waiting requests, or refuses them if there is no handler yet. */
+  releaseRequests(): void {
+    const waiting = this.#waiting ?? []
+    this.#waiting = undefined
+    for (const proceed of waiting) proceed()
+  }
+
   serve(handler: RequestListener): void {
     this.#handler = handler
   }
@@ -145,6 +164,7 @@ export class Listener {
   }
 
   close(): void {
+    this.releaseRequests()
     this.server.close()
     this.server.closeAllConnections()
   }
@@ -165,6 +185,18 @@ export class Listener {
       response.once('socket', () => queueMicrotask(() => this.handle(request, response)))
       return
     }
+    const waiting = unqueuedPaths.has(request.url) ? undefined : this.#waiting
+    if (waiting === undefined || waiting.size >= startWaitingMax) return this.#answer(request, response)
+    const proceed = (): void => {
+      clearTimeout(timer)
+      waiting.delete(proceed)
+      if (!response.destroyed) this.#answer(request, response)
+    }
+    const timer = setTimeout(proceed, startWaitMsMax)
+    waiting.add(proceed)
+  }
+
+  #answer(request: IncomingMessage, response: ServerResponse): void {
     const handler = this.#handler
     const isLeaving = this.#lastAddress !== undefined
     if (handler === undefined || isLeaving) response.setHeader('connection', 'close')

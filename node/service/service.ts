@@ -11,7 +11,7 @@ import { openHttpServer } from '../http/http-server.ts'
 import { Listener } from '../http/listener.ts'
 import { createSharedLoginCode } from '../http/peer-login.ts'
 import { inspectorApp } from '../inspector/app.ts'
-import { startNode } from '../start-node.ts'
+import { startObservedNode } from '../start-node.ts'
 import { telemetryApp } from '../telemetry/app.ts'
 import { packageVersion } from '../version.ts'
 import { ClientRelease } from '../http/client-release.ts'
@@ -54,21 +54,29 @@ export async function openService(
   const listener = cleanup.adopt((dev ?? shared)?.listener ?? (await Listener.open(http)), (open) =>
     open.close(),
   )
+  if (dev === undefined) listener.holdRequests()
+  // Without a stop timeout, a starting node refuses requests as in 0.4.0. Only the loaded apps can tell.
+  const refuseUnlessTimed = ({ stopTimeoutMs, behaviour }: Node): void => {
+    if (stopTimeoutMs === undefined && !behaviour.hasStopTimeout) listener.releaseRequests()
+  }
   const { url } = listener
   const data = options.data ?? (await temporaryFolder(cleanup))
   const identity = familyModule('identity') === undefined ? [] : ['identity']
   const { cluster, store } = options
   const node = cleanup.use(
-    await startNode({
-      threads: 'auto',
-      latencies: true,
-      threadStallMs: serviceStallMsDefault,
-      ...nodeOptions,
-      ...(cluster && { cluster: { ...cluster, tunnels: listener } }),
-      ...(typeof store === 'object' && { store: { ...store, tunnels: listener } }),
-      data,
-      apps: [...identity, ...apps],
-    }),
+    await startObservedNode(
+      {
+        threads: 'auto',
+        latencies: true,
+        threadStallMs: serviceStallMsDefault,
+        ...nodeOptions,
+        ...(cluster && { cluster: { ...cluster, tunnels: listener } }),
+        ...(typeof store === 'object' && { store: { ...store, tunnels: listener } }),
+        data,
+        apps: [...identity, ...apps],
+      },
+      refuseUnlessTimed,
+    ),
   )
   // A reload must not wait for running work.
   if (dev !== undefined) node.stopTimeoutMs = undefined
@@ -122,6 +130,7 @@ export async function openService(
     (open) => open.close(),
   )
   await node.apps.untilServing()
+  listener.releaseRequests()
   await writeServiceFile(data, { url, token, pid: process.pid })
   cleanup.defer(async () => {
     const unfinished = await finishRequests(node, listener, clients, shared?.untilSiblingsDrained)
