@@ -21,6 +21,7 @@ export const fileCommands: readonly AppCommand[] = [
       ...(await deviceOf(context).import(path, context.caller.id, {
         ...options,
         progress: context.progress,
+        signal: context.signal,
       })),
       hasPassphrase: serviceOf(context).keyring.hasPassphrase,
     }),

@@ -149,11 +149,12 @@ export const readCommands: readonly AppCommand[] = [
       query: param.json<Query>('match, and optionally where, select, order, distinct, limit and offset'),
     },
     run: ({ query }, context) => deviceOf(context).queries.query(query, { signal: context.signal }),
-    render: ({ rows, next }) =>
+    render: ({ rows, next, warning }) =>
       [
-        ...rows.map((row) => JSON.stringify(row)),
+        ...(rows.length > 0 ? rows.map((row) => JSON.stringify(row)) : ['No rows.']),
         ...(next === null ? [] : [`More rows follow at offset ${next}.`]),
-      ].join('\n') || 'No rows.',
+        ...(warning === undefined ? [] : [warning]),
+      ].join('\n'),
   }),
   defineCommand({
     name: 'graph graphql',

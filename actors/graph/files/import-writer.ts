@@ -2,20 +2,22 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { isDeepStrictEqual } from 'node:util'
 import { Fault } from 'troupe'
 import { conflictsOf } from '../store/conflicts.ts'
 import { isStorageError } from '../store/database.ts'
 import { modifiedField, setField } from '../store/node-state.ts'
 import { isDeclaredKey } from '../tables/declared-columns.ts'
 import { messageOf } from '../validation.ts'
-import type { EdgeOperation, PutOperation } from '../model.ts'
+import { EdgeRows, digestOf } from './edge-rows.ts'
+import { NodeRows, rowRecordOf } from './node-rows.ts'
+import type { Edge, EdgeOperation, PutOperation } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
+import type { NodeState } from '../store/node-state.ts'
 import type { Transaction } from '../store/transaction.ts'
-import type { EdgeBase } from './edge-base.ts'
-import type { Imported } from './record.ts'
+import type { RowRecord, Table } from './node-rows.ts'
 import type { Reimport } from './reimport.ts'
 import type { Source } from './source-file.ts'
+import type { TableFiles } from './table-files.ts'
 
 /** The most problems that the report of a graph import lists. Further problems are counted. */
 const graphImportProblemsMax = 10_000
@@ -33,6 +35,12 @@ const summaries = {
     `rows replace the values of stored edges (${cases}); "graph diff" shows the earlier values, and --edges-as-nodes keeps every row`,
   kept: (cases: string) =>
     `edges that were changed or removed in the graph stay so, because their rows have not changed (${cases})`,
+  overridden: (cases: string) =>
+    `rows replace values that other tables gave (${cases}); "graph diff" shows the earlier values`,
+  equal: (cases: string) =>
+    `rows equal rows of another table, and both are kept (${cases}); if the file is a copy, delete these nodes`,
+  hidden: (cases: string) =>
+    `some columns have the name of a node's own field, so a query must write them with "properties" (${cases})`,
   moved: (cases: string) => `rows connect other nodes than in the last import (${cases})`,
   direct: (cases: string) =>
     `stored edges also connect the ends of these rows (${cases}); unlink them if they come from the same rows`,
@@ -51,15 +59,15 @@ export interface ImportReport {
   readonly notes: { file: string; note: string }[]
 }
 
-interface Item {
-  readonly file: string
-  readonly operation: Imported
-  readonly source?: Source
-  /** The edge that the node stands for. */
-  readonly edge?: EdgeOperation | undefined
-}
+/** `file` is the place that the report names. */
+type Item = { readonly file: string } & (
+  | { readonly kind: 'file'; readonly id: string; readonly source: Source }
+  | { readonly kind: 'row'; readonly table: Table; readonly row: RowRecord }
+  | { readonly kind: 'edge'; readonly table: string; readonly operation: EdgeOperation }
+)
 
-export const edgeName = ({ type, from, to }: EdgeOperation): string => `"${type}" from "${from}" to "${to}"`
+export const edgeName = ({ type, from, to }: Omit<Edge, 'properties'>): string =>
+  `"${type}" from "${from}" to "${to}"`
 
 export class ImportWriter {
   readonly report: ImportReport = { added: 0, updated: 0, unchanged: 0, edges: 0, problems: [], notes: [] }
@@ -69,22 +77,25 @@ export class ImportWriter {
   readonly #author: string | undefined
   /** Nodes that stay deleted or were refused. Their edges are left out. */
   readonly #leftOut = new Set<string>()
-  readonly #movedRows = new Set<string>()
   #batch: Item[] = []
   #length = 0
   #unlistedProblems = 0
   #batchSize = batchOperations
-  readonly #edgeBase: EdgeBase
+  readonly #tableFiles: TableFiles
+  readonly #nodeRows: NodeRows
+  readonly #edgeRows: EdgeRows
   readonly #summaries = new Map<keyof typeof summaries, { count: number; file: string; example: string }>()
 
   constructor(
     graph: Graph,
     reimport: Reimport,
-    edgeBase: EdgeBase,
+    tableFiles: TableFiles,
     root: string,
     author: string | undefined,
   ) {
-    this.#edgeBase = edgeBase
+    this.#tableFiles = tableFiles
+    this.#nodeRows = new NodeRows(reimport, tableFiles)
+    this.#edgeRows = new EdgeRows(graph.index)
     this.#graph = graph
     this.#reimport = reimport
     this.#root = root
@@ -95,14 +106,14 @@ export class ImportWriter {
     this.#length += JSON.stringify(item).length
     if (this.#batch.push(item) < this.#batchSize && this.#length < batchLength) return
     const startedMs = performance.now()
-    this.#flush()
+    this.flush()
     const tookMs = performance.now() - startedMs
     this.#batchSize = Math.max(smallestBatch, Math.min(batchOperations, (this.#batchSize * batchMs) / tookMs))
     await delay(tookMs * pauseShare)
   }
 
   finish(): void {
-    this.#flush()
+    this.flush()
     if (this.#unlistedProblems > 0)
       this.report.problems.push({
         file: `${this.#unlistedProblems} more rows or files`,
@@ -110,26 +121,27 @@ export class ImportWriter {
       })
     for (const [kind, { count, file, example }] of this.#summaries)
       this.report.notes.push({ file, note: summaries[kind](`${count} in all, such as ${example}`) })
-    this.#edgeBase.save()
   }
 
   /** Throws a failure of the graph itself, which ends the import. */
   reportProblem(file: string, error: unknown): void {
     const code = Fault.is(error) ? error.code : undefined
-    if (isStorageError(error) || code === 'graph-unavailable') throw error
+    if (isStorageError(error) || code === 'graph-unavailable' || code === 'command-cancelled') throw error
     const hint = code === 'file-invalid' ? `. ${(error as Fault).hint}` : ''
     if (this.report.problems.length >= graphImportProblemsMax) this.#unlistedProblems++
     else this.report.problems.push({ file, problem: messageOf(error) + hint })
   }
 
-  #flush(): void {
+  flush(): void {
     const batch = this.#batch
     this.#batch = []
     this.#length = 0
     this.#graph.transact((transaction) => {
       for (const item of batch) {
         try {
-          this.#apply(transaction, item)
+          if (item.kind === 'file') this.#mergeFile(transaction, item)
+          else if (item.kind === 'row') this.#mergeRow(transaction, item)
+          else this.#link(transaction, item)
         } catch (error) {
           this.reportProblem(item.file, error)
         }
@@ -137,69 +149,123 @@ export class ImportWriter {
     }, this.#author)
   }
 
-  #apply(transaction: Transaction, { file, operation, source = {}, edge }: Item): void {
-    if (operation.op !== 'put') return this.#link(transaction, file, operation)
-    const id = this.#reimport.idOf(source) ?? operation.id
-    const note = (text: string): void => void this.report.notes.push({ file, note: text })
+  #mergeFile(transaction: Transaction, { file, id: givenId, source }: Item & { kind: 'file' }): void {
+    const id = this.#reimport.idOf(source) ?? givenId
     let state = transaction.state(id)
-    if (edge !== undefined && state.exists && !this.#reimport.isKnown(state) && !this.#isSameRow(id, edge)) {
-      this.#leftOut.add(id)
-      throw new Error(`the node "${id}" has another row, from another folder; rename this file to keep both`)
-    }
     const moved =
       state.exists || this.#reimport.isKnown(state) ? undefined : this.#reimport.moves.take(source)
     if (moved !== undefined) {
       state = transaction.document(
         transaction.moveDocument(transaction.documentOf(moved.id), id, source.file),
       )
-      note(`the file was moved from ${moved.file}`)
+      this.report.notes.push({ file, note: `the file was moved from ${moved.file}` })
     }
-    const outcome = state.exists ? 'updated' : 'added'
-    const wasDeleted = !state.exists && this.#reimport.isKnown(state)
+    const before = { exists: state.exists, isKnown: this.#reimport.isKnown(state) }
     this.#reimport.merge(id, state, source)
-    if (source.file !== undefined)
-      setField(
-        state,
-        modifiedField,
-        statSync(join(this.#root, source.file), { throwIfNoEntry: false })?.mtime.getTime(),
-      )
+    const info = statSync(join(this.#root, source.file ?? ''), { throwIfNoEntry: false })
+    setField(state, modifiedField, info?.mtime.getTime())
+    this.#count(transaction, { file, id, state }, before)
+  }
+
+  #mergeRow(transaction: Transaction, { file, table, row }: Item & { kind: 'row' }): void {
+    const id = this.#currentId(row.put.id, table)
+    const state = transaction.state(id)
+    const last = rowRecordOf(state, table.key)
+    const before = { exists: state.exists, isKnown: last !== undefined }
+    if (last === undefined && !state.exists) this.#checkEqualRows(file, row)
+    const replaced = this.#nodeRows.merge(state, table, row)
+    if (replaced !== undefined) this.#summarize('overridden', file, `${replaced} of "${id}"`)
+    if (row.ends !== undefined) this.#moveEnds(transaction, file, id, last?.ends, row.ends)
+    if (!before.exists) this.#noteMisread(file, row.put)
+    this.#noteHidden(file, row.put)
+    this.#count(transaction, { file, id, state }, before)
+  }
+
+  #count(
+    transaction: Transaction,
+    { file, id, state }: { file: string; id: string; state: NodeState },
+    before: { exists: boolean; isKnown: boolean },
+  ): void {
+    const note = (text: string): void => void this.report.notes.push({ file, note: text })
     if (!state.exists) this.#leftOut.add(id)
     if (!state.exists) note(`the node "${id}" stays deleted, because its source has not changed`)
-    else if (wasDeleted) note(`the deleted node "${id}" is restored, because its source has changed`)
+    else if (!before.exists && before.isKnown)
+      note(`the deleted node "${id}" is restored, because its source has changed`)
     if (state.exists && conflictsOf(state).length > 0)
       note(`the node "${id}" has a conflict; see "graph conflicts"`)
-    if (edge !== undefined) this.#moveEnds(transaction, file, id, edge)
-    if (outcome === 'added') this.#noteMisread(file, operation)
+    const outcome = before.exists ? 'updated' : 'added'
     this.report[transaction.hasChanged(id) ? outcome : 'unchanged']++
   }
 
-  #link(transaction: Transaction, file: string, edge: EdgeOperation): void {
-    if (this.#leftOut.has(edge.from) || this.#leftOut.has(edge.to)) return
-    const isOfRow = this.#movedRows.has(edge.from) || this.#movedRows.has(edge.to)
-    if (!isOfRow && this.#edgeBase.keepEdit(edge)) return this.#summarize('kept', file, edgeName(edge))
-    const before = transaction.changeEdge(edge)
-    if (before === JSON.stringify(edge.properties)) return
-    this.report.edges++
-    if (before !== undefined && before !== '{}') this.#summarize('replaced', file, edgeName(edge))
+  #link(transaction: Transaction, { file, table, operation }: Item & { kind: 'edge' }): void {
+    if (this.#leftOut.has(operation.from) || this.#leftOut.has(operation.to)) return
+    const outcome = this.#edgeRows.apply(transaction, table, operation)
+    if (outcome === 'added' || outcome === 'replaced') this.report.edges++
+    if (outcome === 'kept' || outcome === 'replaced') this.#summarize(outcome, file, edgeName(operation))
   }
 
-  #isSameRow(id: string, { from, type, to, properties }: EdgeOperation): boolean {
+  /** A row follows its node through a rename. A document keeps the name of its first ID. */
+  #currentId(id: string, table: Table): string {
+    const { documents } = this.#graph.index
+    const first = documents.get(id)
+    if (first === undefined || first.id === id || documents.named(id) !== undefined) return id
+    return rowRecordOf(documents.state(id), table.key) === undefined ? id : first.id
+  }
+
+  /** Nothing tells a moved table from a new one with equal rows, unless both files exist. */
+  #checkEqualRows(file: string, { put, ends }: RowRecord): void {
+    if (ends === undefined) return
     const { index } = this.#graph
-    const hasEnds = index.edgeJson(from, type, id) !== undefined && index.edgeJson(id, type, to) !== undefined
-    return hasEnds && isDeepStrictEqual(index.get(id)?.properties, properties)
+    const digest = digestOf(put.properties ?? {})
+    // Many tables may use one ID, and the index is faster to read than their documents.
+    const mayBeEqual = (name: string): boolean => {
+      const node = index.get(name)
+      if (node === undefined || digestOf(node.properties) === digest) return true
+      return index.edgeJson(ends.from, ends.type, name) !== undefined
+    }
+    const equalTables = index.documents
+      .namesStartingWith(put.id.slice(0, put.id.lastIndexOf('@') + 1))
+      .filter(mayBeEqual)
+      .flatMap((name) => {
+        const table = name.slice(name.lastIndexOf('-') + 1)
+        const other = rowRecordOf(index.documents.state(name), table)
+        const hasEnds = JSON.stringify(other?.ends) === JSON.stringify(ends)
+        return hasEnds && digestOf(other?.put.properties ?? {}) === digest ? table : []
+      })
+    const gone = equalTables.find((table) => this.#tableFiles.presenceOf(table) !== 'present')
+    if (gone === undefined)
+      return equalTables.length > 0 ? this.#summarize('equal', file, `"${put.id}"`) : undefined
+    this.#leftOut.add(put.id)
+    const path = this.#tableFiles.pathOf(gone)
+    throw new Error(
+      `it equals a row of ${path === undefined ? 'a table that another device imported' : `${path}, which is gone`}, so the file may have been moved; if the row is new, add a column that tells it apart`,
+    )
   }
 
   /** Removes the edges to the earlier ends of a row that is a node. */
-  #moveEnds(transaction: Transaction, file: string, id: string, edge: EdgeOperation): void {
-    const [{ index }, { from, type, to }] = [this.#graph, edge]
-    if (index.edgeJson(from, type, to) !== undefined) this.#summarize('direct', file, edgeName(edge))
-    if (index.typeOf(id) === undefined) return
-    const ends = [index.edges({ to: id, type }), index.edges({ from: id, type })]
-    const stale = ends.flat().filter((end) => end.from !== from && end.to !== to)
-    for (const end of stale) transaction.apply({ ...end, op: 'unlink' })
-    if (stale.length === 0) return
-    this.#movedRows.add(id)
+  #moveEnds(
+    transaction: Transaction,
+    file: string,
+    id: string,
+    last: RowRecord['ends'],
+    ends: Omit<Edge, 'properties'>,
+  ): void {
+    const { from, type, to } = ends
+    if (this.#graph.index.edgeJson(from, type, to) !== undefined)
+      this.#summarize('direct', file, edgeName(ends))
+    if (last === undefined || JSON.stringify(last) === JSON.stringify(ends)) return
+    if (last.from !== from || last.type !== type) this.#edgeRows.withdraw(transaction, { ...last, to: id })
+    if (last.to !== to || last.type !== type) this.#edgeRows.withdraw(transaction, { ...last, from: id })
     this.#summarize('moved', file, `"${id}"`)
+  }
+
+  #noteHidden(file: string, put: PutOperation): void {
+    const fields: Record<string, unknown> = { ...put }
+    const name = ['version', 'id', 'type', 'title', 'text', 'tags'].find((each) => {
+      const value = put.properties?.[each]
+      return value !== undefined && value !== fields[each]
+    })
+    if (name !== undefined) this.#summarize('hidden', file, `a.properties.${name}`)
   }
 
   /** Release 0.4.0 took the ID column of Neo4j and Gremlin for a property. */

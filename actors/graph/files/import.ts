@@ -1,5 +1,5 @@
 // Imports a folder or a file. A bad file or row is reported and the rest continues.
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -9,7 +9,6 @@ import { graphFileBytesMax } from '../store/graph.ts'
 import { openStage } from '../tables/open-stage.ts'
 import { isTable, placeOf } from '../tables/table-stage.ts'
 import { messageOf } from '../validation.ts'
-import { EdgeBase } from './edge-base.ts'
 import { ImportWriter, edgeName } from './import-writer.ts'
 import { isLogseqFolder, listFiles } from './listing.ts'
 import { readMarkdown } from './markdown.ts'
@@ -17,6 +16,7 @@ import { readAttachment } from './read-file.ts'
 import { operationsOf } from './record.ts'
 import { Reimport } from './reimport.ts'
 import { idOf, isMarkdown, markdownSource, storableBytes, suffixedId } from './source-file.ts'
+import { TableFiles, tableKeyOf } from './table-files.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
 import type { EdgeOperation, PutOperation } from '../model.ts'
 import type { FeedLog } from '../store/feed-log.ts'
@@ -24,11 +24,13 @@ import type { Graph } from '../store/graph.ts'
 import type { Stage } from '../tables/open-stage.ts'
 import type { StagedEdge } from '../tables/table-stage.ts'
 import type { ImportReport } from './import-writer.ts'
+import type { Table } from './node-rows.ts'
 import type { Imported } from './record.ts'
 import type { Source } from './source-file.ts'
 
 /** The type of the nodes that a plain list of edges creates. */
 const vertexType = 'vertex'
+const vertexTable: Table = { key: vertexType, columns: new Set() }
 
 export interface ImportOptions {
   /** The code page of the files that are not Unicode. By default it is guessed. */
@@ -37,6 +39,8 @@ export interface ImportOptions {
   readonly edgesAsNodes?: boolean | undefined
   /** Receives the numbers of files and rows. The total may grow. */
   readonly progress?: (done: number, all: number) => void
+  /** Stops the import with `command-cancelled`. The stored rows remain, and a repeated import continues. */
+  readonly signal?: AbortSignal | undefined
 }
 
 export async function importPath(
@@ -52,7 +56,7 @@ export async function importPath(
     })
   })
   const [folder, only] = info.isDirectory() ? [path] : [dirname(path), basename(path)]
-  return new Importer(graph, log, { root: await realpath(folder), only }, author, options).run(only)
+  return new Importer(graph, log, await realpath(folder), author, options).run(only)
 }
 
 class Importer {
@@ -62,7 +66,9 @@ class Importer {
   readonly #options: ImportOptions
   readonly #writer: ImportWriter
   readonly #report: ImportReport
-  readonly #seen = new Set<string>()
+  readonly #tableFiles: TableFiles
+  /** The last table that gave each ID, or `file`. Several tables may describe one node. */
+  readonly #seen = new Map<string, Table | 'file'>()
   /** The edges of notes and of nodes' rows, until they are staged. */
   readonly #edges: StagedEdge[] = []
   readonly #progress = { done: 0, all: 0 }
@@ -74,25 +80,14 @@ class Importer {
   /** Beside notes, a table is kept as a file, and also gives its rows if it is a table of nodes or edges. */
   #noteIds = new Set<string>()
 
-  constructor(
-    graph: Graph,
-    log: FeedLog,
-    { root, only = '' }: { root: string; only: string | undefined },
-    author: string | undefined,
-    options: ImportOptions,
-  ) {
+  constructor(graph: Graph, log: FeedLog, root: string, author: string | undefined, options: ImportOptions) {
     this.#graph = graph
     this.#reimport = new Reimport(graph, log, root)
     this.#root = root
     this.#author = author
     this.#options = options
-    this.#writer = new ImportWriter(
-      graph,
-      this.#reimport,
-      new EdgeBase(graph.index, log, join(root, only)),
-      root,
-      author,
-    )
+    this.#tableFiles = new TableFiles(log)
+    this.#writer = new ImportWriter(graph, this.#reimport, this.#tableFiles, root, author)
     this.#report = this.#writer.report
     this.#isLogseq = isLogseqFolder(root)
   }
@@ -113,6 +108,10 @@ class Importer {
       (file) => statSync(join(this.#root, file), { throwIfNoEntry: false })?.size ?? 0,
     )
     const stage = openStage(sizes.reduce((sum, size) => sum + size, 0))
+    const { signal } = this.#options
+    // Closing the stage ends a thread that is parsing a long table.
+    const interrupt = (): void => void stage.close()
+    signal?.addEventListener('abort', interrupt)
     try {
       this.#advance(0, files.length)
       for (const file of files) {
@@ -124,7 +123,10 @@ class Importer {
       // Edges come last, because their ends may be in any file.
       await this.#addEdges(stage)
       this.#writer.finish()
+    } catch (error) {
+      throw signal?.aborted ? importCancelled() : error
     } finally {
+      signal?.removeEventListener('abort', interrupt)
       await stage.close()
     }
     for (const { id, file } of this.#reimport.moves.missing)
@@ -139,30 +141,33 @@ class Importer {
   async #readTable(stage: Stage, file: string): Promise<void> {
     const { encoding, edgesAsNodes = false } = this.#options
     const problems = this.#report.problems.length
+    let table: Table | undefined
     await this.#attempt(file, async () => {
-      const table = {
-        path: this.#readablePath(file),
-        file,
-        encoding,
-        edgesAsNodes,
-        isBesideNotes: this.#noteIds.size > 0,
-      }
-      const { rows, nodes, notes } = await stage.call('read', [table])
+      const path = realpathSync(this.#readablePath(file))
+      const key = tableKeyOf(path)
+      const { rows, nodes, notes, columns } = await stage.call('read', [
+        { path, file, key, encoding, edgesAsNodes, isBesideNotes: this.#noteIds.size > 0 },
+      ])
+      table = { key, columns }
+      if (nodes > 0 || edgesAsNodes) this.#tableFiles.remember(path)
       this.#mayHaveNodes ||= nodes > 0
       for (const note of notes) this.#report.notes.push({ file, note })
       this.#advance(0, rows)
     })
     this.#mayHaveNodes ||= this.#report.problems.length > problems
+    if (table === undefined) return
     let rows = await stage.call('rows', [file, 0])
     while (rows.length > 0) {
       for (const { record, content, edge } of rows) {
         if (typeof content === 'string') this.#writer.reportProblem(placeOf(file, record), content)
-        else await this.#addNode(placeOf(file, record), content, {}, edge)
+        else await this.#addNode(placeOf(file, record), content, { table, edge })
       }
       this.#advance(rows.length)
       await stage.call('addEdges', [this.#edges.splice(0)])
       rows = await stage.call('rows', [file, rows.at(-1)?.record ?? 0])
     }
+    // The next table's rows are compared with the stored ones.
+    if (edgesAsNodes) this.#writer.flush()
   }
 
   async #addEdges(stage: Stage): Promise<void> {
@@ -175,8 +180,9 @@ class Importer {
       })
     this.#progress.all = this.#progress.done + edges
     if (!this.#mayHaveNodes) await this.#addVertices(stage)
+    this.#writer.flush()
     for await (const batch of batchesOf((offset) => stage.call('edges', [offset]))) {
-      for (const edge of batch) await this.#writer.add(edge)
+      for (const edge of batch) await this.#writer.add({ kind: 'edge', ...edge })
       this.#advance(batch.length)
     }
   }
@@ -199,13 +205,14 @@ class Importer {
       })
     this.#advance(0, missing.length)
     for (const id of missing) {
-      const operation = { op: 'put', id, type: vertexType } as const
-      await this.#writer.add({ file, operation, source: { put: operation } })
+      const put = { op: 'put', id, type: vertexType } as const
+      await this.#writer.add({ kind: 'row', file, table: vertexTable, row: { put } })
       this.#advance(1)
     }
   }
 
   #advance(done: number, found: number = 0): void {
+    if (this.#options.signal?.aborted) throw importCancelled()
     this.#progress.done += done
     this.#progress.all += found
     this.#options.progress?.(this.#progress.done, this.#progress.all)
@@ -223,29 +230,30 @@ class Importer {
       if (this.#skipIfUnchanged(id, source)) return
       for (const guess of guesses) note(guess)
       const row = readMarkdown(id, text, { isLogseq: this.#isLogseq, warn: note })
-      return this.#addNode(file, operationsOf(row), source)
+      return this.#addNode(file, operationsOf(row), { source })
     }
     if (!this.#tables.has(file) || this.#noteIds.size > 0) await this.#keepFile(id, file)
   }
 
   async #keepFile(id: string, file: string): Promise<void> {
     const path = this.#pathOf(file)
+    const { signal } = this.#options
     const measured = await measureFile(path)
     // An export puts the remarks on a file into a note beside it, which has the file attached.
     if (existsSync(`${path}.md`) && this.#bytes(`${file}.md`).includes(`hash: ${measured.hash}`)) return
     const source = await readAttachment(
       this.#graph,
       { file, isLogseq: this.#isLogseq },
-      { path, measured, author: this.#author ?? 'local' },
+      { path, measured, author: this.#author ?? 'local', ...(signal && { signal }) },
     )
     if (this.#skipIfUnchanged(id, source)) return
-    this.#seen.add(id)
-    await this.#writer.add({ file, operation: { ...source.put, id }, source })
+    this.#seen.set(id, 'file')
+    await this.#writer.add({ kind: 'file', file, id, source })
   }
 
   #skipIfUnchanged(id: string, source: Source): boolean {
     if (this.#seen.has(id) || !this.#reimport.isUnchanged(source)) return false
-    this.#seen.add(id)
+    this.#seen.set(id, 'file')
     this.#report.unchanged++
     return true
   }
@@ -270,27 +278,24 @@ class Importer {
   async #addNode(
     file: string,
     operations: readonly Imported[],
-    origin: Source,
-    edge?: EdgeOperation,
+    origin: { source: Source } | { table: Table; edge: EdgeOperation | undefined },
   ): Promise<void> {
-    for (const operation of operations) {
-      if (operation.op !== 'put') {
-        this.#edges.push({ file, operation })
-        continue
-      }
-      // An export has a note for each row, beside the table.
-      if (origin.file === undefined && this.#noteIds.has(operation.id))
-        return void this.#report.notes.push({
-          file,
-          note: `the note "${operation.id}" is used instead of this row`,
-        })
-      if (this.#seen.has(operation.id))
-        return this.#writer.reportProblem(file, `the ID "${operation.id}" appears twice`)
-      this.#seen.add(operation.id)
-      await this.#attempt(file, () => this.#readAttachments(operation))
-      const source = origin.file === undefined ? { put: operation } : origin
-      await this.#writer.add({ file, operation, source, edge })
-    }
+    const [put, ...edges] = operations as [PutOperation, ...EdgeOperation[]]
+    const [{ id }, table] = [put, 'table' in origin ? origin.table : 'file'] as const
+    // An export has a note for each row, beside the table.
+    if (table !== 'file' && this.#noteIds.has(id))
+      return void this.#report.notes.push({ file, note: `the note "${id}" is used instead of this row` })
+    const earlier = this.#seen.get(id)
+    if (earlier !== undefined && [table, 'file'].includes(earlier))
+      return this.#writer.reportProblem(file, `the ID "${id}" appears twice`)
+    this.#seen.set(id, table)
+    const key = table === 'file' ? tableKeyOf(join(this.#root, file)) : table.key
+    for (const operation of edges) this.#edges.push({ file, table: key, operation })
+    await this.#attempt(file, () => this.#readAttachments(put))
+    if ('source' in origin) return this.#writer.add({ kind: 'file', file, id, source: origin.source })
+    const { edge } = origin
+    const ends = edge && { from: edge.from, type: edge.type, to: edge.to }
+    await this.#writer.add({ kind: 'row', file, table: origin.table, row: { put, ends } })
   }
 
   async #readAttachments({ attachments = {} }: PutOperation): Promise<void> {
@@ -306,6 +311,12 @@ class Importer {
   async #attempt(file: string, work: () => Promise<void>): Promise<void> {
     await work().catch((error: unknown) => this.#writer.reportProblem(file, error))
   }
+}
+
+function importCancelled(): Fault {
+  return new Fault('command-cancelled', 'The import was cancelled', {
+    hint: 'The stored rows remain. Run the import again to continue.',
+  })
 }
 
 async function* batchesOf<T>(read: (offset: number) => Promise<T[]>): AsyncGenerator<T[]> {

@@ -1,8 +1,52 @@
 // Reads a JSON export, a list of rows, `{ nodes, edges }` or JSON Lines.
 import JSON5 from 'json5'
 import { isRecord, messageOf } from '../validation.ts'
+import { endsIn, isNamed, kindOf } from './record.ts'
+import type { Row, RowKind } from './record.ts'
 
 export const jsonFormat = 'troupe-graph/1'
+
+/** A row of the list `nodes`, or of `edges` or `links`. */
+class Listed {
+  readonly row: unknown
+  readonly list: 'nodes' | 'edges'
+
+  constructor(row: unknown, list: 'nodes' | 'edges') {
+    this.row = row
+    this.list = list
+  }
+}
+
+/** Gives each row with its kind, not always in the order of the records. */
+export function readJsonRows(
+  rows: Iterable<unknown>,
+  add: (row: unknown, record: number, kind?: RowKind) => void,
+): void {
+  const halves: [row: Row, record: number][] = []
+  let endsWithIds: readonly [string, string] | undefined
+  let record = 0
+  for (const row of rows) {
+    record++
+    if (row instanceof Listed) add(row.row, record, row.list === 'nodes' ? 'node' : edgeKindOf(row.row))
+    else if (row instanceof Error || !isRecord(row)) add(row, record)
+    else {
+      const kind = kindOf(row)
+      if (kind !== 'node' && 'id' in row) endsWithIds = kind
+      if (kind === 'node' && !isNamed(row) && ['from', 'to', 'source', 'target'].some((end) => end in row))
+        halves.push([row, record])
+      else add(row, record, kind)
+    }
+  }
+  // Among edges with IDs, an object with an ID and one end is a bad edge and not a node.
+  for (const [row, at] of halves) add(row, at, endsWithIds?.some((end) => end in row) ? endsWithIds : 'node')
+}
+
+function edgeKindOf(row: unknown): RowKind {
+  const names = isRecord(row) ? Object.keys(row) : []
+  return (
+    endsIn(names) ?? (names.includes('from') || names.includes('to') ? ['from', 'to'] : ['source', 'target'])
+  )
+}
 
 export function readJson(text: string): unknown[] {
   if (text.trim() === '') throw new Error('it is empty')
@@ -21,7 +65,10 @@ function rowsOf(value: unknown): unknown[] {
   const { format, nodes = [], edges = [], links = [] } = value
   if (typeof format === 'string' && format.startsWith('troupe-graph/') && format !== jsonFormat)
     throw new Error(`it has the format ${format}; upgrade Troupe`)
-  return [nodes, edges, links].flat()
+  return [
+    ...[nodes].flat().map((row: unknown) => new Listed(row, 'nodes')),
+    ...[edges, links].flat().map((row: unknown) => new Listed(row, 'edges')),
+  ]
 }
 
 /** Returns a row per line: an error if it cannot be read, and undefined if it is blank or a comment. */

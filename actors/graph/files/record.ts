@@ -8,6 +8,8 @@ export interface ExportedNode extends NodeContent {
 }
 
 export type Row = Record<string, unknown>
+/** An edge is given by the names of its ends. */
+export type RowKind = 'node' | readonly [from: string, to: string]
 export type Imported = PutOperation | EdgeOperation
 
 /** Text such as 1.250, which is 1250 in some locales and 1.25 in others. */
@@ -20,12 +22,31 @@ export function withoutFence(text: string): string {
   return start !== undefined && end.endsWith('```') ? end.slice(start, -3) : text
 }
 
+const endNames = [
+  ['from', 'to'],
+  ['source', 'target'],
+] as const
+
+/** Of two pairs, the one that comes first names the ends. The other is often a period, as in `source,target,from,to`. */
+export function endsIn(names: readonly string[]): readonly [string, string] | undefined {
+  const [first, second] = endNames.filter((ends) => ends.every((end) => names.includes(end)))
+  return first && second && names.indexOf(second[0]) < names.indexOf(first[0]) ? second : first
+}
+
+export const isNamed = (row: Row): boolean => 'title' in row || 'name' in row || 'text' in row
+
+/** The kind of a row that has no header or declaration. */
+export const kindOf = (row: Row): RowKind => (isNamed(row) ? undefined : endsIn(Object.keys(row))) ?? 'node'
+
 /** Converts a row to a node with its edges, or to one edge. Other columns become properties. Throws if it is invalid. */
-export function operationsOf(row: unknown): Imported[] {
+export function operationsOf(row: unknown, given?: RowKind): Imported[] {
   if (!isRecord(row)) throw new Error('it is not an object')
-  const hasEnds = ('from' in row && 'to' in row) || ('source' in row && 'target' in row)
-  if (hasEnds && !['title', 'name', 'text'].some((key) => key in row))
-    return parseOperations([edgeOf(row)]) as Imported[]
+  const kind = given ?? kindOf(row)
+  if (kind !== 'node') {
+    const empty = kind.find((end) => (row[end] ?? '') === '')
+    if (empty !== undefined) throw new Error(`it is an edge, but its "${empty}" is empty`)
+    return parseOperations([edgeOf(row, kind)]) as Imported[]
+  }
   const {
     id: givenId,
     type,
@@ -53,8 +74,7 @@ export function operationsOf(row: unknown): Imported[] {
   return parseOperations([put, ...edges.map((edge: Row) => edgeOf({ ...edge, from: id }))]) as Imported[]
 }
 
-function edgeOf(row: Row): Row {
-  const [start, end] = 'from' in row ? (['from', 'to'] as const) : (['source', 'target'] as const)
+function edgeOf(row: Row, [start, end]: readonly [string, string] = endNames[0]): Row {
   const { [start]: from, [end]: to, type, properties, ...rest } = row
   return {
     op: 'link',

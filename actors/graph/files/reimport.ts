@@ -1,4 +1,4 @@
-// Merges an imported file or row into its node, against the version that was imported before.
+// Merges an imported file into its node, against the version that was imported before.
 import { hash } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mergeStates } from '../store/conflicts.ts'
@@ -6,7 +6,7 @@ import { mergeEdit } from '../store/merge-nodes.ts'
 import { differences, emptyState, getField, replaceContent, setField } from '../store/node-state.ts'
 import { MoveFinder } from './move-finder.ts'
 import { deriveFields, fileHash, sourceOf } from './node-file.ts'
-import { contentHash, latestSourceField, stateOf } from './source-file.ts'
+import { contentHash, latestSourceField, rowRecordPrefix, stateOf } from './source-file.ts'
 import type { ImportRow } from '../store/document-index.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Graph } from '../store/graph.ts'
@@ -68,18 +68,16 @@ export class Reimport {
 
   /** A deleted node returns only if its source has changed. */
   merge(id: string, state: NodeState, source: Source): void {
-    this.#retype(state, source)
     const last = getField(state, this.#field) as ImportRecord | null
     if (last !== null && (last.digest ?? digestOf(last)) === digestOf(source)) return
     const imported = { ...stateOf(source), id: state.id }
-    const found = this.baseOf(id, state, imported, source)
+    const found = this.baseOf(id, state, imported)
     const base = found ?? emptyState(id)
     if (found === undefined && !state.exists) replaceContent(state, imported)
     else if (imported.file && state.file && (found === undefined || found.file)) {
       if (fileHash(base) !== fileHash(imported)) mergeEdit(state, base, imported)
     } else {
       const isEdited = differences(base, imported).length > 0
-      if (source.file === undefined) keepAbsentColumns(imported, base, source)
       Object.assign(state, isEdited ? mergeStates(base, imported, state) : {}, {
         file: state.file ?? imported.file,
       })
@@ -97,23 +95,13 @@ export class Reimport {
   }
 
   /** Undefined if nothing shows what the source was edited from. Differences then become conflicts. */
-  baseOf(id: string, state: NodeState, imported: NodeState, source: Source): NodeState | undefined {
-    const own = this.#sourceIn(state, this.#field)
-    if (own !== undefined) return stateOf(own)
-    if (this.#exportedVersion !== undefined) {
-      const exported = this.#graph.index.stateAt(id, this.#exportedVersion)
-      if (exported.exists) return contentState(exported)
-    }
-    const others = [...state.fields.keys()]
-      .filter((field) => field.startsWith('import:') && field !== latestSourceField)
-      .flatMap((field) => {
-        const other = this.#sourceIn(state, field)
-        return other === undefined ? [] : { field, base: stateOf(other) }
-      })
-    const local = others.filter(({ field }) => field.startsWith(this.#device))
-    // A row is identified by its ID, and a file also by its folder, which may have been renamed.
-    const continued = local.filter(
-      ({ field }) => source.file === undefined || !existsSync(this.#log.readLocal(field) ?? '.'),
+  baseOf(id: string, state: NodeState, imported: NodeState): NodeState | undefined {
+    const own = this.folderBase(state, id)
+    if (own !== undefined) return own
+    const others = this.#importsOf(state)
+    // A file is also identified by its folder, which may have been renamed.
+    const continued = others.filter(
+      ({ field }) => field.startsWith(this.#device) && !existsSync(this.#log.readLocal(field) ?? '.'),
     )
     const found =
       others.find(({ base }) => differences(base, imported).length === 0) ??
@@ -122,17 +110,31 @@ export class Reimport {
     return found?.base ?? (others.length === 0 ? this.#hashedImport(id, state) : undefined)
   }
 
-  /** A cell that was read as text before, and is now read as a number, is no edit of its row. */
-  #retype(state: NodeState, { put }: Source): void {
-    const last = getField(state, this.#field) as ImportRecord | null
-    const properties: Record<string, unknown> = last?.put?.properties ?? {}
-    for (const [name, text] of Object.entries(properties)) {
-      const number = put?.properties?.[name]
-      if (typeof text !== 'string' || !/[.e]/i.test(text) || Number(text) !== number) continue
-      properties[name] = number
-      setField(state, this.#field, last)
-      if (getField(state, `property:${name}`) === text) setField(state, `property:${name}`, number)
-    }
+  /** The node as it was last imported from this folder, or else as it was exported to it. */
+  folderBase(state: NodeState, id: string = state.id): NodeState | undefined {
+    const own = this.#sourceIn(state, this.#field)
+    if (own !== undefined) return stateOf(own)
+    if (this.#exportedVersion === undefined) return undefined
+    const exported = this.#graph.index.stateAt(id, this.#exportedVersion)
+    return exported.exists ? contentState(exported) : undefined
+  }
+
+  /** What files gave the node, and what rows gave it before release 0.5. */
+  importedStates(state: NodeState): NodeState[] {
+    const states = this.#importsOf(state).map(({ base }) => base)
+    return states.length > 0 ? states : [this.#hashedImport(state.id, state) ?? []].flat()
+  }
+
+  #importsOf(state: NodeState): { field: string; base: NodeState }[] {
+    return [...state.fields.keys()]
+      .filter(
+        (field) =>
+          field.startsWith('import:') && field !== latestSourceField && !field.startsWith(rowRecordPrefix),
+      )
+      .flatMap((field) => {
+        const source = this.#sourceIn(state, field)
+        return source === undefined ? [] : { field, base: stateOf(source) }
+      })
   }
 
   get #files(): Map<string, ImportRow> {
@@ -162,18 +164,6 @@ export class Reimport {
       found = earlier
     }
     return found && contentState(found)
-  }
-}
-
-/** A row without a text, title, type or attachment does not remove the node's. */
-function keepAbsentColumns(imported: NodeState, base: NodeState, { put }: Source): void {
-  if (put?.text === undefined) imported.text = base.text
-  for (const [key, value] of base.fields) {
-    const isAbsent =
-      key === 'title' || key === 'type'
-        ? put?.[key] === undefined
-        : key.startsWith('file:') && put?.attachments === undefined
-    if (isAbsent) imported.fields.set(key, value)
   }
 }
 

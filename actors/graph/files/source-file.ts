@@ -14,6 +14,9 @@ import type { NodeFile, NodeState } from '../store/node-state.ts'
 /** Names the field of the source that last changed the node. */
 export const latestSourceField = 'import:latest'
 
+/** Starts the fields with the row that each table last gave the node. */
+export const rowRecordPrefix = 'import:table-1:'
+
 export interface Source {
   /** The path inside the folder. Absent for a row of a table. */
   readonly file?: string | undefined

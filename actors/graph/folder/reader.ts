@@ -252,7 +252,7 @@ export class FolderReader {
   #add(transaction: Transaction, read: ReadFile, edited: NodeState): string {
     const { graph, synced, log, disk } = this.#parts
     const { documents } = graph.index
-    const [{ found, source }, id] = [read, this.#chooseId(read)]
+    const [{ found }, id] = [read, this.#chooseId(read)]
     const row = documents.named(id)
     const isSameKind =
       row !== undefined && isMarkdown(fileOf(documents.state(row.name)).file) === isMarkdown(found.file)
@@ -265,7 +265,7 @@ export class FolderReader {
       else if (state.exists && this.#isLinking)
         mergeEdit(
           state,
-          new Reimport(graph, log, disk.root).baseOf(id, state, edited, source) ?? emptyState(id),
+          new Reimport(graph, log, disk.root).baseOf(id, state, edited) ?? emptyState(id),
           edited,
         )
       if (isCopy || (state.exists && this.#isLinking)) return row.name

@@ -68,7 +68,7 @@ export class QueryEngine {
         const [alias, decode] = [`c${column}`, this.#decoder(pattern, output)]
         for (const [index, row] of rows.entries()) row[output.name] = decode(found[index]?.[alias])
       }
-      return { rows, next: found.length > limit ? offset + limit : null }
+      return { rows, next: found.length > limit ? offset + limit : null, ...this.#warning(pattern) }
     } finally {
       this.#walkers = []
     }
@@ -93,6 +93,18 @@ export class QueryEngine {
   edges(filter: EdgeFilter, limits: QueryLimits = shortLimits): Edge[] {
     this.#budget = new Budget(limits)
     return listEdges(this.#database, filter)
+  }
+
+  /** Tables often have a column `version`, which the field of that name would hide unnoticed. */
+  #warning({ versionField, types }: Pattern): { warning: string } | undefined {
+    if (versionField === undefined) return undefined
+    const visible = types === null ? [undefined] : (JSON.parse(types) as string[])
+    const counts = visible.map((type) => this.#counts.ofProperty('version', type))
+    if (counts.every(({ scalars, others }) => scalars + others === 0)) return undefined
+    const property = versionField.replace('.', '.properties.')
+    return {
+      warning: `${versionField} is the graph's version that last changed the node. For the property "version", write ${property}.`,
+    }
   }
 
   #find(pattern: Pattern, limits: QueryLimits): Row[] {

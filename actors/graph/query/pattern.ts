@@ -74,6 +74,8 @@ export class Pattern {
   readonly offset: number
   /** A JSON list. Nodes of other types are invisible, also in the middle of a path. */
   readonly types: string | null
+  /** A field such as `a.version`, if the query has one. A property may have the same name. */
+  versionField: string | undefined
   readonly #variables = new Map<string, NodeVariable | Link>()
 
   constructor(input: unknown, types: readonly string[] | undefined) {
@@ -189,6 +191,7 @@ export class Pattern {
     }
     const isNode = variable.kind === 'node'
     if (field === undefined) return { variable, column: isNode ? 'id' : 'type', property: '' }
+    if (isNode && field === 'version') this.versionField = name
     if ((isNode ? nodeColumns : edgeColumns).has(field)) return { variable, column: field, property: '' }
     const property = check.name(field.replace(/^properties\./, ''), 'a property name')
     return { variable, column: undefined, property }

@@ -32,4 +32,6 @@ export interface QueryResult {
   readonly rows: Record<string, unknown>[]
   /** The offset of the next page, or null on the last. */
   readonly next: number | null
+  /** Set if a field of the query may not be the one that was meant. */
+  readonly warning?: string
 }

@@ -19,14 +19,15 @@ export class SqlWriter {
   test(filter: Filter): string {
     const { variable, property, operator, value } = filter
     if (operator === 'exists') return `${this.#field(filter)} IS ${value === 0 ? '' : 'NOT'} NULL`
-    if (!isTerm(filter)) return this.compare(this.#field(filter), filter)
+    if (!isTerm(filter)) return this.#anyValue(filter, 't', (left) => this.compare(left, filter))
     return `(SELECT 1 FROM terms t INDEXED BY terms_by_node WHERE t.node = ${variable.table}.key
       AND t.name = ${this.bind(property)} AND step(t.node) AND ${this.compare('t.value', filter)})`
   }
 
   compare(left: string, filter: Filter): string {
     const { operator, value } = filter
-    if (typeof value === 'object') return `${left} ${operator} ${this.#field(value)}`
+    if (typeof value === 'object')
+      return this.#anyValue(value, 'r', (right) => `${left} ${operator} ${right}`)
     if (operator === 'exists') return 'TRUE'
     const right = this.bind(value)
     if (operator === 'in') return `${left} IN (SELECT j.value FROM json_each(${right}) j)`
@@ -71,14 +72,26 @@ export class SqlWriter {
       : `${aggregate.name}(${aggregate.isDistinct ? 'DISTINCT ' : ''}${value})`
   }
 
-  #field({ variable, column, property }: Field, arrow: string = '->>'): string {
+  /** Tests a column, or the values of a property as the index of terms has them: a scalar, or the scalars of a list. */
+  #anyValue(field: Field, alias: string, test: (value: string) => string): string {
+    if (field.column !== undefined) return test(this.#field(field))
+    const values = `json_each(${field.variable.table}.properties, ${this.#path(field)}) ${alias}`
+    return `(SELECT 1 FROM ${values} WHERE typeof(${alias}.key) != 'text' AND ${test(`${alias}.atom`)})`
+  }
+
+  #path({ property }: Field): string {
+    return this.bind(`$.${JSON.stringify(property)}`)
+  }
+
+  #field(field: Field, arrow: string = '->>'): string {
+    const { variable, column } = field
     // The nodes between a path's ends are found later, and only for the rows of the page.
     if (variable.kind === 'path')
       return column === 'nodes'
         ? `json_array(${variable.from.table}.key, ${variable.to.table}.key)`
         : `(${variable.table}.value ->> 1)`
     if (column !== undefined) return `${variable.table}.${column}`
-    return `(${variable.table}.properties ${arrow} ${this.bind(`$.${JSON.stringify(property)}`)})`
+    return `(${variable.table}.properties ${arrow} ${this.#path(field)})`
   }
 }
 

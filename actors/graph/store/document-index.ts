@@ -64,6 +64,15 @@ export class DocumentIndex {
     return this.#database.value(sql, id, at) ?? current
   }
 
+  /** @internal */
+  namesStartingWith(prefix: string): string[] {
+    // No character of UTF-8 begins with the byte FF.
+    return this.#database.column(
+      "SELECT name FROM documents WHERE name >= ?1 AND name < (?1 || x'FF')",
+      prefix,
+    )
+  }
+
   wanting(id: string): DocumentRow[] {
     return this.#database.all('SELECT * FROM documents WHERE wanted = ? AND live ORDER BY name', id)
   }

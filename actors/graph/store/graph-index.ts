@@ -250,6 +250,7 @@ export class GraphIndex {
 
   #setEdges(source: number, edges: EdgeChanges): void {
     for (const [field, properties] of edges) {
+      if (!isEdgeField(field)) continue
       const [type, to] = edgeEndsOf(field)
       const edge = [source, type, this.#key(to)]
       if (properties === undefined)

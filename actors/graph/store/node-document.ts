@@ -11,7 +11,7 @@ import { editFile } from '../files/node-file.ts'
 import { wordsOf } from '../merge/edits.ts'
 import { mergeStates } from './conflicts.ts'
 import { mergeNodes } from './merge-nodes.ts'
-import { changedFields, copyState, emptyState, isEdgeField, rivalsOf } from './node-state.ts'
+import { changedFields, copyState, emptyState, isEdgeField, isEdgeRecord, rivalsOf } from './node-state.ts'
 import { decodeState, encodeFormat2, encodeState, firstIdOf, formField } from './stored-state.ts'
 import type { OpId } from 'loro-crdt'
 import type { EdgeChanges, NodeState } from './node-state.ts'
@@ -105,7 +105,7 @@ export class NodeDocument {
     const edges = new Map<string, string | undefined>()
     for (const { container, content } of operations) {
       const key = 'key' in content ? content.key : ''
-      if (container === this.#fields.id && isEdgeField(key))
+      if (container === this.#fields.id && (isEdgeField(key) || isEdgeRecord(key)))
         edges.set(key, this.#fields.get(key) as string | undefined)
       else if (container !== this.#liveness.id || typeof this.#liveness.get(key) !== 'number')
         return undefined

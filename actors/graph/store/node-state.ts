@@ -45,7 +45,11 @@ export const bodyRivalPrefix = 'saved:rival:body:'
 /** Records of imports (`source`, `import:…`), moves, undos and saves, which are not part of the node's content. */
 export const isHiddenField = (key: string): boolean => /^(source$|import:|moved:|undone:|saved:)/.test(key)
 
-const isImport = ([key]: [string, string]): boolean => key.startsWith('import:')
+/** Holds what tables last gave for an edge. Release 0.4 would take a field under `import:` for a note. */
+export const edgeRecordField = (type: string, to: string): string => `saved:edge-1:${type}\t${to}`
+export const isEdgeRecord = (key: string): boolean => key.startsWith('saved:edge-1:')
+
+const isImport = ([key]: [string, string]): boolean => key.startsWith('import:') || isEdgeRecord(key)
 
 /** Replaces the content. The import records describe files, which this does not change. */
 export function replaceContent(state: NodeState, content: NodeState): void {
@@ -91,7 +95,7 @@ export function contentOf(id: string, state: NodeState): NodeContent {
   }
 }
 
-/** The JSON of each edge's properties by its field, or undefined for an edge that is removed. */
+/** The JSON of each edge's properties by its field, or undefined for an edge that is removed. It may also hold edges' records. */
 export type EdgeChanges = ReadonlyMap<string, string | undefined>
 
 export const isEdgeField = (key: string): boolean => key.startsWith('edge:')

@@ -95,24 +95,33 @@ export class Transaction {
     this.changeEdge(operation)
   }
 
-  /** Returns the JSON of the properties that the edge had before, if it existed. @internal */
-  changeEdge({ op, from, type, to, properties = {} }: EdgeOperation): string | undefined {
+  /** @internal */
+  changeEdge({ op, from, type, to, properties = {} }: EdgeOperation): void {
     const [name, field] = [this.documentOf(from), `edge:${type}\t${to}`]
     if (!this.#edges.has(name)) this.#require(from)
     if (op === 'link') this.#require(to)
     const changes = this.#edgeChanges(name)
-    if (changes === undefined) {
-      const state = this.document(name)
-      const before = state.fields.get(field)
-      decideField(state, field, op === 'link' ? properties : null)
-      return before
-    }
-    const stored = this.#index.edgeJson(from, type, to)
-    const before = changes.has(field) ? changes.get(field) : stored
+    if (changes === undefined)
+      return decideField(this.document(name), field, op === 'link' ? properties : null)
     const after = op === 'link' ? JSON.stringify(properties) : undefined
-    if (after === stored) changes.delete(field)
+    if (after === this.#index.edgeJson(from, type, to)) changes.delete(field)
     else changes.set(field, after)
-    return before
+  }
+
+  /** The JSON of an edge's properties in this transaction. @internal */
+  edgeJson(from: string, type: string, to: string): string | undefined {
+    const [name, field] = [this.documentOf(from), `edge:${type}\t${to}`]
+    const changes = this.#edges.get(name)?.changes
+    if (this.#drafts.has(name)) return this.document(name).fields.get(field)
+    return changes?.has(field) ? changes.get(field) : this.#index.edgeJson(from, type, to)
+  }
+
+  /** A deleted node gets no record, because a change of its edges would restore it. @internal */
+  setEdgeRecord(from: string, field: string, json: string): void {
+    const name = this.documentOf(from)
+    if (!this.#edges.has(name) && this.#index.typeOf(from) === undefined) return
+    const fields = this.#edgeChanges(name) ?? this.document(name).fields
+    fields.set(field, json)
   }
 
   /** Gives a node a new ID, with its history and edges. */
@@ -169,7 +178,7 @@ export class Transaction {
       if (isChanged(draft)) deriveFields(editFile(state))
       const isRewritten = state.file !== undefined && fileHash(state) !== (before.file && fileHash(before))
       const hasRecords = changedFields(before, state).some((key) =>
-        /^(import|saved:(rival|attached)):/.test(key),
+        /^(import|saved:(rival|attached|edge-1)):/.test(key),
       )
       if (!isChanged(draft) && !isRewritten && !hasRecords && before.file?.file === state.file?.file)
         return []

@@ -1,22 +1,15 @@
 // Reads a table of nodes or edges. A first pass examines its columns and its end, and a second pass gives its rows.
 import { DeclaredColumns, isDeclaredKey } from './declared-columns.ts'
 import { InferredColumns, columnName, keyColumns } from './inferred-columns.ts'
+import { ColumnSums, isSubtotal, mayBeTotal } from './totals.ts'
 import { forEachRow, tableEnd } from '../../shared/text/csv.ts'
-import { isUnitsRow, repeatsHeader, totalLabel } from '../../shared/text/layout.ts'
-import type { Row } from '../files/record.ts'
+import { isUnitsRow, repeatsHeader } from '../../shared/text/layout.ts'
+import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
 import type { CsvRow } from '../../shared/text/csv.ts'
 
 /** This many rows at each end of a long table decide where its records end. */
 const sampleRows = 5_000
-
-const isSubtotal = (cell: string): boolean =>
-  /^(sub-?\s?totals?|grand\s+total|zwischensumme|sous-total)\b/i.test(cell)
-/** A longer label, such as "Total Recall", may be a node's name. */
-const isTotalWord = (cell: string): boolean =>
-  /^\S+?\s*(:|\(.*\))?$/.test(cell) && totalLabel([cell]) !== undefined
-/** An amount in any locale, or the formula that computes it. */
-const amount = /^(=.*|[^\p{L}]*(\p{Lu}{3})?[^\p{L}]*)$/u
 
 interface Table {
   readonly header: readonly string[]
@@ -24,12 +17,12 @@ interface Table {
   readonly sample: CsvRow[]
 }
 
-/** `add` receives an error for a row that cannot be read. `note` receives decisions that the user should check. */
+/** `add` receives an error for a row that cannot be read. `note` receives decisions that the user should check. Returns the names of the columns. */
 export function readCsv(
   text: string,
-  add: (row: Row | Error, record: number) => void,
+  add: (row: Row | Error, record: number, kind?: RowKind) => void,
   note: (message: string) => void,
-): void {
+): readonly string[] {
   const { start, delimiter } = findHeader(text)
   const scan = (visit: (row: CsvRow) => void): void =>
     forEachRow(text.slice(start), delimiter, { trim: true }, visit)
@@ -39,30 +32,38 @@ export function readCsv(
   const footer = sample[footerStart]
   const lastData = sample
     .slice(0, footerStart)
-    .findLast(
-      (row) => !problems.has(row) && !isSummary(row.cells, isTotalWord) && !isSummary(row.cells, isSubtotal),
-    )
+    .findLast((row) => !problems.has(row) && !mayBeTotal(row.cells))
+  const sums = new ColumnSums()
   let record = -1
   scan(({ cells, line }) => {
     if (++record === 0) return
+    const isLastLabel = !columns.isExact && line > (lastData?.line ?? 0)
     if (footer !== undefined && line >= footer.line)
       note(`record ${record} ("${cells[0]}") is a footer and was left out`)
-    else if (problemAt.has(line) && !isSummary(cells, isTotalWord))
-      add(new Error(`it ${problemAt.get(line)}`), record)
+    else if (problemAt.has(line) && !mayBeTotal(cells)) add(new Error(`it ${problemAt.get(line)}`), record)
     else if (
       !columns.isExact &&
       (repeatsHeader(cells, header) || (record === 1 && isUnitsRow(cells, sample[1]?.cells ?? [])))
     )
       note(`record ${record} repeats the header or has the units of the columns, and was left out`)
-    else if (!columns.isExact && (line > (lastData?.line ?? 0) || isSummary(cells, isSubtotal)))
+    else if ((!columns.isExact && isSubtotal(cells)) || (isLastLabel && sums.confirmTotal(cells)))
       note(
         `record ${record} ("${cells.find(Boolean)}") is a total and was left out; give it a type to import it`,
       )
     else if (cells.slice(header.length).some(Boolean))
       add(new Error(`it has ${cells.length} cells and the header has ${header.length}`), record)
-    else add(readRow(columns, cells, record), record)
+    else {
+      if (isLastLabel)
+        note(
+          `record ${record} ("${cells.find(Boolean)}") was imported, because it has no sum of a column; if it is a total, delete it`,
+        )
+      sums.add(cells)
+      const [row, kind] = readRow(columns, cells, record)
+      add(row, record, kind)
+    }
   })
   for (const message of columns.notes?.() ?? []) note(message)
+  return columns.names
 }
 
 function examine(scan: (visit: (row: CsvRow) => void) => void): Table {
@@ -74,25 +75,20 @@ function examine(scan: (visit: (row: CsvRow) => void) => void): Table {
       table = { header: cells, columns, sample: [] }
       return
     }
-    table.columns.observe?.(cells)
+    if (!repeatsHeader(cells, table.header)) table.columns.observe?.(cells)
     if (table.sample.push(row) > 3 * sampleRows) table.sample.splice(sampleRows, sampleRows)
   })
   if (table === undefined) throw new Error('it is empty')
   return table
 }
 
-function readRow(columns: Columns, cells: readonly string[], record: number): Row | Error {
+function readRow(columns: Columns, cells: readonly string[], record: number): [Row | Error, RowKind?] {
   try {
-    return columns.read(cells, record)
+    const row = columns.read(cells, record)
+    return [row, columns.kindOf(row)]
   } catch (error) {
-    return error as Error
+    return [error as Error]
   }
-}
-
-/** Whether a row has the label in its first filled cell, and nothing but amounts after it. */
-function isSummary(cells: readonly string[], isLabel: (cell: string) => boolean): boolean {
-  const [first = '', ...rest] = cells.filter(Boolean)
-  return isLabel(first) && rest.every((cell) => amount.test(cell))
 }
 
 /** Skips title rows: the header is the first line that names a key column. */

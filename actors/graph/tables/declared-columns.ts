@@ -1,6 +1,6 @@
 // Reads tables with the headers of Neo4j's import tool (`:ID`, `:START_ID`) and of Gremlin's bulk loader (`~id`,
 // `~from`). A column such as `age:int` has its declared type, and any other is text.
-import type { Row } from '../files/record.ts'
+import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
 
 type Role = 'id' | 'label' | 'from' | 'to' | 'ignore'
@@ -37,6 +37,7 @@ export const isDeclaredKey = (cell: string): boolean =>
 
 export class DeclaredColumns implements Columns {
   readonly isExact: boolean = false
+  readonly names: readonly string[]
   readonly #columns: Column[]
   readonly #isEdges: boolean
   /** From an option such as `:ID{label:Person}`. */
@@ -52,8 +53,13 @@ export class DeclaredColumns implements Columns {
     const repeated = keys.find((key, index) => key !== '' && keys.indexOf(key) < index)
     if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
     this.#columns = columns
+    this.names = columns.map(({ name }) => name)
     this.#labels = header.flatMap((cell) => /:ID\b.*[{, ]label: *['"]?([^,}'"]+)/i.exec(cell)?.[1] ?? [])
-    this.#isEdges = columns.some(({ role }) => role === 'from')
+    this.#isEdges = columns.some(({ role }) => role === 'from' || role === 'to')
+  }
+
+  kindOf(): RowKind {
+    return this.#isEdges ? ['from', 'to'] : 'node'
   }
 
   read(cells: readonly string[]): Row {

@@ -1,7 +1,9 @@
 // Reads the cells of a table whose header declares no types.
 import { exportColumns, formula, jsonColumns } from '../files/csv.ts'
 import { isAmbiguousNumber } from '../files/record.ts'
-import type { Row } from '../files/record.ts'
+import { DecimalSpellings } from './decimal-spellings.ts'
+import { RowKinds } from './row-kinds.ts'
+import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
 
 export const keyColumns: ReadonlySet<string> = new Set([
@@ -22,7 +24,9 @@ export function columnName(cell: string): string {
 
 export class InferredColumns implements Columns {
   readonly isExact: boolean
+  readonly names: readonly string[]
   readonly #columns: Column[]
+  readonly #kinds: RowKinds
 
   constructor(header: readonly string[]) {
     const names = header.map((name) => (knownColumns.has(columnName(name)) ? columnName(name) : name))
@@ -30,10 +34,23 @@ export class InferredColumns implements Columns {
     if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
     this.isExact = names.join() === exportColumns.join()
     this.#columns = names.map((name, index) => new Column(name || `column ${index + 1}`))
+    this.names = this.#columns.map(({ name }) => name)
+    this.#kinds = new RowKinds(names)
   }
 
   observe(cells: readonly string[]): void {
-    for (const [index, cell] of cells.entries()) this.#columns[index]?.observe(cell)
+    const keys: Row = {}
+    for (const [index, cell] of cells.entries()) {
+      const column = this.#columns[index]
+      if (column === undefined || cell === '') continue
+      if (knownColumns.has(column.name)) keys[column.name] = cell
+      else column.observe(cell)
+    }
+    this.#kinds.observe(keys)
+  }
+
+  kindOf(row: Row): RowKind {
+    return this.#kinds.kindOf(row)
   }
 
   read(cells: readonly string[], record: number): Row {
@@ -45,12 +62,7 @@ export class InferredColumns implements Columns {
   }
 
   notes(): string[] {
-    const has = (name: string): boolean => this.#columns.some((column) => column.name === name)
-    const naming = ['title', 'name', 'text'].find(has)
-    const notes = this.#columns.flatMap((column) => column.note() ?? [])
-    if (naming !== undefined && (['from', 'to'].every(has) || ['source', 'target'].every(has)))
-      notes.push(`rows with a "${naming}" are nodes; if they are edges, rename that column`)
-    return notes
+    return [...this.#columns.flatMap((column) => column.note() ?? []), ...this.#kinds.notes()]
   }
 }
 
@@ -58,6 +70,7 @@ class Column {
   readonly name: string
   /** What the column's values show a point to be. `12.345` alone may be either. */
   #point: 'unknown' | 'decimal' | 'grouping' = 'unknown'
+  readonly #decimals: DecimalSpellings
   #numbers = 0
   #texts = 0
   #firstText: { cell: string; record: number } | undefined
@@ -65,9 +78,11 @@ class Column {
 
   constructor(name: string) {
     this.name = name
+    this.#decimals = new DecimalSpellings(name)
   }
 
   observe(cell: string): void {
+    this.#decimals.observe(cell)
     if (/\d,\d|\.\d{3}\.\d/.test(cell)) this.#point = 'grouping'
     else if (this.#point === 'unknown' && /^-?\d+\.\d+$/.test(cell) && !isAmbiguousNumber(cell))
       this.#point = 'decimal'
@@ -84,10 +99,11 @@ class Column {
   }
 
   note(): string | undefined {
+    if (this.#decimals.version !== undefined) return this.#decimals.note()
     const formatted = this.#lastFormatted
     if (formatted !== undefined)
       return `values such as ${formatted} in the column "${this.name}" stay text, because it ${whyText(formatted)}; to compare them as numbers, save them without separators or units`
-    if (this.#numbers === 0 || this.#firstText === undefined) return undefined
+    if (this.#numbers === 0 || this.#firstText === undefined) return this.#decimals.note()
     const { cell, record } = this.#firstText
     return `the column "${this.name}" mixes numbers (${this.#numbers}) and text (${this.#texts}): "${cell.slice(0, 40)}" in record ${record} ${whyText(cell)}. A comparison with a number skips the text`
   }
@@ -103,6 +119,7 @@ class Column {
     }
     if (knownColumns.has(this.name)) return cell
     if (/^(true|false)$/i.test(cell)) return cell.toLowerCase() === 'true'
+    if (this.#decimals.version !== undefined) return cell
     if (isAmbiguousNumber(cell) && this.#point !== 'decimal') return cell
     if (cell.length <= 15 && /^-?(0|[1-9]\d*)(\.\d+)?(E[+-]\d\d)?$/.test(cell)) return Number(cell)
     // Without other decimals in its column, 1e5 may be a code.

@@ -1,22 +1,22 @@
 // Parses the tables of an import into a temporary database, and hands their rows back in batches. Edges come back
 // sorted by their source, so that each node's document is written once, and memory does not grow with the table.
-import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { extname } from 'node:path'
-import { readJson, readJsonLines } from '../files/json.ts'
+import { basename, extname } from 'node:path'
+import { digestOf } from '../files/edge-rows.ts'
+import { readJson, readJsonLines, readJsonRows } from '../files/json.ts'
 import { operationsOf, withoutFence } from '../files/record.ts'
 import { Database, connect, isStorageError } from '../store/database.ts'
-import { messageOf } from '../validation.ts'
+import { isRecord, messageOf } from '../validation.ts'
 import { readCsv } from './csv-reader.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
-import type { Imported } from '../files/record.ts'
+import type { Imported, RowKind } from '../files/record.ts'
 import type { EdgeOperation } from '../model.ts'
 
 const batchRows = 1_000
 const schema = `
   CREATE TABLE rows (file TEXT, record INTEGER, json TEXT, PRIMARY KEY (file, record)) WITHOUT ROWID;
-  CREATE TABLE edges (source TEXT, type TEXT, target TEXT, properties TEXT, place TEXT);
-  CREATE TABLE occurrences (digest TEXT PRIMARY KEY, count INTEGER) WITHOUT ROWID`
+  CREATE TABLE edges (source TEXT, type TEXT, target TEXT, properties TEXT, place TEXT, origin TEXT);
+  CREATE TABLE occurrences (origin TEXT, digest TEXT, count INTEGER, PRIMARY KEY (origin, digest)) WITHOUT ROWID`
 
 export const isTable = (file: string): boolean => /.\.(csv|tsv|json|jsonl|ndjson)$/i.test(file)
 export const placeOf = (file: string, record: number): string => `${file}, record ${record}`
@@ -24,6 +24,7 @@ export const placeOf = (file: string, record: number): string => `${file}, recor
 export interface TableFile {
   readonly path: string
   readonly file: string
+  readonly key: string
   readonly encoding: string | undefined
   readonly edgesAsNodes: boolean
   /** It may then be any other table, which its first row shows. */
@@ -41,6 +42,8 @@ export interface StagedRow {
 export interface StagedEdge {
   /** The file and the record. */
   readonly file: string
+  /** The key of the table or note. */
+  readonly table: string
   readonly operation: EdgeOperation
 }
 
@@ -49,29 +52,34 @@ export class TableStage {
   readonly #database = new Database(connect(''), [schema], 'FILE')
 
   /** Stages all rows of the file, or none if it throws. */
-  read(table: TableFile): { rows: number; nodes: number; notes: string[] } {
+  read(table: TableFile): { rows: number; nodes: number; notes: string[]; columns: Set<string> } {
     const notes: string[] = []
     const note = (text: string): void => void notes.push(text)
     const text = withoutFence(decodeText(readFileSync(table.path), note, table.encoding))
     let [rows, nodes] = [0, 0]
-    const add = (row: unknown, record: number): void => {
+    const columns = new Set<string>()
+    const add = (row: unknown, record: number, kind?: RowKind): void => {
       if (row === undefined) return
-      if (rows++ === 0 && table.isBesideNotes) operationsOf(row)
-      if (this.#add(table, row, record) === 'put') nodes++
+      if (rows++ === 0 && table.isBesideNotes) operationsOf(row, kind)
+      if (this.#add(table, row, record, kind) !== 'put' || !isRecord(row)) return
+      nodes++
+      for (const name of Object.keys(row)) columns.add(name)
+      if (isRecord(row['properties'])) for (const name of Object.keys(row['properties'])) columns.add(name)
     }
     try {
       this.#database.atomically(() => {
         const extension = extname(table.file).toLowerCase()
-        if (extension === '.csv' || extension === '.tsv') return readCsv(text, add, note)
-        let record = 0
-        for (const row of extension === '.json' ? readJson(text) : readJsonLines(text)) add(row, ++record)
+        if (extension === '.csv' || extension === '.tsv')
+          for (const name of readCsv(text, add, note)) columns.add(name)
+        else readJsonRows(extension === '.json' ? readJson(text) : readJsonLines(text), add)
       })
-      return { rows, nodes, notes }
+      return { rows, nodes, notes, columns }
     } catch (error) {
       if (!table.isBesideNotes || isStorageError(error)) throw error
       return {
         rows: 0,
         nodes: 0,
+        columns,
         notes: [...notes, `no rows were read, and it is kept as a file: ${messageOf(error)}`],
       }
     }
@@ -86,23 +94,25 @@ export class TableStage {
   addEdges(edges: readonly StagedEdge[]): void {
     for (const {
       file,
+      table,
       operation: { from, type, to, properties },
     } of edges)
       this.#database.run(
-        'INSERT INTO edges VALUES (?, ?, ?, ?, ?)',
+        'INSERT INTO edges VALUES (?, ?, ?, ?, ?, ?)',
         from,
         type,
         to,
         JSON.stringify(properties),
         file,
+        table,
       )
   }
 
-  /** Keeps the last of the rows with the same ends and type. Returns how many others there were, and an example. */
+  /** Keeps the last of a table's rows with the same ends and type. Returns how many others there were, and an example. */
   sortEdges(): { edges: number; repeats: number; example: StagedEdge | undefined } {
     const database = this.#database
     database.run(`CREATE TABLE sorted AS SELECT *, max(rowid) AS position, count(*) - 1 AS repeats
-      FROM edges GROUP BY source, type, target ORDER BY source, type, target`)
+      FROM edges GROUP BY source, type, target, origin ORDER BY source, type, target, position`)
     return {
       edges: database.value('SELECT max(rowid) FROM sorted') ?? 0,
       repeats: database.value('SELECT sum(repeats) FROM sorted') ?? 0,
@@ -130,7 +140,8 @@ export class TableStage {
   }
 
   /** Returns the kind of the row, unless it is invalid. */
-  #add({ file, edgesAsNodes }: TableFile, row: unknown, record: number): Imported['op'] | undefined {
+  #add(table: TableFile, row: unknown, record: number, kind?: RowKind): Imported['op'] | undefined {
+    const { file, key, edgesAsNodes } = table
     const store = (content: StagedRow['content'], edge?: EdgeOperation): void =>
       this.#database.run(
         'INSERT INTO rows VALUES (?, ?, ?)',
@@ -140,11 +151,11 @@ export class TableStage {
       )
     try {
       if (row instanceof Error) throw row
-      const operations = operationsOf(row)
+      const operations = operationsOf(row, kind)
       const [operation] = operations
       if (operation?.op !== 'link') store(operations)
-      else if (edgesAsNodes) store(this.#asNode(operation, file), operation)
-      else this.addEdges([{ file: placeOf(file, record), operation }])
+      else if (edgesAsNodes) store(this.#asNode(operation, table), operation)
+      else this.addEdges([{ file: placeOf(file, record), table: key, operation }])
       return operation?.op
     } catch (error) {
       if (isStorageError(error)) throw error
@@ -154,25 +165,15 @@ export class TableStage {
   }
 
   /** A row without an ID is known by its content, so that a repeated or reordered file adds nothing. */
-  #asNode({ from, type, to, properties = {} }: EdgeOperation, file: string): Imported[] {
+  #asNode({ from, type, to, properties = {} }: EdgeOperation, { path, key }: TableFile): Imported[] {
     let name = properties['id']
     if (typeof name !== 'string' && typeof name !== 'number') {
-      // Later rows may show that a text is a number, which must not change the ID.
-      const values = Object.entries(properties)
-        .map(
-          ([key, value]) =>
-            [
-              key,
-              typeof value === 'string' && Number.isFinite(Number(value)) ? Number(value) : value,
-            ] as const,
-        )
-        .toSorted(([a], [b]) => (a < b ? -1 : 1))
-      const digest = hash('sha256', JSON.stringify([from, type, to, values])).slice(0, 20)
+      const digest = digestOf(properties, [from, type, to]).slice(0, 20)
       const sql =
-        'INSERT INTO occurrences VALUES (?, 1) ON CONFLICT DO UPDATE SET count = count + 1 RETURNING count'
-      name = `${digest}-${this.#database.value<number>(sql, digest)}`
+        'INSERT INTO occurrences VALUES (?, ?, 1) ON CONFLICT DO UPDATE SET count = count + 1 RETURNING count'
+      name = `${digest}-${this.#database.value<number>(sql, key, digest)}`
     }
-    const id = `${file.slice(0, -extname(file).length)}/${String(name)}`
+    const id = `${String(name)}@${basename(path, extname(path)).replaceAll('@', '-')}-${key}`
     return [
       ...operationsOf({ id, type, properties, edges: [{ type, to }] }),
       ...operationsOf({ from, type, to: id }),
@@ -181,12 +182,13 @@ export class TableStage {
 
   #sorted(condition: string, value: number): StagedEdge[] {
     return this.#database
-      .all<Record<'source' | 'type' | 'target' | 'properties' | 'place', string>>(
+      .all<Record<'source' | 'type' | 'target' | 'properties' | 'place' | 'origin', string>>(
         `SELECT * FROM sorted WHERE ${condition}`,
         value,
       )
-      .map(({ source, type, target, properties, place }) => ({
+      .map(({ source, type, target, properties, place, origin }) => ({
         file: place,
+        table: origin,
         operation: {
           op: 'link',
           from: source,

@@ -1,6 +1,6 @@
 // Runs a pattern query and shows its rows.
 import { Fragment, useState } from 'react'
-import { Button, Card, Field, Form, Loaded, Row, Stack, Table, useCommand } from 'troupe/inspector'
+import { Button, Card, Field, Form, Loaded, Notice, Row, Stack, Table, useCommand } from 'troupe/inspector'
 import { NoteLink } from './parts.tsx'
 import type { ReactNode } from 'react'
 import type { Query, QueryResult } from '../query/query.ts'
@@ -71,6 +71,7 @@ function Rows({ query, onPage, onCancel }: RowsProps): ReactNode {
   )
   return (
     <Card flush title="Result" actions={actions}>
+      {result.data?.warning !== undefined && <Notice tone="warn">{result.data.warning}</Notice>}
       <Loaded query={result}>
         {({ rows }) => (
           <Table

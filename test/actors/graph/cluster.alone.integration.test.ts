@@ -11,6 +11,29 @@ import type { Device } from 'troupe/graph'
 
 const ids = (nodes: { id: string }[]) => nodes.map(({ id }) => id).toSorted()
 
+type Call = (command: string, input?: object) => Promise<any>
+
+/** One node imports, and another edits an edge and repeats the import. */
+async function importAndQuery(first: Call, second: Call) {
+  const path = folderWith({
+    'ports.csv': 'id,lat\nx,1.5\ny,2.5\n',
+    'routes.csv': 'from,to,km\nx,y,1\ny,x,2\n',
+  })
+  const query = {
+    match: [{ from: 'a', to: 'b', as: 'e' }],
+    where: [['a.lat', '>', 1]],
+    select: ['sum(e.km)'],
+  }
+  const km = async (call: Call) => (await call('query', { query })).rows[0]['sum(e.km)']
+  expect(await first('import', { path })).toMatchObject({ added: 2, edges: 2, problems: [] })
+  await eventually(() => km(second)).toBe(3)
+  await second('update', {
+    operations: [{ op: 'link', from: 'x', type: 'related', to: 'y', properties: { km: 7 } }],
+  })
+  expect(await second('import', { path })).toMatchObject({ added: 0, updated: 0, edges: 0 })
+  await eventually(() => Promise.all([km(first), km(second)])).toEqual([9, 9])
+}
+
 test('three nodes keep acknowledged notes after kill -9, and the last one writes without a quorum', async () => {
   await using cluster = await serveProcesses({ count: 3, apps: ['graph'], env: { TROUPE_THREADS: '0' } })
   const [n1, n2, n3] = cluster.nodes as [any, any, any]
@@ -25,6 +48,10 @@ test('three nodes keep acknowledged notes after kill -9, and the last one writes
   await Promise.all([n1.restart(), n2.restart()])
   for (const node of cluster.nodes)
     await eventually(async () => ids(await node.call('graph list'))).toEqual(['a', 'b'])
+  await importAndQuery(
+    (command, input) => n1.call(`graph ${command}`, input),
+    (command, input) => n3.call(`graph ${command}`, input),
+  )
 })
 
 test.skipIf(postgresBin() === undefined)('nodes on PostgreSQL need no disk', async () => {
@@ -64,5 +91,6 @@ test.skipIf(postgresBin() === undefined)('nodes on PostgreSQL need no disk', asy
 
   await b.call('passphrase', { passphrase: 'a long passphrase' })
   await eventually(() => c.call('status')).toMatchObject({ hasPassphrase: true, nodes: 3 })
+  await importAndQuery(b.call, c.call)
   for (const node of [returned, b, c]) await node.stop()
 })

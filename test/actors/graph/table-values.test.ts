@@ -132,14 +132,20 @@ test('edges as nodes equal their files after corrections, additions and a second
     await device.import(join(folder, file), undefined, { edgesAsNodes: true })
   }
   const otherYear = folderWith({ 'jan.csv': 'id,from,to,amount\n1,a,b,9\n' })
-  expect((await device.import(otherYear, undefined, { edgesAsNodes: true })).problems).toHaveLength(1)
+  expect((await device.import(otherYear, undefined, { edgesAsNodes: true })).problems).toEqual([])
   const match = [
     { node: 'p', type: 'related' },
     { from: 'a', to: 'p' },
     { from: 'p', to: 'b' },
   ]
   const { rows } = device.graph.query({ match, select: ['a', 'b', 'p.amount'], order: ['p.amount'] })
-  expect(rows.map((row) => Object.values(row).join())).toEqual(['b,c,1', 'c,d,2', 'a,d,3.125', 'a,d,4.5'])
+  expect(rows.map((row) => Object.values(row).join())).toEqual([
+    'b,c,1',
+    'c,d,2',
+    'a,d,3.125',
+    'a,d,4.5',
+    'a,b,9',
+  ])
 })
 
 test('repeated imports keep edits until their rows change, also when a text becomes a number', async () => {

@@ -1,6 +1,6 @@
 // The graph against other programs: NetworkX, two compilers and release 0.4.0.
 import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { loadWasm } from 'troupe/sandbox'
@@ -87,5 +87,28 @@ test("a device of 0.4.0 syncs a hub, and each release opens the other's folder",
   expect([everything(rolledBack), everything(await open('upgraded', { folder }))]).toEqual([
     expected,
     expected,
+  ])
+})
+
+test('an import continues from the rows that 0.4.0 imported', async ({ skip }) => {
+  const release = releaseFolder('5cc15380') ?? skip('it needs the history')
+  const { openDevice } = createRequire(import.meta.url)(join(release, 'dist/actors/graph/index.js'))
+  const rows = 'id,python,age\na,3.10,1\nb,3.9,2\nc,3.10,3\nd,3.10,4\n'
+  const [folder, tables] = [folderWith(), folderWith({ 'n.csv': rows })]
+  await using old = await openDevice(folder)
+  await old.import(tables)
+  old.graph.update([
+    { op: 'put', id: 'b', properties: { python: 'none', age: 9 } },
+    { op: 'delete', id: 'c' },
+  ])
+  await old.close()
+  writeFileSync(join(tables, 'more.csv'), 'id,desk\na,7\n')
+  writeFileSync(join(tables, 'n.csv'), rows.replace('d,3.10,4', 'd,3.10,'))
+  const current = await open('upgraded', { folder })
+  expect([(await current.import(tables)).problems, current.graph.conflicts()]).toEqual([[], []])
+  expect(contents(current).map(({ properties }) => properties)).toEqual([
+    { python: '3.10', age: 1, desk: 7 },
+    { python: 'none', age: 9 },
+    { python: '3.10' },
   ])
 })

@@ -1,8 +1,11 @@
 // Queries, imports and agents beside the other work of a node.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { hasChromium, openInspector } from '../../../support/browser.ts'
-import { serveInProcess, serveProcesses } from '../../../support/serve.ts'
+import { serveInProcess, serveProcesses, troupeArgs } from '../../../support/serve.ts'
 import { eventually, fault, folderWith, open } from '../support.ts'
 
 const chain = (length: number) =>
@@ -77,4 +80,21 @@ test.skipIf(!hasChromium)('the page counts, finds a path and cancels', async () 
   await page.getByRole('row', { name: 'station 3 → station 2 → station 1 2' }).waitFor()
   expect(await ui.axe()).toEqual([])
   if (process.env['SCREENSHOTS']) await ui.screenshot(join(process.env['SCREENSHOTS'], 'query.png'))
+})
+
+test('Ctrl-C stops a served import', async () => {
+  await using service = await serveProcesses({ apps: ['graph'] })
+  const node = service.nodes[0]!
+  const size = async (): Promise<number> => (await node.call('graph status')).nodes
+  const cli = spawn(process.execPath, [...troupeArgs, 'graph', 'import', chain(50_000), '--data', node.data])
+  await eventually(size).toBeGreaterThan(0)
+  cli.kill('SIGINT')
+  await once(cli, 'close')
+  const sizeStays = async () => {
+    const before = await size()
+    await delay(1_000)
+    return before === (await size())
+  }
+  await eventually(sizeStays).toBe(true)
+  expect(await size()).toBeLessThan(50_000)
 })

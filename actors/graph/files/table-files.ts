@@ -1,0 +1,36 @@
+// A table is known by its real path, whether it is imported alone or through any folder above it.
+// Nodes hold only a hash of the path. The path itself is a record of the device, which the journal restores.
+import { hash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import type { FeedLog } from '../store/feed-log.ts'
+
+export const tableKeyOf = (realPath: string): string => hash('sha256', realPath).slice(0, 10)
+
+export class TableFiles {
+  readonly #log: FeedLog
+  readonly #presences = new Map<string, 'present' | 'gone' | 'unknown'>()
+
+  constructor(log: FeedLog) {
+    this.#log = log
+  }
+
+  remember(realPath: string): void {
+    this.#log.write(`tables-1/${tableKeyOf(realPath)}`, realPath)
+  }
+
+  /** Undefined if only other devices have imported the table. */
+  pathOf(table: string): string | undefined {
+    return this.#log.read(`tables-1/${table}`)
+  }
+
+  presenceOf(table: string): 'present' | 'gone' | 'unknown' {
+    let presence = this.#presences.get(table)
+    if (presence === undefined) {
+      const path = this.pathOf(table)
+      if (path === undefined) presence = 'unknown'
+      else presence = existsSync(path) ? 'present' : 'gone'
+      this.#presences.set(table, presence)
+    }
+    return presence
+  }
+}
