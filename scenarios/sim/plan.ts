@@ -1,6 +1,6 @@
 // Generates a simulation's topology and fault schedule from a seed. The workload uses a separate random stream.
 import { driftMax } from '../../runtime/cluster/failure/timing.ts'
-import { injectedFaultKinds, outageKinds, sickKinds } from './injected-fault.ts'
+import { injectedFaultKinds, lossKinds, outageKinds, sickKinds } from './injected-fault.ts'
 import { seededRandom } from '../../runtime/contracts/random.ts'
 import { mirroredFrom } from '../../runtime/cluster/placement/next-mirrors.ts'
 import type { InjectedFault, InjectedFaultKind } from './injected-fault.ts'
@@ -12,6 +12,8 @@ const atOnceMax = 2
 /** Fault-free time before and after data loss. */
 const calmBeforeMs = 10_000
 const calmAfterMs = 3_000
+/** How long before a power cut the syncs begin to hang. */
+const hungSyncsMs = 1_000
 /** Cluster sizes, weighted towards those that can fail over. */
 const nodeCounts = [1, 2, 3, 3, 3, 4, 4, 5, 5]
 const nodesDefault = ['a', 'b', 'c', 'd', 'e']
@@ -106,6 +108,20 @@ export function withSickNodes(plan: Plan): Plan {
     mishaps: mishaps.toSorted((a, b) => a.atMs - b.atMs),
     outage: plan.nodes.length >= mirroredFrom ? draw(0, 3_600_000) : undefined,
   }
+}
+
+/**
+ * Ends the faults with a power cut on all nodes while their syncs hang, if the plan kills nodes anyway. A
+ * simulated sync otherwise takes no time, so a kill almost never finds a write that was acknowledged too early.
+ */
+export function withPowerCut(plan: Plan): Plan {
+  const has = (kind: InjectedFaultKind): boolean => plan.mishaps.some((one) => one.kind === kind)
+  if (plan.journal !== 'disk' || !(has('kill') || has('kill-many')) || lossKinds.some(has)) return plan
+  const atMs = plan.troubleMs - 1
+  const cut = { kind: 'kill-many', atMs, forMs: 1, whom: 0, other: 0, flavour: 'drop' } as const
+  const hung = { ...cut, kind: 'sync-slow', atMs: atMs - hungSyncsMs, forMs: hungSyncsMs } as const
+  const mishaps = [...plan.mishaps, ...plan.nodes.map((_, whom) => ({ ...hung, whom })), cut]
+  return { ...plan, mishaps: mishaps.toSorted((a, b) => a.atMs - b.atMs) }
 }
 
 /** Swarm testing: omitting whole fault kinds finds more bugs than uniform runs. */

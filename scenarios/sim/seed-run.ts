@@ -1,11 +1,13 @@
 // Runs one seed, saves its history if needed, and shrinks failures.
 import { TransactionWorkload } from './workloads/transaction-workload.ts'
 import { tmpdir } from 'node:os'
+import { setImmediate } from 'node:timers/promises'
 import { join } from 'node:path'
 import { busyProfile, RandomWorkload, defaultProfile } from './workloads/random-workload.ts'
-import { generatePlan, withSickNodes } from './plan.ts'
+import { generatePlan, withPowerCut, withSickNodes } from './plan.ts'
 import { numbersOf, selectFaults, shrinkRun } from './shrink.ts'
 import { runDatabaseSimulation } from './database/database-run.ts'
+import { containRejection } from '../../node/platform/stray-errors.ts'
 import { runLineText } from '../testing/history/run-log.ts'
 import { runSimulation } from './simulation.ts'
 import { writeHistory } from './history-file.ts'
@@ -63,10 +65,28 @@ export async function minimalFaults(
 
 function planOf(seed: number, { wishes: overrides, only, hasSickNodes }: SeedOptions): Plan {
   const plan = generatePlan(seed, { nodesMin: 1, ...overrides })
-  return selectFaults(hasSickNodes === true ? withSickNodes(plan) : plan, only)
+  return selectFaults(hasSickNodes === true ? withSickNodes(plan) : withPowerCut(plan), only)
 }
 
-function run(plan: Plan, { isBusy, isDatabase, hasTransactions }: SeedOptions): Promise<Outcome> {
+/** A rejection that would end a real node fails the seed. The run goes on, so that the checkers see its effects. */
+async function run(plan: Plan, options: SeedOptions): Promise<Outcome> {
+  const rejections = new Set<string>()
+  function onRejection(reason: unknown): void {
+    if (containRejection(reason)) return
+    rejections.add(`unhandled rejection: ${String((reason as Error | undefined)?.stack ?? reason)}`)
+  }
+  process.on('unhandledRejection', onRejection)
+  try {
+    const outcome = await runWorkload(plan, options)
+    // Node.js reports rejections only after the microtasks.
+    await setImmediate()
+    return { ...outcome, flaws: [...outcome.flaws, ...rejections] }
+  } finally {
+    process.off('unhandledRejection', onRejection)
+  }
+}
+
+function runWorkload(plan: Plan, { isBusy, isDatabase, hasTransactions }: SeedOptions): Promise<Outcome> {
   if (isDatabase === true) return runDatabaseSimulation(plan)
   if (hasTransactions === true) return runSimulation(plan, new TransactionWorkload())
   return runSimulation(plan, new RandomWorkload(isBusy === true ? busyProfile : defaultProfile))

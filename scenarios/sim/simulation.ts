@@ -9,6 +9,7 @@ import { judgeRun } from '../testing/judge-run.ts'
 import { sickKinds } from './injected-fault.ts'
 import type { InjectedFault } from './injected-fault.ts'
 import { Nemesis } from './nemesis.ts'
+import { OwnershipChecker } from './ownership-checker.ts'
 import { installDeterminismGuard } from './determinism-guard.ts'
 import { RunRecorder } from './run-recorder.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
@@ -85,6 +86,7 @@ class Simulation implements Arena {
   readonly #story: Story
   readonly #nemesis: Nemesis
   readonly #replicas = new ReplicaChecker()
+  readonly #ownership: OwnershipChecker
   readonly #violations: string[] = []
 
   constructor(plan: Plan, story: Story) {
@@ -105,6 +107,7 @@ class Simulation implements Arena {
       recorded: (node, journal) => this.recorder.inFrontOf(node, journal),
     })
     this.recorder = new RunRecorder(() => this.cluster.clock.now())
+    this.#ownership = new OwnershipChecker(this.cluster, (what) => this.flaw(what))
     this.#nemesis = new Nemesis({
       cluster: this.cluster,
       names: plan.nodes,
@@ -275,6 +278,7 @@ class Simulation implements Arena {
   #prepare(node: ClusterNode): void {
     this.recorder.followViews(node.label, node.cluster)
     this.recorder.followHomes(node.label, node.cluster)
+    this.#ownership.follow(node)
     this.#nemesis.supervise(node)
     // The restart would hide a broken invariant.
     void node.cluster.failed.then((fault) => {

@@ -113,7 +113,7 @@ export class EntityClients {
       timeoutMs: withinMs,
     })) as number[]
     const lost = expected.filter((value) => !values.includes(value))
-    if (lost.length > 0) arena.flaw(`"${path}" lost the confirmed writes ${lost.join(', ')}`)
+    if (lost.length > 0) arena.flaw(`C-KEPT: "${path}" lost the confirmed writes ${lost.join(', ')}`)
     if (new Set(values).size < values.length) arena.flaw(`"${path}" applied a write twice`)
     for (const value of values) this.#confirmed.get(path)?.add(value)
   }

@@ -1,6 +1,6 @@
 // Tests of plans, of their shrinking, and of the arguments of the simulator's program.
 import { expect, test } from 'vitest'
-import { generatePlan } from '../../../scenarios/sim/plan.ts'
+import { generatePlan, withPowerCut } from '../../../scenarios/sim/plan.ts'
 import { lossKinds, injectedFaultKinds } from '../../../scenarios/sim/injected-fault.ts'
 import { readArguments } from '../../../scenarios/sim/arguments.ts'
 import { shrinkPlan } from '../../../scenarios/sim/shrink.ts'
@@ -47,4 +47,17 @@ test('rejects non-numeric and unknown arguments', () => {
   expect(readArguments(['--cores', '-1'])).toMatchObject({ type: 'wrong' })
   expect(readArguments(['--sedes', '3'])).toMatchObject({ type: 'wrong' })
   expect(readArguments(['-h'])).toEqual({ type: 'help' })
+})
+
+test('a power cut is the last fault, kills all nodes while their syncs hang, and never joins a data loss', () => {
+  const cut = plans.filter((plan) => withPowerCut(plan) !== plan)
+  expect(cut.length).toBeGreaterThan(plans.length / 10)
+  for (const plan of cut) {
+    const added = withPowerCut(plan).mishaps.filter((fault) => !plan.mishaps.includes(fault))
+    expect(added).toMatchObject([
+      ...plan.nodes.map((_, whom) => ({ kind: 'sync-slow', whom })),
+      { kind: 'kill-many', other: 0, atMs: plan.troubleMs - 1 },
+    ])
+    expect(plan.mishaps.filter(({ kind }) => lossKinds.some((loss) => loss === kind))).toEqual([])
+  }
 })
