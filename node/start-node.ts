@@ -31,8 +31,8 @@ type Upgrade = (decided: Compatibility) => Promise<void>
  * @example
  * await using node = await startNode({ name: 'amsterdam' })
  */
-export function startNode(options: NodeOptions = {}): Promise<Node> {
-  return startObservedNode(options, () => undefined)
+export async function startNode(options: NodeOptions = {}): Promise<Node> {
+  return await startObservedNode(options, () => undefined)
 }
 
 /** @param loaded is called when the apps have loaded and chosen the compatibility, before the node joins its cluster */

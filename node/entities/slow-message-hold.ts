@@ -132,7 +132,7 @@ export class SlowMessageHold {
     // The shard waits until the entity has taken a task's result.
     if (queued.some(({ name }) => name === taskName)) return false
     if (this.#stopsAtMs !== undefined && this.#host.clock.now() + margin * longestMs > this.#stopsAtMs) {
-      extendQueuedAsks(cell)
+      void extendQueuedAsks(cell)
       return true
     }
     return wait.recurring.has(kind) && this.#canAllWait(cell, queued)

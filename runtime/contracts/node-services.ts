@@ -13,6 +13,8 @@ export type NodeRequest =
       readonly path: string
       readonly definition: string
       readonly message: string
+      /** If false, it only answers whether there is such a node. */
+      readonly moves: boolean
     }
   | { readonly type: 'entities'; readonly definition: string }
   | {

@@ -9,12 +9,13 @@ export const askExtensionMsMax = 60_000
 /** An ask with more time left is not extended. This also ends a cycle of actors that wait for each other. */
 export const extendsBelowMs = 4_000
 
-export function extendQueuedAsks({ mailbox }: Addressable & { readonly mailbox?: Mailbox }): void {
-  for (const { origin } of mailbox?.peek(mailbox.count) ?? []) void origin?.extend?.()
+/** @returns a promise for each ask whose caller has yet to answer */
+export function extendQueuedAsks({ mailbox }: Addressable & { readonly mailbox?: Mailbox }): Promise<void>[] {
+  return (mailbox?.peek(mailbox.count) ?? []).flatMap(({ origin }) => origin?.extend?.() ?? [])
 }
 
 /** A handler that awaits an extended ask delays its own caller, and the messages behind it. */
 export function extendCallers(cause: Envelope): void {
   void cause.origin?.extend?.()
-  extendQueuedAsks(cause.to)
+  void extendQueuedAsks(cause.to)
 }

@@ -3,6 +3,7 @@
 import { detached, ended, heldForHandoff } from '../cell-flags.ts'
 import { roomName } from '../durable/room-context.ts'
 import { onceName, reliableName } from '../durable/system-messages.ts'
+import { within } from '../scheduling/timeout.ts'
 import { extendQueuedAsks } from './ask-extension.ts'
 import { callName } from './call-message.ts'
 import type { Cell } from '../cell.ts'
@@ -11,6 +12,8 @@ import type { Envelope } from './envelope.ts'
 
 /** For this long after a search has failed, the actor refuses that message at once. */
 const failedSearchKeptMs = 1_000
+/** A caller that is slower to grant more time does not delay the move. */
+const extensionWaitMs = 500
 const wrappersNestedMost = 3
 const failedSearches = new WeakMap<Cell, { readonly name: string; readonly untilMs: number }>()
 
@@ -23,8 +26,7 @@ export function holdsForOtherCode(cell: Cell, envelope: Envelope): boolean {
   if (search === undefined) return false
   cell.mailbox.unshift(envelope)
   cell.flags |= heldForHandoff
-  void search.then((isMoving) => {
-    if (isMoving) extendQueuedAsks(cell)
+  void search.then(() => {
     cell.flags &= ~heldForHandoff
     if ((cell.flags & (ended | detached)) === 0) cell.wake()
   })
@@ -40,14 +42,18 @@ export function seekHandler(cell: Cell, name: string): Promise<boolean> | undefi
   if (host.remoting === undefined || name.startsWith('$') || definition.understands(name)) return undefined
   const failed = failedSearches.get(cell)
   if (failed?.name === name && host.clock.now() < failed.untilMs) return undefined
-  return host.services
-    ?.call({ type: 'seek-handler', path, definition: definition.name, message: name })
-    .catch(() => false)
-    .then((isMoving) => {
-      if (isMoving !== true)
-        failedSearches.set(cell, { name, untilMs: host.clock.now() + failedSearchKeptMs })
-      return isMoving === true
-    })
+  if (host.services === undefined) return undefined
+  const missing = { type: 'seek-handler', path, definition: definition.name, message: name } as const
+  const seek = async (moves: boolean): Promise<boolean> =>
+    (await host.services?.call({ ...missing, moves }).catch(() => false)) === true
+  return seek(false).then(async (isKnownElsewhere) => {
+    // The move can take the mailbox at any moment, so the asks get their time first.
+    if (isKnownElsewhere)
+      await within(host.timers, { ms: extensionWaitMs }, Promise.all(extendQueuedAsks(cell)))
+    if (isKnownElsewhere && (await seek(true))) return true
+    failedSearches.set(cell, { name, untilMs: host.clock.now() + failedSearchKeptMs })
+    return false
+  })
 }
 
 /** The handler that a queued message will run, whatever wraps it. */

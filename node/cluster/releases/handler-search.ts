@@ -27,6 +27,8 @@ export interface MissingHandler {
   readonly path: string
   readonly definition: string
   readonly message: string
+  /** If false, the search only finds out whether the actor could move. */
+  readonly moves: boolean
 }
 
 export class HandlerSearch {
@@ -49,7 +51,7 @@ export class HandlerSearch {
     if (entry === undefined || (entry.isEntity && entry.top !== missing.path)) return false
     const capable = await this.#capableMembers(missing)
     const [first] = capable
-    if (first === undefined) return false
+    if (first === undefined || !missing.moves) return first !== undefined
     const shard = entry.isEntity ? this.#cluster.facts.shardOf(entry.top) : undefined
     if (shard !== undefined && !(await this.#pin(shard, capable))) return false
     if (shard === undefined && entry.state !== 'moving')

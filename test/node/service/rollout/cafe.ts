@@ -28,6 +28,12 @@ const oven = defineEntity('oven', {
   },
 })
 
+const table = defineEntity('table', {
+  state: () => ({}),
+  connections: {},
+  on: { say: (self, text) => self.broadcast(text) },
+})
+
 const order = defineWorkflow('order', async (flow) => {
   for (const step of ['grind', 'brew', 'serve'])
     await flow.step(step, async () => {
@@ -41,9 +47,12 @@ const command = (name, run, role = 'public') =>
 
 export const app = defineApp({
   name: 'cafe',
-  entities: [card, oven, order],
+  entities: [card, oven, table, order],
   web: { dir: pathToFileURL(`${folder}/web-${release}/`) },
-  access: { card: { role: 'public', messages: isSecond ? ['stamp', 'stampGold'] : ['stamp'], watch: true } },
+  access: {
+    card: { role: 'public', messages: isSecond ? ['stamp', 'stampGold'] : ['stamp'], watch: true },
+    table: { role: 'public', presence: true, messages: ['say'] },
+  },
   commands: [
     command('visit', ({ key }, { node }) => node.entity(card, key).ask(isSecond ? 'stampGold' : 'stamp')),
     command('announce', ({ key }, { node }) => topic('news').publish(node, key)),

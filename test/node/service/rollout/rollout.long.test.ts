@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
 import { postgresBin } from '../../../support/postgres.ts'
 import { debianProgram, freePort } from '../../../support/programs.ts'
 import { isReady, openFleet, request } from './fleet.ts'
@@ -21,6 +22,11 @@ function nginxConfig(folder, port, nodes) {
         proxy_pass http://nodes; proxy_http_version 1.1; proxy_buffering off; proxy_set_header Host $http_host;
         proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $connection_upgrade; } } }`
 }
+
+/** Ovens of one shard, which therefore is never idle. */
+const neighbours = Array.from({ length: 9_999 }, (_, index) => `oven/n${index}`).filter(
+  (path) => shardOf(path) === shardOf('oven/n0'),
+)
 
 test.for(['replicas', 'PostgreSQL'])(
   'no request fails on %s',
@@ -45,6 +51,10 @@ test.for(['replicas', 'PostgreSQL'])(
     const clients = Array.from({ length: 6 }, () => fleet.client(url))
     const watches = clients.map((client, index) => client.entity('card', `socket${index}`).watch())
     const [failures, shortMs, all, stamps] = [[], [], [], clients.map(() => 0)]
+    const seats = clients.map((client) => client.entity('table', 'round').presence())
+    const [said, heard] = [seats.map(() => []), seats.map(() => [])]
+    for (const [index, seat] of seats.entries()) seat.onMessage((text) => heard[index].push(text))
+    await Promise.all(seats.map((seat) => seat.caughtUp()))
     const state = { doing: 'start', orders: 0 }
     using load = new DisposableStack()
     const offer = (name, everyMs, send) => {
@@ -52,7 +62,7 @@ test.for(['replicas', 'PostgreSQL'])(
       const attempt = async () => {
         const [sinceMs, { doing }] = [performance.now(), state]
         await send(count++).catch(({ message }) => failures.push(`${doing}, ${name}: ${message}`))
-        if (name !== 'slow ask') shortMs.push(performance.now() - sinceMs)
+        if (!/slow ask|room/.test(name)) shortMs.push(performance.now() - sinceMs)
       }
       load.use(setInterval(() => all.push(attempt()), everyMs))
     }
@@ -64,6 +74,13 @@ test.for(['replicas', 'PostgreSQL'])(
     offer('slow ask', 5_000, (n) =>
       ask({ path: `oven/o${n}`, message: 'bake', payload: 15_000, timeout: 50_000 }),
     )
+    offer('overlapping slow ask', 6_000, (n) =>
+      ask({ path: neighbours[n % neighbours.length], message: 'bake', payload: 15_000, timeout: 50_000 }),
+    )
+    offer('message to a room', 100, async (n) => {
+      said[n % 6].push([n % 6, n])
+      expect(seats[n % 6].send('say', [n % 6, n])).toBe(true)
+    })
     offer('socket ask', 20, async (n) => {
       const expected = ++stamps[n % 6]
       expect(await clients[n % 6].entity('card', `socket${n % 6}`).ask('stamp')).toBe(expected)
@@ -87,6 +104,8 @@ test.for(['replicas', 'PostgreSQL'])(
     await context.annotate(`${failures.length} of ${all.length} requests failed; p99 ${Math.round(p99Ms)} ms`)
     expect(failures).toEqual([])
     await expect.poll(() => watches.map((watch) => watch.state.value), { timeout: 20_000 }).toEqual(stamps)
+    const bySender = (texts) => seats.map((_seat, index) => texts.filter(([sender]) => sender === index))
+    await expect.poll(() => heard.map(bySender), { timeout: 20_000 }).toEqual(seats.map(() => said))
     const steps = () => readFileSync(join(fleet.folder, 'steps'), 'utf8').trim().split('\n')
     await expect.poll(() => new Set(steps()).size, { timeout: 60_000 }).toBe(3 * state.orders)
     expect(steps()).toHaveLength(3 * state.orders)
