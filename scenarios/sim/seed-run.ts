@@ -89,7 +89,10 @@ async function run(plan: Plan, options: SeedOptions): Promise<Outcome> {
 function runWorkload(plan: Plan, { isBusy, isDatabase, hasTransactions }: SeedOptions): Promise<Outcome> {
   if (isDatabase === true) return runDatabaseSimulation(plan)
   if (hasTransactions === true) return runSimulation(plan, new TransactionWorkload())
-  return runSimulation(plan, new RandomWorkload(isBusy === true ? busyProfile : defaultProfile))
+  // Only one seed in four has slow stops, because races need the quick handoffs of the others.
+  const hasSlowStops = Number(plan.seed) % 4 === 3
+  const profile = isBusy === true ? busyProfile : { ...defaultProfile, hasSlowStops }
+  return runSimulation(plan, new RandomWorkload(profile))
 }
 
 /** Reports the first differing line. */

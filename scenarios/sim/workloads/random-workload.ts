@@ -4,6 +4,7 @@ import { volatileDefinitionAt, VolatileClients } from './volatile-clients.ts'
 import { DurableClients } from './durable-clients.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
 import { volatileEntity } from './volatile-actors.ts'
+import { slowEntity } from './slow-entity.ts'
 import { EntityClients } from './entity-clients.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { Arena, Story } from './story.ts'
@@ -17,6 +18,8 @@ export interface WorkloadProfile extends TargetActors {
   readonly durableOneIn: number
   /** See `Story`. */
   readonly patienceMs: number
+  /** Whether some entities take a while to stop, so that shard handoffs must wait. */
+  readonly hasSlowStops?: boolean
 }
 
 export const defaultProfile: WorkloadProfile = {
@@ -37,10 +40,11 @@ export const busyProfile: WorkloadProfile = {
 
 /** Time allowed for stops and their notifications. */
 const endMs = 8_000
+const slowEntityCount = 8
 
 export class RandomWorkload implements Story {
-  readonly load: readonly string[] = modules('release-1.ts', 'volatile-actors.ts', 'durable-actors.ts')
-  readonly newer: readonly string[] = modules('release-2.ts', 'volatile-actors.ts', 'durable-actors.ts')
+  readonly load: readonly string[]
+  readonly newer: readonly string[]
   readonly patienceMs: number
   readonly #volatile: VolatileClients
   readonly #durable = new DurableClients()
@@ -48,6 +52,10 @@ export class RandomWorkload implements Story {
   readonly #profile: WorkloadProfile
 
   constructor(profile: WorkloadProfile = defaultProfile) {
+    const shared = ['volatile-actors.ts', 'durable-actors.ts']
+    if (profile.hasSlowStops === true) shared.push('slow-entity.ts')
+    this.load = modules('release-1.ts', ...shared)
+    this.newer = modules('release-2.ts', ...shared)
     this.#profile = profile
     this.patienceMs = profile.patienceMs
     this.#volatile = new VolatileClients(profile)
@@ -55,6 +63,7 @@ export class RandomWorkload implements Story {
 
   prepare(node: ClusterNode): void {
     node.node.entities(volatileEntity, { idleMs: 2_000 })
+    if (this.#profile.hasSlowStops === true) node.node.entities(slowEntity, { idleMs: 2_000 })
     for (const clients of this.#entities) clients.prepare(node)
   }
 
@@ -72,6 +81,8 @@ export class RandomWorkload implements Story {
       if (by !== undefined) clients.act(arena, by)
       if (by !== undefined && clients === this.#durable)
         for (const entities of this.#entities) entities.act(arena, by)
+      if (by !== undefined && this.#profile.hasSlowStops === true)
+        by.node.entity(slowEntity, `s${random.integer(slowEntityCount)}`).tell('wake')
       // Operations start one at a time but overlap.
       await arena.sleep(random.integer(2 * pauseMs))
     }
