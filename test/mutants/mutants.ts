@@ -50,7 +50,7 @@ const mailbox: readonly Mutant[] = [
   {
     name: 'a busy actor handles the next message',
     file: 'runtime/cell-flags.ts',
-    find: 'busy | suspended',
+    find: 'busy |\n  suspended',
     plant: 'suspended',
   },
   {
