@@ -6,7 +6,7 @@ import type { Filter, Link, NodeVariable, Pattern } from './pattern.ts'
 import type { Planner, Ranking, Start } from './planner.ts'
 
 export interface Statement {
-  /** Returns up to `limit + 1` rows, with the columns `c0`, `c1` and so on. */
+  /** Returns up to `limit + 1` rows, with the selected columns. */
   readonly sql: string
   readonly values: readonly (string | number | null)[]
 }
@@ -52,7 +52,7 @@ export class Compiler {
         ...links.filter(({ kind }) => kind === 'edge').map(({ table }) => `${table}.type, ${table}.source`),
       )
     const groups = isGrouped ? select.flatMap(({ aggregate }, index) => (aggregate ? [] : index + 1)) : []
-    const columns = select.map((output, index) => `${sql.output(output, '->')} AS c${index}`)
+    const columns = select.map((output) => sql.output(output, '->'))
     // A bare parameter in LIMIT would make SQLite prepare the statement again for each run.
     const text = `SELECT ${isDistinct ? 'DISTINCT' : ''} ${columns.join()}
       FROM ${this.#tables.join(' CROSS JOIN ')} WHERE ${[...this.#steps, ...this.#conditions].join(' AND ')}

@@ -65,8 +65,8 @@ export class QueryEngine {
       const found = this.#find(pattern, limits)
       const rows: Row[] = found.slice(0, limit).map(() => ({}))
       for (const [column, output] of select.entries()) {
-        const [alias, decode] = [`c${column}`, this.#decoder(pattern, output)]
-        for (const [index, row] of rows.entries()) row[output.name] = decode(found[index]?.[alias])
+        const decode = this.#decoder(pattern, output)
+        for (const [index, row] of rows.entries()) row[output.name] = decode(found[index]?.[column])
       }
       return { rows, next: found.length > limit ? offset + limit : null, ...this.#warning(pattern) }
     } finally {
@@ -107,14 +107,14 @@ export class QueryEngine {
     }
   }
 
-  #find(pattern: Pattern, limits: QueryLimits): Row[] {
+  #find(pattern: Pattern, limits: QueryLimits): unknown[][] {
     const startedMs = performance.now()
     const planner = new Planner(this.#database, this.#counts, pattern)
     const ranking = planner.ranking()
-    const read = (readsInOrder: boolean, allowed: QueryLimits): Row[] => {
+    const read = (readsInOrder: boolean, allowed: QueryLimits): unknown[][] => {
       const { sql, values } = new Compiler(pattern, planner).compile(ranking, readsInOrder)
       this.#budget = new Budget(allowed, startedMs)
-      return this.#database.all(sql, ...values)
+      return this.#database.arrays(sql, ...values)
     }
     if (ranking === undefined) return read(false, limits)
     try {

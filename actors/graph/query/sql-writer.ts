@@ -4,6 +4,9 @@ import type { Field, Filter, Link, NodeVariable, Output } from './pattern.ts'
 
 const jsonColumns = new Set(['tags', 'properties', 'attachments', 'nodes'])
 
+/** Smaller properties are not measured, as titles are not, because the call costs more than reading them. */
+const unmeasuredBytes = 128
+
 export function isJson({ field, aggregate }: Output): boolean {
   return aggregate === undefined && (field?.column === undefined || jsonColumns.has(field.column))
 }
@@ -59,14 +62,16 @@ export class SqlWriter {
   /** `->` gives a property as JSON, and `->>` as a value. Large values count against the budget. */
   output({ name, field, aggregate }: Output, arrow: '->' | '->>'): string {
     if (field === undefined) return 'count(*)'
-    const { column = 'text', variable } = field
+    const { column = '', variable } = field
     let value = this.#field(field, aggregate === undefined ? arrow : '->>')
     if (aggregate?.name === 'count' && variable.kind === 'edge' && !name.includes('.'))
       value = `json_array(${variable.table}.source, ${value}, ${variable.table}.target)`
     if (aggregate !== undefined && aggregate.name !== 'count') {
       const json = isJson({ name, field }) ? this.#field(field, '->') : `json_quote(${value})`
       value = `aggregated(${json}, ${this.bind(name)})`
-    } else if (column === 'text' || jsonColumns.has(column)) value = `measured(${value})`
+    } else if (field.column === undefined)
+      value = `iif(octet_length(${variable.table}.properties) < ${unmeasuredBytes}, ${value}, measured(${value}))`
+    else if (column === 'text' || jsonColumns.has(column)) value = `measured(${value})`
     return aggregate === undefined
       ? value
       : `${aggregate.name}(${aggregate.isDistinct ? 'DISTINCT ' : ''}${value})`

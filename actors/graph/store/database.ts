@@ -20,6 +20,7 @@ export function connect(path: string, image?: Uint8Array): DatabaseSync {
 export class Database {
   readonly connection: DatabaseSync
   readonly #statements = new Map<string, StatementSync>()
+  readonly #arrayStatements = new Map<string, StatementSync>()
 
   /** Takes over the connection. `migrations[n]` changes the format from n to n + 1. Temporary files are not encrypted. */
   constructor(
@@ -61,8 +62,13 @@ export class Database {
     return this.#prepare(sql).get(...values) as T | undefined
   }
 
+  /** Like `all`, with an array for each row, which is faster to create than an object. */
+  arrays(sql: string, ...values: SQLInputValue[]): unknown[][] {
+    return this.#prepare(sql, true).all(...values) as unknown as unknown[][]
+  }
+
   column<T>(sql: string, ...values: SQLInputValue[]): T[] {
-    return this.all<object>(sql, ...values).map((row) => Object.values(row)[0] as T)
+    return this.arrays(sql, ...values).map((row) => row[0] as T)
   }
 
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller names the stored type
@@ -96,12 +102,14 @@ export class Database {
     if (this.connection.isOpen) this.connection.close()
   }
 
-  #prepare(sql: string): StatementSync {
-    const cached = this.#statements.get(sql)
+  #prepare(sql: string, returnsArrays: boolean = false): StatementSync {
+    const statements = returnsArrays ? this.#arrayStatements : this.#statements
+    const cached = statements.get(sql)
     if (cached !== undefined) return cached
-    if (this.#statements.size >= cachedStatements) this.#statements.clear()
+    if (statements.size >= cachedStatements) statements.clear()
     const statement = this.connection.prepare(sql)
-    this.#statements.set(sql, statement)
+    if (returnsArrays) statement.setReturnArrays(true)
+    statements.set(sql, statement)
     return statement
   }
 }

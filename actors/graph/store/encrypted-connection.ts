@@ -7,6 +7,7 @@ export const encryptionPackage = 'better-sqlite3-multiple-ciphers'
 
 interface NativeStatement {
   readonly reader: boolean
+  raw(isEnabled: boolean): void
   all(...values: unknown[]): unknown[]
   get(...values: unknown[]): unknown
   run(...values: unknown[]): unknown
@@ -68,10 +69,12 @@ class EncryptedConnection {
 
   prepare(sql: string): object {
     const statements = new Map<NativeDatabase, NativeStatement>()
+    let returnsArrays = false
     const isNumbered = /\?\d/.test(sql)
     const call = (method: 'all' | 'get' | 'run', values: unknown[]): unknown => {
       const database = this.#isInFunction ? this.#nested : this.#main
       const statement = statements.get(database) ?? database.prepare(sql)
+      if (returnsArrays && statement.reader) statement.raw(true)
       statements.set(database, statement)
       const bound = isNumbered
         ? [Object.fromEntries(values.map((value, index) => [index + 1, value]))]
@@ -81,6 +84,7 @@ class EncryptedConnection {
       return method === 'all' ? [] : undefined
     }
     return {
+      setReturnArrays: (isEnabled: boolean) => void (returnsArrays = isEnabled),
       all: (...values: unknown[]) => call('all', values),
       iterate: (...values: unknown[]) => call('all', values),
       get: (...values: unknown[]) => call('get', values),

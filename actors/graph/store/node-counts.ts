@@ -31,12 +31,11 @@ export class NodeCounts {
   }
 
   ofProperty(name: string, type?: string): PropertyCounts {
-    const sql = 'SELECT total(scalars) AS scalars, total(others) AS others FROM counts WHERE name = ?'
-    return (
-      type === undefined
-        ? this.#database.get(sql, name)
-        : this.#database.get(`${sql} AND type = ?`, name, type)
-    ) as PropertyCounts
+    const sql = 'SELECT total(scalars), total(others) FROM counts WHERE name = ?'
+    const [[scalars, others]] = (
+      type === undefined ? this.#database.arrays(sql, name) : this.#database.arrays(`${sql} AND type = ?`, name, type)
+    ) as [[number, number]]
+    return { scalars, others }
   }
 
   add({ type, properties }: NodeContent, change: 1 | -1): void {
