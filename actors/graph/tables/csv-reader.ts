@@ -23,6 +23,7 @@ export function readCsv(
   add: (row: Row | Error, record: number, kind?: RowKind) => void,
   note: (message: string) => void,
 ): readonly string[] {
+  if (!/\S/.test(text)) throw new Error('it is empty')
   const { start, delimiter } = findHeader(text)
   const scan = (visit: (row: CsvRow) => void): void =>
     forEachRow(text.slice(start), delimiter, { trim: true }, visit)

@@ -131,6 +131,9 @@ function valueOf({ name, type }: Column, cell: string): unknown {
   if (isInteger(type)) {
     // As in JSON, an integer that a number cannot hold stays text.
     if (/^[+-]?\d+(\.00?)?$/.test(cell)) return Number.isSafeInteger(Number(cell)) ? Number(cell) : cell
+    // A spreadsheet may round a long integer to 1.23E+11, so that form counts only if it shows every digit.
+    const [, decimals = '', power] = /^[+-]?\d(?:\.(\d+))?e\+?(\d+)$/i.exec(cell) ?? []
+    if (decimals.length >= Number(power) && Number.isSafeInteger(Number(cell))) return Number(cell)
   } else if (type === 'float' || type === 'double') {
     if (/^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(cell) && Number.isFinite(Number(cell)))
       return Number(cell)

@@ -119,6 +119,17 @@ test('the headers of Neo4j and Gremlin declare IDs, labels and types', async () 
   ])
 })
 
+test('a declared integer may have an exponent unless digits are lost, and an empty file is named', async () => {
+  const { graph, report } = await imported({
+    'a.csv': ':ID,n:int\na,1.815E+03\nb,1.23E+11\nc,1.25E+01\n',
+    'b.csv': '\r\n',
+  })
+  expect([graph.get('a').properties, report.problems.map(({ problem }) => problem)]).toEqual([
+    { n: 1_815 },
+    [expect.stringContaining('1.23E+11'), expect.stringContaining('1.25E+01'), 'it is empty'],
+  ])
+})
+
 test('edges as nodes equal their files after corrections, additions and a second file with the same IDs', async () => {
   const [device, folder] = [await open(), folderWith()]
   for (const [file, text] of [
