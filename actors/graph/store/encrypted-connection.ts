@@ -70,15 +70,20 @@ class EncryptedConnection {
   prepare(sql: string): object {
     const statements = new Map<NativeDatabase, NativeStatement>()
     let returnsArrays = false
-    const isNumbered = /\?\d/.test(sql)
+    const numbers = new Set(sql.match(/\?\d+/g))
     const call = (method: 'all' | 'get' | 'run', values: unknown[]): unknown => {
       const database = this.#isInFunction ? this.#nested : this.#main
       const statement = statements.get(database) ?? database.prepare(sql)
       if (returnsArrays && statement.reader) statement.raw(true)
       statements.set(database, statement)
-      const bound = isNumbered
-        ? [Object.fromEntries(values.map((value, index) => [index + 1, value]))]
-        : values
+      // The library takes numbered parameters by name, and a number that the statement skips as an unnamed one.
+      const bound =
+        numbers.size === 0
+          ? values
+          : [
+              ...values.filter((_, index) => !numbers.has(`?${index + 1}`)),
+              Object.fromEntries(values.map((value, index) => [index + 1, value])),
+            ]
       if (statement.reader || method === 'run') return statement[method](...bound)
       statement.run(...bound)
       return method === 'all' ? [] : undefined

@@ -34,6 +34,14 @@ test.each([undefined, 'a long passphrase'])(
   },
 )
 
+test('a graph with a passphrase aggregates properties', async () => {
+  const device = await open('laptop', { passphrase: 'a long passphrase' })
+  await device.import(folderWith({ 'e.csv': 'from,to,km\na,b,1\nb,a,2\n' }))
+  const query = { match: [{ from: 'a', to: 'b', as: 'e' }], select: ['sum(e.km)', 'max(e.km)', 'count(e)'] }
+  for (const { rows } of [device.graph.query(query), await device.queries.query(query, {})])
+    expect(rows.map(Object.values)).toEqual([[3, 2, 2]])
+})
+
 test('an agent does not overwrite an edit that is made during its call', async () => {
   await using service = await serveInProcess({ apps: ['graph'] })
   await service.call('graph import', { path: chain(99) })
