@@ -54,6 +54,12 @@ export class Validator {
   }
 }
 
+export function commandCancelled(work: 'query' | 'import'): Fault {
+  return new Fault('command-cancelled', `The ${work} was cancelled`, {
+    hint: 'Run it again. An import continues after the rows that it has stored.',
+  })
+}
+
 export function nodeUnknown(id: string, version?: number): Fault {
   return new Fault(
     'graph-node-unknown',

@@ -37,7 +37,7 @@ export class EdgeRows {
     edge: EdgeOperation,
   ): 'unchanged' | 'kept' | 'added' | 'replaced' {
     const { from, type, to, properties = {} } = edge
-    if (this.#source?.id !== from) this.#source = { id: from, fields: this.#index.stateAt(from).fields }
+    if (this.#source?.id !== from) this.#source = { id: from, fields: this.#fieldsOf(from) }
     const field = edgeRecordField(type, to)
     const digests = JSON.parse(this.#source.fields.get(field) ?? '{}') as Record<string, string>
     const [digest, known] = [shortDigestOf(properties), Object.values(digests)]
@@ -57,6 +57,12 @@ export class EdgeRows {
     if (isKept) return 'kept'
     if (stored === JSON.stringify(properties)) return 'unchanged'
     return stored === undefined || stored === '{}' || storedDigest === digest ? 'added' : 'replaced'
+  }
+
+  /** Edges are imported after their nodes, so a node with one version has no records and need not be read. */
+  #fieldsOf(id: string): Map<string, string> {
+    if (this.#index.history(id, { limit: 2 }).length < 2) return new Map<string, string>()
+    return this.#index.stateAt(id).fields
   }
 
   /** Removes an edge that a row no longer gives, so that a later row can give it again. */

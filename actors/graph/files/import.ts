@@ -8,7 +8,7 @@ import { measureFile } from '../attachments/attachments.ts'
 import { graphFileBytesMax } from '../store/graph.ts'
 import { openStage } from '../tables/open-stage.ts'
 import { isTable, placeOf } from '../tables/table-stage.ts'
-import { messageOf } from '../validation.ts'
+import { commandCancelled, messageOf } from '../validation.ts'
 import { ImportWriter, edgeName } from './import-writer.ts'
 import { isLogseqFolder, listFiles } from './listing.ts'
 import { readMarkdown } from './markdown.ts'
@@ -124,7 +124,7 @@ class Importer {
       await this.#addEdges(stage)
       this.#writer.finish()
     } catch (error) {
-      throw signal?.aborted ? importCancelled() : error
+      throw signal?.aborted ? commandCancelled('import') : error
     } finally {
       signal?.removeEventListener('abort', interrupt)
       await stage.close()
@@ -212,7 +212,7 @@ class Importer {
   }
 
   #advance(done: number, found: number = 0): void {
-    if (this.#options.signal?.aborted) throw importCancelled()
+    if (this.#options.signal?.aborted) throw commandCancelled('import')
     this.#progress.done += done
     this.#progress.all += found
     this.#options.progress?.(this.#progress.done, this.#progress.all)
@@ -311,12 +311,6 @@ class Importer {
   async #attempt(file: string, work: () => Promise<void>): Promise<void> {
     await work().catch((error: unknown) => this.#writer.reportProblem(file, error))
   }
-}
-
-function importCancelled(): Fault {
-  return new Fault('command-cancelled', 'The import was cancelled', {
-    hint: 'The stored rows remain. Run the import again to continue.',
-  })
 }
 
 async function* batchesOf<T>(read: (offset: number) => Promise<T[]>): AsyncGenerator<T[]> {

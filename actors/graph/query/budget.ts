@@ -1,5 +1,6 @@
 // Limits the steps, time and result size of one query.
 import { Fault } from 'troupe'
+import { commandCancelled } from '../validation.ts'
 
 /** The most nodes and edges that one call of `graph.query`, or one query of a graph agent, visits. */
 const graphQueryStepsMax = 2_000_000
@@ -39,7 +40,7 @@ export class Budget {
     if (++this.#steps > steps) throw tooExpensive(`${steps} steps`)
     if (this.#steps % stepsPerClockCheck !== 0) return 1
     if (performance.now() > this.#startedMs + ms) throw tooExpensive(`${ms} ms`)
-    if (cancelled !== undefined && Atomics.load(cancelled, 0) === 1) throw queryCancelled()
+    if (cancelled !== undefined && Atomics.load(cancelled, 0) === 1) throw commandCancelled('query')
     return 1
   }
 
@@ -53,11 +54,5 @@ export class Budget {
 export function tooExpensive(limit: string): Fault {
   return new Fault('query-too-expensive', `The query stopped at its limit of ${limit}`, {
     hint: 'Filter a node by its ID, title, tag or a property, use "hops" instead of a chain of edges, or request fewer rows.',
-  })
-}
-
-export function queryCancelled(): Fault {
-  return new Fault('command-cancelled', 'The query was cancelled', {
-    hint: 'Run it again if you need its result.',
   })
 }

@@ -8,7 +8,8 @@ import type { Planner, Ranking, Start } from './planner.ts'
 export interface Statement {
   /** Returns up to `limit + 1` rows, with the selected columns. */
   readonly sql: string
-  readonly values: readonly (string | number | null)[]
+  /** The parameters for a pattern that differs at most in the values of its filters, its limit and its offset. */
+  readonly valuesFor: (pattern: Pattern) => (string | number | null)[]
 }
 
 export class Compiler {
@@ -32,10 +33,7 @@ export class Compiler {
 
   /** With a ranking, the order of the rows is the same whether or not the statement `readsInOrder`. */
   compile(ranking?: Ranking, readsInOrder: boolean = false): Statement {
-    const [sql, { nodes, links, select, order, isDistinct, isGrouped, limit, offset }] = [
-      this.#sql,
-      this.#pattern,
-    ]
+    const [sql, { nodes, links, select, order, isDistinct, isGrouped, filters }] = [this.#sql, this.#pattern]
     if (ranking && readsInOrder) this.#joinFrom(ranking.start)
     while (this.#joined.length < nodes.length)
       this.#joinFrom(this.#planner.start(nodes.filter((node) => !this.#joined.includes(node))))
@@ -53,12 +51,22 @@ export class Compiler {
       )
     const groups = isGrouped ? select.flatMap(({ aggregate }, index) => (aggregate ? [] : index + 1)) : []
     const columns = select.map((output) => sql.output(output, '->'))
+    const count = sql.values.length
     // A bare parameter in LIMIT would make SQLite prepare the statement again for each run.
     const text = `SELECT ${isDistinct ? 'DISTINCT' : ''} ${columns.join()}
       FROM ${this.#tables.join(' CROSS JOIN ')} WHERE ${[...this.#steps, ...this.#conditions].join(' AND ')}
       ${groups.length > 0 ? `GROUP BY ${groups.join()}` : ''} ${sortKeys.length > 0 ? `ORDER BY ${sortKeys.join()}` : ''}
-      LIMIT ${sql.bind(limit)} + 1 OFFSET ${sql.bind(offset)} + 0`
-    return { sql: text, values: sql.values }
+      LIMIT ?${count + 1} + 1 OFFSET ?${count + 2} + 0`
+    const operands = sql.operands.map(([position, filter]) => [position, filters.indexOf(filter)] as const)
+    return {
+      sql: text,
+      valuesFor(pattern) {
+        const values = [...sql.values, pattern.limit, pattern.offset]
+        for (const [position, index] of operands)
+          values[position] = pattern.filters[index]?.value as string | number
+        return values
+      },
+    }
   }
 
   #joinFrom(start: Start): void {

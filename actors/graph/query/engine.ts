@@ -3,10 +3,10 @@ import { Fault } from 'troupe'
 import { listEdges } from '../store/edge-list.ts'
 import { NodeCounts } from '../store/node-counts.ts'
 import { Budget, shortLimits } from './budget.ts'
-import { Compiler } from './compiler.ts'
 import { Pattern, check } from './pattern.ts'
 import { Planner } from './planner.ts'
 import { isJson } from './sql-writer.ts'
+import { StatementCache } from './statement-cache.ts'
 import { Walker } from './walker.ts'
 import type { Edge, GraphNode } from '../model.ts'
 import type { EdgeFilter, Paging } from '../store/graph-index.ts'
@@ -29,6 +29,7 @@ const rankedStepsMax = 200_000
 export class QueryEngine {
   readonly #database: Database
   readonly #counts: NodeCounts
+  readonly #statements = new StatementCache()
   #budget = new Budget(shortLimits)
   /** One for each link of the running query. */
   #walkers: readonly Walker[] = []
@@ -112,9 +113,9 @@ export class QueryEngine {
     const planner = new Planner(this.#database, this.#counts, pattern)
     const ranking = planner.ranking()
     const read = (readsInOrder: boolean, allowed: QueryLimits): unknown[][] => {
-      const { sql, values } = new Compiler(pattern, planner).compile(ranking, readsInOrder)
+      const { sql, valuesFor } = this.#statements.compile(pattern, planner, ranking, readsInOrder)
       this.#budget = new Budget(allowed, startedMs)
-      return this.#database.arrays(sql, ...values)
+      return this.#database.arrays(sql, ...valuesFor(pattern))
     }
     if (ranking === undefined) return read(false, limits)
     try {

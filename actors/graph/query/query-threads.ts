@@ -1,7 +1,8 @@
 // Runs the queries of commands, routes and agents in threads, so that a long query delays nothing else on the node.
 import { Fault } from 'troupe'
 import { GraphThread } from '../threads/graph-thread.ts'
-import { commandLimits, queryCancelled } from './budget.ts'
+import { commandCancelled } from '../validation.ts'
+import { commandLimits } from './budget.ts'
 import type { Edge } from '../model.ts'
 import type { EdgeFilter, GraphIndex } from '../store/graph-index.ts'
 import type { IndexFile } from '../store/index-file.ts'
@@ -70,10 +71,10 @@ export class QueryThreads {
     const signal = AbortSignal.any([this.#closed.signal, ...(given ? [given] : [])])
     const cancelled = new Int32Array(new SharedArrayBuffer(4))
     const cancel = (): number => Atomics.store(cancelled, 0, 1)
-    if (signal.aborted) throw queryCancelled()
+    if (signal.aborted) throw commandCancelled('query')
     const reader = await this.#acquire()
     try {
-      if (signal.aborted) throw queryCancelled()
+      if (signal.aborted) throw commandCancelled('query')
       signal.addEventListener('abort', cancel)
       const { version } = this.#index
       const isCurrent = reader.holds === 'file' || reader.holds === version

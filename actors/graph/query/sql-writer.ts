@@ -11,10 +11,14 @@ export function isJson({ field, aggregate }: Output): boolean {
   return aggregate === undefined && (field?.column === undefined || jsonColumns.has(field.column))
 }
 
-export class SqlWriter {
-  readonly values: (string | number | null)[] = []
+type Value = string | number | null
 
-  bind(value: string | number | null): string {
+export class SqlWriter {
+  readonly values: Value[] = []
+  /** The positions in `values` that hold the value of a filter. */
+  readonly operands: [position: number, filter: Filter][] = []
+
+  bind(value: Value): string {
     return `?${this.values.push(value)}`
   }
 
@@ -32,6 +36,7 @@ export class SqlWriter {
     if (typeof value === 'object')
       return this.#anyValue(value, 'r', (right) => `${left} ${operator} ${right}`)
     if (operator === 'exists') return 'TRUE'
+    this.operands.push([this.values.length, filter])
     const right = this.bind(value)
     if (operator === 'in') return `${left} IN (SELECT j.value FROM json_each(${right}) j)`
     if (operator === 'contains') return `instr(${left}, ${right}) > 0`

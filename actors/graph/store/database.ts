@@ -19,6 +19,8 @@ export function connect(path: string, image?: Uint8Array): DatabaseSync {
 
 export class Database {
   readonly connection: DatabaseSync
+  /** Grows with each `run`, and so with each transaction, which may see the writes of another connection. */
+  runs: number = 0
   readonly #statements = new Map<string, StatementSync>()
   readonly #arrayStatements = new Map<string, StatementSync>()
 
@@ -78,6 +80,7 @@ export class Database {
 
   /** Avoids the statement's `run`, which throws when FTS5 has left a last row ID above 2^53. */
   run(sql: string, ...values: SQLInputValue[]): void {
+    this.runs++
     this.#prepare(sql).get(...values)
   }
 

@@ -21,6 +21,8 @@ export const countsSchema: string = `
 
 export class NodeCounts {
   readonly #database: Database
+  /** A ranked query needs the same counts as the one before it, and reading them takes a fifth of its time. */
+  #last: { runs: number; name: string; type: string | undefined; counts: PropertyCounts } | undefined
 
   constructor(database: Database) {
     this.#database = database
@@ -31,11 +33,16 @@ export class NodeCounts {
   }
 
   ofProperty(name: string, type?: string): PropertyCounts {
+    const [last, { runs }] = [this.#last, this.#database]
+    if (last?.runs === runs && last.name === name && last.type === type) return last.counts
     const sql = 'SELECT total(scalars), total(others) FROM counts WHERE name = ?'
     const [[scalars, others]] = (
-      type === undefined ? this.#database.arrays(sql, name) : this.#database.arrays(`${sql} AND type = ?`, name, type)
+      type === undefined
+        ? this.#database.arrays(sql, name)
+        : this.#database.arrays(`${sql} AND type = ?`, name, type)
     ) as [[number, number]]
-    return { scalars, others }
+    this.#last = { runs, name, type, counts: { scalars, others } }
+    return this.#last.counts
   }
 
   add({ type, properties }: NodeContent, change: 1 | -1): void {

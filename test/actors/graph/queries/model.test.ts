@@ -1,7 +1,11 @@
 // Generated queries against a model that tries every assignment of the variables.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { Compiler } from '../../../../actors/graph/query/compiler.ts'
 import { QueryEngine } from '../../../../actors/graph/query/engine.ts'
+import { Pattern } from '../../../../actors/graph/query/pattern.ts'
+import { Planner } from '../../../../actors/graph/query/planner.ts'
+import { NodeCounts } from '../../../../actors/graph/store/node-counts.ts'
 import { fault, open } from '../support.ts'
 
 const ids = Array.from({ length: 9 }, (_, index) => `n${index}`)
@@ -172,4 +176,40 @@ test('selective queries take few steps however they are written, and pages by a 
   graph.update([{ op: 'put', id: 'n5', properties: { score: [1] } }])
   expect(run({ order: ['-a.score'], limit: 1 }, 9_999)).toEqual(['n5'])
   expect(() => run({ select: ['sum(a.code)'] })).toThrow(fault('query-invalid'))
+})
+
+test('a reused lookup gives the rows of a newly compiled one, while the graph changes', async () => {
+  const { graph } = await open()
+  const value = fc.oneof(small, fc.constantFrom('1', 'n', 'n1'))
+  const field = fc.constantFrom('a.size', 'a.code', 'a.title')
+  const filter = fc.oneof(
+    fc.tuple(field, fc.constantFrom('=', '>=', 'startsWith'), value),
+    fc.tuple(field, fc.constant('exists'), fc.boolean()),
+    fc.tuple(field, fc.constant('='), fc.record({ field })),
+  )
+  const queries = fc.record({
+    where: fc.array(filter, { maxLength: 2 }),
+    select: fc.constantFrom(['a'], ['a.size']),
+    order: fc.constantFrom([], [], ['-a.size']),
+    limit: fc.constantFrom(2, 100),
+    offset: fc.nat(1),
+  })
+  const properties = fc.record({ size: fc.oneof(value, fc.constant(null), fc.array(small)), code: value })
+  const cases = fc.sample(fc.tuple(queries, id, properties), { seed: 1, numRuns: 1_500 })
+  for (const [index, [given, changed, values]] of cases.entries()) {
+    if (index % 20 === 0) graph.update([{ op: 'put', id: changed, properties: values }])
+    const query = { match: [{ node: 'a' }], ...given }
+    const pattern = new Pattern(query, undefined)
+    const { database } = graph.index
+    const { sql, valuesFor } = new Compiler(
+      pattern,
+      new Planner(database, new NodeCounts(database), pattern),
+    ).compile()
+    const { rows } = graph.query(query)
+    const expected = database.column(sql, ...valuesFor(pattern)).slice(0, given.limit)
+    expect([query, rows.map((row) => row['a'] ?? JSON.stringify(row['a.size']))]).toEqual([
+      query,
+      expected.map((each) => each ?? 'null'),
+    ])
+  }
 })
