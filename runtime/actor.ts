@@ -602,7 +602,10 @@ export interface ActorSpec<A extends unknown[], S, H, B, E = unknown, R = unknow
    * disk. Replies and outgoing messages are held until the events before them are durable. Requires `events`.
    */
   readonly outputGate?: boolean
-  /** How long an idempotency key is remembered; default 24 hours. It does not apply to the keys of workflow steps. */
+  /**
+   * How long an idempotency key is remembered; default 24 hours. It does not apply to the keys of workflow steps, and a
+   * reply that is stored only for `retry` can expire after ten minutes.
+   */
   readonly keepKeysMs?: number
   /** @internal The actor may repeat an ask at any later time, so its idempotency keys must not expire. */
   readonly retriesAsks?: boolean
