@@ -1,4 +1,4 @@
-// Decides whether the rows of a table are nodes or edges. The header decides, so an empty cell never changes a row's kind.
+// Decides whether the rows of a table are nodes or edges. The table decides, so an empty end never makes a node of an edge.
 import { endsIn, isNamed } from '../files/record.ts'
 import type { Row, RowKind } from '../files/record.ts'
 
@@ -10,6 +10,7 @@ export class RowKinds {
   #hasNamedRowsWithEnds = false
   #hasRowsWithEnds = false
   #hasIdsWithEnds = false
+  #hasBareEdges = false
 
   constructor(names: readonly string[]) {
     const columns = new Set(names)
@@ -25,6 +26,7 @@ export class RowKinds {
     this.#hasNamedRowsWithEnds ||= hasEnd && isNamed(row)
     this.#hasRowsWithEnds ||= hasEnd
     this.#hasIdsWithEnds ||= hasEnd && 'id' in row
+    this.#hasBareEdges ||= !isNamed(row) && !('id' in row) && this.#ends?.every((end) => end in row) === true
   }
 
   /** Throws if the row contradicts the kind of its table. */
@@ -33,6 +35,8 @@ export class RowKinds {
     if (ends === undefined) return 'node'
     if (this.#isNodeTable) {
       if (isNamed(row) || !ends.every((end) => end in row)) return 'node'
+      // It cannot be a node, and tables of 0.4.0 may list their edges this way.
+      if (!('id' in row)) return ends
       throw new Error(`it has no ${this.#naming}, so it may be an edge, but the other rows are nodes`)
     }
     return this.#hasEnd(row) || !this.#listsNodesApart ? ends : 'node'
@@ -41,7 +45,10 @@ export class RowKinds {
   notes(): string[] {
     if (this.#ends === undefined) return []
     if (this.#isNodeTable)
-      return [`rows with a "${this.#naming}" are nodes; if they are edges, rename that column`]
+      return [
+        `rows with a "${this.#naming}" are nodes; if they are edges, rename that column`,
+        ...(this.#hasBareEdges ? [`rows with both ends but no ID or "${this.#naming}" are edges`] : []),
+      ]
     const [from, to] = this.#ends
     const other = endsIn([...this.#columns].filter((name) => name !== from))
     return other === undefined

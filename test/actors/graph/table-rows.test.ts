@@ -118,6 +118,14 @@ test('a table may list nodes and edges apart, but an empty name makes no edge of
   expect([ids(), graph.edges().length, problems.length]).toEqual([['a', 'b', 'j1'], 1, 1])
 })
 
+test('a row with nothing but its ends is an edge, also among nodes that have such columns', async () => {
+  const { ids, graph, report } = await imported({
+    'mail.csv': 'id,title,from,to\na,A,ada,bob\nb,B,,\n,,a,b\n',
+  })
+  expect([ids(), graph.edges().length, report.problems]).toEqual([['a', 'b'], 1, []])
+  expect(report.notes).toContainEqual(noteWith('are edges'))
+})
+
 test.each([
   ['source,target,from,to\na,b,2020,2021\n', { from: '2020', to: '2021' }],
   ['source,target,from,to\na,b,2020,\n', { from: '2020' }],
