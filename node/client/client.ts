@@ -334,7 +334,7 @@ export class Client {
     // Without `onError`, a refusal that is not awaited is reported as an unhandled rejection.
     if (onError !== undefined) ready.catch(() => undefined)
     const id = this.#connection.start(
-      { type: 'subscribe', topic, codec },
+      { type: 'subscribe', topic, codec, keys: true },
       {
         receive: (frame) => (frame.type === 'data' ? listener(this.#valueOf(frame) as T) : resolve()),
         fail(fault) {

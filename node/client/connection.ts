@@ -66,8 +66,13 @@ interface Pending {
 const reconnectDelayMsMax = 2_000
 
 const resumeDelayMs = 1_000
-/** How long both sockets carry a moving subscription after the new node has confirmed it. */
-const overlapMs = 250
+/**
+ * How long both sockets carry a moving subscription after the new node has confirmed it. Publishers learn of it by
+ * gossip, and what they have sent before may still wait for a commit.
+ */
+const overlapMs = 2_000
+/** How long after that the new socket may still repeat a message that has no key. */
+const keylessRepeatMs = 250
 
 export class Connection {
   status: ClientStatus = 'connecting'
@@ -337,7 +342,7 @@ export class Connection {
       if (pending.isSeated === true) this.#moveSeat(pending, previous)
       else if (isResumable) previous.socket.send(JSON.stringify({ type: 'cancel', id }))
       else previous.add(id, actorOf(operation))
-      if (isRenewed && !isResumable) pending.overlap ??= new TopicOverlap()
+      if (isRenewed && !isResumable && pending.overlap?.isOver !== false) pending.overlap = new TopicOverlap()
     }
     const presences = [...this.#pending.values()].filter(
       ({ id, operation }) => operation.type === 'presence' && !this.#seatMoves.has(id),
@@ -404,10 +409,8 @@ export class Connection {
           this.#previousSeatEnded(pending, Fault.from(frame.error))
         else if (pending.isResumable) this.#seatMoves.get(frame.id)?.fromPrevious(frame)
         else if (frame.type === 'error') this.#endOverlap(pending)
-        else if (frame.type === 'data') {
-          pending.overlap?.fromPrevious(frame)
+        else if (frame.type === 'data' && pending.overlap?.fromPrevious(frame) !== false)
           pending.receiver.receive(frame)
-        }
       },
       closed: (lost) => {
         this.#previous = this.#previous.filter((one) => one !== previous)
@@ -423,10 +426,9 @@ export class Connection {
 
   #endOverlap(pending: Pending | undefined): void {
     const overlap = pending?.overlap
-    if (pending === undefined || overlap === undefined) return
+    if (pending === undefined || overlap === undefined || this.#previousWith(pending.id) !== undefined) return
     for (const frame of overlap.previousEnded()) pending.receiver.receive(frame)
-    // Later messages may equal earlier ones without being repeats.
-    this.schedule(() => (pending.overlap = undefined), overlapMs)
+    this.schedule(() => overlap.forgetContents(), keylessRepeatMs)
   }
 
   #previousWith(id: number): PreviousSocket | undefined {
@@ -482,7 +484,7 @@ export class Connection {
     if (pending === undefined) return
     if (frame.type === 'data' && pending.overlap?.fromCurrent(frame) === false) return
     if (frame.type === 'subscribed' && pending.overlap !== undefined)
-      this.schedule(() => this.#previousWith(frame.id)?.cancel(frame.id), overlapMs)
+      for (const previous of this.#previous) this.schedule(() => previous.cancel(frame.id), overlapMs)
     if (frame.type === 'caller') return this.#identified(frame.id, pending, frame.caller ?? undefined)
     const seatMove = this.#seatMoves.get(frame.id)
     if (frame.type === 'error') {

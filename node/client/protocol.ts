@@ -66,7 +66,13 @@ export type Operation =
         readonly data?: unknown
       }
     }
-  | { readonly type: 'subscribe'; readonly topic: string; readonly codec?: Codec }
+  | {
+      readonly type: 'subscribe'
+      readonly topic: string
+      readonly codec?: Codec
+      /** Asks for the `key` of each message. */
+      readonly keys?: boolean
+    }
 
 export type ClientFrame =
   | (Operation & {
@@ -102,6 +108,8 @@ export type ServerFrame =
       readonly value?: unknown
       /** Of a presence: the entity has `connections`. */
       readonly isConnection?: boolean
+      /** Of a topic's message: the same for all subscribers. */
+      readonly key?: string | undefined
       readonly codec?: Codec | undefined
     }
   /** Precedes the other frames of an operation whose `as` is not its caller. Null stands for anonymous. */

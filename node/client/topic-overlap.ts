@@ -1,32 +1,51 @@
-// While a subscription moves, both sockets carry its messages. They have no ids, so repeats are matched by content.
-// The previous socket delivers until it has ended. The new one then continues after what was delivered.
+// While a subscription moves, both sockets carry its messages. The previous socket delivers until it has ended. The new
+// one then continues, without what was delivered. Repeats are recognized by their key, or by their content if a node of
+// 0.4.0 has published them.
 import type { ServerFrame } from './protocol.ts'
+
+type Message = ServerFrame & { readonly key?: string | undefined }
 
 export class TopicOverlap {
   /** From the previous socket, and not yet seen on the new one. */
-  readonly #delivered: string[] = []
+  readonly #keys = new Set<string>()
+  #contents: string[] = []
   /** From the new socket; undefined once the previous one has ended. */
-  #buffered: ServerFrame[] | undefined = []
+  #buffered: Message[] | undefined = []
 
-  fromPrevious(frame: ServerFrame): void {
-    this.#delivered.push(JSON.stringify(frame))
+  get isOver(): boolean {
+    return this.#buffered === undefined
+  }
+
+  /** @returns whether to deliver it */
+  fromPrevious(frame: Message): boolean {
+    if (frame.key === undefined) this.#contents.push(JSON.stringify(frame))
+    // A second move can begin before the first has ended, and then two previous sockets carry the message.
+    else if (this.#keys.has(frame.key)) return false
+    else this.#keys.add(frame.key)
+    return true
   }
 
   /** @returns whether to deliver it now */
-  fromCurrent(frame: ServerFrame): boolean {
+  fromCurrent(frame: Message): boolean {
     if (this.#buffered !== undefined) {
       this.#buffered.push(frame)
       return false
     }
-    const at = this.#delivered.indexOf(JSON.stringify(frame))
-    if (at >= 0) this.#delivered.splice(at, 1)
+    if (frame.key !== undefined) return !this.#keys.delete(frame.key)
+    const at = this.#contents.indexOf(JSON.stringify(frame))
+    if (at >= 0) this.#contents.splice(at, 1)
     return at < 0
   }
 
   /** @returns the messages that only the new socket has carried */
-  previousEnded(): ServerFrame[] {
+  previousEnded(): Message[] {
     const buffered = this.#buffered ?? []
     this.#buffered = undefined
     return buffered.filter((frame) => this.fromCurrent(frame))
+  }
+
+  /** Later messages may equal earlier ones without being repeats. */
+  forgetContents(): void {
+    this.#contents = []
   }
 }

@@ -1,6 +1,7 @@
 // The public API for cluster groups. Stopped actors are removed; actors that outlive the node that added them stay.
 import { gossipMs, Groups } from '../../runtime/cluster/groups/groups.ts'
 import { lookupRef, refAt } from '../../runtime/messaging/ref.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { GroupEntry } from '../../runtime/cluster/groups/groups.ts'
 import type { GroupListener } from '../../runtime/cluster/groups/group-index.ts'
@@ -20,6 +21,10 @@ export interface GroupsApiDeps {
   overfull(): void
 }
 
+/** For this long after a node has joined, reading a group waits for the other members' entries. */
+const catchUpMs = 2_000
+const catchUpPollMs = 25
+
 export class GroupsApi {
   readonly #deps: GroupsApiDeps
   #groups: Groups
@@ -29,6 +34,9 @@ export class GroupsApi {
   #peers: readonly number[] = []
   /** This node's member number, or 0 if it is not a member. */
   #self = 0
+  /** Set while this node may lack entries that the other members had before it joined. */
+  #catchUpUntilMs: number | undefined
+  #catchingUp: Promise<void> | undefined
 
   constructor(deps: GroupsApiDeps) {
     this.#deps = deps
@@ -64,6 +72,15 @@ export class GroupsApi {
       .map((path) => this.#watched.get(path)?.ref ?? refAt(this.#deps.host, path))
   }
 
+  /** A node gets shards as soon as it joins. Their entities would otherwise publish to only some of the subscribers. */
+  caughtUp(): Promise<void> | undefined {
+    const untilMs = this.#catchUpUntilMs
+    if (untilMs === undefined || this.#catchingUp !== undefined) return this.#catchingUp
+    if (this.#isBehind(untilMs)) this.#catchingUp = this.#catchUp(untilMs)
+    else this.#catchUpUntilMs = undefined
+    return this.#catchingUp
+  }
+
   /** Malformed or unauthorized gossip messages since this node last joined. */
   get refused(): number {
     return this.#groups.refused
@@ -87,6 +104,7 @@ export class GroupsApi {
     const before = this.#groups
     this.#groups = this.#open(member)
     this.#self = member
+    this.#catchUpUntilMs = member === 0 ? undefined : this.#deps.clock.now() + catchUpMs
     this.#peers = []
     for (const listener of this.#listeners) {
       const { group, hear } = listener
@@ -108,6 +126,16 @@ export class GroupsApi {
 
   close(): void {
     this.#groups.close()
+  }
+
+  #isBehind(untilMs: number): boolean {
+    return this.#deps.clock.now() < untilMs && this.#groups.requestEntries(this.#peers)
+  }
+
+  async #catchUp(untilMs: number): Promise<void> {
+    do await pause(this.#deps.clock, catchUpPollMs)
+    while (this.#isBehind(untilMs))
+    this.#catchingUp = undefined
   }
 
   #open(self: number): Groups {

@@ -5,6 +5,7 @@ import { quiesce, subtree, unpause } from '../../runtime/migration/quiesce.ts'
 import { finish, halt } from '../../runtime/lifecycle/termination.ts'
 import { STOPPED } from '../../runtime/lifecycle/exit.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
+import { backgroundWorkOf } from '../../runtime/work/running-work.ts'
 import type { Cell } from '../../runtime/cell.ts'
 
 /** How long to wait for the running handler. After that the entity resumes until the handoff tries again. */
@@ -13,8 +14,17 @@ export const handoffStopMsMax = 1_000
 export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void): void {
   // Already stopping or moving to another thread.
   if ((cell.flags & (ended | halting | paused | quiescePending | detached)) !== 0) return
+  // Read-only handlers are awaited, unless they stream.
+  const interrupted = subtree(cell).flatMap((one) =>
+    backgroundWorkOf(one, ({ reader }) => reader === undefined),
+  )
   quiesce(cell, { deadlineMs: handoffStopMsMax, keepsResources: true }, (result) => {
     if (result !== 'still') return
+    if (interrupted.length > 0)
+      cell.host.events.emit('log', cell, {
+        level: 'warn',
+        message: `The move of its shard interrupts ${interrupted.join(', ')}`,
+      })
     unpause(subtree(cell))
     const handover = cell.extrasIfAny?.durable?.room?.handover()
     // The mailbox accepts messages until the entity halts, so drain it only then, stashed messages first.

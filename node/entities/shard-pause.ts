@@ -65,6 +65,18 @@ export class ShardPause {
     return busy
   }
 
+  /** @returns the shards in which a handler has outlasted its ask */
+  findHung(input: PauseRequests): number[] {
+    const isHung = ({ current, isBusy }: Cell): boolean =>
+      isBusy &&
+      current?.origin?.isAsk === true &&
+      current.call?.window === undefined &&
+      !current.origin.wanted
+    return [...this.#entitiesOf(input)].flatMap(([shard, roots]) =>
+      roots.flatMap(subtree).some(isHung) ? [shard] : [],
+    )
+  }
+
   /** Lets the entities take no further message until `finish`. @returns the shards that did not become idle in time */
   async pause(input: PauseRequests): Promise<number[]> {
     const { clock } = this.#host

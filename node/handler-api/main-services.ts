@@ -78,8 +78,11 @@ export class MainServices implements NodeServices {
         return this.#groups.join(request.group, request)
       case 'leave':
         return this.#groups.leave(request.group, request)
-      case 'members':
+      case 'members': {
+        const catchingUp = this.#groups.caughtUp()
+        if (catchingUp !== undefined) await catchingUp
         return this.#groups.members(request.group)
+      }
       case 'subscribe':
         return await this.#hub.subscribe(request.path, request.name, request.subscription)
       case 'unsubscribe':

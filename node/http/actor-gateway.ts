@@ -8,7 +8,7 @@ import { validateMessage } from '../commands/actors/validate-message.ts'
 import { statusForUser } from '../workflows/user-status.ts'
 import { bodyOfWorkflow } from '../workflows/workflow.ts'
 import { acceptedFrom, answerAsk, readMessage, refuseKey } from './client-message.ts'
-import { topic } from '../patterns/topic.ts'
+import { listenWithKeys } from '../patterns/topic.ts'
 import { encodeReply } from './value-codec.ts'
 import { pingName } from '../../runtime/durable/system-messages.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
@@ -105,7 +105,7 @@ export class ActorGateway {
   async subscribe(
     name: string,
     caller: Caller,
-    listener: (message: unknown) => void,
+    listener: (message: unknown, key: string | undefined) => void,
     accepted: (subject: Subject) => void,
   ): Promise<AsyncDisposable> {
     let decidesAccess = false
@@ -123,7 +123,7 @@ export class ActorGateway {
       recheck: (now) => Promise.all(allowed.map((one) => check(one, now))),
     })
     await using listening = new AsyncDisposableStack()
-    for (const one of allowed) listening.defer(await topic(one).listen(this.#node, listener))
+    for (const one of allowed) listening.defer(await listenWithKeys(this.#node, one, listener))
     return listening.move()
   }
 

@@ -11,12 +11,16 @@ const checkEveryMs = 250
 const spread = { perClientMs: 5, longestMs: 3_000 }
 /** After this time, a client that has not moved is disconnected as soon as it has no request in progress. */
 const moveGraceMs = 1_500
+/** How much longer the node stays for the seats and subscriptions of clients that have moved. */
+const overlapGraceMs = 4_000
 const pollMs = 20
 
 export interface ReleasedSession {
   /** Whether it has used an app. An operator's socket stays, because it shows what is wrong with this node. */
   readonly hasAppTraffic: boolean
   readonly isIdle: boolean
+  /** Its client has moved, but still needs the seats and subscriptions here. */
+  readonly isHandingOver?: boolean
   /** Makes its heartbeats ask the client to move. */
   setLeaving(isLeaving: boolean): void
   /** Starts no further request, tells the client which ones have started, and closes the socket. */
@@ -60,6 +64,9 @@ export class ClientRelease {
     await this.#spreadOver([...this.sessions], withinMs / 2, (session) => session.setLeaving(true))
     const graceEndMs = Math.min(untilMs, performance.now() + moveGraceMs)
     while (this.sessions.size > 0 && performance.now() < graceEndMs) await sleep(pollMs)
+    const isAnyHandingOver = (): boolean => this.sessions.values().some((one) => one.isHandingOver === true)
+    const overlapEndMs = Math.min(untilMs, performance.now() + overlapGraceMs)
+    while (isAnyHandingOver() && performance.now() < overlapEndMs) await sleep(pollMs)
     await this.#spreadOver([...this.sessions], untilMs - performance.now(), disconnectIfIdle)
     this.#timer = setInterval(() => this.sessions.forEach(disconnectIfIdle), pollMs).unref()
   }

@@ -123,9 +123,12 @@ export class SocketSession implements ReleasedSession {
     })
   }
 
+  get isHandingOver(): boolean {
+    return this.#phase === 'moved' && this.#operations.values().some(({ awaited }) => awaited === undefined)
+  }
+
   get isIdle(): boolean {
-    if (this.#phase === 'moved' && this.#seats.size > 0) return false
-    return this.#operations.values().every(({ awaited }) => awaited === undefined)
+    return !this.isHandingOver && this.#operations.values().every(({ awaited }) => awaited === undefined)
   }
 
   beat(): void {
@@ -278,7 +281,7 @@ export class SocketSession implements ReleasedSession {
         return this.#admit(operation).then((caller) => queryFor(this.#context.node, caller, asObject(input)))
       case 'subscribe':
         operation.codec = readCodec(frame['codec'])
-        return this.#subscribe(operation, readName('topic', frame['topic']))
+        return this.#subscribe(operation, readName('topic', frame['topic']), frame['keys'] === true)
       case 'watch':
       case 'watch-query':
       case 'watch-read':
@@ -368,15 +371,17 @@ export class SocketSession implements ReleasedSession {
   }
 
   /** A topic cannot be paused, so a client that falls behind is dropped by `send`. */
-  async #subscribe(operation: OpenOperation, topic: string): Promise<void> {
+  async #subscribe(operation: OpenOperation, topic: string, hasKeys: boolean): Promise<void> {
     const { id, controller, codec } = operation
     const { gateway } = this.#context
     const ended = once(controller.signal, 'abort')
     const caller = await this.#admit(operation)
-    const listener = (message: unknown): void => {
+    const listener = (message: unknown, key: string | undefined): void => {
       try {
         const value = encodeReply(message, codec)
-        operation.guard?.pass(() => this.send({ type: 'data', id, value, codec }))
+        operation.guard?.pass(() =>
+          this.send({ type: 'data', id, value, codec, key: hasKeys ? key : undefined }),
+        )
       } catch (error) {
         // Skipping the message would hide its loss from the client.
         controller.abort(error)

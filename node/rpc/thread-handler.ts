@@ -79,6 +79,7 @@ function methodsOf({ rootHost, mover, verb }: ThreadRpcHandlerDeps): RpcTable {
     stop: () => stop(endpoint),
     evict: ({ name, count }) => rootHost.evict(name ?? undefined, count),
     'find-busy-shards': (requests) => rootHost.shardPause.findBusy(requests),
+    'find-hung-shards': (requests) => rootHost.shardPause.findHung(requests),
     'pause-shards': (requests) => rootHost.shardPause.pause(requests),
     'finish-pause': (released) => rootHost.shardPause.finish(released),
     'unfinished-work': (query) => unfinishedWork(endpoint.runtime, query),

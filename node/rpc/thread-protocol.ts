@@ -107,6 +107,7 @@ export interface ThreadCalls extends JournalCalls {
   evict: { readonly input: { readonly name: string | null; readonly count: number }; readonly answer: number }
   /** See `ShardPause`. */
   'find-busy-shards': { readonly input: PauseRequests; readonly answer: number[] }
+  'find-hung-shards': { readonly input: PauseRequests; readonly answer: number[] }
   'pause-shards': { readonly input: PauseRequests; readonly answer: number[] }
   'finish-pause': { readonly input: readonly number[]; readonly answer: null }
   'unfinished-work': { readonly input: UnfinishedWorkQuery; readonly answer: string[] }

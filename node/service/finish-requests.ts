@@ -1,4 +1,5 @@
 // The first part of a service's stop: its clients and actors leave, and the requests in progress finish.
+import { Ask } from '../../runtime/messaging/ask.ts'
 import { hasConnectedTarget } from '../cluster/moves/drain.ts'
 import type { ClientRelease } from '../http/client-release.ts'
 import type { Listener } from '../http/listener.ts'
@@ -6,6 +7,7 @@ import type { Node } from '../node.ts'
 
 /** How long WebSocket clients get to move, on a node without a stop timeout. */
 const untimedReleaseMs = 1_000
+const namesShownMax = 50
 
 /**
  * @param untilSiblingsDrained waits for the requests of the nodes that stop together with this one, which need its shards
@@ -46,4 +48,14 @@ export async function finishRequests(
     void stop.handOver()
   }
   return await listener.drain(stop.leftMs)
+}
+
+/** The warning about requests that a stop cuts. It names the asks that this node's main thread still waits for. */
+export function unfinishedRequestsText({ runtime }: Node, count: number): string {
+  const asks = runtime.host.timers.entries.filter((entry) => entry instanceof Ask)
+  const names = [...new Set(asks.map(({ receiver, name }) => `${receiver} (${name})`))]
+  const more = names.length > namesShownMax ? ` and ${names.length - namesShownMax} more` : ''
+  const awaited =
+    names.length === 0 ? '' : `; no reply yet from ${names.slice(0, namesShownMax).join(', ')}${more}`
+  return `Stopping with ${count} requests still in progress${awaited}`
 }

@@ -15,7 +15,7 @@ import { startObservedNode } from '../start-node.ts'
 import { telemetryApp } from '../telemetry/app.ts'
 import { packageVersion } from '../version.ts'
 import { ClientRelease } from '../http/client-release.ts'
-import { finishRequests } from './finish-requests.ts'
+import { finishRequests, unfinishedRequestsText } from './finish-requests.ts'
 import { serviceApp } from './service-app.ts'
 import { removeServiceFile, writeServiceFile } from './service-file.ts'
 import { temporaryFolder } from './temporary-folder.ts'
@@ -134,7 +134,7 @@ export async function openService(
   await writeServiceFile(data, { url, token, pid: process.pid })
   cleanup.defer(async () => {
     const unfinished = await finishRequests(node, listener, clients, shared?.untilSiblingsDrained)
-    if (unfinished > 0) logOf(node, 'http').warn(`Stopping with ${unfinished} requests still in progress`)
+    if (unfinished > 0) logOf(node, 'http').warn(unfinishedRequestsText(node, unfinished))
     if (node.cluster === undefined) await (context.state as Recovery).backup?.finish()
     await removeServiceFile(data)
   })

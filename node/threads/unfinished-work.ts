@@ -28,6 +28,7 @@ export function unfinishedWork(
     for (const cell of subtree(root).filter(({ spec }) => spec.shutdownMs === shutdownMsDefault)) {
       const handler = (handlerAgeMs(cell, nowMs) ?? -1) >= waitedMs ? cell.current?.name : undefined
       const names = [...(handler === undefined ? [] : [handler]), ...(isEntity ? backgroundWorkOf(cell) : [])]
+      if (names.length > 0 && cell.waiting > 0) names.push(`${cell.waiting} queued`)
       if (names.length > 0) found.push(`${cell.path} (${names.join(', ')})`)
       if (isDue && handler !== undefined) killPermanently(cell)
     }

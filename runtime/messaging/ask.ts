@@ -94,6 +94,10 @@ export class Ask implements Origin, TimerEntry {
     return this.dueMs - this.#timeoutMs
   }
 
+  get receiver(): string {
+    return this.#to.path
+  }
+
   get wanted(): boolean {
     return this.#isOpen
   }

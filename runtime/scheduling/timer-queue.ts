@@ -48,6 +48,11 @@ export class TimerQueue implements Timers {
     return this.#entries.length + this.#run.count
   }
 
+  /** A copy, in no order. For diagnostics. */
+  get entries(): TimerEntry[] {
+    return [...this.#entries, ...this.#run.entries]
+  }
+
   now(): number {
     return this.#clock.now()
   }

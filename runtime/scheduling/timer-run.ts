@@ -18,6 +18,10 @@ export class TimerRun<E extends { readonly dueMs: number; heapIndex: number }> {
     return this.count === 0 ? undefined : this.#slots[this.#start]
   }
 
+  get entries(): E[] {
+    return this.#slots.filter((entry) => entry !== undefined)
+  }
+
   /** Whether a timer with this due time keeps the run sorted. */
   accepts(dueMs: number): boolean {
     return dueMs >= this.#lastDueMs

@@ -1,6 +1,7 @@
 // Finds the work that a handoff or a stop would cut short, and asks actors to begin no more of it.
 import { busy } from '../cell-flags.ts'
 import type { Cell, Host } from '../cell.ts'
+import type { Activity } from './work.ts'
 
 /** A request lapses unless it is repeated, so a handoff that is abandoned needs no cleanup. */
 const windDownMs = 1_000
@@ -22,7 +23,10 @@ export function handlerAgeMs(cell: Cell, nowMs: number): number | undefined {
 }
 
 /** The names of the actor's tasks, streams and read-only handlers that should be allowed to finish. */
-export function backgroundWorkOf(cell: Cell): string[] {
+export function backgroundWorkOf(
+  cell: Cell,
+  isWanted: (activity: Activity) => boolean = () => true,
+): string[] {
   const activities = cell.extrasIfAny?.work?.activities.values() ?? []
-  return [...activities].flatMap(({ awaitedAs }) => awaitedAs ?? [])
+  return [...activities].filter(isWanted).flatMap(({ awaitedAs }) => awaitedAs ?? [])
 }

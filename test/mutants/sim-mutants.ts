@@ -99,7 +99,7 @@ const standing: readonly Mutant[] = [
   {
     name: 'a group never asks for what it has missed',
     file: 'runtime/cluster/groups/groups.ts',
-    find: 'if (want !== undefined) this.#send(to, want)',
+    find: 'else this.#send(to, want)',
     plant: '',
   },
   {

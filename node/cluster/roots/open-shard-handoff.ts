@@ -44,6 +44,8 @@ export function openShardHandoff(
       const groups = cluster.facts.shardGroups
       return (await coordinator.callAll('find-busy-shards', { requests, groups, stopLeftMs })).flat()
     },
+    findHung: async (requests) =>
+      (await coordinator.callAll('find-hung-shards', { requests, groups: cluster.facts.shardGroups })).flat(),
     pause: async (requests) =>
       (await coordinator.callAll('pause-shards', { requests, groups: cluster.facts.shardGroups })).flat(),
     finish: (released) => coordinator.callAll('finish-pause', released),

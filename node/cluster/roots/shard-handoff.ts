@@ -32,6 +32,7 @@ const sickTaskWaitMs = 8_000
 /** `ShardPause` on all threads. */
 export interface ShardPauses {
   findBusy(requests: readonly PauseRequest[], stopLeftMs?: number): Promise<number[]>
+  findHung(requests: readonly PauseRequest[]): Promise<number[]>
   pause(requests: readonly PauseRequest[]): Promise<number[]>
   finish(released: readonly number[]): Promise<unknown>
   /** Some shards are `serving` again. */
@@ -145,9 +146,10 @@ export class ShardHandoff {
     const { clock } = this.#deps
     const isForced = this.#forcedFromMs !== undefined && clock.now() >= this.#forcedFromMs
     const pauses = isForced ? undefined : this.#deps.pauses?.()
+    const overdue = pauses === undefined ? [] : await this.#findOverdue(pauses)
     const active = this.#activeShards(this.#due())
     for (const handoff of this.#handoffs.values())
-      if (pauses === undefined || !active.has(handoff.shard) || this.#isOverdue(handoff))
+      if (pauses === undefined || !active.has(handoff.shard) || overdue.includes(handoff.shard))
         handoff.phase = 'releasing'
     if (pauses !== undefined && this.#deps.isSick?.() === true) return await this.#releaseAfterTasks(pauses)
     const open = [...this.#handoffs.values()].filter(({ phase }) => phase !== 'releasing')
@@ -197,9 +199,17 @@ export class ShardHandoff {
     pauses.reopened()
   }
 
-  /** A release that is being rolled back must not keep its shards by hanging. */
-  #isOverdue({ sinceMs, isReturning }: Handoff): boolean {
-    return isReturning && this.#deps.clock.now() - sinceMs >= handoffGraceMsMax
+  /** A release that is being rolled back must not keep its shards by hanging. Its healthy work gets the stop timeout. */
+  async #findOverdue(pauses: ShardPauses): Promise<number[]> {
+    const nowMs = this.#deps.clock.now()
+    const late = [...this.#handoffs.values()].filter(
+      ({ isReturning, phase, sinceMs }) =>
+        isReturning && phase !== 'releasing' && nowMs - sinceMs >= handoffGraceMsMax,
+    )
+    if (late.length === 0) return []
+    const hung = await pauses.findHung(late.map((handoff) => this.#requestFor(handoff)))
+    const isOutOfTime = ({ sinceMs }: Handoff): boolean => nowMs - sinceMs >= (this.taskWaitMs() ?? 0)
+    return [...hung, ...late.filter(isOutOfTime).map(({ shard }) => shard)]
   }
 
   #requestFor({ shard, sinceMs }: Handoff): PauseRequest {

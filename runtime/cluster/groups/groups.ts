@@ -34,6 +34,8 @@ export class Groups {
   readonly #own = new LocalEntries()
   readonly #index = new GroupIndex()
   readonly #peers = new Map<number, RemoteEntries>()
+  /** The peers whose entries have been complete here at least once. */
+  readonly #synced = new Set<number>()
   #broadcastVersion = 0
   #isBroadcastScheduled = false
   #isClosed = false
@@ -106,6 +108,13 @@ export class Groups {
     this.#send(number, { type: 'have', version: this.#own.version })
   }
 
+  /** Asks those of these peers for their entries that have yet to send them all. @returns whether there are any */
+  requestEntries(numbers: readonly number[]): boolean {
+    const missing = numbers.filter((number) => this.#peers.has(number) && !this.#synced.has(number))
+    for (const number of missing) this.#ask(number, this.#peers.get(number)?.want(Infinity))
+    return missing.length > 0
+  }
+
   /**
    * Drops a former member's entries. Surviving actors stay for `failoverGraceMsMax`, or longer if another node
    * announces them.
@@ -115,6 +124,7 @@ export class Groups {
     const peer = this.#peers.get(number)
     if (peer === undefined) return []
     this.#peers.delete(number)
+    this.#synced.delete(number)
     const entries = [...peer.entries()]
     const kept = entries.filter(({ path }) => livesOn(path))
     // Retain them under a negative number, which no member has.
@@ -188,7 +198,8 @@ export class Groups {
   }
 
   #ask(to: number, want: GroupMessage | undefined): void {
-    if (want !== undefined) this.#send(to, want)
+    if (want === undefined) this.#synced.add(to)
+    else this.#send(to, want)
   }
 
   #send(to: number, message: GroupMessage): void {

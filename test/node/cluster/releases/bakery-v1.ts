@@ -1,3 +1,3 @@
 import { bakeryApp } from './bakery.ts'
 
-export const app = bakeryApp('stamp')
+export const app = bakeryApp(['stamp'])

@@ -1,3 +1,3 @@
 import { bakeryApp } from './bakery.ts'
 
-export const app = bakeryApp('stamp', 'stampGold')
+export const app = bakeryApp(['stamp', 'stampGold'])

@@ -13,6 +13,7 @@ const cardShards = new Set(cards.map((path) => shardOf(path)))
 const ovens = Array.from({ length: 20_000 }, (_, index) => `oven/k${index}`).filter((path) =>
   cardShards.has(shardOf(path)),
 )
+const releaseFile = (release) => new URL(`bakery-v${release}.ts`, import.meta.url).pathname
 const firstSeed = Number(process.env.TEST_SEED ?? 1)
 const seeds = Array.from({ length: Number(process.env.TEST_RUNS ?? 1) }, (_, index) => firstSeed + index)
 
@@ -28,7 +29,7 @@ test.each(cases)('%s, seed %d, commits of up to %d ms', async (store, seed, comm
   const [serving, failures, stamps] = [new Map(), [], new Map(cards.map((path) => [path, 0]))]
   const state = { doing: 'start', ovens: 0 }
   async function start(name, release) {
-    const load = [new URL(`bakery-v${release}.ts`, import.meta.url).pathname]
+    const load = [releaseFile(release)]
     const { node } = await cluster.start(name, { load, threads: 1 })
     node.stopTimeoutMs = 80_000
     serving.set(name, { node, release, asks: [] })
@@ -72,4 +73,47 @@ test.each(cases)('%s, seed %d, commits of up to %d ms', async (store, seed, comm
   const { host } = cluster.node('n1').node.runtime
   const next = await cluster.through(Promise.all(cards.map((path) => refAt(host, path).ask('stamp'))))
   expect(next).toEqual(cards.map((path) => stamps.get(path) + 1))
+})
+
+test.each(stores)('%s: cluster rollback repeats no step, and stalls no idle entity', async (store) => {
+  await using cluster = new Bank(store)
+  bakery.wait = (ms) => pause(cluster.clock, ms)
+  bakery.steps = []
+  const { node } = await cluster.start('old', { load: [releaseFile(1)] })
+  const ask = (path, ...rest) => refAt(node.runtime.host, path).ask(...rest)
+  await cluster.through(
+    Promise.all([ask(cards[0], 'stamp'), ask(ovens[0], 'bake', 0), ask('order/first', 'start')]),
+  )
+  const next = await cluster.start('next', { load: [releaseFile(3)], threads: 1 })
+  next.node.stopTimeoutMs = 25_000
+  await cluster.advance(7_000)
+  await cluster.through(node.apps.call('cluster upgrade', { watch: 0, yes: true }))
+  const orders = Array.from({ length: 60 }, (_, index) => `order/k${index}`)
+  await cluster.through(Promise.all(orders.map((path) => ask(path, 'start'))))
+  const baked = ovens.slice(0, 24).map((path) => ask(path, 'bake', 6_000, { timeoutMs: 20_000 }))
+  const rolledBack = node.apps.call('cluster rollback', {})
+  await cluster.advance(3_000)
+  await cluster.through(Promise.all(cards.map((path) => ask(path, 'stamp', undefined, { timeoutMs: 1_000 }))))
+  await cluster.through(Promise.all(baked))
+  expect((await cluster.through(rolledBack)).shards).toMatchObject([{ moved: 256, problem: null }])
+  await cluster.advance(10_000)
+  expect(bakery.steps).toHaveLength(orders.length + 1)
+})
+
+test('a release that hangs does not delay its rollback until the stop timeout', async () => {
+  await using cluster = new Bank()
+  bakery.wait = () => new Promise(() => undefined)
+  const { node } = await cluster.start('old', { load: [releaseFile(1)] })
+  const ask = (path, ...rest) => refAt(node.runtime.host, path).ask(...rest)
+  await cluster.through(ask(cards[0], 'stamp'))
+  const next = await cluster.start('next', { load: [releaseFile(3)] })
+  next.node.stopTimeoutMs = 80_000
+  await cluster.advance(2_000)
+  await cluster.through(node.apps.call('cluster upgrade', { watch: 0, yes: true }))
+  const oven = ovens.find((path) => shardOf(path) === Math.min(...cardShards))
+  await expect(cluster.through(ask(oven, 'bake'))).rejects.toMatchObject({ code: 'ask-expired' })
+  void node.apps.call('cluster rollback', {}).catch(() => undefined)
+  await cluster.until(() => node.cluster.facts.shardOf(oven).from !== 0)
+  await cluster.advance(3_000)
+  expect(next.cluster.shardHandoff.isServing(shardOf(oven))).toBe(false)
 })
