@@ -37,6 +37,8 @@ const summaries = {
     `edges that were changed or removed in the graph stay so, because their rows have not changed (${cases})`,
   overridden: (cases: string) =>
     `rows replace values that other tables gave (${cases}); "graph diff" shows the earlier values`,
+  shared: (cases: string) =>
+    `several tables give the same edge, which is stored once (${cases}); to keep every row, import with --edges-as-nodes`,
   equal: (cases: string) =>
     `rows equal rows of another table, and both are kept (${cases}); if the file is a copy, delete these nodes`,
   hidden: (cases: string) =>
@@ -79,6 +81,7 @@ export class ImportWriter {
   readonly #leftOut = new Set<string>()
   #batch: Item[] = []
   #length = 0
+  #lastEdge: string | undefined
   #unlistedProblems = 0
   #batchSize = batchOperations
   readonly #tableFiles: TableFiles
@@ -132,6 +135,14 @@ export class ImportWriter {
     else this.report.problems.push({ file, problem: messageOf(error) + hint })
   }
 
+  /** Reports a row with an unknown end. Call it once the nodes are stored. */
+  acceptsEnds(file: string, { from, to }: Omit<Edge, 'properties'>): boolean {
+    const missing = [from, to].filter((id) => this.#graph.index.typeOf(id) === undefined)
+    const unknown = missing.find((id) => !this.#leftOut.has(id))
+    if (unknown !== undefined) this.reportProblem(file, `there is no node "${unknown}"`)
+    return unknown === undefined
+  }
+
   flush(): void {
     const batch = this.#batch
     this.#batch = []
@@ -171,6 +182,10 @@ export class ImportWriter {
     const id = this.#currentId(row.put.id, table)
     const state = transaction.state(id)
     const last = rowRecordOf(state, table.key)
+    if (last !== undefined && last.put.id !== row.put.id)
+      throw new Error(
+        `the node of the row "${last.put.id}" has been renamed to "${id}"; rename it again, or change this ID`,
+      )
     const before = { exists: state.exists, isKnown: last !== undefined }
     if (last === undefined && !state.exists) this.#checkEqualRows(file, row)
     const replaced = this.#nodeRows.merge(state, table, row)
@@ -200,8 +215,12 @@ export class ImportWriter {
   #link(transaction: Transaction, { file, table, operation }: Item & { kind: 'edge' }): void {
     if (this.#leftOut.has(operation.from) || this.#leftOut.has(operation.to)) return
     const outcome = this.#edgeRows.apply(transaction, table, operation)
+    // Edges arrive sorted, and a table's own repeats have been removed.
+    const name = edgeName(operation)
+    if (name === this.#lastEdge && outcome === 'unchanged') this.#summarize('shared', file, name)
+    this.#lastEdge = name
     if (outcome === 'added' || outcome === 'replaced') this.report.edges++
-    if (outcome === 'kept' || outcome === 'replaced') this.#summarize(outcome, file, edgeName(operation))
+    if (outcome === 'kept' || outcome === 'replaced') this.#summarize(outcome, file, name)
   }
 
   /** A row follows its node through a rename. A document keeps the name of its first ID. */

@@ -71,6 +71,8 @@ class Importer {
   readonly #seen = new Map<string, Table | 'file'>()
   /** The edges of notes and of nodes' rows, until they are staged. */
   readonly #edges: StagedEdge[] = []
+  /** By file, the tables whose rows of edges become nodes. */
+  readonly #edgeTables = new Map<string, Table>()
   readonly #progress = { done: 0, all: 0 }
   readonly #root: string
   readonly #isLogseq: boolean
@@ -156,22 +158,47 @@ class Importer {
     })
     this.#mayHaveNodes ||= this.#report.problems.length > problems
     if (table === undefined) return
-    let rows = await stage.call('rows', [file, 0])
+    await this.#addRows(stage, file, table, false)
+    if (edgesAsNodes) this.#edgeTables.set(file, table)
+  }
+
+  async #addRows(stage: Stage, file: string, table: Table, standForEdges: boolean): Promise<void> {
+    let rows = await stage.call('rows', [file, 0, standForEdges])
     while (rows.length > 0) {
       for (const { record, content, edge } of rows) {
-        if (typeof content === 'string') this.#writer.reportProblem(placeOf(file, record), content)
-        else await this.#addNode(placeOf(file, record), content, { table, edge })
+        const place = placeOf(file, record)
+        if (typeof content === 'string') this.#writer.reportProblem(place, content)
+        else if (edge === undefined || this.#writer.acceptsEnds(place, edge))
+          await this.#addNode(place, content, { table, edge })
       }
       this.#advance(rows.length)
       await stage.call('addEdges', [this.#edges.splice(0)])
-      rows = await stage.call('rows', [file, rows.at(-1)?.record ?? 0])
+      rows = await stage.call('rows', [file, rows.at(-1)?.record ?? 0, standForEdges])
     }
+  }
+
+  /** A row that stands for an edge is stored only if both of its ends exist, so all nodes come first. */
+  async #addEdgeRows(stage: Stage, file: string, table: Table): Promise<void> {
+    const { added } = this.#report
+    await this.#addRows(stage, file, table, true)
     // The next table's rows are compared with the stored ones.
-    if (edgesAsNodes) this.#writer.flush()
+    this.#writer.flush()
+    if (this.#report.added === added) return
+    const stale = this.#graph.index.documents
+      .liveNamesEndingWith(`-${table.key}`)
+      .filter((id) => !this.#seen.has(id))
+    if (stale.length > 0)
+      this.#report.notes.push({
+        file,
+        note: `nodes of earlier imports match no row now (${stale.length} in all, such as "${stale[0]}"); if their rows or columns were changed, they are now there twice, so delete them`,
+      })
   }
 
   async #addEdges(stage: Stage): Promise<void> {
     await stage.call('addEdges', [this.#edges.splice(0)])
+    if (!this.#mayHaveNodes) await this.#addVertices(stage)
+    this.#writer.flush()
+    for (const [file, table] of this.#edgeTables) await this.#addEdgeRows(stage, file, table)
     const { edges, repeats, example } = await stage.call('sortEdges', [])
     if (example !== undefined)
       this.#report.notes.push({
@@ -179,8 +206,6 @@ class Importer {
         note: `rows that repeat an earlier edge replace its values (${repeats} in all, such as ${edgeName(example.operation)}); to keep them all, import with --edges-as-nodes`,
       })
     this.#progress.all = this.#progress.done + edges
-    if (!this.#mayHaveNodes) await this.#addVertices(stage)
-    this.#writer.flush()
     for await (const batch of batchesOf((offset) => stage.call('edges', [offset]))) {
       for (const edge of batch) await this.#writer.add({ kind: 'edge', ...edge })
       this.#advance(batch.length)

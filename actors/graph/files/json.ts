@@ -1,8 +1,10 @@
 // Reads a JSON export, a list of rows, `{ nodes, edges }` or JSON Lines.
 import JSON5 from 'json5'
 import { isRecord, messageOf } from '../validation.ts'
-import { endsIn, isNamed, kindOf } from './record.ts'
+import { endsIn, isExactDecimal, isNamed, kindOf } from './record.ts'
 import type { Row, RowKind } from './record.ts'
+
+type Note = (message: string) => void
 
 export const jsonFormat = 'troupe-graph/1'
 
@@ -48,51 +50,62 @@ function edgeKindOf(row: unknown): RowKind {
   )
 }
 
-export function readJson(text: string): unknown[] {
+export function readJson(text: string, note: Note): unknown[] {
   if (text.trim() === '') throw new Error('it is empty')
   try {
-    return rowsOf(parseLeniently(text))
+    return rowsOf(parseLeniently(text, note), note)
   } catch (error) {
     // JSON Lines are often saved as .json.
-    const rows = [...readLines(text)]
+    const rows = [...readLines(text, note)]
     if (rows.some(isRecord) && !rows.some((row) => row instanceof Error)) return rows
     throw error
   }
 }
 
-function rowsOf(value: unknown): unknown[] {
+function rowsOf(value: unknown, note: Note): unknown[] {
   if (!isRecord(value) || 'id' in value || !('nodes' in value || 'edges' in value)) return [value].flat()
   const { format, nodes = [], edges = [], links = [] } = value
   if (typeof format === 'string' && format.startsWith('troupe-graph/') && format !== jsonFormat)
     throw new Error(`it has the format ${format}; upgrade Troupe`)
+  const unread = Object.entries(value)
+    .filter(([key, list]) => !/^(nodes|edges|links)$/.test(key) && Array.isArray(list) && list.some(isRecord))
+    .map(
+      ([key]) => `the list "${key}" was not read; nodes go under "nodes", and edges under "edges" or "links"`,
+    )
+  // Otherwise such a list probably holds the missing part.
+  const isWhole = 'nodes' in value && ('edges' in value || 'links' in value)
+  if (isWhole) for (const text of unread) note(text)
   return [
     ...[nodes].flat().map((row: unknown) => new Listed(row, 'nodes')),
     ...[edges, links].flat().map((row: unknown) => new Listed(row, 'edges')),
+    ...(isWhole ? [] : unread.map((text) => new Error(text))),
   ]
 }
 
 /** Returns a row per line: an error if it cannot be read, and undefined if it is blank or a comment. */
-export function readJsonLines(text: string): Iterable<unknown> {
-  return /^\s*(\[|\{\s*[\r\n])/.test(text) ? readJson(text) : readLines(text)
+export function readJsonLines(text: string, note: Note): Iterable<unknown> {
+  return /^\s*(\[|\{\s*[\r\n])/.test(text) ? readJson(text, note) : readLines(text, note)
 }
 
-function readLines(text: string): Iterable<unknown> {
+function readLines(text: string, note: Note): Iterable<unknown> {
   return text
     .split(/\r\n?|\n/)
     .values()
     .map((line) => {
       if (/^\s*($|\/\/|#)/.test(line)) return undefined
       try {
-        return parseLeniently(line)
+        return parseLeniently(line, note)
       } catch (error) {
         return new Error(messageOf(error))
       }
     })
 }
 
-function parseLeniently(text: string): unknown {
+function parseLeniently(text: string, note: Note): unknown {
   try {
-    return JSON.parse(text, exactNumber)
+    return JSON.parse(text, (key, value: unknown, { source = '' }: { source?: string } = {}) =>
+      typeof value === 'number' ? numberOf(key, value, source, note) : value,
+    )
   } catch {
     return parseJson5(text)
   }
@@ -112,7 +125,12 @@ function parseJson5(text: string): unknown {
   }
 }
 
-/** An integer that a number cannot hold, such as a 64-bit ID, stays text. */
-function exactNumber(_key: string, value: unknown, { source = '' }: { source?: string } = {}): unknown {
-  return typeof value === 'number' && /^-?\d{16,}$/.test(source) && String(value) !== source ? source : value
+/** An integer that a number cannot hold, such as a 64-bit ID, stays text. A decimal stays a number, as JSON declares. */
+function numberOf(key: string, value: number, source: string, note: Note): number | string {
+  if (!Number.isFinite(value) || (/^-?\d{16,}$/.test(source) && String(value) !== source)) return source
+  if (source.length > 17 && /^-?\d+\.\d+$/.test(source) && !isExactDecimal(source))
+    note(
+      `some values of "${key}" have more digits than a number can keep, and are rounded; put them in quotes to keep them`,
+    )
+  return value
 }

@@ -60,7 +60,11 @@ export class NodeRows {
     let isChanged = own !== undefined && JSON.stringify(own.ends) !== JSON.stringify(row.ends)
     for (const key of new Set([...given.keys(), ...last.keys()])) {
       const [cell, before, stored] = [given.get(key), last.get(key), current.get(key)]
-      if (cell === before || (cell === undefined && !canRemove(row.put, key))) continue
+      if (
+        cell === before ||
+        (cell === undefined && !canRemove(row.put, key) && !(own && hasOwnColumn(table, key)))
+      )
+        continue
       const imported = [last, ...earlier].flatMap((cells) => cells.get(key) ?? [])
       // A table without a record may have been moved, so it is compared with what any table gave.
       const compared = own === undefined && before === undefined ? imported : [before ?? []].flat()
@@ -116,6 +120,12 @@ export class NodeRows {
 function canRemove(put: PutOperation, key: string): boolean {
   if (key === 'text' || key === 'title' || key === 'type') return put[key] !== undefined
   return !key.startsWith('file:') || put.attachments !== undefined
+}
+
+/** An empty cell in one of these columns withdraws what the same table gave before. */
+function hasOwnColumn({ columns }: Table, key: string): boolean {
+  if (key === 'title') return ['title', 'name', 'label'].some((name) => columns.has(name))
+  return (key === 'text' || key === 'type') && columns.has(key)
 }
 
 const cellsOfRow = (row: RowRecord): Cells => cellsOf(stateOf(row))

@@ -15,6 +15,13 @@ export type Imported = PutOperation | EdgeOperation
 /** Text such as 1.250, which is 1250 in some locales and 1.25 in others. */
 export const isAmbiguousNumber = (text: string): boolean => /^[+-]?[1-9]\d{0,2}\.\d{3}$/.test(text)
 
+/** Whether it is a decimal as programs print them, all of whose digits a number keeps. */
+export function isExactDecimal(cell: string): boolean {
+  const decimals = /^-?(?:0|[1-9]\d*)\.(\d{1,40})$/.exec(cell)?.[1]
+  if (decimals === undefined) return false
+  return String(Number(cell)) === cell.replace(/\.?0+$/, '') || Number(cell).toFixed(decimals.length) === cell
+}
+
 /** Removes the code fence around a table that was copied from a chat or a README. */
 export function withoutFence(text: string): string {
   const start = /^\s*```\w*[ \t]*\r?\n/.exec(text)?.[0].length

@@ -3,7 +3,7 @@
 import { columnIndexes, keysOf, termRange } from './planner.ts'
 import { SqlWriter } from './sql-writer.ts'
 import type { Filter, Link, NodeVariable, Pattern } from './pattern.ts'
-import type { Planner, Ranking, Start } from './planner.ts'
+import type { Join, Planner, Ranking, Start } from './planner.ts'
 
 export interface Statement {
   /** Returns up to `limit + 1` rows, with the selected columns. */
@@ -35,8 +35,10 @@ export class Compiler {
   compile(ranking?: Ranking, readsInOrder: boolean = false): Statement {
     const [sql, { nodes, links, select, order, isDistinct, isGrouped, filters }] = [this.#sql, this.#pattern]
     if (ranking && readsInOrder) this.#joinFrom(ranking.start)
-    while (this.#joined.length < nodes.length)
-      this.#joinFrom(this.#planner.start(nodes.filter((node) => !this.#joined.includes(node))))
+    while (this.#joined.length < nodes.length) {
+      const others = nodes.filter((node) => !this.#joined.includes(node))
+      this.#joinFrom(this.#planner.join(others) ?? this.#planner.start(others))
+    }
     for (const filter of this.#filters) this.#conditions.push(sql.test(filter))
     const ranked = ranking && readsInOrder ? `${ranking.start.node.table}t` : undefined
     const sortKeys = order.map(({ output, isDescending }, index) => {
@@ -69,8 +71,9 @@ export class Compiler {
     }
   }
 
-  #joinFrom(start: Start): void {
-    this.#joinStart(start)
+  #joinFrom(start: Start | Join): void {
+    if (start.kind === 'join') this.#joinEqual(start)
+    else this.#joinStart(start)
     for (let link = this.#nextLink(); link !== undefined; link = this.#nextLink()) {
       this.#links.delete(link)
       const [near, far] = this.#endsOf(link)
@@ -117,6 +120,18 @@ export class Compiler {
     this.#tables.push(`terms ${node.table}t`)
     this.#conditions.push(termRange(start, `${node.table}t`, sql))
     this.#arriveAt(node, `${node.table}t.node`)
+  }
+
+  /** The filter itself is still tested, so this only has to find all candidates. */
+  #joinEqual({ node, own, other }: Join): void {
+    const values = this.#sql.valuesOf(other)
+    const keys =
+      own.column === undefined
+        ? `SELECT j.node FROM terms j WHERE j.name = ${this.#sql.bind(own.property)} AND j.value IN (${values}) AND step(j.node)`
+        : `SELECT j.key FROM nodes j WHERE j.${own.column} IN (${values}) AND step(j.key)`
+    this.#steps.push(`step(${node.table}.key)`)
+    this.#conditions.push(`${node.table}.key IN (${keys})`)
+    this.#joinNode(node, 'NOT INDEXED')
   }
 
   #joinEdgesOfType(link: Link): void {

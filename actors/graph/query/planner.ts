@@ -5,7 +5,7 @@ import { isTerm } from './pattern.ts'
 import { SqlWriter, isTextPrefix } from './sql-writer.ts'
 import type { Database } from '../store/database.ts'
 import type { NodeCounts } from '../store/node-counts.ts'
-import type { Filter, Link, NodeVariable, Pattern } from './pattern.ts'
+import type { Field, Filter, Link, NodeVariable, Pattern } from './pattern.ts'
 
 const firstCap = 32
 const capGrowth = 8
@@ -14,6 +14,11 @@ const lastCap = 131_072
 const sortedMatchesMax = 2_048
 /** A node with up to this many matches is looked up, instead of being searched for along a walk. */
 const fewMatches = 4
+
+/** The filters on an edge have no index, so their selectivity is estimated from this many edges. */
+const sampledEdges = 2_048
+/** The cost of rejecting an edge, as a share of following it. */
+const rejectionCost = 0.05
 
 export const columnIndexes: Readonly<Record<string, string>> = {
   id: 'sqlite_autoindex_nodes_1',
@@ -32,6 +37,14 @@ export type Start =
   | Lookup
   | { readonly kind: 'scan'; readonly node: NodeVariable }
   | { readonly kind: 'edges'; readonly node: NodeVariable; readonly link: Link }
+
+/** Finds the nodes whose indexed field may equal a field of a node that is already joined. */
+export interface Join {
+  readonly kind: 'join'
+  readonly node: NodeVariable
+  readonly own: Field
+  readonly other: Field
+}
 
 export interface Ranking {
   readonly start: Lookup
@@ -55,6 +68,35 @@ export class Planner {
 
   /** The cheapest start among nodes that are not joined yet. */
   start(nodes: readonly NodeVariable[]): Start {
+    const start = this.#cheapestByIndex(nodes)
+    return start.kind === 'edges' ? this.#mostFilteredEdges(start, nodes) : start
+  }
+
+  /** How to reach one of these nodes from the joined ones by an equality, unless a lookup finds only a few. */
+  join(nodes: readonly NodeVariable[]): Join | undefined {
+    for (const filter of this.#pattern.filters) {
+      const { operator, value } = filter
+      if (operator !== '=' || typeof value !== 'object') continue
+      for (const [own, other] of [
+        [filter, value],
+        [value, filter],
+      ] as const) {
+        const node = nodes.find((each) => each === own.variable)
+        const isJoined = other.variable.kind === 'node' && !nodes.includes(other.variable)
+        if (
+          node !== undefined &&
+          isJoined &&
+          isIndexed(own) &&
+          isIndexed(other) &&
+          this.pin(node) === undefined
+        )
+          return { kind: 'join', node, own, other }
+      }
+    }
+    return undefined
+  }
+
+  #cheapestByIndex(nodes: readonly NodeVariable[]): Start {
     const lookups = this.#lookups.filter(({ node }) => nodes.includes(node))
     const [first] = lookups
     if (first !== undefined && lookups.length === 1 && isOneId(first)) return first
@@ -72,6 +114,40 @@ export class Planner {
       if (best !== undefined) return best
     }
     return starts[0] ?? { kind: 'scan', node: nodes[0] as NodeVariable }
+  }
+
+  #mostFilteredEdges(cheapest: Start & { kind: 'edges' }, nodes: readonly NodeVariable[]): Start {
+    const { links, filters } = this.#pattern
+    const filtersOf = (link: Link): Filter[] =>
+      filters.filter(({ variable, value }) => variable === link && typeof value !== 'object')
+    const others = links.filter(
+      (link) =>
+        link !== cheapest.link &&
+        link.type !== null &&
+        nodes.includes(link.from) &&
+        filtersOf(link).length > 0,
+    )
+    if (others.length === 0) return cheapest
+    const costs = [cheapest.link, ...others].map((link) => {
+      const start = { kind: 'edges', node: link.from, link } as const
+      return {
+        start,
+        cost: this.#count(start, lastCap) * (rejectionCost + this.#passingShare(link, filtersOf(link))),
+      }
+    })
+    return costs.reduce((best, each) => (each.cost < best.cost ? each : best)).start
+  }
+
+  #passingShare({ table, type }: Link, filters: readonly Filter[]): number {
+    const sql = new SqlWriter()
+    const tests = ['TRUE', ...filters.map((filter) => sql.test(filter))].join(' AND ')
+    const sample = `SELECT * FROM edges INDEXED BY edges_by_type WHERE source > 0 AND type = ${sql.bind(type)} LIMIT ${sampledEdges}`
+    return (
+      this.#database.value<number | null>(
+        `SELECT avg(iif(${tests}, 1, 0)) FROM (${sample}) ${table}`,
+        ...sql.values,
+      ) ?? 0
+    )
   }
 
   /** A lookup that finds at most a few candidates for the node. */
@@ -178,6 +254,10 @@ export function termRange(
 
 const indexOf = (lookup: Lookup): string =>
   lookup.kind === 'term' ? `terms ${lookup.property}` : lookup.column
+
+function isIndexed({ column }: Field): boolean {
+  return column === undefined || column in columnIndexes
+}
 
 function isOneId({ filters }: Lookup): boolean {
   return filters.some(({ column, operator }) => column === 'id' && operator === '=')

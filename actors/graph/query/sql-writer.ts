@@ -50,6 +50,12 @@ export class SqlWriter {
     return `${left} ${operator} ${right} AND typeof(${left}) ${typeof value === 'string' ? '=' : '!='} 'text'`
   }
 
+  /** Selects a joined node's column, or the values of its property. */
+  valuesOf(field: Field): string {
+    if (field.column !== undefined) return `SELECT ${this.#field(field)}`
+    return `SELECT v.atom FROM json_each(${field.variable.table}.properties, ${this.#path(field)}) v`
+  }
+
   /** Matches the edges of a link at its end `near`. With `farKey`, only those that lead to that node. */
   edgesAt(link: Link, near: NodeVariable, nearKey: string, farKey?: string): string {
     const { table, type } = link

@@ -73,6 +73,14 @@ export class DocumentIndex {
     )
   }
 
+  /** Reads all names. */
+  liveNamesEndingWith(suffix: string): string[] {
+    return this.#database.column(
+      'SELECT name FROM documents WHERE live AND substr(name, -length(?1)) = ?1',
+      suffix,
+    )
+  }
+
   wanting(id: string): DocumentRow[] {
     return this.#database.all('SELECT * FROM documents WHERE wanted = ? AND live ORDER BY name', id)
   }

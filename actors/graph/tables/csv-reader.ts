@@ -1,6 +1,7 @@
 // Reads a table of nodes or edges. A first pass examines its columns and its end, and a second pass gives its rows.
 import { DeclaredColumns, isDeclaredKey } from './declared-columns.ts'
-import { InferredColumns, columnName, keyColumns } from './inferred-columns.ts'
+import { findHeader } from './header.ts'
+import { InferredColumns } from './inferred-columns.ts'
 import { ColumnSums, isSubtotal, mayBeTotal } from './totals.ts'
 import { forEachRow, tableEnd } from '../../shared/text/csv.ts'
 import { isUnitsRow, repeatsHeader } from '../../shared/text/layout.ts'
@@ -24,7 +25,7 @@ export function readCsv(
   note: (message: string) => void,
 ): readonly string[] {
   if (!/\S/.test(text)) throw new Error('it is empty')
-  const { start, delimiter } = findHeader(text)
+  const { start, delimiter } = findHeader(text, note)
   const scan = (visit: (row: CsvRow) => void): void =>
     forEachRow(text.slice(start), delimiter, { trim: true }, visit)
   const { header, columns, sample } = examine(scan)
@@ -90,23 +91,4 @@ function readRow(columns: Columns, cells: readonly string[], record: number): [R
   } catch (error) {
     return [error as Error]
   }
-}
-
-/** Skips title rows: the header is the first line that names a key column. */
-function findHeader(text: string): { start: number; delimiter: string } {
-  for (const { 0: line, index: start } of text.matchAll(/[^\r\n]+/g).take(20)) {
-    const delimiter = [',', ';', '\t', '|'].find((candidate) =>
-      line
-        .split(candidate)
-        .some(
-          (cell) =>
-            keyColumns.has(columnName(cell)) ||
-            (!/[;\t|]/.test(cell) && isDeclaredKey(cell.replaceAll('"', '').trim())),
-        ),
-    )
-    if (delimiter !== undefined) return { start, delimiter }
-  }
-  throw new Error(
-    'it has no header with a column id, title or name, or from and to; for a list of edges, add the first line "source,target"',
-  )
 }

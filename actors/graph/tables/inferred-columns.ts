@@ -1,6 +1,6 @@
 // Reads the cells of a table whose header declares no types.
 import { exportColumns, formula, jsonColumns } from '../files/csv.ts'
-import { isAmbiguousNumber } from '../files/record.ts'
+import { isAmbiguousNumber, isExactDecimal } from '../files/record.ts'
 import { DecimalSpellings } from './decimal-spellings.ts'
 import { RowKinds } from './row-kinds.ts'
 import type { Row, RowKind } from '../files/record.ts'
@@ -75,6 +75,7 @@ class Column {
   #texts = 0
   #firstText: { cell: string; record: number } | undefined
   #lastFormatted: string | undefined
+  #lastLong: string | undefined
 
   constructor(name: string) {
     this.name = name
@@ -95,6 +96,7 @@ class Column {
     this.#texts++
     this.#firstText ??= { cell, record }
     if (isFormattedNumber(cell)) this.#lastFormatted = cell
+    if (/^-?[1-9]\d{15,}$/.test(cell)) this.#lastLong = cell
     return value
   }
 
@@ -103,6 +105,8 @@ class Column {
     const formatted = this.#lastFormatted
     if (formatted !== undefined)
       return `values such as ${formatted} in the column "${this.name}" stay text, because it ${whyText(formatted)}; to compare them as numbers, save them without separators or units`
+    if (this.#numbers === 0 && this.#lastLong !== undefined)
+      return `values such as ${this.#lastLong} in the column "${this.name}" stay text, because more than 15 digits may be a code; to compare them as numbers, use a larger unit`
     if (this.#numbers === 0 || this.#firstText === undefined) return this.#decimals.note()
     const { cell, record } = this.#firstText
     return `the column "${this.name}" mixes numbers (${this.#numbers}) and text (${this.#texts}): "${cell.slice(0, 40)}" in record ${record} ${whyText(cell)}. A comparison with a number skips the text`
@@ -117,15 +121,25 @@ class Column {
         return cell
       }
     }
+    if (this.name === 'tags') return tagsIn(cell)
     if (knownColumns.has(this.name)) return cell
     if (/^(true|false)$/i.test(cell)) return cell.toLowerCase() === 'true'
     if (this.#decimals.version !== undefined) return cell
     if (isAmbiguousNumber(cell) && this.#point !== 'decimal') return cell
     if (cell.length <= 15 && /^-?(0|[1-9]\d*)(\.\d+)?(E[+-]\d\d)?$/.test(cell)) return Number(cell)
-    // Without other decimals in its column, 1e5 may be a code.
-    const mayHaveExponent = this.#point === 'decimal' || cell.includes('.')
+    // Without other decimals in its column, 1e5 may be a code. Programs write 1e-05.
+    const mayHaveExponent = this.#point === 'decimal' || /\.|e[+-]\d\d/.test(cell)
     return isExactDecimal(cell) || (mayHaveExponent && isExactPower(cell)) ? Number(cell) : cell
   }
+}
+
+/** Commas or semicolons separate tags that may have spaces. Otherwise spaces do, and so does a `#` that begins a tag. */
+function tagsIn(cell: string): string[] {
+  const separator = /[,;]/.test(cell) ? /[,;]|#+(?=[^\s,;#])/ : /\s|#+(?=[^\s#])/
+  return cell
+    .split(separator)
+    .map((tag) => tag.trim())
+    .filter((tag) => /[^#]/.test(tag))
 }
 
 function whyText(cell: string): string {
@@ -141,13 +155,6 @@ function whyText(cell: string): string {
 function isFormattedNumber(cell: string): boolean {
   const number = /^[+-]?\p{Sc}?\s?(\d{1,3}([,.'\s]\d{3})+|0|[1-9]\d*)([.,]\d+)?\s?[%\p{Sc}]?$/u
   return cell.length <= 30 && /\D/.test(cell) && number.test(cell.normalize('NFKC'))
-}
-
-/** Whether it is a decimal as programs print them, all of whose digits a number keeps. */
-function isExactDecimal(cell: string): boolean {
-  const decimals = /^-?(?:0|[1-9]\d*)\.(\d{1,40})$/.exec(cell)?.[1]
-  if (decimals === undefined) return false
-  return String(Number(cell)) === cell.replace(/\.?0+$/, '') || Number(cell).toFixed(decimals.length) === cell
 }
 
 function isExactPower(cell: string): boolean {

@@ -14,8 +14,9 @@ import type { EdgeOperation } from '../model.ts'
 
 const batchRows = 1_000
 const schema = `
-  CREATE TABLE rows (file TEXT, record INTEGER, json TEXT, PRIMARY KEY (file, record)) WITHOUT ROWID;
+  CREATE TABLE rows (file TEXT, isEdge INTEGER, record INTEGER, json TEXT, PRIMARY KEY (file, isEdge, record)) WITHOUT ROWID;
   CREATE TABLE edges (source TEXT, type TEXT, target TEXT, properties TEXT, place TEXT, origin TEXT);
+  CREATE TABLE row_ends (id TEXT PRIMARY KEY) WITHOUT ROWID;
   CREATE TABLE occurrences (origin TEXT, digest TEXT, count INTEGER, PRIMARY KEY (origin, digest)) WITHOUT ROWID`
 
 export const isTable = (file: string): boolean => /.\.(csv|tsv|json|jsonl|ndjson)$/i.test(file)
@@ -53,8 +54,8 @@ export class TableStage {
 
   /** Stages all rows of the file, or none if it throws. */
   read(table: TableFile): { rows: number; nodes: number; notes: string[]; columns: Set<string> } {
-    const notes: string[] = []
-    const note = (text: string): void => void notes.push(text)
+    const notes = new Set<string>()
+    const note = (text: string): void => void notes.add(text)
     const text = withoutFence(decodeText(readFileSync(table.path), note, table.encoding))
     let [rows, nodes] = [0, 0]
     const columns = new Set<string>()
@@ -71,9 +72,9 @@ export class TableStage {
         const extension = extname(table.file).toLowerCase()
         if (extension === '.csv' || extension === '.tsv')
           for (const name of readCsv(text, add, note)) columns.add(name)
-        else readJsonRows(extension === '.json' ? readJson(text) : readJsonLines(text), add)
+        else readJsonRows(extension === '.json' ? readJson(text, note) : readJsonLines(text, note), add)
       })
-      return { rows, nodes, notes, columns }
+      return { rows, nodes, notes: [...notes], columns }
     } catch (error) {
       if (!table.isBesideNotes || isStorageError(error)) throw error
       return {
@@ -85,10 +86,12 @@ export class TableStage {
     }
   }
 
-  /** The next rows of a file that are not edges. */
-  rows(file: string, afterRecord: number): StagedRow[] {
-    const sql = `SELECT json FROM rows WHERE file = ? AND record > ? ORDER BY record LIMIT ${batchRows}`
-    return this.#database.column<string>(sql, file, afterRecord).map((json) => JSON.parse(json) as StagedRow)
+  /** The next rows of a file that are nodes or bad, or else the next ones that stand for edges. */
+  rows(file: string, afterRecord: number, standForEdges: boolean): StagedRow[] {
+    const sql = `SELECT json FROM rows WHERE file = ? AND isEdge = ? AND record > ? ORDER BY record LIMIT ${batchRows}`
+    return this.#database
+      .column<string>(sql, file, Number(standForEdges), afterRecord)
+      .map((json) => JSON.parse(json) as StagedRow)
   }
 
   addEdges(edges: readonly StagedEdge[]): void {
@@ -127,7 +130,7 @@ export class TableStage {
   /** The next IDs that edges begin or end at. */
   ends(offset: number): string[] {
     this.#database.run(
-      'CREATE TABLE IF NOT EXISTS ends AS SELECT source AS id FROM sorted UNION SELECT target FROM sorted',
+      'CREATE TABLE IF NOT EXISTS ends AS SELECT id FROM row_ends UNION SELECT source FROM edges UNION SELECT target FROM edges',
     )
     return this.#database.column(
       `SELECT id FROM ends WHERE rowid > ? ORDER BY rowid LIMIT ${batchRows}`,
@@ -144,8 +147,9 @@ export class TableStage {
     const { file, key, edgesAsNodes } = table
     const store = (content: StagedRow['content'], edge?: EdgeOperation): void =>
       this.#database.run(
-        'INSERT INTO rows VALUES (?, ?, ?)',
+        'INSERT INTO rows VALUES (?, ?, ?, ?)',
         file,
+        Number(edge !== undefined),
         record,
         JSON.stringify({ record, content, edge }),
       )
@@ -166,6 +170,7 @@ export class TableStage {
 
   /** A row without an ID is known by its content, so that a repeated or reordered file adds nothing. */
   #asNode({ from, type, to, properties = {} }: EdgeOperation, { path, key }: TableFile): Imported[] {
+    this.#database.run('INSERT OR IGNORE INTO row_ends VALUES (?), (?)', from, to)
     let name = properties['id']
     if (typeof name !== 'string' && typeof name !== 'number') {
       const digest = digestOf(properties, [from, type, to]).slice(0, 20)

@@ -2,6 +2,7 @@
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { renameNode } from '../../../actors/graph/files/rename.ts'
 import { contents, fault, folderWith, open } from './support.ts'
 
 async function imported(files: Record<string, string>, options = {}) {
@@ -224,4 +225,103 @@ test.each([1, 3_000])('an import that is cancelled after %i steps can be continu
   expect(device.graph.edges({ limit: 9_999 }).length).toBeLessThan(2_500)
   await device.import(folder)
   expect([device.graph.index.size, device.graph.edges({ limit: 9_999 }).length]).toEqual([2_501, 2_500])
+})
+
+test.each([
+  'airport,city,state\nLAX,Los Angeles,CA\nBOI,Boise,ID\nDEN,Denver,CO\n',
+  'airport,city,state\nBOI,"Boise, Ada",ID\nDEN,Denver,CO\n',
+  'state;people\nCA;39\nID;2\nCO;6\n',
+])('a value that looks like a key column is no header: %j', async (text) => {
+  const { ids, report } = await imported({ 'a.csv': text })
+  expect([ids(), report.problems]).toEqual([
+    [],
+    [{ file: 'a.csv', problem: expect.stringContaining('no header') }],
+  ])
+})
+
+test.each(['Region,Sales\nNorth,5\n\n', 'Date:,today\nBy:,Ada\n', 'Report,2024\n'])(
+  'the lines %j above a header are reported',
+  async (above) => {
+    const { ids, report } = await imported({ 'a.csv': `${above}Name,Sales\nAnn,3\n` })
+    expect([ids(), report.notes]).toEqual([['Ann'], [noteWith('above it were left out')]])
+  },
+)
+
+test.each(['', 'id,'])('a row with an unknown end does not become a node, under "%sfrom,to"', async (id) => {
+  const rows = (to, amount) => `${id}from,to,type,amount\n${id && '1,'}ann,${to},paid,${amount}\n`
+  const { graph, report, save } = await imported(
+    { 'a.csv': rows('bbo', 100), 'people.csv': 'id\nann\nbob\n' },
+    { edgesAsNodes: true },
+  )
+  const match = [{ node: 'p', type: 'paid' }]
+  const paid = () => graph.query({ match, select: ['p.amount'] }).rows.map((row) => row['p.amount'])
+  expect([report.problems.length, paid()]).toEqual([1, []])
+  await save('a.csv', rows('bob', 100))
+  expect((await save('a.csv', rows('bbo', 200))).problems).toHaveLength(1)
+  expect([paid(), graph.edges().length]).toEqual([[100], 2])
+})
+
+test('rows without IDs that have changed are reported as being there twice', async () => {
+  const { save } = await imported({ 'p.csv': 'from,to,amount\na,b,10\n' }, { edgesAsNodes: true })
+  expect((await save('p.csv', 'from,to,amount\na,b,10\na,b,20\n')).notes).toEqual([])
+  const { notes } = await save('p.csv', 'from,to,amount,currency\na,b,10,EUR\na,b,20,EUR\n')
+  expect(notes).toEqual([noteWith('match no row now (2 in all')])
+})
+
+test('equal rows of two tables are reported', async () => {
+  const text = 'from,to,amount\nme,landlord,900\n'
+  const { report } = await imported({ 'jan.csv': text, 'feb.csv': text })
+  expect(report.notes).toContainEqual(noteWith('several tables give the same edge'))
+})
+
+test.each([
+  [{ nodes: [{ id: 'a' }], relationships: [{ from: 'a', to: 'a' }] }, 'problems', 'relationships'],
+  [{ vertices: [{ id: 'a' }], edges: [] }, 'problems', 'vertices'],
+  [{ nodes: [{ id: 'a' }], links: [], categories: [{ name: 'x' }] }, 'notes', 'categories'],
+])('an unknown list of %j is among the %s', async (content, part, name) => {
+  const { report } = await imported({ 'a.json': JSON.stringify(content) })
+  expect(report[part].map(({ note, problem }) => note ?? problem)).toEqual([
+    expect.stringContaining(`"${name}" was not read`),
+  ])
+})
+
+test('an emptied title, type or text is withdrawn, and a removed column is not', async () => {
+  const { graph, save } = await imported({
+    'n.csv': 'id,title,type,text\na,Ann,person,remark\nb,Bob,person,hi\n',
+  })
+  await save('n.csv', 'id,title,type,text\na,,,\nb,Bob,person,hi\n')
+  await save('n.csv', 'id\na\nb\n')
+  expect(['a', 'b'].map((id) => graph.get(id))).toMatchObject([
+    { title: 'a', type: 'note', text: '' },
+    { title: 'Bob', type: 'person', text: 'hi' },
+  ])
+})
+
+test('a row does not take over the renamed node of another row', async () => {
+  const { graph, save } = await imported({ 'n.csv': 'id,v\nr1,1\n' })
+  renameNode(graph, 'r1', 'r9')
+  const { problems } = await save('n.csv', 'id,v\nr1,1\nr9,50\n')
+  expect([problems.length, graph.get('r9').properties]).toEqual([1, { v: 1 }])
+})
+
+test.each([
+  ['"C#,F#"', ['C#', 'F#']],
+  ['"machine learning, New York"', ['New York', 'machine learning']],
+  ['#a #b#c', ['a', 'b', 'c']],
+  ['a C#', ['C#', 'a']],
+])('the cell %s has the tags %j', async (cell, tags) => {
+  const { graph } = await imported({ 'n.csv': `id,tags\na,${cell}\n` })
+  expect(graph.get('a').tags.toSorted()).toEqual(tags)
+})
+
+test('small numbers are converted, and long ones are reported', async () => {
+  const { graph, report } = await imported({
+    'a.csv': 'id,p,code,at\na,1e-05,1e5,1767225600123456\n',
+    'b.jsonl': '{"id":"b","big":1e400,"exact":0.30000000000000004,"wei":1.000000000000000001}\n',
+  })
+  expect(['a', 'b'].map((id) => graph.get(id).properties)).toEqual([
+    { p: 1e-5, code: '1e5', at: '1767225600123456' },
+    { big: '1e400', exact: 0.1 + 0.2, wei: 1 },
+  ])
+  expect(report.notes).toEqual([noteWith('column "at"'), noteWith('"wei"')])
 })

@@ -1,0 +1,52 @@
+// Finds a table's header below its title rows: the first line that names a key column.
+import { isDeclaredKey } from './declared-columns.ts'
+import { columnName, keyColumns } from './inferred-columns.ts'
+
+const searchedLines = 20
+const noHeader =
+  'it has no header with a column id, title or name, or from and to; for a list of edges, add the first line "source,target"'
+
+const isKey = (cell: string): boolean =>
+  keyColumns.has(columnName(cell)) || (!/[;\t|]/.test(cell) && isDeclaredKey(cell.replaceAll('"', '').trim()))
+
+/** Throws if there is none. `note` is told of skipped lines that have several cells. */
+export function findHeader(
+  text: string,
+  note: (message: string) => void,
+): { start: number; delimiter: string } {
+  for (const { 0: line, index: start } of text.matchAll(/[^\r\n]+/g).take(searchedLines)) {
+    const delimiter = [',', ';', '\t', '|'].find((candidate) => line.split(candidate).some(isKey))
+    if (delimiter === undefined) continue
+    const above = text
+      .slice(0, start)
+      .split(/\r\n?|\n/)
+      .slice(0, -1)
+    const rows = above.map((each) => cellsOf(each, delimiter))
+    if (continuesRows(cellsOf(line, delimiter), rows))
+      throw new Error(
+        `${noHeader}. Line ${above.length + 1} has such a word, but it continues the rows above it`,
+      )
+    const skipped = above.filter((_, index) => (rows[index]?.filter(Boolean).length ?? 0) > 1)
+    if (skipped.length > 0)
+      note(
+        `the header is line ${above.length + 1}, so ${skipped.length} lines above it were left out, such as "${skipped[0]?.slice(0, 60)}"`,
+      )
+    return { start, delimiter }
+  }
+  throw new Error(noHeader)
+}
+
+function cellsOf(line: string, delimiter: string): string[] {
+  const unquoted = line.replaceAll(/"[^"]*"/g, (quoted) => quoted.slice(1, -1).replaceAll(delimiter, ' '))
+  return unquoted.split(delimiter).map((cell) => cell.trim())
+}
+
+/** A value such as the state `ID` can look like a key column. A title is narrower than its table, or is a label and a value. */
+function continuesRows(line: readonly string[], above: readonly (readonly string[])[]): boolean {
+  const isRow = (cells: readonly string[]): boolean =>
+    cells.length === line.length &&
+    cells.filter(Boolean).length > Math.max(1, line.length / 2) &&
+    !/:$|^#/.test(cells[0] ?? '')
+  const rows = above.length - 1 - above.findLastIndex((cells) => !isRow(cells))
+  return line.filter(isKey).length === 1 && rows > (isKey(line[0] ?? '') ? 1 : 0)
+}
