@@ -67,11 +67,6 @@ export class ShardPause {
 
   /** @returns the shards in which a handler has outlasted its ask */
   findHung(input: PauseRequests): number[] {
-    const isHung = ({ current, isBusy }: Cell): boolean =>
-      isBusy &&
-      current?.origin?.isAsk === true &&
-      current.call?.window === undefined &&
-      !current.origin.wanted
     return [...this.#entitiesOf(input)].flatMap(([shard, roots]) =>
       roots.flatMap(subtree).some(isHung) ? [shard] : [],
     )
@@ -127,4 +122,11 @@ export class ShardPause {
 
 function hasBackgroundWork(cell: Cell): boolean {
   return backgroundWorkOf(cell).length > 0
+}
+
+/** A stream's ask ends with each batch, so it says nothing about the stream. */
+function isHung({ current, isBusy }: Cell): boolean {
+  return (
+    isBusy && current?.origin?.isAsk === true && current.call?.window === undefined && !current.origin.wanted
+  )
 }
