@@ -59,11 +59,15 @@ test('a killed import is repeated without duplicates', async () => {
   await using service = await serveProcesses({ apps: ['graph'] })
   const [node, input] = [service.nodes[0]!, { path: chain(2_000), edgesAsNodes: true }]
   const first = node.call('graph import', input).catch(() => 'killed')
-  await eventually(async () => (await node.call('graph status')).nodes).toBeGreaterThan(2_000)
+  // The 2,001 stations come before the rows.
+  await eventually(async () => (await node.call('graph status')).nodes).toBeGreaterThan(2_001)
   await node.kill()
   expect(await first).toBe('killed')
   await node.restart()
-  expect(await node.call('graph import', input)).toMatchObject({ unchanged: 2_000, problems: [] })
+  const stored = (await node.call('graph status')).nodes - 2_001
+  expect(stored).toBeGreaterThan(0)
+  const expected = { unchanged: stored, added: 2_000 - stored, problems: [] }
+  expect(await node.call('graph import', input)).toMatchObject(expected)
   const query = { match: [{ from: 'a', to: 'b' }], select: ['count(*)'] }
   expect([(await node.call('graph status')).nodes, (await node.call('graph query', { query })).rows]).toEqual(
     [4_001, [{ 'count(*)': 4_000 }]],
