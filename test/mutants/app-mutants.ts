@@ -46,6 +46,8 @@ export const appMutants = [
     file: 'node/http/socket-session.ts',
     find: 'operation.recheck?.(now)',
     plant: 'undefined',
+    // Access is checked periodically and before each delivery, and either check would end the watch.
+    also: { file: 'node/http/socket-session.ts', find: 'recheck(caller)', plant: 'undefined' },
     seenAs: /fay's watch/,
   },
   {
