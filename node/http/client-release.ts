@@ -11,8 +11,6 @@ const checkEveryMs = 250
 const spread = { perClientMs: 5, longestMs: 3_000 }
 /** After this time, a client that has not moved is disconnected as soon as it has no request in progress. */
 const moveGraceMs = 1_500
-/** How much longer the node stays for the seats and subscriptions of clients that have moved. */
-const overlapGraceMs = 4_000
 const pollMs = 20
 
 export interface ReleasedSession {
@@ -64,11 +62,17 @@ export class ClientRelease {
     await this.#spreadOver([...this.sessions], withinMs / 2, (session) => session.setLeaving(true))
     const graceEndMs = Math.min(untilMs, performance.now() + moveGraceMs)
     while (this.sessions.size > 0 && performance.now() < graceEndMs) await sleep(pollMs)
-    const isAnyHandingOver = (): boolean => this.sessions.values().some((one) => one.isHandingOver === true)
-    const overlapEndMs = Math.min(untilMs, performance.now() + overlapGraceMs)
-    while (isAnyHandingOver() && performance.now() < overlapEndMs) await sleep(pollMs)
+    await this.finishHandovers(untilMs - performance.now())
     await this.#spreadOver([...this.sessions], untilMs - performance.now(), disconnectIfIdle)
     this.#timer = setInterval(() => this.sessions.forEach(disconnectIfIdle), pollMs).unref()
+  }
+
+  /** Waits until the clients that have moved need nothing here. Returns how many still do. */
+  async finishHandovers(withinMs: number): Promise<number> {
+    const untilMs = performance.now() + withinMs
+    const unfinished = (): number => [...this.sessions].filter((one) => one.isHandingOver === true).length
+    while (unfinished() > 0 && performance.now() < untilMs) await sleep(pollMs)
+    return unfinished()
   }
 
   close(): void {

@@ -124,7 +124,7 @@ export class SocketSession implements ReleasedSession {
   }
 
   get isHandingOver(): boolean {
-    return this.#phase === 'moved' && this.#operations.values().some(({ awaited }) => awaited === undefined)
+    return this.#phase === 'moved' && this.#operations.values().some(({ subject }) => subject !== undefined)
   }
 
   get isIdle(): boolean {
@@ -410,6 +410,8 @@ export class SocketSession implements ReleasedSession {
       caller,
       controller,
       socket: this.#socket,
+      otherReleases: this.#context.otherReleases,
+      hasMoved: () => this.#phase === 'moved',
       isCompact: operation.acks,
       seated: (seat) => void this.#seats.set(id, seat),
       inOrder: (path, accept) => this.#inOrder(path, accept),

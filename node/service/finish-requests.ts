@@ -11,7 +11,7 @@ const namesShownMax = 50
 
 /**
  * @param untilSiblingsDrained waits for the requests of the nodes that stop together with this one, which need its shards
- * @returns how many requests did not finish in time
+ * @returns how many requests and moves of clients did not finish in time
  */
 export async function finishRequests(
   node: Node,
@@ -47,7 +47,9 @@ export async function finishRequests(
     )
     void stop.handOver()
   }
-  return await listener.drain(stop.leftMs)
+  // A seat moves only when its room has handled the earlier messages, which can take as long as any request.
+  const unfinished = await listener.drain(stop.leftMs)
+  return unfinished + (await clients.finishHandovers(stop.leftMs))
 }
 
 /** The warning about requests that a stop cuts. It names the asks that this node's main thread still waits for. */

@@ -6,6 +6,7 @@ import { escapeText } from '../../../runtime/escape.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { toExactJson } from '../../../transports/codec/exact-json.ts'
 import { liveHubOf } from '../../live/live-hub.ts'
+import { clockOf } from '../../live/live-node.ts'
 import { liveServerOf } from '../../live/live-server.ts'
 import { planQuery, queryInvalid } from '../../queries/query-plan.ts'
 import { presenceCharactersMax } from '../../client/protocol.ts'
@@ -30,11 +31,16 @@ import type { ServerFrame } from '../../client/protocol.ts'
 import type { Computed, LiveHub, Watch } from '../../live/live-hub.ts'
 import type { Watcher } from '../../live/shared-value.ts'
 
+/** Watchers ask the nodes at different moments, so both nodes list a client that moves for this long. */
+const presenceOverlapMs = 2_000
+
 export type LiveType = 'watch' | 'watch-query' | 'watch-read' | 'presence' | 'events'
 
 /** One open operation of a socket. */
 export interface LiveChannel extends SeatChannel {
   readonly isCompact: boolean
+  /** Whether the client has moved to another socket. */
+  hasMoved(): boolean
   /** The client's `send` frames for this operation go to the seat. */
   seated(seat: Seat): void
   send(frame: ServerFrame): void
@@ -251,7 +257,8 @@ export class LiveGateway {
       if (seat === undefined) channel.send({ type: 'subscribed', id: channel.id, value: id })
       await this.#watch(channel, (watcher) => this.#hub.watchPresence(path, watcher))
     } finally {
-      joined.leave()
+      if (channel.hasMoved()) clockOf(this.#node).after(presenceOverlapMs, () => joined.leave())
+      else joined.leave()
     }
   }
 

@@ -11,6 +11,7 @@ import type { ServerFrame } from '../../client/protocol.ts'
 import type { Caller } from '../../commands/access.ts'
 import type { LiveEntity } from '../../live/state-replica.ts'
 import type { Node } from '../../node.ts'
+import type { OtherReleases } from '../other-releases.ts'
 import type { Peer, RoomLink } from '../../rooms/room-link.ts'
 
 /** What a seat may have sent that its entity has not handled yet. A frame counts with at least `frameWeight`. */
@@ -25,6 +26,7 @@ export interface SeatChannel {
   readonly caller: Caller
   readonly controller: AbortController
   readonly socket: WebSocket
+  readonly otherReleases: OtherReleases | undefined
   /** Keeps the order with the client's other messages to this receiver. */
   inOrder(path: string, accept: () => Promise<void>): Promise<void>
   /** Ends all of the socket's operations that deliver this entity's data. */
@@ -37,6 +39,13 @@ export interface SeatRequest {
   readonly id: string
   readonly data: unknown
   opened(this: void): void
+}
+
+interface SeatFrame {
+  readonly name: string
+  readonly payload: unknown
+  /** The payload as the client has sent it. */
+  readonly json: unknown
 }
 
 export class Seat implements Peer {
@@ -76,8 +85,12 @@ export class Seat implements Peer {
       if (this.#backlogBytes > backlogBytesMost)
         throw liveUnavailable(this.#entity.path, 'it is too far behind this client')
       this.#backlogBytes += weight
-      const [message, payload] = [messageName(readName('message', name)), decodePayload(json, 'exact')]
-      void this.#channel.inOrder(this.#entity.path, () => this.#forward(message, payload, weight))
+      const frame = {
+        name: messageName(readName('message', name)),
+        json,
+        payload: decodePayload(json, 'exact'),
+      }
+      void this.#channel.inOrder(this.#entity.path, () => this.#forward(frame, weight))
     } catch (error) {
       controller.abort(error)
     }
@@ -143,31 +156,36 @@ export class Seat implements Peer {
     if (!controller.signal.aborted) socket.send(JSON.stringify({ type, id } satisfies ServerFrame))
   }
 
-  async #forward(name: string, payload: unknown, weight: number): Promise<void> {
-    const { caller, controller } = this.#channel
-    const { path, definition } = this.#entity
+  async #forward(frame: SeatFrame, weight: number): Promise<void> {
     try {
-      const rules = await decide(this.#node, {
-        caller,
-        operation: 'message',
-        path,
-        message: { action: 'tell', name, payload },
-      })
-      checkNotInternal(path, definition, name)
-      if (rules.length === 0)
-        this.#node.apps.access.audit({
-          caller,
-          action: 'tell',
-          resource: path,
-          details: { input: { actor: path, message: name } },
-        })
-      this.#link.tell(this.#number, name, payload)
+      await this.#authorize(frame)
+      this.#link.tell(this.#number, frame.name, frame.payload)
       if ((this.#unconfirmedBytes += weight) >= confirmBytes) void this.#confirm()
     } catch (error) {
       // Later frames must not take effect without this one.
       void this.#link.leave(this.#number, 'lost')
-      controller.abort(error)
+      this.#channel.controller.abort(error)
     }
+  }
+
+  /** During a rollout, a message that this release lacks is checked by a node that has it. */
+  async #authorize({ name, payload, json }: SeatFrame): Promise<void> {
+    const { caller, otherReleases } = this.#channel
+    const { path, definition } = this.#entity
+    if (otherReleases !== undefined && !definition.understands(name)) {
+      const body = { path, message: name, payload: json, codec: 'exact' }
+      if (await otherReleases.check(definition.name, name, { action: 'tell', body, caller })) return
+    }
+    const message = { action: 'tell', name, payload } as const
+    const rules = await decide(this.#node, { caller, operation: 'message', path, message })
+    checkNotInternal(path, definition, name)
+    if (rules.length === 0)
+      this.#node.apps.access.audit({
+        caller,
+        action: 'tell',
+        resource: path,
+        details: { input: { actor: path, message: name } },
+      })
   }
 
   async #confirm(): Promise<void> {

@@ -104,7 +104,7 @@ export const app = defineApp({
     race: { ...open, watch: true, messages: ['draw'] },
     narrow: open,
     club: {
-      role: 'user',
+      ...open,
       watch: true,
       events: ['said'],
       topic: true,

@@ -44,6 +44,22 @@ test.each(['embedded', 'postgres'].flatMap((store) => [0, 1].map((threads) => [s
   },
 )
 
+test.each(['hall', 'club'])('the other clients of a %s list a moving client all the time', async (type) => {
+  await using venue = await Venue.open(names)
+  const [ada, bob] = [await venue.join('ada', ['a'], type), await venue.join('bob', ['b'], type)]
+  await venue.advance(1_000)
+  const counts = []
+  bob.seat.subscribe(({ value }) => counts.push(value?.length))
+  for (let move = 0; move < 30; move++) {
+    ada.moveTo(names[(move + 1) % 3])
+    await venue.advance(2_500)
+  }
+  expect(counts.filter((count) => count !== 2)).toEqual([])
+  ada.seat.close()
+  await venue.advance(1_000)
+  expect(bob.seat.state.value.map(({ caller }) => caller)).toEqual(['bob'])
+})
+
 const momentsMs = [0, 40, 80, 120, 160]
 
 test.each(['previous', 'next'].flatMap((which) => momentsMs.map((ms) => [which, ms])))(

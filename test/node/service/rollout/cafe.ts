@@ -31,7 +31,11 @@ const oven = defineEntity('oven', {
 const table = defineEntity('table', {
   state: () => ({}),
   connections: {},
-  on: { say: (self, text) => self.broadcast(text) },
+  on: {
+    say: (self, text) => self.broadcast(text),
+    ponder: (_, ms) => sleep(ms),
+    ...(isSecond && { toast: (self, text) => self.broadcast(text), whisper() {} }),
+  },
 })
 
 const order = defineWorkflow('order', async (flow) => {
@@ -51,7 +55,7 @@ export const app = defineApp({
   web: { dir: pathToFileURL(`${folder}/web-${release}/`) },
   access: {
     card: { role: 'public', messages: isSecond ? ['stamp', 'stampGold'] : ['stamp'], watch: true },
-    table: { role: 'public', presence: true, messages: ['say'] },
+    table: { role: 'public', presence: true, messages: isSecond ? ['say', 'toast'] : ['say'] },
   },
   commands: [
     command('visit', ({ key }, { node }) => node.entity(card, key).ask(isSecond ? 'stampGold' : 'stamp')),

@@ -45,6 +45,20 @@ test('a new message outlasts its default timeout behind a long handler of its sh
   expect(await Promise.all([baked, overSocket, overHttp])).toEqual(['baked', 1, '1'])
 })
 
+test("a seat on the old node may send the new node's messages, if that node allows them", async () => {
+  const visitor = fleet.client(old, { token: undefined, sendsToOwner: false })
+  const [seats, heard] = [keys.map((key) => visitor.entity('table', key).presence()), keys.map(() => [])]
+  for (const [index, seat] of seats.entries()) {
+    seat.onMessage((value) => heard[index].push(value))
+    await seat.caughtUp()
+    for (const [count, name] of ['say', 'toast', 'say'].entries()) seat.send(name, new Date(count))
+  }
+  await expect.poll(() => heard).toEqual(keys.map(() => upTo(3).map((count) => new Date(count))))
+  seats[0].send('whisper')
+  await expect.poll(() => seats[0].state.error?.code).toBe('auth-required')
+  visitor.close()
+})
+
 test('a watch of a new read moves its client to the new release', async () => {
   const menu = fleet.client([old, next]).watchRead('menu', {})
   await expect.poll(() => menu.state.value, { timeout: 20_000 }).toEqual(['tea'])
@@ -55,6 +69,28 @@ test('each node serves its own page, and the scripts of both releases', async ()
   expect((await Promise.all(urls.map((url) => request(url)))).join()).toBe(
     '/app-1.js,script 1,script 2,/app-2.js,script 1,script 2',
   )
+})
+
+test('a stopping node waits for the seats whose rooms are busy', async () => {
+  const client = fleet.client([next, old], { sendsToOwner: false })
+  const seats = keys.map((key) => client.entity('table', `busy-${key}`).presence())
+  const heard = keys.map(() => [])
+  await Promise.all(seats.map((seat) => seat.caughtUp()))
+  // Rooms on the stopping node would delay its stop anyway.
+  for (const key of keys) await client.call('move', { actor: `table/busy-${key}`, to: 'n0', yes: true })
+  for (const [index, seat] of seats.entries()) {
+    seat.onMessage((value) => heard[index].push(value))
+    seat.send('ponder', 10_000)
+  }
+  const stopped = fleet.stop(1)
+  for (const count of upTo(20)) {
+    for (const seat of seats) expect(seat.send('say', count)).toBe(true)
+    await sleep(200)
+  }
+  await stopped
+  await expect.poll(() => heard, { timeout: 20_000 }).toEqual(keys.map(() => upTo(20)))
+  client.close()
+  await fleet.start(1, 2)
 })
 
 test('clients keep their order, streams, watches and subscriptions while their node stops', async () => {
