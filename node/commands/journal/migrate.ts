@@ -45,7 +45,7 @@ export const migrate: Command<{ readonly type: string; readonly redo: boolean },
         `converted ${converted} of ${entities} entities`,
         ...(converted + failed < entities
           ? [
-              `${entities - converted - failed} are left as they are, because they were last stored in this shape. A corrected upgrade cannot reach those that have changed since their conversion.`,
+              `${entities - converted - failed} already have this shape. "--redo" also skips those that have changed since their conversion.`,
             ]
           : []),
         ...failures.map(({ path, message }) => style.paint('bad', style.safe(`${path}: ${message}`, 500))),
