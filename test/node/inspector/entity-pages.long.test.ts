@@ -34,7 +34,7 @@ test.skipIf(!hasChromium)('finds an old change and a run, and says what a page l
   await page.getByLabel(/^Message/).selectOption('plan')
   await page.getByText('Replied in').waitFor({ state: 'detached' })
   await click('Move')
-  await see('drain that node')
+  await see('no other node or thread to move to')
 
   await ui.goto('runs?key=A10')
   await page

@@ -31,9 +31,11 @@ test.skipIf(!hasChromium)(
     for (const node of nodes) {
       expect(await eventually(() => node.call('state', { actor }))).toMatchObject({ state: { balance: 12 } })
       expect(await node.call('trace', { actor, for: 50 })).toEqual([])
-      await expect(node.call('move', { actor, to: 'n2' })).rejects.toMatchObject({ code: 'move-refused' })
+      await expect(node.call('move', { actor, to: '1' })).rejects.toMatchObject({ code: 'move-refused' })
       expect(await node.call('why', { actor })).toMatchObject({ status: 'passivated' })
     }
+    await first.call('move', { actor, to: 'n1' })
+    expect(await first.call('move', { actor, to: 'n2' })).toMatchObject({ hasMoved: true, toNode: 'n2' })
 
     await using ui = await openInspector(first)
     const look = async (route: string, text: string | RegExp) => {
