@@ -13,6 +13,10 @@ const ofOwnRelease: readonly Difference[] = [
     'test/actors/gateway/gateway.test.ts: accepts the flags that its hints',
     'No wrong result: it searches the text of the source files.',
   ],
+  [
+    'test/transports/link/record.test.ts: docs/internals/wire.md has all kinds of records',
+    "No wrong result: it compares today's records with its own release's page, and a kind has been added.",
+  ],
 ]
 
 const indexedTitle: Difference = [

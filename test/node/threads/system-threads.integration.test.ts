@@ -45,7 +45,8 @@ describe('a thread', () => {
     await inbox.next()
     const before = thread.usage()
     await inbox.next()
-    expect(thread.usage().idleMs).toBeGreaterThan(before.idleMs)
+    // On a busy machine, the thread's timer can be due before the thread has rested.
+    await expect.poll(() => thread.usage().idleMs).toBeGreaterThan(before.idleMs)
     await thread.terminate()
   })
 
