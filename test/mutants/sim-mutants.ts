@@ -217,13 +217,16 @@ export const simMutants: readonly Mutant[] = [
 
 /** For bugs that few seeds provoke: one that does, which is tried before the others. */
 export const likelySeeds: Readonly<Record<string, number>> = {
-  'a voter votes for everybody': 578,
+  'a voter votes for everybody': 3,
+  'a candidate that lacks entries is elected': 12,
   'a lease lasts three times as long': 8,
   'a node with a full disk keeps its actors': 13,
   'a node that was removed keeps its actors': 8,
   'the program of a removed node hears that its roots were killed': 24,
   'a shard is given away while its entities are awake': 3,
   'a group is acknowledged without a sync': 33,
+  'a group is acknowledged before it is written': 7,
+  'a watcher is notified twice': 4,
   'a dead letter leaves its ask pending': 9,
   'timers stay paused after an aborted move': 12,
 }
