@@ -53,10 +53,8 @@ export function runPods(plane, namespace) {
       KUBERNETES_SERVICE_PORT: String(plane.port),
       NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE ?? plane.file('compile-cache'),
     }
-    for (const variable of container.env)
-      env[variable.name] = localize(
-        await valueOf(variable, env, { 'metadata.name': name, 'status.podIP': ip }),
-      )
+    const fields = { 'metadata.name': name, 'spec.nodeName': `host-of-${name}`, 'status.podIP': ip }
+    for (const variable of container.env) env[variable.name] = localize(await valueOf(variable, env, fields))
     const child = spawn(process.execPath, [...troupeArgs, ...container.args.map(localize)], {
       env,
       cwd: root,
