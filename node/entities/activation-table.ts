@@ -5,6 +5,7 @@ import { outsideOfActors } from '../../runtime/context.ts'
 import { defaultPassivationHooks } from './passivation-hooks.ts'
 import { passivationInputOf, sweepPeriodMs, sweepDecision, passivationBlocker } from './passivation-policy.ts'
 import { Activation, activityCount, ActivationLru } from './activation.ts'
+import { activationTables } from './activation-tables.ts'
 import { passivatingMax, Passivator } from './passivation.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 import type { PassivationHooks } from './passivation-hooks.ts'
@@ -16,12 +17,6 @@ export const sweepBatchMax = 1_024
 export const evictScanMax = 128
 /** How long an ended workflow run stays active, for the callers that read its result. */
 export const endedIdleMs = 2_000
-
-const byHost = new WeakMap<Host, ActivationTable>()
-
-export function activationTableOf(host: Host): ActivationTable | undefined {
-  return byHost.get(host)
-}
 
 export interface Evicted {
   now: number
@@ -40,7 +35,7 @@ export class ActivationTable {
 
   constructor(host: Host) {
     this.#host = host
-    byHost.set(host, this)
+    activationTables.set(host, this)
     host.isEntity = (root) => this.#byCell.has(root)
     host.passivateSoon = (root) => this.#passivateSoon(root)
     host.rootExitListeners.push((root) => {
