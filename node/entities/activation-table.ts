@@ -5,9 +5,10 @@ import { outsideOfActors } from '../../runtime/context.ts'
 import { defaultPassivationHooks } from './passivation-hooks.ts'
 import { passivationInputOf, sweepPeriodMs, sweepDecision, passivationBlocker } from './passivation-policy.ts'
 import { Activation, activityCount, ActivationLru } from './activation.ts'
-import { activationTables } from './activation-tables.ts'
+import { activeEntities } from './active-entities.ts'
 import { passivatingMax, Passivator } from './passivation.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
+import type { ActiveEntities, PassivationStatus } from './active-entities.ts'
 import type { PassivationHooks } from './passivation-hooks.ts'
 import type { PassivationBlocker } from './passivation-policy.ts'
 
@@ -23,7 +24,7 @@ export interface Evicted {
   readonly later: Promise<boolean>[]
 }
 
-export class ActivationTable {
+export class ActivationTable implements ActiveEntities {
   readonly #host: Host
   readonly #lrus = new Map<string, ActivationLru>()
   readonly #byCell = new Map<Cell, Activation>()
@@ -35,7 +36,7 @@ export class ActivationTable {
 
   constructor(host: Host) {
     this.#host = host
-    activationTables.set(host, this)
+    activeEntities.set(host, this)
     host.isEntity = (root) => this.#byCell.has(root)
     host.passivateSoon = (root) => this.#passivateSoon(root)
     host.rootExitListeners.push((root) => {
@@ -50,9 +51,7 @@ export class ActivationTable {
   }
 
   /** Returns a cell's passivation status, if it is an active entity. */
-  inspect(
-    cell: Cell,
-  ): { readonly idleMs: number; readonly reason: PassivationBlocker | undefined } | undefined {
+  inspect(cell: Cell): PassivationStatus | undefined {
     const activation = this.#byCell.get(cell)
     return activation && { idleMs: activation.lru.idleMs, reason: this.#blocker(activation, true) }
   }

@@ -1,5 +1,5 @@
 // Entity details and per-type statistics for admin commands.
-import { activationTables } from './activation-tables.ts'
+import { activeEntities } from './active-entities.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { PassivationBlocker } from './passivation-policy.ts'
 import type { ActivationLru } from './activation.ts'
@@ -13,7 +13,7 @@ export interface EntityView {
 
 /** Null if the actor is not an entity. Linear in the number of activations of its type. */
 export function entityView(cell: Cell): EntityView | null {
-  const view = activationTables.get(cell.host)?.inspect(cell)
+  const view = activeEntities.get(cell.host)?.inspect(cell)
   return view === undefined ? null : { idleMs: view.idleMs, keptAwakeBy: view.reason ?? null }
 }
 

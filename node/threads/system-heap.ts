@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { activationTables } from '../entities/activation-tables.ts'
+import { activeEntities } from '../entities/active-entities.ts'
 import { heapBudgetMiB, mainHeapMiB } from '../platform/worker-limits.ts'
 import { SystemClock } from '../platform/system/system-clock.ts'
 import { HeapMonitor, usedMiB } from './heap-monitor.ts'
@@ -40,7 +40,7 @@ export function monitorMainHeap(monitor: HeapMonitor, host: Host): () => void {
 
 /** Passivates that share of the thread's durable entities, and forces a stop-the-world collection. */
 export async function shrinkHeap(host: Host | undefined, share: number): Promise<ThreadCollection> {
-  const table = host && activationTables.get(host)
+  const table = host && activeEntities.get(host)
   if (share > 0) await table?.passivateShare(share, setImmediate)
   if (collectGarbage === undefined) {
     // The collector is given to new contexts alone. The flag stays on, because another thread may be here too.

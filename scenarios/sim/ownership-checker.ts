@@ -3,7 +3,7 @@
 // C-SINGLE sees two incarnations only if both handle a message during the overlap, and an overlap may be very short.
 // These checks need no message: they inspect the former owner whenever a node applies the decision.
 import { ended } from '../../runtime/cell-flags.ts'
-import { activationTables } from '../../node/entities/activation-tables.ts'
+import { activeEntities } from '../../node/entities/active-entities.ts'
 import type { Cluster } from '../../node/cluster/cluster.ts'
 import type { ClusterChange } from '../../runtime/cluster/state/change.ts'
 import type { ClusterNode, TestCluster } from '../testing/test-cluster.ts'
@@ -68,6 +68,6 @@ function entityKept(
 function activeEntitiesOf({ node, threads }: ClusterNode): string[] {
   const hosts = [node.runtime.host, ...threads.alive.map((id) => threads.hostOf(id))]
   return hosts
-    .flatMap((host) => Array.from((host && activationTables.get(host)?.cells()) ?? []))
+    .flatMap((host) => Array.from((host && activeEntities.get(host)?.cells()) ?? []))
     .flatMap(({ flags, path }) => ((flags & ended) === 0 ? [path] : []))
 }
