@@ -56,6 +56,8 @@ const table = {
   undoesUnindexedChange: { since: '0.5' },
   /** A handler that may be retried stores its asks before they leave, so that a retry with other asks has no second effect. */
   recordsAsks: { since: '0.5' },
+  /** A workflow's transaction whose body or handler uses up its time pauses the run like a bug, instead of failing. */
+  pausesSlowTransaction: { since: '0.5' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

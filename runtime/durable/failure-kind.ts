@@ -23,7 +23,12 @@ export function reportsBug(fault: Fault): boolean {
 function hasBugCode(fault: Fault): boolean {
   // Only a key that Troupe has chosen is reused by mistake.
   if (fault.code === 'key-reused') return sourceOf(fault) === 'troupe' && fault.details?.['isBug'] === true
-  return declaredKindOf(fault) === 'bug'
+  return declaredKindOf(fault) === 'bug' || isSlowTransaction(fault)
+}
+
+/** Whether a workflow's transaction has used up its time by a bug; see `pausesSlowTransaction`. */
+export function isSlowTransaction(fault: Fault): boolean {
+  return fault.code === 'transaction-aborted' && fault.details?.['isBug'] === true
 }
 
 /** What a handler's caller gets for a thrown value. For a bug, its details have `isBug` and the `line`. */

@@ -1,4 +1,5 @@
 // Runs one attempt of a transaction where it was called. It stores nothing, so the entities can do without it.
+import { behaviourOf } from '../../compatibility.ts'
 import { outOfContext, withErrand } from '../../context.ts'
 import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
@@ -7,6 +8,7 @@ import { randomId } from '../../messaging/outgoing-call.ts'
 import { checkPayload } from '../../messaging/ref.ts'
 import { retryOn } from '../../messaging/retry.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
+import { isSlowTransaction } from '../failure-kind.ts'
 import { lockName, stepName, transactionAborted, transactionInvalid, transactionMsMax } from './protocol.ts'
 import { formatLevels } from '../../format-level.ts'
 import { mayRetry } from '../../messaging/outage.ts'
@@ -201,7 +203,11 @@ export class Coordinator {
       asked.map((ref) => this.#ask(ref, { type: 'verdict' }, probeMs).catch(() => undefined)),
     )
     const isSlow = !hasWaited && (asked.length === 0 || verdicts.includes('running'))
-    this.#fail(transactionAborted(`it took more than ${transactionMsMax} ms`, !isSlow))
+    const isBug =
+      isSlow && this.#request.once?.isLasting === true && behaviourOf(this.#host).pausesSlowTransaction
+    this.#fail(
+      transactionAborted(`it took more than ${transactionMsMax} ms`, !isSlow, isBug ? { isBug } : {}),
+    )
   }
 
   #enqueue(ref: LocalRef, name: string, payload: unknown, options: unknown): Promise<unknown> {
@@ -242,7 +248,8 @@ export class Coordinator {
     const mayPass = Fault.is(error) && (mayRetry(error) || error.code === 'message-unwanted')
     for (const ref of others) if (this.#requested.has(ref)) this.#tell(ref, { type: 'abort' })
     // A workflow acts on a refusal for good, so an attempt that a lost node has left behind must not succeed later.
-    if (this.#request.once?.isLasting === true && this.#isOver && Fault.is(error) && !mayPass)
+    const isFinal = Fault.is(error) && !mayPass && !isSlowTransaction(error)
+    if (this.#request.once?.isLasting === true && this.#isOver && isFinal)
       await this.#ask(decider, { type: 'abort', refusal: error })
     else this.#tell(decider, { type: 'abort' })
     if (!mayPass || error.code === 'transaction-aborted') return error

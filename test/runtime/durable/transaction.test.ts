@@ -290,6 +290,30 @@ test('a workflow does not repeat a transaction whose handler hangs', async () =>
   expect(await run.ask('status')).toMatchObject({ status: 'failed', fault: { code: 'transaction-aborted' } })
 })
 
+test.each(['handler', 'body'])(
+  'with compatibility 0.5, a run waits for the fix of a transaction whose %s hangs',
+  async (part) => {
+    await using at = await bank(account, { compatibility: '0.5' })
+    let isFixed = false
+    const body = async (one) => {
+      await one.ask('add', 1)
+      if (!isFixed) await (part === 'body' ? new Promise(() => {}) : one.ask('hang'))
+    }
+    const workflow = defineWorkflow('paused', (flow) => flow.transact('pay', [[account, 'ada']], body))
+    const run = at.node.entity(workflow, 'one')
+    await run.ask('start')
+    await at.node.advance(80_000)
+    expect(await run.ask('status')).toMatchObject({
+      status: 'paused',
+      steps: [{ status: 'waiting', attempts: 2, fault: { code: 'workflow-broken' } }],
+    })
+    expect([at.node.entityManager.stuck.count, await at.balances()]).toEqual([1, [10, 10]])
+    isFixed = true
+    await at.node.advance(70_000)
+    expect([(await run.ask('status')).status, await at.balances()]).toEqual(['completed', [11, 10]])
+  },
+)
+
 test('erasing a decider that cannot start takes its decision from its records', async () => {
   await using at = await bank()
   const { node, pair } = at
