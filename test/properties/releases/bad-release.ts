@@ -28,10 +28,16 @@ export async function playBadRelease(store, seed: number, isSilent = false) {
         idempotencyKey,
       }),
     )
-  const send = (request) =>
-    ['tell', 'timer'].includes(request.kind)
-      ? ask('list', request.from, request.kind, request, request.id)
-      : ask('job', request.id, 'start', request)
+  /** Ids in the order of their answers. A request that was refused is answered when it is sent again. */
+  const acknowledged: string[] = []
+  const acknowledgedBefore = new Map<string, string[]>()
+  async function send(request) {
+    if (!acknowledgedBefore.has(request.id)) acknowledgedBefore.set(request.id, [...acknowledged])
+    if (['tell', 'timer'].includes(request.kind))
+      await ask('list', request.from, request.kind, request, request.id)
+    else await ask('job', request.id, 'start', request)
+    acknowledged.push(request.id)
+  }
   const countStuck = () => store.nodes().reduce((sum, node) => sum + node.entityManager.stuck.count, 0)
 
   const broken = Object.fromEntries(
@@ -83,7 +89,11 @@ export async function playBadRelease(store, seed: number, isSilent = false) {
       const told = requests
         .filter((one) => one.kind === 'tell' && one.from === from && one.to === key)
         .map(({ id }) => id)
-      expect(ids.filter((id) => told.includes(id))).toEqual(told)
+      const arrived = ids.filter((id) => told.includes(id))
+      for (const [place, id] of arrived.entries()) {
+        const overtaken = arrived.slice(place).filter((later) => acknowledgedBefore.get(id)!.includes(later))
+        expect(overtaken, `overtaken by ${id}`).toEqual([])
+      }
     }
   }
   for (const { id } of requests.filter((one) => ['ask', 'transact'].includes(one.kind)))
