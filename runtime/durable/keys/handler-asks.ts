@@ -7,6 +7,7 @@
 //
 // - For a changed payload it uses the earlier key. If the earlier ask had an effect, its receiver refuses this one.
 // - For a changed receiver it first asks the earlier receivers of that message whether their keys had an effect.
+//   If none had, their asks are marked as replaced, so that an attempt which returns to one of them asks the others too.
 import { behaviourOf } from '../../compatibility.ts'
 import { thrownLine } from '../../diagnostics/stack-head.ts'
 import { warnOnce } from '../../diagnostics/warn-once.ts'
@@ -28,6 +29,9 @@ import type { OnceMessage } from '../system-messages.ts'
 
 const remedy =
   'Make ids with self.uuid(), and keep the time and random values out of the ask. To go on without repeating it, catch this fault.'
+
+/** Stored beside the places. Its value is the key while that ask is replaced, and empty once it is made again. */
+const replacedMark = (key: string): string => `replaced ${key}`
 
 /** The entity types that a thread's handlers have named. */
 const knownTypes = new WeakMap<Host, Map<string, ActorDefinition>>()
@@ -73,14 +77,17 @@ export class HandlerAsks {
     const key = this.#earlierKeys.has(own) ? own : (this.#earlier.get(place) ?? own)
     this.#usedKeys.add(key)
     if (ask.hasOwnKey || this.#ignoresKeys(ask)) return send(this.#withSuffix(key))
+    const isReplaced = this.#earlier.get(replacedMark(key)) === key
     const proceed = (): Promise<unknown> => {
+      if (isReplaced) this.#stored.add(replacedMark(key), '')
       if (!this.#earlierKeys.has(key)) this.#stored.add(place, key)
       if (this.#recordsFirst && this.#cell.atomic?.open?.asks === this) this.#beginRound()
       return send(this.#withSuffix(key))
     }
-    if (this.#earlierKeys.has(own) || this.#earlier.size === 0) return proceed()
+    if ((this.#earlierKeys.has(own) && !isReplaced) || this.#earlier.size === 0) return proceed()
     const line = thrownLine(new Error('The stack has the line of the ask'))
-    if (key !== own) return proceed().catch((error: unknown) => Promise.reject(withLine(error, line)))
+    if (key !== own && !isReplaced)
+      return proceed().catch((error: unknown) => Promise.reject(withLine(error, line)))
     if (this.#unrepeated(ask).length === 0) return proceed()
     if (this.#recordsFirst) return this.#refuseIfDone(ask, line).then(proceed)
     warnOnce(
@@ -147,7 +154,8 @@ export class HandlerAsks {
     // Asks that the handler makes together with this one may repeat the earlier ones.
     await Promise.resolve()
     const { path, name, caller } = ask
-    for (const { to, key } of this.#unrepeated(ask)) {
+    const others = this.#unrepeated(ask)
+    for (const { to, key } of others) {
       const probe: OnceMessage = {
         key: this.#withSuffix(key),
         name,
@@ -162,6 +170,7 @@ export class HandlerAsks {
         line,
       )
     }
+    for (const { key } of others) if (!this.#usedKeys.has(key)) this.#stored.add(replacedMark(key), key)
   }
 
   #withSuffix(key: string): string {

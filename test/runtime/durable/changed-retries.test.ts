@@ -7,13 +7,14 @@ import { Definitions } from '../../../node/modules/definitions.ts'
 import { checkRelease } from '../../../node/release/check-release.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 
+let isClosed = false
 const invoice = defineEntity('invoice', {
   state: () => ({ amount: 0 }),
   index: (state) => state,
   readOnly: ['read'],
   on: {
     issue({ state }, { amount }: { amount: number }) {
-      if (amount < 0) throw new Fault('amount-wrong', 'No')
+      if (amount < 0 || isClosed) throw new Fault('amount-wrong', 'No')
       state.amount += amount
     },
     read: ({ state }) => state.amount,
@@ -97,6 +98,35 @@ describe.each(['bug', 'crash'])('after a %s', (failure) => {
   ])('a retry with %s completes, and leaves no timer', async (_, count, asks) => {
     expect(await renewOnce(failure, asks)).toEqual({
       amounts: Array(count).fill(8),
+      fault: undefined,
+      timers: 0,
+    })
+  })
+})
+
+describe('a retry that returns to a receiver which had refused', () => {
+  /** Each attempt asks its list of receivers in turn, and all but the last end in a bug. */
+  const renewWith = (attempts: string[][], refusedAttempts: number, payloadOf = (_attempt) => ({})) =>
+    renewOnce('bug', async (self, attempt) => {
+      isClosed = attempt <= refusedAttempts
+      for (const key of attempts[attempt - 1] ?? attempts.at(-1)!)
+        await issue(self, key, payloadOf(attempt)).catch((error) => isClosed || Promise.reject(error))
+      if (attempt < attempts.length) throw new TypeError('a bug')
+    })
+
+  test.each([
+    ['the same', undefined],
+    ['another', (attempt) => ({ attempt })],
+  ])('with %s payload is stuck if its replacement has taken effect', async (_, payloadOf) => {
+    expect(await renewWith([['a'], ['b'], ['a']], 1, payloadOf)).toMatchObject({
+      amounts: [8],
+      fault: { code: 'key-reused' },
+    })
+  })
+
+  test('can be repeated if its replacement had no effect', async () => {
+    expect(await renewWith([['a'], ['b'], ['a', 'b'], ['a', 'b']], 2)).toEqual({
+      amounts: [8, 8],
       fault: undefined,
       timers: 0,
     })
