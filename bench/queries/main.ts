@@ -6,6 +6,7 @@ import { DatabaseSync } from 'node:sqlite'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { defineActor, defineEntity, startNode } from '../../index.ts'
+import { isQueried } from '../../node/queries/index-table.ts'
 import { heapBytes } from '../heap.ts'
 import { median } from '../quantile.ts'
 import type { Node } from '../../index.ts'
@@ -120,7 +121,7 @@ async function query(journal: string, report: Report): Promise<void> {
       String,
     )
     const select = database.prepare(
-      `select id, data from ${table} where data is not null and f${equal} = ? order by f${order}, id limit ${ordersEach}`,
+      `select id, data from ${table} where ${isQueried} and f${equal} = ? order by f${order}, id limit ${ordersEach}`,
     )
     const stringOf = database.prepare(`select f${equal} as value from ${table} where id = ?`)
     const values = Array.from(

@@ -11,7 +11,7 @@ import type { IndexFields } from '../../runtime/contracts/query.ts'
 const failed = -1
 /** Begins the names of the tables that have the columns `stamp` and `digest`. Those of earlier releases are only copied and erased. */
 export const tablePrefix = 'query3_'
-const isQueried = 'data is not null and problem is null'
+export const isQueried = 'data is not null and problem is null'
 const idsAtOnce = 500
 const fieldColumns = Array.from({ length: indexFieldsMax }, (_, place) => `f${place}`)
 
