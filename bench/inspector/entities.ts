@@ -51,8 +51,20 @@ export function writeCost(report: Report): Promise<void> {
     }
     const ratios: number[] = []
     await write(node, 0, 10_000, 1_000)
-    for (let round = 0; round < 21; round++)
-      ratios.push((await cpuWith({ load, clock })) / (await cpuWith({ load: undefined, clock: undefined })))
+    const [on, off] = [
+      { load, clock },
+      { load: undefined, clock: undefined },
+    ]
+    for (let round = 0; round < 21; round++) {
+      // Each case goes first once, so that the order favours neither.
+      const [first, second, third, fourth] = [
+        await cpuWith(on),
+        await cpuWith(off),
+        await cpuWith(off),
+        await cpuWith(on),
+      ]
+      ratios.push((first + fourth) / (second + third))
+    }
     report({ peer: 'troupe', metric: 'added CPU time', value: 100 * (median(ratios) - 1), unit: '%' })
   })
 }
