@@ -50,6 +50,8 @@ export class WorkflowRun {
   readonly #waiters: string[] = []
   /** Waiters that ask again, and get the current status before their ask would expire. */
   readonly #pollers: string[] = []
+  /** The key of the ask or transaction for which the run is listed as stuck. */
+  #stuckStep: string | undefined = undefined
 
   constructor(self: WorkflowSelf, code: WorkflowCode) {
     this.#self = self
@@ -309,7 +311,7 @@ export class WorkflowRun {
   async advance(change?: () => unknown): Promise<void> {
     const hadFailed = hasFailed(this.#self.state)
     const hadEnded = hasEnded(this.#self.state)
-    const wasStuck = awaitsFix(this.#self.state)
+    const wasStuck = awaitsFix(this.#self.state) || this.#stuckStep !== undefined
     await this.#driver.advance(change)
     const { host, cell } = localRef(this.#self.ref)
     if (wasStuck || awaitsFix(this.#self.state)) this.#reportStuck()
@@ -324,9 +326,18 @@ export class WorkflowRun {
   #reportStuck(): void {
     const { state, ref } = this.#self
     const { stuck } = localRef(ref).cell?.extras.durable ?? {}
-    if (!awaitsFix(state) || state.divergence === undefined) return stuck?.remove('run', '')
-    const { name = '(function)', target } =
-      state.steps.values().find(({ blocked }) => blocked !== undefined) ?? {}
+    if (!awaitsFix(state) || state.divergence === undefined) {
+      // Such a step is attempted every minute, and is stuck until an attempt ends well.
+      if (this.#stuckStep !== undefined && state.steps.get(this.#stuckStep)?.status === 'running') return
+      this.#stuckStep = undefined
+      return stuck?.remove('run', '')
+    }
+    const {
+      key,
+      name = '(function)',
+      target,
+    } = state.steps.values().find(({ blocked }) => blocked !== undefined) ?? {}
+    this.#stuckStep = target === undefined ? undefined : key
     stuck?.add({
       kind: 'run',
       key: '',

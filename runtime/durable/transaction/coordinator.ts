@@ -205,8 +205,11 @@ export class Coordinator {
     const isSlow = !hasWaited && (asked.length === 0 || verdicts.includes('running'))
     const isBug =
       isSlow && this.#request.once?.isLasting === true && behaviourOf(this.#host).pausesSlowTransaction
+    const slow = asked[verdicts.indexOf('running')]
+    const part = slow === undefined ? 'its body' : `a handler of "${slow.path}"`
+    const cause = isBug ? `, because ${part} has not returned` : ''
     this.#fail(
-      transactionAborted(`it took more than ${transactionMsMax} ms`, !isSlow, isBug ? { isBug } : {}),
+      transactionAborted(`it took more than ${transactionMsMax} ms${cause}`, !isSlow, isBug ? { isBug } : {}),
     )
   }
 

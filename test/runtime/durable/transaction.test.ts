@@ -308,9 +308,18 @@ test.each(['handler', 'body'])(
       steps: [{ status: 'waiting', attempts: 2, fault: { code: 'workflow-broken' } }],
     })
     expect([at.node.entityManager.stuck.count, await at.balances()]).toEqual([1, [10, 10]])
+    const listed = () => at.node.entityManager.stuck.itemsOf(run.path)
+    const before = listed()
+    expect(before[0].fault.message).toContain(part === 'body' ? 'its body' : 'a handler of "account/ada"')
+    // It stays listed during its attempts.
+    for (let second = 0; second < 70; second++) {
+      await at.node.advance(1_000)
+      expect(listed()).toEqual(before)
+    }
     isFixed = true
     await at.node.advance(70_000)
     expect([(await run.ask('status')).status, await at.balances()]).toEqual(['completed', [11, 10]])
+    expect(listed()).toEqual([])
   },
 )
 
