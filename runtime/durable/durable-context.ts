@@ -104,7 +104,7 @@ export interface AtomicContext {
   /** The message in progress, with the asks that its handler has made. */
   readonly open:
     | {
-        readonly asks: { store(durable: DurableContext): Promise<void> } | undefined
+        readonly asks: { store(durable: DurableContext, error: unknown): Promise<void> } | undefined
         hasUsedResources: boolean
         uuids: number
       }

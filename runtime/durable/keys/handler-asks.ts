@@ -2,22 +2,20 @@
 //
 // A key is derived from the ask's receiver, message and payload, so a repeated ask is recognized in any order. An ask
 // with the time or a random value in it, though, would take effect at every retry. So the keys are stored: with
-// `recordsAsks` before each ask leaves, and otherwise after an attempt that has met a bug. A later attempt then treats a
-// changed ask in one of two ways:
+// `recordsAsks` before each ask leaves, and otherwise after an attempt that has met a bug.
 //
-// - For a changed payload it uses the earlier key. If the earlier ask had an effect, its receiver refuses this one.
-// - For a changed receiver it first asks the earlier receivers of that message whether their keys had an effect.
-//   If none had, their asks are marked as replaced, so that an attempt which returns to one of them asks the others too.
+// A changed payload gets the earlier key, so its receiver refuses it if that has had an effect. With `recordsAsks`, any
+// other ask that would leave the path of the earlier attempts first checks that no effect lies on the rest of that path.
 import { behaviourOf } from '../../compatibility.ts'
 import { thrownLine } from '../../diagnostics/stack-head.ts'
 import { warnOnce } from '../../diagnostics/warn-once.ts'
 import { Fault } from '../../fault.ts'
 import { formatLevels } from '../../format-level.ts'
-import { timeoutMsDefault } from '../../messaging/ask.ts'
-import { refAt } from '../../messaging/ref.ts'
+import { isOutage } from '../../messaging/outage.ts'
 import { briefKeyMsMax, briefKeySuffix } from '../../messaging/retry.ts'
-import { onceName } from '../system-messages.ts'
+import { reportsBug } from '../failure-kind.ts'
 import { digestOf, payloadDigest } from './digest.ts'
+import { EarlierAsks } from './earlier-asks.ts'
 import { keepKeysMs } from './key-lookup.ts'
 import { StoredAsks } from './stored-asks.ts'
 import type { Cell, Host } from '../../cell.ts'
@@ -25,13 +23,17 @@ import type { ActorDefinition } from '../../definition.ts'
 import type { Receipt } from '../../messaging/envelope.ts'
 import type { DurableContext } from '../durable-context.ts'
 import type { HandlerAsk, OutputGate } from '../output-gate.ts'
-import type { OnceMessage } from '../system-messages.ts'
+import type { Place, Refusal } from './stored-asks.ts'
 
 const remedy =
-  'Make ids with self.uuid(), and keep the time and random values out of the ask. To go on without repeating it, catch this fault.'
+  'Repeat the earlier ask first, unchanged: make ids with self.uuid(), and keep the time and random values out. To go on without this ask, catch this fault.'
 
-/** Stored beside the places. Its value is the key while that ask is replaced, and empty once it is made again. */
-const replacedMark = (key: string): string => `replaced ${key}`
+interface KeyedAsk {
+  readonly place: Place
+  readonly key: string
+  /** The key that its payload gives. It differs from `key` if the payload has changed. */
+  readonly own: string
+}
 
 /** The entity types that a thread's handlers have named. */
 const knownTypes = new WeakMap<Host, Map<string, ActorDefinition>>()
@@ -46,10 +48,11 @@ export class HandlerAsks {
   readonly #cell: Cell
   readonly #receipt: Receipt
   readonly #stored: StoredAsks
-  /** What earlier attempts have asked: keys by place, which is `PATH MESSAGE OCCURRENCE`. */
-  readonly #earlier: ReadonlyMap<string, string>
-  readonly #earlierKeys: ReadonlySet<string>
-  readonly #usedKeys = new Set<string>()
+  readonly #earlier: EarlierAsks
+  readonly #keySuffix: string
+  /** The refusals since the last ask left. They are stored if the handler goes on to another. */
+  readonly #refusals = new Map<string, Refusal>()
+  #lastFailure: { readonly key: string; readonly error: unknown } | undefined = undefined
   readonly #counts = new Map<string, number>()
   readonly #gate: OutputGate
   #isRoundOpen = false
@@ -63,43 +66,40 @@ export class HandlerAsks {
       receipt.id,
       receipt.isBrief === true ? briefKeyMsMax : keepKeysMs(cell),
     )
-    this.#earlier = this.#stored.all()
-    this.#earlierKeys = new Set(this.#earlier.values())
+    this.#keySuffix = receipt.isBrief === true ? briefKeySuffix : ''
+    this.#earlier = new EarlierAsks(cell.host, this.#stored.keys(), this.#keySuffix)
   }
 
-  /** Calls `send` with the ask's key: at once, unless an earlier attempt has asked another receiver. */
-  ask(ask: HandlerAsk, send: (retryKey: string) => Promise<unknown>): Promise<unknown> {
+  /** Calls `sendWith` with the ask's key: at once, unless the ask leaves the path of an earlier attempt. */
+  ask(ask: HandlerAsk, sendWith: (retryKey: string) => Promise<unknown>): Promise<unknown> {
     const { path, name, payload } = ask
     const place = this.#numbered(`${path} ${name}`)
     const own = digestOf(
       `${this.#cell.path} ${this.#receipt.id} ${this.#numbered(payloadDigest([path, name, payload]))}`,
     )
-    const key = this.#earlierKeys.has(own) ? own : (this.#earlier.get(place) ?? own)
-    this.#usedKeys.add(key)
-    if (ask.hasOwnKey || this.#ignoresKeys(ask)) return send(this.#withSuffix(key))
-    const isReplaced = this.#earlier.get(replacedMark(key)) === key
-    const proceed = (): Promise<unknown> => {
-      if (isReplaced) this.#stored.add(replacedMark(key), '')
-      if (!this.#earlierKeys.has(key)) this.#stored.add(place, key)
-      if (this.#recordsFirst && this.#cell.atomic?.open?.asks === this) this.#beginRound()
-      return send(this.#withSuffix(key))
-    }
-    if ((this.#earlierKeys.has(own) && !isReplaced) || this.#earlier.size === 0) return proceed()
+    const key = this.#earlier.keys.has(own) ? own : (this.#earlier.keyAt.get(place) ?? own)
+    this.#earlier.repeated.add(key)
+    if (ask.hasOwnKey || this.#ignoresKeys(ask)) return this.#track(sendWith(key + this.#keySuffix))
+    const proceed = (): Promise<unknown> => this.#track(this.#send({ place, key, own }, sendWith))
+    if (this.#earlier.keys.size === 0) return proceed()
+    const passed = this.#stored.passedOver(key)
+    const isOnPath = this.#earlier.keys.has(key) && passed === undefined
+    if (isOnPath && key === own) return proceed()
     const line = thrownLine(new Error('The stack has the line of the ask'))
-    if (key !== own && !isReplaced)
-      return proceed().catch((error: unknown) => Promise.reject(withLine(error, line)))
-    if (this.#unrepeated(ask).length === 0) return proceed()
-    if (this.#recordsFirst) return this.#refuseIfDone(ask, line).then(proceed)
-    warnOnce(
-      this.#cell,
-      `A retry has asked another entity for "${name}" than its earlier attempt did, so both asks may take effect. Make ids with self.uuid(). With compatibility '0.5', such a retry is stuck instead.`,
-    )
-    return proceed()
+    const answer =
+      isOnPath || this.#earlier.unrepeated().length === 0
+        ? proceed()
+        : this.#leavePath(ask, { key, own, line }, proceed)
+    return key === own ? answer : answer.catch((error: unknown) => Promise.reject(withLine(error, line)))
   }
 
   /** Call after the message has met a bug and has been undone. */
-  async store(durable: DurableContext): Promise<void> {
+  async store(durable: DurableContext, error: unknown): Promise<void> {
     if (this.#cell.host.formatLevel() < formatLevels.briefKeys) return
+    // A handler that rethrows a refusal still needs that ask, so a retry makes it again.
+    const last = this.#lastFailure
+    if (last !== undefined && [error, (error as Error | undefined)?.cause].includes(last.error))
+      this.#stored.restore(last.key)
     this.#stored.stage()
     await durable.settle(false)
   }
@@ -140,41 +140,59 @@ export class HandlerAsks {
     return definition !== undefined && (!definition.isAtomic || definition.readOnly.has(name))
   }
 
-  /** The earlier asks of this message to other receivers, which this attempt has not made. */
-  #unrepeated({ path, name }: HandlerAsk): { readonly to: string; readonly key: string }[] {
-    return [...this.#earlier].flatMap(([place, key]) => {
-      const to = place.slice(0, place.indexOf(' '))
-      const isSameMessage = place.slice(to.length + 1, place.lastIndexOf(' ')) === name
-      return isSameMessage && to !== path && !this.#usedKeys.has(key) ? { to, key } : []
+  #send({ place, key, own }: KeyedAsk, sendWith: (retryKey: string) => Promise<unknown>): Promise<unknown> {
+    if (!this.#earlier.keys.has(key)) this.#stored.add(place, key)
+    if (!this.#recordsFirst) return sendWith(key + this.#keySuffix)
+    this.#stored.restore(key)
+    for (const [refusedKey, refusal] of this.#refusals) this.#stored.passOver(refusedKey, refusal)
+    this.#refusals.clear()
+    if (this.#cell.atomic?.open?.asks === this) this.#beginRound()
+    return sendWith(key + this.#keySuffix).catch((error: unknown) => {
+      this.#lastFailure = { key, error }
+      if (isRefusal(error)) this.#refusals.set(key, { own, fault: error.toJSON() })
+      throw error
     })
   }
 
-  /** @throws {Fault} `key-reused`, or the outage of an earlier receiver */
-  async #refuseIfDone(ask: HandlerAsk, line: string | undefined): Promise<void> {
-    // Asks that the handler makes together with this one may repeat the earlier ones.
-    await Promise.resolve()
-    const { path, name, caller } = ask
-    const others = this.#unrepeated(ask)
-    for (const { to, key } of others) {
-      const probe: OnceMessage = {
-        key: this.#withSuffix(key),
-        name,
-        payload: undefined,
-        caller,
-        isProbe: true,
-      }
-      if ((await refAt(this.#cell.host, to).startAsk(onceName, probe, timeoutMsDefault).promise) !== true)
-        continue
-      throw changedAsk(
-        `Cannot ask "${path}" for "${name}": an earlier attempt has asked "${to}" instead, where it has taken effect`,
-        line,
-      )
-    }
-    for (const { key } of others) if (!this.#usedKeys.has(key)) this.#stored.add(replacedMark(key), key)
+  #track(answer: Promise<unknown>): Promise<unknown> {
+    return this.#earlier.keys.size > 0 && this.#recordsFirst ? this.#earlier.track(answer) : answer
   }
 
-  #withSuffix(key: string): string {
-    return this.#receipt.isBrief === true ? key + briefKeySuffix : key
+  /** An ask that was refused gets that refusal again if what followed it has taken effect, so the handler repeats that. */
+  #leavePath(
+    ask: HandlerAsk,
+    { key, own, line }: Omit<KeyedAsk, 'place'> & { line: string | undefined },
+    proceed: () => Promise<unknown>,
+  ): Promise<unknown> {
+    if (!this.#recordsFirst) {
+      if (this.#earlier.unrepeated().some(({ path, name }) => name === ask.name && path !== ask.path))
+        warnOnce(
+          this.#cell,
+          `A retry has asked another entity for "${ask.name}" than its earlier attempt did, so both asks may take effect. Make ids with self.uuid(). With compatibility '0.5', such a retry is stuck instead.`,
+        )
+      return proceed()
+    }
+    const passed = this.#stored.passedOver(key)
+    const refusal = passed?.own === own ? passed.fault : undefined
+    const check = async (): Promise<unknown> => {
+      // Asks that the handler makes beside this one may yet repeat the earlier ones.
+      await (refusal === undefined ? this.#earlier.untilAnswered() : undefined)
+      const done = await this.#earlier.firstWithEffect(ask.caller)
+      if (done === undefined) {
+        for (const other of this.#earlier.unrepeated())
+          if (this.#stored.passedOver(other.key) === undefined) this.#stored.passOver(other.key, {})
+        return await proceed()
+      }
+      this.#earlier.repeated.delete(key)
+      if (refusal === undefined)
+        throw changedAsk(
+          `Cannot ask "${ask.path}" for "${ask.name}": an earlier attempt has asked "${done.path}" for "${done.name}" instead, where it has taken effect`,
+          line,
+        )
+      this.#lastFailure = { key, error: Fault.from(refusal) }
+      throw this.#lastFailure.error
+    }
+    return refusal === undefined ? check() : this.#track(check())
   }
 
   #numbered(text: string): string {
@@ -182,6 +200,11 @@ export class HandlerAsks {
     this.#counts.set(text, count)
     return `${text} ${count}`
   }
+}
+
+/** A handler may also refuse with a plain Error. */
+function isRefusal(error: unknown): error is Fault {
+  return Fault.is(error) && !reportsBug(error) && !isOutage(error)
 }
 
 /** The receiver that refuses a changed payload does not know where it was made. */

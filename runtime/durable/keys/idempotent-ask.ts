@@ -39,7 +39,12 @@ export function receiveIdempotentAsk(
 ): Envelope | Postponed | 'taken' | 'dropped' {
   const once = parseOnce(outer.payload)
   const { origin } = outer
-  if (once === undefined || origin?.isAsk !== true || cell.behaviour.find(once.name) === undefined) {
+  // A probe may be about a message that this release no longer has, or that none has had.
+  if (
+    once === undefined ||
+    origin?.isAsk !== true ||
+    (once.isProbe !== true && cell.behaviour.find(once.name) === undefined)
+  ) {
     drop(
       cell,
       once
@@ -238,7 +243,7 @@ class IdempotentAsk implements Origin, Receipt {
       this.#cell.incarnation === this.#incarnation &&
       reportsBug(this.#faultOf(error))
     )
-      await asks.store(durable)
+      await asks.store(durable, error)
     if (this.#cell.incarnation === this.#incarnation && (this.#isStored || this.#isAnswer(error))) {
       if (durable.atomic !== undefined) durable.stage().replies = archivingRows(durable)
       const round = this.#isStored ? undefined : { round: this.#request.round ?? 0 }

@@ -3,6 +3,7 @@ import { warnOnce } from '../../diagnostics/warn-once.ts'
 import { digestOf } from './digest.ts'
 import { expiryTimer, expiryTimerAt } from './key-expiry.ts'
 import type { Cell } from '../../cell.ts'
+import type { FaultRecord } from '../../fault.ts'
 import type { DurableTimer } from '../delivery-state.ts'
 import type { DurableContext } from '../durable-context.ts'
 
@@ -10,9 +11,28 @@ import type { DurableContext } from '../durable-context.ts'
 const timersMost = 10_000
 /** Each new key rewrites its timer, so a handler with many asks uses several timers. */
 const keysPerTimer = 64
+const markPrefix = 'passed '
+
+/** `PATH MESSAGE OCCURRENCE` */
+export type Place = string
+
+export function askAt(place: Place): { readonly path: string; readonly name: string } {
+  const pathEnd = place.indexOf(' ')
+  return { path: place.slice(0, pathEnd), name: place.slice(pathEnd + 1, place.lastIndexOf(' ')) }
+}
+
+export interface Refusal {
+  /** The key of the payload that was refused. */
+  readonly own: string
+  readonly fault: FaultRecord
+}
+
+/** An ask without effect, after which or instead of which the handler has made another. */
+type PassedOver = Partial<Refusal>
 
 interface Page {
-  readonly keys: Map<string, string>
+  /** The key at each place, and under `passed KEY` whether that ask is passed over. */
+  readonly keys: Map<string, string | PassedOver | undefined>
   /** Undefined until it is first written. */
   dueMs: number | undefined
   isChanged: boolean
@@ -24,6 +44,8 @@ export class StoredAsks {
   readonly #firstKey: string
   readonly #keepMs: number
   readonly #pages: Page[] = []
+  /** By key, the page that says whether its ask is passed over. */
+  readonly #markPages = new Map<string, Page>()
 
   constructor(cell: Cell, receiptId: string, keepMs: number) {
     this.#cell = cell
@@ -33,20 +55,36 @@ export class StoredAsks {
     for (;;) {
       const timer = this.#durable?.deliveryState.timers.get(this.#keyOf(this.#pages.length))
       if (timer === undefined) break
-      this.#pages.push({ keys: new Map(timer.payload as Page['keys']), dueMs: timer.dueMs, isChanged: false })
+      const page = { keys: new Map(timer.payload as Page['keys']), dueMs: timer.dueMs, isChanged: false }
+      this.#pages.push(page)
+      for (const [name, value] of page.keys)
+        if (typeof value !== 'string') this.#markPages.set(name.slice(markPrefix.length), page)
     }
   }
 
-  all(): Map<string, string> {
-    return new Map(this.#pages.flatMap(({ keys }) => [...keys]))
+  keys(): Map<Place, string> {
+    const entries = this.#pages.flatMap(({ keys }) => [...keys])
+    return new Map(entries.filter((entry): entry is [Place, string] => typeof entry[1] === 'string'))
   }
 
-  add(place: string, key: string): void {
-    let page = this.#pages.at(-1)
-    if (page === undefined || page.keys.size >= keysPerTimer)
-      this.#pages.push((page = { keys: new Map(), dueMs: undefined, isChanged: true }))
-    page.keys.set(place, key)
+  add(place: Place, key: string): void {
+    this.#append(place, key)
+  }
+
+  passedOver(key: string): PassedOver | undefined {
+    return this.#markPages.get(key)?.keys.get(markPrefix + key) as PassedOver | undefined
+  }
+
+  passOver(key: string, mark: PassedOver | undefined): void {
+    const page = this.#markPages.get(key)
+    if (page === undefined) return void this.#markPages.set(key, this.#append(markPrefix + key, mark))
+    page.keys.set(markPrefix + key, mark)
     page.isChanged = true
+  }
+
+  /** The ask is on the handler's path again. */
+  restore(key: string): void {
+    if (this.passedOver(key) !== undefined) this.passOver(key, undefined)
   }
 
   /** Writes a record of its own while the message is open. */
@@ -65,6 +103,15 @@ export class StoredAsks {
     for (const [number, { dueMs }] of this.#pages.entries())
       if (dueMs !== undefined && this.#durable !== undefined)
         (this.#durable.stage().timers ??= []).push({ key: this.#keyOf(number) })
+  }
+
+  #append(name: string, value: string | PassedOver | undefined): Page {
+    let page = this.#pages.at(-1)
+    if (page === undefined || page.keys.size >= keysPerTimer)
+      this.#pages.push((page = { keys: new Map(), dueMs: undefined, isChanged: true }))
+    page.keys.set(name, value)
+    page.isChanged = true
+    return page
   }
 
   /** Includes the pages that are half expired, so that they last for as long as the message is retried. */

@@ -121,14 +121,14 @@ export class DeliveryReceipt implements Origin, Receipt {
     if (durable === undefined || cell.incarnation !== this.#incarnation) throw error
     const directive = cell.host.supervision.directive(cell, error)
     // Other errors may pass after a few attempts, whose payloads may differ as they do after a crash.
-    const needsFix = isBug(error) || this.isLastTry
+    const keepsAsks = isBug(error) || this.isLastTry || behaviourOf(cell.host).recordsAsks
     if (this.#isFinalFailure(error, directive)) {
       this.stage()
       await durable.settle(false)
     } else if (this.#hasUnsavedChanges(error, directive)) {
       durable.saveRefused(error)
       await durable.settle(true)
-    } else if (needsFix && this.#verdict?.type === 'stuck') await asks?.store(durable)
+    } else if (keepsAsks && this.#verdict?.type === 'stuck') await asks?.store(durable, error)
     throw error
   }
 

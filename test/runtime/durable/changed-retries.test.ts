@@ -18,6 +18,10 @@ const invoice = defineEntity('invoice', {
       state.amount += amount
     },
     read: ({ state }) => state.amount,
+    charge({ state }, failure) {
+      if (failure === 'plain') throw new Error('No')
+      state.amount += 5
+    },
   },
 })
 const issue = (self, key, payload) => self.entity(invoice, key).ask('issue', { amount: 8, ...payload })
@@ -61,6 +65,16 @@ async function renewOnce(failure, asks) {
 describe.each(['bug', 'crash'])('after a %s', (failure) => {
   test.each([
     ['receiver', 1, (self, attempt) => issue(self, `k${attempt}`)],
+    [
+      'message',
+      1,
+      (self, attempt) => (attempt === 1 ? issue(self, 'k') : self.entity(invoice, 'k').ask('charge')),
+    ],
+    [
+      'receiver and message',
+      1,
+      (self, attempt) => (attempt === 1 ? issue(self, 'a') : self.entity(invoice, 'b').ask('charge')),
+    ],
     ['payload', 1, (self) => issue(self, 'k', { at: self.now() })],
     [
       'second receiver',
@@ -93,6 +107,35 @@ describe.each(['bug', 'crash'])('after a %s', (failure) => {
       'another receiver after a refusal',
       1,
       (self, attempt) => issue(self, `k${attempt}`, attempt === 1 && { amount: -1 }).catch(() => {}),
+    ],
+    [
+      'a misspelt message mended',
+      1,
+      (self, attempt) =>
+        attempt === 1
+          ? self
+              .entity(invoice, 'k')
+              .ask('isue')
+              .catch(() => {})
+          : issue(self, 'k'),
+    ],
+    [
+      'two chains of asks, of which the shorter goes on',
+      6,
+      (self, attempt) =>
+        Promise.all(
+          [['a', 'b', 'c', 'd'], ['x', 'y'].slice(0, attempt)].map(async (keys) => {
+            for (const key of keys) await issue(self, key)
+          }),
+        ),
+    ],
+    [
+      'a fallback from a receiver that no longer refuses',
+      1,
+      async (self, attempt) => {
+        isClosed = attempt === 1
+        await issue(self, 'a').catch(() => ((isClosed = false), issue(self, 'b')))
+      },
     ],
     ['a caught fault', 1, (self, attempt) => issue(self, `k${attempt}`).catch(() => {})],
   ])('a retry with %s completes, and leaves no timer', async (_, count, asks) => {
@@ -131,6 +174,22 @@ describe('a retry that returns to a receiver which had refused', () => {
       timers: 0,
     })
   })
+})
+
+test('a refusal that the handler has thrown again is not kept, so that a fix helps', async () => {
+  const result = await renewOnce('bug', (self, attempt) =>
+    self
+      .entity(invoice, 'a')
+      .ask('charge', attempt === 1 ? 'plain' : undefined)
+      .then(
+        () => issue(self, 'audit'),
+        async (error) => {
+          await issue(self, 'audit')
+          throw error
+        },
+      ),
+  )
+  expect(result).toEqual({ amounts: [5, 8], fault: undefined, timers: 0 })
 })
 
 test('only an ask that can change an entity costs a record, and uuid differs between messages', async () => {
