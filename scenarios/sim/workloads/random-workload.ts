@@ -1,5 +1,7 @@
 // The simulator's default workload: clients perform random operations on actors across the cluster.
 import { gossipMs } from '../../../runtime/cluster/groups/groups.ts'
+import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
+import { Fault } from '../../../runtime/fault.ts'
 import { volatileDefinitionAt, VolatileClients } from './volatile-clients.ts'
 import { DurableClients } from './durable-clients.ts'
 import { refAt } from '../../../runtime/messaging/ref.ts'
@@ -134,7 +136,15 @@ export class RandomWorkload implements Story {
       if (!homes.includes(path) || by.cluster.facts.home(path) !== undefined)
         arena.flaw(`"${path}" does not answer ${by.label}`)
     }
-    await by.node.spawn(volatileDefinitionAt(by), `fresh/${by.name}`)
+    const spawned = by.node.spawn(volatileDefinitionAt(by), `fresh/${by.name}`)
+    if (by.cluster.member !== sickMemberOf(by.cluster.facts)) return void (await spawned)
+    // A node that has drained itself must refuse new actors until its probation is over.
+    const refusal = await spawned.then(
+      () => undefined,
+      (error: unknown) => error,
+    )
+    if (!Fault.is(refusal) || refusal.code !== 'node-draining')
+      arena.flaw(`${by.label} has drained itself, but a spawn there gave ${String(refusal)}`)
   }
 }
 

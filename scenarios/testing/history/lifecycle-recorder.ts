@@ -14,6 +14,7 @@ import type { ActorId, LifecycleEntry, LifecycleHistory } from './lifecycle-hist
 export class LifecycleRecorder {
   readonly #history: LifecycleEntry[] = []
   readonly #ids = new Map<Cell, ActorId>()
+  #lastId = 0
   readonly #wrote: (event: LifecycleEntry) => void
 
   /** Ignores existing actors and actors that migrate in. @param wrote called for each event */
@@ -34,6 +35,8 @@ export class LifecycleRecorder {
     // Each entity activation counts as a new actor.
     const isNew = event.kind === 'spawned' || event.kind === 'activated'
     if (!this.#ids.has(isNew ? subject.parent : subject)) return
+    // An entity that gets a message while it passivates starts again in the same cell.
+    if (isNew) this.#ids.delete(subject)
     const base = { id: this.#idOf(subject), atMs }
     const line = lineOf(event, base) ?? this.#lineOf(event, subject, base)
     if (line === undefined) return
@@ -55,7 +58,7 @@ export class LifecycleRecorder {
 
   #idOf(cell: Cell): ActorId {
     let id = this.#ids.get(cell)
-    if (id === undefined) this.#ids.set(cell, (id = this.#ids.size))
+    if (id === undefined) this.#ids.set(cell, (id = ++this.#lastId))
     return id
   }
 }
