@@ -169,7 +169,10 @@ export class HeapMonitor {
     })
   }
 
-  /** Checks process memory first, because querying a thread wakes it. */
+  /**
+   * Workers are queried only if the process has grown, because a query wakes them. The main heap is always read: it has
+   * no headroom, and can reach V8's limit in pages that the process already has.
+   */
   #checkAll(): void {
     this.#checkedMs = this.#clock.now()
     const processMiB = this.#processNow()
@@ -178,8 +181,10 @@ export class HeapMonitor {
     if (hasGrown) this.#leastMiB = processMiB
     const isAlert = this.#isFull || this.#clock.now() < this.#alertUntilMs
     this.#isCalm = !hasGrown && !isAlert && this.#heaps.values().every(({ share }) => share === undefined)
-    if (this.#isCalm) return
-    for (const [heap, check] of this.#heaps) if (!check.isUnderWay) void this.#check(heap, check)
+    for (const [heap, check] of this.#heaps) {
+      const isMain = heap.full === undefined
+      if (!check.isUnderWay && (isMain || !this.#isCalm)) void this.#check(heap, check)
+    }
   }
 
   /** Reading the RSS fails when file descriptors run out; all heaps are then checked. */

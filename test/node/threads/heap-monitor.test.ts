@@ -64,6 +64,20 @@ test('checks no heap while process memory is stable', async () => {
   expect(heap.looks).toBe(1)
 })
 
+test.each([
+  ['a poll', idlePollMs, () => undefined],
+  ['an activation', pollMs / 10, () => watch.expectGrowth()],
+])('%s notices a main heap that grows into pages that the process already has', async (_, afterMs, act) => {
+  const main = Object.assign(new Heap(), { full: undefined })
+  watch.add(main)
+  await clock.advance(5 * idlePollMs)
+  main.used = 76
+  await clock.advance(afterMs)
+  act()
+  await clock.advance(0)
+  expect([main.collections, heap.looks]).toEqual([1, 0])
+})
+
 test('checks all heaps if process memory is unavailable', async () => {
   heap.used = heap.mibMax + excessMiBMax + 1
   const blind = new HeapMonitor(clock, () => {
