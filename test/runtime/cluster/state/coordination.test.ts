@@ -1,7 +1,9 @@
 // Named leases, settings and shards in the cluster state.
 import { expect, test } from 'vitest'
 import { leasesMax, settingsMax } from '../../../../runtime/cluster/commands/coordination-handlers.ts'
-import { StateFixture } from './state-fixture.ts'
+import { supportedClusterVersion } from '../../../../runtime/cluster/state/cluster-version.ts'
+import { StateChecker } from './state-checker.ts'
+import { joinOf, StateFixture } from './state-fixture.ts'
 
 test('a lease has one holder until it is released or the holder ends', () => {
   const fixture = new StateFixture('a', 'b')
@@ -68,4 +70,22 @@ test('a shard reassigned twice still waits for its actual holder', () => {
       .filter(({ owner }) => owner === 1)
       .every(({ from }) => from === 0),
   ).toBe(true)
+})
+
+test('a draining recipient completes its handoff, and keeps the shards until a member is eligible', () => {
+  const { state } = new StateFixture()
+  const checker = new StateChecker()
+  const apply = (command) => checker.hear(state, state.apply(command))
+  const places = () => [...new Set(state.shards().map(({ from, owner }) => `${from}>${owner}`))]
+  for (const name of ['a', 'b', 'c']) apply(joinOf(name, { supportedLevel: supportedClusterVersion }))
+  apply({ type: 'up', number: 1 })
+  apply({ type: 'drain', number: 1 })
+  apply({ type: 'up', number: 2 })
+  apply({ type: 'drain', number: 2 })
+  expect(places()).toEqual(['1>2'])
+  apply({ type: 'shed', member: 1, shards: state.shards() })
+  expect(places()).toEqual(['0>2'])
+  apply({ type: 'up', number: 3 })
+  expect(places()).toEqual(['2>3'])
+  expect(checker.flaws).toEqual([])
 })

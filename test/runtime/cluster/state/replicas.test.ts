@@ -66,6 +66,16 @@ test('restored journals are merged without accepting a loss', () => {
   expect(fixture.at('ada')).not.toBe('nobody')
 })
 
+test("a root under a stopped root's name waits for the journal that has its records", () => {
+  const fixture = replicated()
+  fixture.do({ type: 'release', member: 1, homes: [{ top: 'ada', epoch: fixture.epochOf('ada') }] })
+  fixture.claim(1, 'ada', { onLoss: 'rehome' })
+  for (const member of [2, 1]) fixture.remove(member)
+  expect(fixture.at('ada')).toBe('nobody')
+  start(fixture, 'b')
+  expect(fixture.at('ada')).toBe('b')
+})
+
 test('a snapshot keeps journals and the sets of stopped roots', () => {
   const fixture = replicated()
   fixture.do({ type: 'release', member: 1, homes: [{ top: 'ada', epoch: fixture.epochOf('ada') }] })

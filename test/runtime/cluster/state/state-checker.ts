@@ -16,6 +16,8 @@ export class StateChecker {
   readonly #shardEpochs = new Map<number, number>()
   /** Shard holders according to the events. */
   readonly #runners = new Map<number, number>()
+  /** The recipient of each handoff. It remains one after the handoff for as long as no member is eligible. */
+  readonly #recipients = new Map<number, number>()
   readonly #leases = new Map<string, number>()
   readonly #settings = new Map<string, string>()
   #lastNumber = 0
@@ -228,12 +230,14 @@ export class StateChecker {
     }
   }
 
-  /** No root stays unassigned if it has an eligible host. */
+  /** No root stays unassigned if it has an eligible host, unless its records are only on journals that are away. */
   #checkHomeless(facts: ClusterFacts): void {
     for (const home of facts.homesOf(0)) {
       const colocated = [home, ...facts.kinOf(home.top)]
       const isAlone = colocated.length === 1
       if (!isAlone || home.onLoss !== 'rehome') continue
+      const { inSync } = facts.replicas(home.top)
+      if (inSync.length > 0 && inSync.every((node) => facts.replicaMember(node) === undefined)) continue
       const able = [...facts.members()].filter(
         (member) =>
           member.status === 'up' && isTrusted(member) && hosting(member.hosts, home.definition) !== 'none',
@@ -245,9 +249,12 @@ export class StateChecker {
   #checkShards(facts: ClusterFacts): void {
     const owners = [...facts.members()].filter((member) => member.status === 'up' && isTrusted(member))
     const counts = new Map(owners.map(({ number }) => [number, 0]))
-    for (const { shard, owner, from, target = owner } of facts.shards()) {
-      // A handoff that has begun keeps its recipient, and the shard moves on to its target afterwards.
-      const destination = from === 0 ? owner : target
+    for (const { shard, owner, from, target } of facts.shards()) {
+      // A handoff that has begun keeps its recipient, and the shard moves on to its target afterwards, if it has one.
+      const staysWithRecipient = owners.length === 0 && this.#recipients.get(shard) === owner
+      if (from !== 0 || staysWithRecipient) this.#recipients.set(shard, owner)
+      else this.#recipients.delete(shard)
+      const destination = staysWithRecipient ? (target ?? 0) : from === 0 ? owner : (target ?? owner)
       if (owner !== 0 && !this.#members.has(owner)) this.#complain(`a non-member owns shard ${shard}`)
       const count = counts.get(destination)
       if (count === undefined && (destination !== 0 || owners.length > 0))
