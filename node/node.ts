@@ -391,6 +391,7 @@ export class Node implements AsyncDisposable {
     const serveLive = async (request: unknown): Promise<unknown> =>
       (live ?? (await import('./live/live-server.ts')).liveServerOf)(this).serve(request as never)
     cluster.peerRpc.extraMethods.set('live', rpcMethod('trusted', anyInput, serveLive))
+    cluster.peerRpc.isStarting = false
     this.reminderPoller?.start()
   }
 

@@ -44,6 +44,8 @@ export interface PeerRpcHandlerDeps {
   events?(input: unknown): Promise<unknown> | undefined
   /** Looks up a method that another module declares. */
   otherMethod(method: string): RpcMethod | undefined
+  /** @throws {Fault} an outage while the node is starting, when it may lack a method only for now */
+  checkStarted?(): void
   /** Handles a call from an app on a trusted node. */
   app(request: unknown): unknown
   /** Reports an unknown, malformed or forbidden request. */
@@ -63,7 +65,10 @@ export class PeerRpcHandler implements LinkRpcHandler {
         if (!deps.goesAnywhere(request.definition)) this.#checkTrust(-member, 'spawn')
         return deps.spawn(request, member)
       }),
-      verb: rpcMethod('trusted', parseCommandRequest, deps.verb),
+      verb: rpcMethod('trusted', parseCommandRequest, (order, member) => {
+        deps.checkStarted?.()
+        return deps.verb(order, member)
+      }),
       events: rpcMethod('trusted', anyInput, (input, member) =>
         this.#checked(-member, 'events', deps.events?.(input)),
       ),
@@ -77,6 +82,7 @@ export class PeerRpcHandler implements LinkRpcHandler {
       if (method.callers === 'trusted') this.#checkTrust(node, name)
       return method.handle(this.#checked(node, name, method.parse(input)), -node) ?? null
     }
+    this.#deps.checkStarted?.()
     this.#deps.refused(node, name)
     throw new Fault('call-unknown', 'Cannot handle a call from another node: the method is unknown', {
       hint: 'Run the same version on all nodes of the cluster.',

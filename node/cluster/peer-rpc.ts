@@ -25,6 +25,8 @@ export class PeerRpc {
   readonly authorization: SenderAuthorization
   /** Methods that only some kinds of cluster have. */
   readonly extraMethods: Map<string, RpcMethod> = new Map()
+  /** True until the node has added its own methods. The member is up, and is called, before that. */
+  isStarting = true
   /** Rejects if a member may not spawn a root of this name here. */
   checkSpawnName: ((name: string, member: number) => Promise<void>) | undefined
 
@@ -55,6 +57,7 @@ export class PeerRpc {
       member: (node) => facts().member(-node),
       mayTell: (node, path) => this.authorization.mayReportExit(node, path),
       otherMethod: (name) => moves(name) ?? this.extraMethods.get(name),
+      checkStarted: () => this.#checkStarted(),
       events: (input) => this.#deps.events?.(input),
       app: this.#deps.app,
       goesAnywhere: (definition) => definitions.allowsUntrustedNodes(definition),
@@ -67,6 +70,13 @@ export class PeerRpc {
   /** Counts a rejection or drop that has no caller to report to. */
   count(reason: string): void {
     this.refused.set(reason, (this.refused.get(reason) ?? 0) + 1)
+  }
+
+  #checkStarted(): void {
+    if (!this.isStarting) return
+    throw new Fault('node-lost', 'Cannot handle a call from another node: this node is still starting', {
+      hint: 'Try again in a moment.',
+    })
   }
 
   async #spawn(
