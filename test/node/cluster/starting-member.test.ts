@@ -40,7 +40,7 @@ async function holdRestart(cluster: TestCluster) {
 test('a feed and a query wait for an owner that is still starting', async () => {
   await using cluster = new TestCluster()
   const { a, key, release } = await holdRestart(cluster)
-  const stalled = vi.fn()
+  const stalled = vi.fn<() => void>()
   const feed = liveHubOf(a.node).events({
     entity: { definition: tally, key, path: `tally/${key}` },
     after: 'start',
