@@ -5,6 +5,7 @@ import { CrashDisk } from '../../../scenarios/testing/disk/crash-disk.ts'
 import { MemoryTables } from '../../../scenarios/testing/disk/memory-table.ts'
 import { Writer } from '../../contracts/journal-writer.ts'
 import type { DiskJournal } from '../../../node/journal/disk-journal.ts'
+import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { Table, TableEntry } from '../../../node/journal/index/table.ts'
 
@@ -14,6 +15,7 @@ export class JournalPlace {
   checkpointBytes: number | undefined = undefined
   segmentBytes: number | undefined = undefined
   compactBytes: number | undefined = undefined
+  clock: Clock = new SystemClock()
 
   open(table?: (folder: string) => Promise<Table>): Promise<DiskJournal> {
     return openJournal({
@@ -21,7 +23,7 @@ export class JournalPlace {
       table: table ?? this.tables.open.bind(this.tables),
       folder: 'j',
       identity: { cluster: 'c1', node: 'amsterdam' },
-      clock: new SystemClock(),
+      clock: this.clock,
       checkpointBytes: this.checkpointBytes,
       segmentBytes: this.segmentBytes,
       compactBytes: this.compactBytes,

@@ -1,9 +1,12 @@
 // Tests the scheduling and cancellation of background compaction.
 import { expect, test } from 'vitest'
 import { isWorthCompacting } from '../../../../node/journal/maintenance/compaction-scheduler.ts'
+import { SystemClock } from '../../../../node/platform/system/system-clock.ts'
+import { AlarmQueue } from '../../../../scenarios/testing/alarm-queue.ts'
 import { Writer } from '../../../contracts/journal-writer.ts'
 import { JournalPlace, recovered } from '../journal-environment.ts'
 import type { DiskJournal } from '../../../../node/journal/disk-journal.ts'
+import type { Alarm } from '../../../../runtime/contracts/clock.ts'
 import type { InjectedDiskFault, DiskOperation } from '../../../../scenarios/testing/disk/fault-injector.ts'
 
 const body = Buffer.alloc(2_000)
@@ -15,6 +18,25 @@ function smallPlace(): JournalPlace {
   place.compactBytes = 32_000
   place.checkpointBytes = 8_000
   return place
+}
+
+/** Simulated time on the real event loop. `ManualClock` would finish a compaction between two writes. */
+class SteppedClock extends SystemClock {
+  readonly #alarms = new AlarmQueue()
+  #nowMs = 0
+
+  override now(): number {
+    return this.#nowMs
+  }
+
+  override alarm(atMs: number, run: () => void): Alarm {
+    return this.#alarms.add(atMs, run)
+  }
+
+  step(ms: number): void {
+    this.#nowMs += ms
+    while (this.#alarms.nextMs <= this.#nowMs) this.#alarms.shift()?.()
+  }
 }
 
 /** Each record makes the one before it superfluous, until something happens on the disk. */
@@ -60,13 +82,18 @@ test('compacts a mostly droppable log automatically and counts the run', async (
 })
 
 test('a log does not grow without end while it is written', async () => {
+  // The peak depends on how many writes fit into a compaction's pauses, so their rate is fixed.
+  const writesPerMs = 50
+  const clock = new SteppedClock()
   const place = smallPlace()
+  place.clock = clock
   const journal = await place.open()
   const ada = await Writer.open(journal, 'ada')
   let most = 0
-  for (let count = 0; count < 1_500; count++) {
+  for (let count = 0; count < 15_000; count++) {
     await ada.commit({ kind: 'whole', keepFrom: ada.seq + 1, body })
     most = Math.max(most, journal.sizes().logBytes)
+    clock.step(1 / writesPerMs)
   }
   expect(journal.sizes().compactions?.runs).toBeGreaterThan(3)
   expect(most).toBeLessThan(1_000_000)
