@@ -14,6 +14,11 @@ const alone = ['test/**/*.alone.integration.test.ts']
 const long = ['test/**/*.long.test.ts']
 /** Detects hangs only. Beside other tests, one of these takes up to three times as long as alone. */
 const patient = { testTimeout: 600_000, hookTimeout: 600_000 }
+/**
+ * Files that run at the same time must not share a process. A child that one starts holds a copy of the process's
+ * sockets until its `exec`, so a port that another file has just closed would still be in use.
+ */
+const concurrent = { pool: 'forks' } as const
 
 export default defineConfig({
   resolve: { conditions: ['troupe-source'] },
@@ -47,7 +52,7 @@ export default defineConfig({
     },
     reporters: report === undefined ? ['minimal'] : ['minimal', ['json', { outputFile: report }]],
     projects: [
-      // Unit test files share a thread's modules, because importing the runtime takes longer than most of them run.
+      // Unit test files share a worker's modules, because importing the runtime takes longer than most of them run.
       {
         extends: true,
         test: {
@@ -55,11 +60,12 @@ export default defineConfig({
           include: ['test/**/*.test.ts'],
           exclude: [...integration, ...long],
           isolate: false,
+          ...concurrent,
         },
       },
       {
         extends: true,
-        test: { name: 'integration', include: integration, exclude: alone, ...patient },
+        test: { name: 'integration', include: integration, exclude: alone, ...concurrent, ...patient },
       },
       {
         extends: true,

@@ -4,11 +4,11 @@ import { configureGlobal } from 'fast-check'
 import { expect, vi } from 'vitest'
 
 configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? 1) })
-// The previous file in this thread may have left fake timers installed.
+// The previous file in this worker may have left fake timers installed.
 vi.useRealTimers()
 
 // Vitest makes a string of every index to compare typed arrays. It still decides and reports whatever is not equal here.
-// This file runs again for each test file, and the thread keeps its testers.
+// This file runs again for each test file, and the worker keeps its testers.
 const installed = Symbol.for('troupe.test.typed-array-tester')
 if (!(installed in globalThis)) {
   Object.assign(globalThis, { [installed]: true })
