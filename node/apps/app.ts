@@ -230,7 +230,7 @@ export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, 
   if (unknown !== undefined)
     throw appInvalid(spec.name, `there is no option "${unknown}"`, `Use one of: ${specKeys.join(', ')}.`)
   if (spec.compatibility !== undefined && !isCompatibility(spec.compatibility))
-    throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.5".')
+    throw appInvalid(spec.name, 'its compatibility is unknown', 'Use a string from "0.2" to "0.6".')
   for (const [path, endpoint] of Object.entries((spec as AppSpec).sockets ?? {})) {
     const problem = socketProblem(path, endpoint)
     if (problem !== undefined) throw appInvalid(spec.name, `the socket "${path}" ${problem}`)

@@ -42,7 +42,7 @@ const add = defineCommand({
   },
 })
 
-export const app = defineApp({ name: 'counters', compatibility: '0.5', entities: [counter], commands: [add] })
+export const app = defineApp({ name: 'counters', compatibility: '0.6', entities: [counter], commands: [add] })
 `
 
 const testSource = `import assert from 'node:assert/strict'

@@ -14,6 +14,6 @@ export function chosenCompatibility(option: string | undefined): Compatibility |
   if (isCompatibility(value)) return canonicalCompatibility(value)
   const shown = escapeText(JSON.stringify(value), 40)
   throw new Fault('argument-invalid', `Cannot start a node: the compatibility ${shown} is unknown`, {
-    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4" or "0.5".',
+    hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4", "0.5" or "0.6".',
   })
 }

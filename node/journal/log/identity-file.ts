@@ -11,8 +11,8 @@ import type { LogIdentity } from './segment-header.ts'
 const identityBytesMax = 65_536
 const name = 'identity.json'
 const firstFormat = 1
-/** Formats 2 to 4 are the same files, with records of format levels 4 to 6. Earlier releases refuse them. */
-const newestFormat = 4
+/** Formats 2 to 5 are the same files, with records of format levels 4 to 7. Earlier releases refuse them. */
+const newestFormat = 5
 
 /**
  * Checks that the folder belongs to this node, and creates the file for a new journal.
