@@ -1,5 +1,7 @@
 // Starts an app's singletons and per-node actors, and keeps them running.
 import { Fault } from '../../runtime/fault.ts'
+import { versionIn } from '../../runtime/cluster/placement/hosting.ts'
+import { isVisitor } from '../../runtime/cluster/state/member.ts'
 import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
 import { readClusterPlace } from '../cluster/roots/cluster-place.ts'
@@ -49,10 +51,19 @@ function isDisplaced({ name, isSingleton, place }: Root, node: AppNode): boolean
 
 function rootsOf(app: App, node: AppNode): Root[] {
   const roots: Root[] = []
-  for (const [name, root] of app.singletons) roots.push({ ...root, name, isSingleton: true })
+  for (const [name, root] of app.singletons)
+    if (!isLeftToOthers(root, node)) roots.push({ ...root, name, isSingleton: true })
   for (const [key, root] of app.perNode)
     roots.push({ onNodeLoss: 'stop', ...root, name: `${key}/${node.name}` })
   return roots
+}
+
+/** A visitor never starts a singleton that a permanent member can run. */
+function isLeftToOthers({ definition }: RootDeclaration, { cluster }: AppNode): boolean {
+  if (cluster?.visit === undefined) return false
+  return [...cluster.facts.members()].some(
+    (one) => !isVisitor(one) && versionIn(one.hosts, definition.name) > 0,
+  )
 }
 
 async function spawn(node: AppNode, { definition, args = [], ...options }: Root): Promise<void> {

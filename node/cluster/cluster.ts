@@ -32,6 +32,8 @@ import { StaleLeases } from './membership/stale-leases.ts'
 import { CodeCatalogs } from './releases/code-catalogs.ts'
 import { HandlerSearch } from './releases/handler-search.ts'
 import { SelfDrain } from './membership/self-drain.ts'
+import { Visit } from './membership/visit.ts'
+import { isVisitor } from '../../runtime/cluster/state/member.ts'
 import { SelfCheck } from './membership/self-check.ts'
 import { Fault } from '../../runtime/fault.ts'
 import type { NodeHealth } from './membership/member-lifecycle.ts'
@@ -75,6 +77,8 @@ export class Cluster {
   readonly handlerSearch: HandlerSearch
   /** Migration of roots between nodes. @internal */
   readonly moves: NodeMoves
+  /** Undefined unless this node is a visitor. @internal */
+  readonly visit: Visit | undefined
   #tick: Alarm | undefined = undefined
   readonly #closers: (() => Promise<void>)[] = []
   /** Serves RPCs from other nodes. @internal */
@@ -138,7 +142,8 @@ export class Cluster {
     this.#lifecycle = this.#makeLifecycle(deps)
     this.shardHandoff = openShardHandoff(this, this.#resolver, deps)
     this.groups = this.#makeGroups(deps)
-    this.moves = new NodeMoves({ ...deps, councilClient, member, isLeaving })
+    this.visit = isVisitor(deps) ? new Visit(deps.name, councilClient) : undefined
+    this.moves = new NodeMoves({ ...deps, councilClient, visit: this.visit, member, isLeaving })
     this.peerRpc = this.#makePeerRpc(deps)
     this.peerRpc.extraMethods.set(
       'format-level',
@@ -300,6 +305,7 @@ export class Cluster {
     return spawnInCluster(
       {
         coordinator,
+        visit: this.visit,
         facts: () => this.facts,
         member: () => this.member,
         catchUp: (run) => this.councilClient.applied.catchUp(run),

@@ -1,5 +1,8 @@
-// Runs a scenario on an existing cluster, from a temporary node in this process.
+// Runs a scenario on an existing cluster, from a visitor node in this process.
 import { missingHolders, shardIn } from '../../runtime/cluster/state/replica-set.ts'
+import { isVisitor, visitorLabel } from '../../runtime/cluster/state/member.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
+import { refAt } from '../../runtime/messaging/ref.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { ScratchFolder } from './scratch-folder.ts'
 import { startNode } from '../../node/start-node.ts'
@@ -13,6 +16,7 @@ import type { Environment, EnvironmentOptions } from './environment.ts'
 
 /** Timeout for stopping the scenario's actors. */
 const clearMsMax = 5_000
+const clearPollMs = 20
 
 export class AttachedEnvironment implements Environment {
   readonly clock: Clock = new SystemClock()
@@ -21,14 +25,11 @@ export class AttachedEnvironment implements Environment {
   readonly #signal: CancelSignal
   /** Holds the journal of the script's node. */
   readonly #folder: ScratchFolder
-  /** Named roots that existed before the scenario. */
-  readonly #others: ReadonlySet<string>
 
   private constructor(node: Node, folder: ScratchFolder, signal: CancelSignal) {
     this.node = node
     this.#folder = folder
     this.#signal = signal
-    this.#others = new Set(rootPathsOf(node))
   }
 
   /** @throws {Fault} `cluster-missing` `nodes-missing`, and those of `startNode` */
@@ -60,7 +61,7 @@ export class AttachedEnvironment implements Environment {
   get names(): readonly string[] {
     const { cluster } = this.node
     const members = [...(cluster?.facts.members() ?? [])]
-    return members.filter(({ number }) => number !== cluster?.member).map(({ name }) => name)
+    return members.filter((member) => !isVisitor(member)).map(({ name }) => name)
   }
 
   through<T>(work: Promise<T>): Promise<T> {
@@ -78,18 +79,21 @@ export class AttachedEnvironment implements Environment {
   heal = nothing
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#clear()
+    await this.#stopOwnRoots()
     await this.node.stop()
+    const foreign = this.node.cluster?.visit?.foreignRecords ?? []
+    if (foreign.length > 0) throw journalKept(foreign, this.#folder.path)
     await this.#folder[Symbol.asyncDispose]()
   }
 
-  /** Stops the named roots that the script spawned, on all nodes. */
-  async #clear(): Promise<void> {
+  /** Stops the roots that the script spawned, on all nodes. */
+  async #stopOwnRoots(): Promise<void> {
+    const { cluster, runtime } = this.node
     const lastMs = this.clock.now() + clearMsMax
-    const own = (): string[] => rootPathsOf(this.node).filter((top) => !this.#others.has(top))
-    for (const top of own()) this.node.find(top)?.stop()
-    while (own().length > 0 && this.clock.now() < lastMs)
-      await new Promise<void>((resolve) => void this.clock.alarm(this.clock.now() + 20, resolve))
+    const own = (): string[] => cluster?.visit?.ownRoots ?? []
+    for (const path of own()) refAt(runtime.host, path).stop()
+    while (own().some((path) => cluster?.facts.home(path) !== undefined) && this.clock.now() < lastMs)
+      await pause(this.clock, clearPollMs)
   }
 }
 
@@ -120,6 +124,7 @@ function ownOptions(options: EnvironmentOptions, cluster: string, scratch: strin
     cluster: {
       folder: cluster,
       seeds: address,
+      labels: [visitorLabel],
       // Replicas would outlive the run and leak state into the next one.
       mirrors: 0,
       ...(passphraseFile === undefined ? {} : { passphraseFile }),
@@ -127,13 +132,14 @@ function ownOptions(options: EnvironmentOptions, cluster: string, scratch: strin
   }
 }
 
-/** The named roots of the definitions that the script's node knows. */
-function rootPathsOf({ cluster, definitions }: Node): string[] {
-  const known = new Set(definitions.list().map(({ definition: { name, version } }) => `${name}@${version}`))
-  if (cluster === undefined) return []
-  const { facts } = cluster
-  const homes = [...facts.members()].flatMap(({ number }) => Array.from(facts.homesOf(number)))
-  return homes.filter(({ definition }) => known.has(definition)).map(({ top }) => top)
+function journalKept(keys: readonly string[], folder: string): Fault {
+  return new Fault(
+    'command-failed',
+    `Cannot delete the script's journal: it has the only copy of ${keys.join(', ')}, which the script did not create`,
+    {
+      hint: `Start a node on the same cluster folder with --name stage --journal ${folder}/journal, and drain it.`,
+    },
+  )
 }
 
 const nothing = (): Promise<void> => Promise.resolve()

@@ -144,7 +144,7 @@ export class Stage {
   /** Makes the script's node, which is never disrupted, neither an owner nor a mirror of any records. */
   async drainOwnNode(withinMs: number = 120_000): Promise<void> {
     const { cluster } = this.node
-    if (cluster === undefined) return
+    if (cluster === undefined || cluster.visit !== undefined) return
     const isDrained = async (): Promise<boolean> => {
       await cluster.drain(cluster.member)
       return [...cluster.facts.members()].every(({ mirrors }) => !mirrors.includes(cluster.member))

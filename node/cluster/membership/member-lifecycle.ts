@@ -8,6 +8,7 @@ import { joinGraceMs, leaseMsDefault, leaseMsMax } from '../../../runtime/cluste
 import { withHostLabel } from './host-label.ts'
 import { LeasePauses } from './lease-pauses.ts'
 import {
+  isVisitor,
   journalless,
   leaseLabels,
   leaseMsOf,
@@ -20,6 +21,7 @@ import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { EventKind } from '../../../runtime/diagnostics/event-log.ts'
 import type { FailureDecision } from '../../../runtime/cluster/failure/decision.ts'
+import type { MemberStatus } from '../../../runtime/cluster/state/member.ts'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { Alarm } from '../../../runtime/contracts/clock.ts'
 import type { LeaseStatistics } from './lease-pauses.ts'
@@ -113,8 +115,15 @@ export class MemberLifecycle {
     if (this.#failure !== undefined) return { status: 'failed', fault: this.#failure }
     if (this.#impairment !== undefined) return { status: 'impaired', fault: this.#impairment }
     if (!this.mayAct) return { status: 'frozen' }
-    const { status = 'joining' } = this.#deps.councilClient.facts.member(this.#member) ?? {}
+    const status = this.#status
     return { status: status === 'up' ? 'ok' : status }
+  }
+
+  /** The council lists a visitor as `joining` for its whole visit. */
+  get #status(): MemberStatus {
+    const listed = this.#deps.councilClient.facts.member(this.#member)
+    if (listed === undefined) return 'joining'
+    return isVisitor(listed) && this.#isAdmitted ? 'up' : listed.status
   }
 
   /** Resolves with the cause if the node fails for good. */
@@ -173,10 +182,7 @@ export class MemberLifecycle {
       clock.now() + admissionMsMax + Math.max(councilClient.council.storeLease?.durationMs ?? 0, ...leasesMs)
     await this.#enter(number, untilMs)
     // A removal meanwhile has started another attempt.
-    while (
-      !this.#isLeaving &&
-      ['joining', undefined].includes(councilClient.facts.member(this.#member)?.status)
-    ) {
+    while (!this.#isLeaving && this.#status === 'joining') {
       if (clock.now() >= untilMs && this.#impairment !== undefined) await this.#giveUp(this.#impairment)
       await pause(clock, admissionPollMs)
     }
@@ -205,7 +211,7 @@ export class MemberLifecycle {
     this.#setImpairment(undefined)
     this.#isAdmitted = true
     await returned()
-    await this.#membership.up(number)
+    if (!isVisitor(this.#deps)) await this.#membership.up(number)
   }
 
   async #giveUp(fault: Fault): Promise<never> {

@@ -5,7 +5,7 @@ import { actorsMax } from '../../../runtime/lifecycle/spawn.ts'
 import { capturedPaths } from '../../../runtime/migration/captured.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { inboundOutcome } from './inbound-outcome.ts'
-import { isTrusted } from '../../../runtime/cluster/state/member.ts'
+import { acceptsRequestedRoots, isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { journalMissing } from '../../../runtime/durable/recovery.ts'
 import { definitionName, hosting } from '../../../runtime/cluster/placement/hosting.ts'
 import { originOfCarried } from '../../migration/carried-asks.ts'
@@ -23,6 +23,7 @@ import type { Definitions } from '../../modules/definitions.ts'
 import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
 import type { HomeEntry } from '../../threads/directory/home-table.ts'
 import type { Home } from '../../../runtime/cluster/state/home.ts'
+import type { Visit } from '../membership/visit.ts'
 import type { MoveStep } from './move-step.ts'
 import type { Origin } from '../../../runtime/messaging/envelope.ts'
 
@@ -31,6 +32,7 @@ export const moveReservationsMax = 4_096
 export interface InboundMovesDeps {
   readonly coordinator: ThreadCoordinator
   readonly definitions: Definitions
+  readonly visit?: Visit | undefined
   facts(): ClusterFacts
   /** This node's member number. */
   member(): number
@@ -224,10 +226,18 @@ export class InboundMoves {
     const { facts, member, isLeaving, definitions: loaded, coordinator } = this.#deps
     const own = facts().member(member())
     const attempt = `Cannot move "${path}" to node "${own?.name ?? ''}"`
-    if (own?.status !== 'up' || isLeaving())
+    if (own === undefined || !acceptsRequestedRoots(own) || isLeaving())
       return new Fault('node-draining', `${attempt}: it takes no new roots`, {
         hint: 'Choose a node that is up; see "nodes".',
       })
+    if (this.#deps.visit?.owns(path) === false)
+      return new Fault(
+        'move-refused',
+        `${attempt}: it is a visitor, and takes only the roots that it spawned`,
+        {
+          hint: 'Choose a node that is up; see "nodes".',
+        },
+      )
     if (this.#reservations.size >= moveReservationsMax)
       return new Fault(
         'moves-full',

@@ -22,6 +22,7 @@ import type { AnonymousRoot } from '../../../runtime/cluster/placement/drain-pla
 import type { NodeMoveResult, MovePlan } from './move-requests.ts'
 import type { MoveRequest } from './move-protocol.ts'
 import type { TransferProgress } from './progress.ts'
+import type { Visit } from '../membership/visit.ts'
 import type { TrafficSample } from '../../../runtime/cluster/placement/affinity-plan.ts'
 
 /** Default concurrency of `moveAll`. */
@@ -32,6 +33,7 @@ export interface NodeMovesDeps extends Pick<
   'coordinator' | 'definitions' | 'clock' | 'usage' | 'failpoint' | 'runtime'
 > {
   readonly councilClient: CouncilClient
+  readonly visit: Visit | undefined
   member(): number
   isLeaving(): boolean
 }

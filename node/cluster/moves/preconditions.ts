@@ -2,7 +2,12 @@
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { hosting, versionIn, definitionName } from '../../../runtime/cluster/placement/hosting.ts'
-import { isTrusted, journalMissing, keepsJournal } from '../../../runtime/cluster/state/member.ts'
+import {
+  acceptsRequestedRoots,
+  isTrusted,
+  journalMissing,
+  keepsJournal,
+} from '../../../runtime/cluster/state/member.ts'
 import type { Definitions } from '../../modules/definitions.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { PreflightReport } from '../../migration/preflight.ts'
@@ -60,7 +65,7 @@ export function checkNodeMove(facts: NodeMoveInput): Fault | undefined {
 
 function checkTarget({ path, target, survey, loaded }: NodeMoveInput): Fault | undefined {
   const { name, status, hosts } = target
-  if (status !== 'up')
+  if (!acceptsRequestedRoots(target))
     return new Fault('node-draining', `Cannot move "${path}" to "${name}": it is ${status}, not up`, {
       hint: 'Move it to another node, or wait until that one is up.',
     })

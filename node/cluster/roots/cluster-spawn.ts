@@ -15,6 +15,7 @@ import type { LossPolicy, OnLoss } from '../../../runtime/cluster/state/home.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { ThreadCoordinator } from '../../threads/thread-coordinator.ts'
 import type { RemoteSpawnRequest } from '../peer-rpc-handler.ts'
+import type { Visit } from '../membership/visit.ts'
 import type { Host } from '../../../runtime/cell.ts'
 
 export interface ClusterSpawnRequest {
@@ -32,6 +33,7 @@ export interface ClusterSpawnRequest {
 
 export interface ClusterSpawnDeps {
   readonly coordinator: ThreadCoordinator
+  readonly visit?: Visit | undefined
   facts(): ClusterFacts
   member(): number
   isDraining(): boolean
@@ -59,9 +61,11 @@ export async function spawnInCluster(
   request: ClusterSpawnRequest,
 ): Promise<LocalRef> {
   const { name } = request.options
-  if (request.isSingleton !== true || name === undefined) return await spawnOne(deps, request)
+  const start = (): Promise<LocalRef> => spawnOne(deps, request)
+  const spawn = (): Promise<LocalRef> => deps.visit?.track(name, start) ?? start()
+  if (request.isSingleton !== true || name === undefined) return await spawn()
   const { host } = deps.coordinator.rootHost.endpoint.runtime
-  return await spawnSingleton(name, { ...deps, host, spawn: () => spawnOne(deps, request) })
+  return await spawnSingleton(name, { ...deps, host, spawn })
 }
 
 async function spawnOne(deps: ClusterSpawnDeps, request: ClusterSpawnRequest): Promise<LocalRef> {

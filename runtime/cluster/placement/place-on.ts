@@ -2,7 +2,7 @@
 import { Fault } from '../../fault.ts'
 import { hosting } from './hosting.ts'
 import { Spread } from './spread.ts'
-import { isTrusted, journalMissing, keepsJournal } from '../state/member.ts'
+import { acceptsRequestedRoots, isTrusted, isVisitor, journalMissing, keepsJournal } from '../state/member.ts'
 import type { ClusterFacts } from '../state/cluster-facts.ts'
 import type { Member } from '../state/member.ts'
 import type { NodeKind } from '../../contracts/transport.ts'
@@ -113,14 +113,15 @@ interface Candidates {
 }
 
 function candidatesFor(request: ClusterPlacement, facts: PlaceOnFacts): Candidates | Fault {
+  const permanent = facts.members.filter((member) => !isVisitor(member))
   if (request === 'anywhere')
-    return open(facts.members.filter(isTrusted), 'any node of the cluster was requested', facts)
+    return open(permanent.filter(isTrusted), 'any node of the cluster was requested', facts)
   if ('kind' in request) {
-    const members = facts.members.filter(({ kind }) => kind === request.kind)
+    const members = permanent.filter(({ kind }) => kind === request.kind)
     return open(members, `a node of kind "${request.kind}" was requested`, facts)
   }
   if ('label' in request) {
-    const members = facts.members.filter(({ labels }) => labels.includes(request.label))
+    const members = permanent.filter(({ labels }) => labels.includes(request.label))
     return open(members, `a node with the label "${request.label}" was requested`, facts)
   }
   if ('node' in request) {
@@ -152,7 +153,7 @@ function open(members: readonly PlaceMember[], why: string, facts: PlaceOnFacts)
 
 function openFault(member: PlaceMember, { path, definition }: PlaceOnFacts): Fault | undefined {
   const { name, number, status, hosts } = member
-  if (status !== 'up')
+  if (!acceptsRequestedRoots(member))
     return new Fault('node-draining', `Cannot place "${path}" on "${name}": it is ${status}, not up`, {
       hint: 'Place it on another node, or wait until that one is up.',
       details: { node: name, member: number, status },

@@ -56,6 +56,21 @@ export function keepsJournal({ labels }: Pick<Member, 'labels'>): boolean {
   return !labels.includes(journalless)
 }
 
+/**
+ * Marks a process that joins for a while, such as an attached scenario. A visitor stays `joining`, so no release gives
+ * it shards, replicas, a vote or automatically placed roots.
+ */
+export const visitorLabel = 'troupe.visitor'
+
+export function isVisitor({ labels }: Pick<Member, 'labels'>): boolean {
+  return labels.includes(visitorLabel)
+}
+
+/** Whether a spawn or a move that names this member can place a root on it. */
+export function acceptsRequestedRoots(member: Pick<Member, 'status' | 'labels'>): boolean {
+  return member.status === (isVisitor(member) ? 'joining' : 'up')
+}
+
 /** From this cluster version on, members yield in a partition, and leaders respect each member's own lease. */
 export const selfCheckVersion = 3
 

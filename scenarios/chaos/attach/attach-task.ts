@@ -14,6 +14,7 @@ import { writeReports } from '../report/run-files.ts'
 import { machineMs } from '../members/machine-clock.ts'
 import { runText } from '../run-text.ts'
 import { seededRandom } from '../../../runtime/contracts/random.ts'
+import { visitorLabel } from '../../../runtime/cluster/state/member.ts'
 import { startNode } from '../../../node/start-node.ts'
 import { SystemClock } from '../../../node/platform/system/system-clock.ts'
 import { SystemRandom } from '../../../node/platform/system/system-random.ts'
@@ -66,7 +67,12 @@ async function attach(
   // This node does not load the guest module, so other runs cannot target it.
   await using node = await startNode({
     name: 'chaos',
-    cluster: { folder: cluster, seeds: address, ...(passphraseFile === undefined ? {} : { passphraseFile }) },
+    cluster: {
+      folder: cluster,
+      seeds: address,
+      labels: [visitorLabel],
+      ...(passphraseFile === undefined ? {} : { passphraseFile }),
+    },
   })
   const { log, done, judgements, nodes } = await runAttached({
     node,
