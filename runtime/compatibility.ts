@@ -58,6 +58,10 @@ const table = {
   recordsAsks: { since: '0.5' },
   /** A workflow's transaction whose body or handler uses up its time pauses the run like a bug, instead of failing. */
   pausesSlowTransaction: { since: '0.5' },
+  /** While `indexVersion` is unchanged, the previous table answers queries until a changed index is built. */
+  buildsIndexesOnline: { since: '0.6' },
+  /** On PostgreSQL, a query whose statements outlast its `timeoutMs` fails with `query-timeout`, and they are cancelled. */
+  limitsQueryStatements: { since: '0.6' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

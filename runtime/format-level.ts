@@ -48,6 +48,7 @@ export const formatLevels = {
   queryContains: 4,
   queryContainsAny: 6,
   ownerChecks: 6,
+  atomicIndexRows: 7,
 
   // Academy
   academyClassCourses: 4,

@@ -15,8 +15,10 @@ const shares = {
   comment: 5,
   favourite: 5,
 }
-type Row = keyof typeof shares | 'mix'
-export const rows = [...Object.keys(shares), 'mix'] as readonly Row[]
+/** The row `publishing` is the mix with this share of new articles, which change every list's total. */
+const publishedShare = 0.01
+type Row = keyof typeof shares | 'mix' | 'publishing'
+export const rows = [...Object.keys(shares), 'mix', 'publishing'] as readonly Row[]
 
 const times = <T>(length: number, make: (index: number) => T): T[] =>
   Array.from({ length }, (_, index) => make(index))
@@ -93,6 +95,11 @@ export class Site {
     String,
   )
   readonly #bySlug = new Map<string, Article>()
+  /** The articles that are published during a run, by title, because a list can show one before its slug is known. */
+  readonly #published = new Map<string, Article>()
+  /** Their numbers for `all`, and for each tag and author. */
+  readonly #sent = new Map<string, number>()
+  readonly #acknowledged = new Map<string, number>()
 
   constructor(ports: readonly number[]) {
     this.#ports = ports
@@ -155,17 +162,25 @@ export class Site {
         return await this.#page(
           visitor,
           `?offset=${this.#any([0, 0, 0, 20, 40])}`,
-          this.#articles.length,
+          { seeded: this.#articles.length, groups: ['all'] },
           () => true,
         )
       case 'tagged': {
         const tag = this.#any(tags, 2.5)
-        return await this.#page(visitor, `?tag=${tag}`, this.#uses.get(tag)?.length ?? 0, ({ tagList }) =>
-          tagList.includes(tag),
+        return await this.#page(
+          visitor,
+          `?tag=${tag}`,
+          { seeded: this.#uses.get(tag)?.length ?? 0, groups: [tag] },
+          ({ tagList }) => tagList.includes(tag),
         )
       }
       case 'feed':
-        return await this.#page(visitor, '/feed', me.feed, ({ author }) => author.following)
+        return await this.#page(
+          visitor,
+          '/feed',
+          { seeded: me.feed, groups: [...me.follows] },
+          ({ author }) => author.following,
+        )
       case 'tags':
         return ok((await visitor.send('GET', '/tags')).tags.includes('tag0'), 'tags')
       case 'comments': {
@@ -199,23 +214,49 @@ export class Site {
       }
       case 'mix':
         return await this.#act(this.#any(mix), visitor)
+      case 'publishing':
+        return await (this.#random.next() < publishedShare
+          ? this.#publish(visitor)
+          : this.#act('mix', visitor))
     }
+  }
+
+  async #publish(visitor: Visitor): Promise<void> {
+    const draft = {
+      title: `${this.#words(5)} ${this.#published.size}`,
+      description: this.#words(15),
+      body: this.#words(300),
+      tagList: [this.#any(tags, 2.5)],
+    }
+    const count = (counts: Map<string, number>): void => {
+      for (const group of ['all', visitor.me.username, ...draft.tagList])
+        counts.set(group, (counts.get(group) ?? 0) + 1)
+    }
+    this.#published.set(draft.title, { author: visitor.me, draft, slug: '', comments: 0 })
+    count(this.#sent)
+    await visitor.send('POST', '/articles', { article: draft })
+    count(this.#acknowledged)
   }
 
   async #page(
     visitor: Visitor,
     rest: string,
-    count: number,
+    { seeded, groups }: { seeded: number; groups: readonly string[] },
     belongs: (shown: Shown) => boolean,
   ): Promise<void> {
+    const totalOf = (counts: Map<string, number>): number =>
+      groups.reduce((sum, group) => sum + (counts.get(group) ?? 0), seeded)
+    const least = totalOf(this.#acknowledged)
     const { articles, articlesCount } = await visitor.send('GET', `/articles${rest}`)
-    ok(articlesCount === count && articles.length === Math.min(20, count), 'count')
+    const most = totalOf(this.#sent)
+    ok(articlesCount >= least && articlesCount <= most, 'count')
+    ok(articles.length >= Math.min(20, least) && articles.length <= Math.min(20, most), 'rows')
     ok(articles.every(belongs) && (articles[0]?.createdAt ?? '') >= (articles[19]?.createdAt ?? ''), 'page')
     for (const shown of articles) this.#check(visitor.me, shown)
   }
 
   #check(me: User, { slug, title, author, favorited, favoritesCount }: Shown): void {
-    const article = this.#bySlug.get(slug)
+    const article = this.#bySlug.get(slug) ?? this.#published.get(title)
     ok(title === article?.draft.title && author.username === article.author.username, 'article')
     ok(favorited === me.likes.has(article) && favoritesCount >= Number(favorited), 'favourite')
     ok(author.following === me.follows.has(author.username), 'author')

@@ -18,6 +18,7 @@ export const match = defineEntity('match', {
   transient: () => ({ players: new Map<string, Player>() }),
   connections: { graceMs: 15_000, silenceMs: 10_000, frameBytesMax: 200, framesPerSecondMax: 100 },
   index: ({ playing }) => ({ playing }),
+  indexVersion: 1,
   view: ({ scores }, viewer, { players }) => ({
     scores: [...scores].toSorted((a, b) => b[1] - a[1]).slice(0, 10),
     players: Array.from(players, ([name, { at }]) => ({ name, isMe: name === viewer.id, ...at })),

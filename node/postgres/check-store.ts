@@ -1,10 +1,10 @@
 // Checks for `troupe doctor` that a node could use its store. It changes nothing.
 import { readClusterKeys } from './cluster-keys.ts'
-import { checkLeaseUrl, readConnectionBudget } from './connection-checks.ts'
+import { checkLeaseUrl, readBlockingSessions, readConnectionBudget } from './connection-checks.ts'
 import { Database } from './database.ts'
 import { checkClock, checkServer, supportedVersion } from './schema.ts'
 import { parseStoreUrl, readClusterSecret } from './store-options.ts'
-import type { ConnectionBudget } from './connection-checks.ts'
+import type { BlockingSession, ConnectionBudget } from './connection-checks.ts'
 import type { StoreOptions } from './store-options.ts'
 
 /** Describes the store. @throws {Fault} those of `openStore` */
@@ -33,6 +33,16 @@ export async function inspectConnections(
   try {
     const sql = `select count(*) as nodes from pg_stat_activity where application_name = 'troupe lease' and datname = current_database()`
     return { ...(await readConnectionBudget(database)), ...(await database.one<{ nodes: number }>(sql)) }
+  } finally {
+    await database.close()
+  }
+}
+
+/** Uses a connection of its own, because those of a running node may all be waiting. */
+export async function inspectLocks(url: string): Promise<BlockingSession[]> {
+  const database = new Database(parseStoreUrl(url))
+  try {
+    return await readBlockingSessions(database)
   } finally {
     await database.close()
   }

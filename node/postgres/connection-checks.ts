@@ -30,6 +30,33 @@ export async function readConnectionBudget(database: Database): Promise<Connecti
   }
 }
 
+export interface BlockingSession {
+  readonly pid: number
+  readonly user: string | null
+  readonly application: string | null
+  /** How many of Troupe's statements wait for it. */
+  readonly waiting: number
+}
+
+/** Other programs' sessions for which statements on this store's schema have waited for a second or longer. */
+export function readBlockingSessions(database: Database): Promise<BlockingSession[]> {
+  return database.query<BlockingSession>(
+    `with recursive own as (
+      select * from pg_stat_activity where datname = current_database() and usename = current_user
+        and (application_name like 'troupe %' or application_name = current_setting('application_name'))
+    ), waits(waiter, pid) as (
+      select pid, unnest(pg_blocking_pids(pid)) from own
+      where wait_event_type = 'Lock' and strpos(query, $1) > 0 and query_start < now() - interval '1 second'
+      union select own.pid, l.pid from own, pg_locks l
+      where wait_event = 'PgSleep' and strpos(query, $1 || '.safe_tip') > 0
+        and l.relation = to_regclass($1 || '.records') and l.mode = 'RowExclusiveLock'
+      union select waiter, unnest(pg_blocking_pids(pid)) from waits
+    ) select pid, usename as "user", application_name as application, count(*) as waiting
+    from waits left join pg_stat_activity using (pid) where pid not in (select pid from own) group by 1, 2, 3 order by 1`,
+    [database.schema],
+  )
+}
+
 /** Leases in another database, even in a copy of this one, would protect nothing. @throws {Fault} `store-invalid` */
 export async function checkLeaseUrl(database: Database): Promise<void> {
   if (database.address.leaseUrl === undefined) return

@@ -1,6 +1,7 @@
 // Connection pools with timeouts and retries.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Pool, TypeOverrides, types } from 'pg'
+import { abandoned, cancellingAt } from './cancellation.ts'
 import { Continuity } from './continuity.ts'
 import { databaseFault } from './database-faults.ts'
 import { lanes, LaneShare, pools } from './lanes.ts'
@@ -24,6 +25,8 @@ export interface QueryOptions {
   readonly retryMs?: number
   /** Raises the lane's timeout for this statement. */
   readonly timeoutMsMin?: number
+  /** The `performance.now()` at which the statement is cancelled. */
+  readonly cancelAtMs?: number | undefined
   /** Called when an attempt has failed and may or may not have committed. */
   readonly onRetry?: () => void
 }
@@ -56,11 +59,14 @@ export class Database {
 
   /** @throws {Fault} `store-unavailable` `store-denied` `store-invalid` `store-failed` `store-rolled-back` */
   async query<Row>(sql: string, values: unknown[] = [], options: QueryOptions = {}): Promise<Row[]> {
-    const { lane = 'read', retryMs = Infinity, timeoutMsMin, onRetry } = options
+    const { lane = 'read', retryMs = Infinity, timeoutMsMin, cancelAtMs, onRetry } = options
     const deadlineMs = performance.now() + retryMs
+    const send: ClientTask<Row[]> = (query, client) =>
+      cancelAtMs === undefined ? query(sql, values) : cancellingAt(cancelAtMs, client, query(sql, values))
     for (;;) {
       try {
-        return await this.#withClient(lane, (query) => query<Row>(sql, values), timeoutMsMin)
+        if (cancelAtMs !== undefined && performance.now() >= cancelAtMs) throw abandoned()
+        return await this.#withClient(lane, send, timeoutMsMin)
       } catch (error) {
         const fault = databaseFault(error, this.address)
         if (!this.isRetrying || fault === this.continuity.loss) throw fault

@@ -3,6 +3,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { earlierMsDefault } from '../trust/authority.ts'
 import { renewalSchema } from './council/renewal-schema.ts'
 import { Database } from './database.ts'
+import { exactIndexFunctions } from './schema-exact-indexes.ts'
 import { recordTailFunction } from './schema-record-tail.ts'
 import { schemaV1 } from './schema-v1.ts'
 import { parseStoreUrl } from './store-options.ts'
@@ -23,6 +24,7 @@ export const migrations: readonly Migration[] = [
   { sql: `create index on records using gin (tags) with (fastupdate = off) where id like '%/keys$%';` },
   { sql: renewalSchema },
   { sql: recordTailFunction },
+  { sql: exactIndexFunctions },
 ]
 
 /** Applied migrations. Every build compares itself with the first table only. */

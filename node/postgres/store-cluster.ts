@@ -20,6 +20,7 @@ import { CouncilProxy } from './untrusted/council-proxy.ts'
 import { JournalProxy } from './untrusted/journal-proxy.ts'
 import { peerListenAddresses } from './peer-address.ts'
 import { compactCouncil, deleteObsoleteRecords } from './housekeeping.ts'
+import { attachSequences } from './online-ddl.ts'
 import type { ClusterNodeDeps } from '../cluster/cluster-system.ts'
 import type { ClusterDeps } from '../cluster/cluster-deps.ts'
 import type { ClusterKeys } from './cluster-keys.ts'
@@ -174,6 +175,7 @@ function maintenanceOf(cluster: Cluster, database: Database): () => void {
     cleaning ??= Promise.allSettled([
       compactCouncil(database, councilClient.directory),
       deleteObsoleteRecords(database),
+      attachSequences(database),
     ]).finally(() => (cleaning = undefined))
   }
 }

@@ -7,6 +7,7 @@ import { PostgresJournal } from './journal/postgres-journal.ts'
 import { checkClock, openDatabase } from './schema.ts'
 import { openStoreCluster } from './store-cluster.ts'
 import { conflictsWithStore, parseStoreUrl, readClusterSecret, storeStopMsMax } from './store-options.ts'
+import { attachSequences } from './online-ddl.ts'
 import type { ClusterNodeDeps } from '../cluster/cluster-system.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { NodeContracts, NodeOptions } from '../node-options.ts'
@@ -41,6 +42,9 @@ export async function openStore(store: string | StoreOptions, nodeOptions: NodeO
     await database.query(
       `select from ${database.schema}.claim('[]', '[]'), ${database.schema}.heartbeat(0, 0, '{}')`,
     )
+    await database.query(`select ${database.schema}.advance_sequences()`)
+    // `Database` reports a failure when the housekeeping tries again.
+    await attachSequences(database).catch(() => undefined)
     await journal.refreshTip()
     database.isRetrying = true
     return {

@@ -1,43 +1,50 @@
 // Keeps the table of one entity type's index in step with the journal.
-import { decodeKey } from '../../runtime/entity-key.ts'
-import { describeThrown } from '../../runtime/thrown.ts'
-import { indexSignature, initialFields } from './index-signature.ts'
+import { shardCount, shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { hasTrait } from '../../runtime/faults/declaration.ts'
 import { Fault } from '../../runtime/fault.ts'
-import { tablePrefix } from './index-table.ts'
+import { countedBacklogMost } from './index-table.ts'
 import { indexFieldsMax } from './query-sql.ts'
 import { ResultCache } from './result-cache.ts'
-import { comparedFields, indexFieldsOf, rowFields } from '../../runtime/durable/state/index-fields.ts'
+import { withNewRow } from './new-rows.ts'
+import { comparedFields } from '../../runtime/durable/state/index-fields.ts'
 import { Mutex } from '../../runtime/scheduling/mutex.ts'
-import { openIndexTable } from './index-catalog.ts'
-import { journalSource, rebuildState } from '../../runtime/durable/state/replay.ts'
-import type { JournalHead } from '../../runtime/contracts/journal.ts'
-import type { Replay } from '../../runtime/durable/state/replay.ts'
+import { decodeFields, encodeFields, withoutFields } from './row-data.ts'
+import { computeFields, indexingProblem, keyOf, replayedAtOnce } from './stored-states.ts'
+import { TableBuild } from './versions/table-build.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
-import type { Durability } from '../../runtime/durable/durable-context.ts'
-import type { IndexDatabase } from './index-database.ts'
-import type { IndexFields, IndexUpdate } from '../../runtime/contracts/query.ts'
+import type { Change } from './index-database.ts'
+import type { IndexUpdate } from '../../runtime/contracts/query.ts'
 import type { Found } from './find-matches.ts'
 import type { EntityWrite } from './freshness/change-follower.ts'
-import type { IndexRow, IndexTable } from './index-table.ts'
+import type { DirtyRow, IndexRow, IndexTable } from './index-table.ts'
+import type { ComputedFields, IndexStore } from './stored-states.ts'
 import type { Random } from '../../runtime/contracts/random.ts'
 
-const readAttempts = 3
 /** A bug in `index` may fail every entity. */
 const problemsLogged = 100
-const listedAtOnce = 2_000
-const replayedAtOnce = 256
 /** Updates that wait for the database. Further ones are replayed from the journal. */
 const updatesMax = 50_000
 const comparedRowsMost = 200
 
-export interface EntityIndexDeps {
-  readonly database: IndexDatabase
-  readonly durability: Durability
+export interface EntityIndexDeps extends IndexStore {
   readonly clock: Clock
   readonly random: Random
   warn(message: string): void
+  /** Whether a release before 0.6.0 may be writing the same tables. */
+  mayHaveOldWriters(): boolean
+  dropCachedResults(type: string): void
+}
+
+/** Which table an `EntityIndex` maintains: its definition's own, or that of the previous release. */
+export interface TableSource {
+  /** The fields that the table only carries. */
+  readonly carries: readonly string[]
+  /** The fields that the table must not get. */
+  readonly omitted: readonly string[]
+  open(): Promise<IndexTable>
+  /** A table whose rows a build copies as outdated ones. */
+  seed(): IndexTable | undefined
 }
 
 /** The entities that a table does not reflect yet. */
@@ -53,6 +60,8 @@ export interface Backlog {
   readonly isUnusable?: boolean
   /** Some waiting entities have the rows that an earlier release computed. */
   readonly hasOldRows?: boolean
+  /** The node runs a release whose index lacks something that the query compares. */
+  readonly lacksField?: boolean
 }
 
 /** Whether waiting would not help: all entities that can be indexed are. */
@@ -63,8 +72,9 @@ export function isCaughtUp(backlog: Backlog | null): boolean {
 export class EntityIndex {
   readonly definition: ActorDefinition
   /** Undefined on a shared store. */
-  readonly results: ResultCache<Found> | undefined
+  readonly results: ResultCache<Found & { readonly shards: readonly number[] }> | undefined
   readonly #deps: EntityIndexDeps
+  readonly #source: TableSource
   readonly #mutex = new Mutex()
   #table: IndexTable | undefined = undefined
   #updates = new Map<string, IndexUpdate>()
@@ -73,17 +83,25 @@ export class EntityIndex {
   /** Records before this position are marked. */
   #position = 0
   #savedPosition = 0
-  #isListed = false
-  /** The last path that a rebuild has replayed; undefined if none is going on. */
-  #rebuiltTo: string | undefined = undefined
+  #build: TableBuild | undefined = undefined
+  /** The running batch of the build. */
+  #batch: Promise<boolean> | undefined = undefined
+  /** The result of the last `countBacklog`, by shard. */
+  #countedBacklog: ReadonlyMap<number, number> = new Map()
   #problemsLogged = 0
   /** No row of the table is dirty or has failed, which saves asking for them. Never set on a shared store. */
   #isClean = false
 
-  constructor(definition: ActorDefinition, deps: EntityIndexDeps) {
+  constructor(definition: ActorDefinition, deps: EntityIndexDeps, source: TableSource) {
+    this.#source = source
     this.definition = definition
     this.#deps = deps
     this.results = deps.database.isShared ? undefined : new ResultCache()
+  }
+
+  /** Whether the table is known to have had every stored entity once. */
+  get isBuilt(): boolean {
+    return this.#build?.phase === 'built'
   }
 
   /** Call after the table has changed in another way than through this class. */
@@ -123,21 +141,70 @@ export class EntityIndex {
    * @returns whether there was none left
    */
   advance(shards: readonly number[], position: number, isBackground = false): Promise<boolean> {
+    const advance = (): Promise<boolean> => this.#advance(shards, position, isBackground)
+    if (this.isBuilt) return advance()
+    // If each waiting query queued a batch of a build, all other work on the table would wait behind those batches.
+    if (this.#batch !== undefined) return this.#batch.then((isDone) => isDone && advance())
+    return (this.#batch = advance().finally(() => (this.#batch = undefined)))
+  }
+
+  #advance(shards: readonly number[], position: number, isBackground: boolean): Promise<boolean> {
     return this.#exclusively(async (table) => {
       // An earlier caller has done the work meanwhile.
       if (this.isCompleteAt(position) && !isBackground) return true
       await this.#flush(table)
-      if (!(await this.#markChanges(table, position)) || !(await this.#markStored(table))) return false
+      if (
+        !(await this.#markChanges(table, position)) ||
+        (await this.#build?.list(this.#source.seed())) !== true
+      )
+        return false
       if (isBackground) await this.#savePosition(table)
       if (isBackground && this.#deps.database.isShared) table.forgetTypes()
       if (this.#isClean) return true
-      if (!(await this.#rebuildSome(table, shards, position))) return false
+      const batch = await this.#build?.take()
+      if (batch !== undefined) {
+        await this.#replayAll(table, batch, position, { areNeighbours: true, replacesItems: true })
+        return false
+      }
       const dirty = await table.dirty(shards, position, replayedAtOnce)
       await this.#replayAll(table, dirty, position)
       if (dirty.length === replayedAtOnce) return false
       this.#isClean = !this.#deps.database.isShared && (await table.isClean())
+      if (this.#isClean || shards.length === shardCount) await this.#build?.finish(this.#deps.clock.wall())
       return true
     })
+  }
+
+  /**
+   * On a shared store, an entity's next write deletes its previous record. If that happens during a catch-up, the
+   * acknowledged record below the position is gone, and its successor is above. Call this after `advance` has finished.
+   * @returns whether any such entity may exist, so that `advance` has more to do
+   */
+  async markOvertaken(position: number): Promise<boolean> {
+    const changes = (await this.#deps.database.changesFrom?.(this.definition.name, position)) ?? []
+    const due = changes.filter((change) => change[1] > 1 && this.#isMissed(change))
+    if (due.length === 0 || position <= 1) return false
+    await this.withTable((table) => table.mark(due.map(([id, seq]) => [id, seq, position - 1])))
+    return true
+  }
+
+  /** Brings only these entities up to date, whatever else the table lacks. @returns whether all could be indexed */
+  async refresh(ids: readonly string[]): Promise<boolean> {
+    const computed = await computeFields(this.#deps, this.definition, ids)
+    return await this.#exclusively(async (table) => {
+      const { rows, failures } = await this.#rowsOf(table, computed, 0)
+      const stored = await table.rowsOf(ids)
+      await this.#put(
+        table,
+        rows.filter(({ id, seq }) => seq > (stored.get(id)?.seq ?? 0)),
+      )
+      return failures.length === 0 && stored.values().every(({ dirty }) => dirty >= 0)
+    })
+  }
+
+  /** Computes rows again, with their items. */
+  recompute(rows: readonly DirtyRow[]): Promise<void> {
+    return this.#exclusively((table) => this.#replayAll(table, rows, 0, { replacesItems: true }))
   }
 
   /**
@@ -152,19 +219,16 @@ export class EntityIndex {
       if (this.#stored.size > updatesMax) this.#stored.clear()
       const found = await table.rowsOf(writes.filter(isMissing).map(({ path }) => path))
       for (const { id, seq, dirty } of found.values()) if (dirty >= 0) this.#stored.set(id, seq)
-      const outcomes = await Promise.allSettled(
-        writes
-          .filter(isMissing)
-          .map(async ({ path, seq, fields }) =>
-            fields === undefined
-              ? await this.#replayedRow(table, path, 0)
-              : await this.#rowWithColumns(table, [path, seq, fields], 0),
-          ),
+      const missing = writes.filter(isMissing)
+      const known = missing.flatMap(({ path: id, seq, fields }) =>
+        fields === undefined ? [] : { id, seq, fields },
       )
-      const rows = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? outcome.value : []))
-      await table.put(rows, found)
+      const unknown = missing.filter(({ fields }) => fields === undefined).map(({ path }) => path)
+      const replayed = await computeFields(this.#deps, this.definition, unknown)
+      const { rows, failures } = await this.#rowsOf(table, [...known, ...replayed], 0)
+      await table.put(rows)
       for (const { id, seq } of rows) this.#stored.set(id, seq)
-      return rows.length === outcomes.length && found.values().every(({ dirty }) => dirty >= 0)
+      return failures.length === 0 && found.values().every(({ dirty }) => dirty >= 0)
     })
   }
 
@@ -177,12 +241,26 @@ export class EntityIndex {
 
   /** @param paths counts only these entities */
   backlog(shards: readonly number[], position: number, paths?: readonly string[]): Promise<Backlog> {
-    return this.withTable(async (table) => ({
-      ...(this.#isClean
-        ? { waiting: 0, failed: 0, problem: null }
-        : await table.backlog(shards, position, paths)),
-      isListing: !this.#isListed || this.#position < position,
-    }))
+    return this.withTable(async (table) => {
+      const isListed = this.#build?.phase !== 'listing'
+      const isListing = !isListed || this.#position < position
+      if (this.#isClean) return { waiting: 0, failed: 0, problem: null, isListing }
+      const lag = await table.backlog(shards, position, paths)
+      const due = lag.waiting - lag.failed
+      const counted =
+        due < countedBacklogMost ? [] : shards.map((shard) => this.#countedBacklog.get(shard) ?? 0)
+      const waiting = Math.max(
+        lag.waiting,
+        counted.reduce((sum, count) => sum + count, 0),
+      )
+      const hasOldRows = due > 0 && isListed && !this.isBuilt && this.#source.seed() !== undefined
+      return { ...lag, waiting, isListing, hasOldRows }
+    })
+  }
+
+  /** Takes time in proportion to the backlog. `backlog` reports this figure while there are too many entities to count. */
+  async countBacklog(): Promise<void> {
+    this.#countedBacklog = await this.withTable((table) => table.countDirty())
   }
 
   #exclusively<T>(task: (table: IndexTable) => Promise<T>): Promise<T> {
@@ -191,57 +269,42 @@ export class EntityIndex {
 
   async #open(): Promise<IndexTable> {
     if (this.#table !== undefined) return this.#table
-    const { database, durability, clock, random } = this.#deps
-    const { name: type } = this.definition
-    await durability.journal.refreshTip?.()
-    const table = await openIndexTable(database, {
-      type,
-      signature: indexSignature(this.definition),
-      name: `${tablePrefix}${Math.floor(random.next() * 2 ** 52).toString(36)}`,
-      position: durability.journal.tip,
-      nowMs: clock.wall(),
-      fields: initialFields(this.definition),
-      orders: this.definition.spec.orders,
-      fieldsOf: (id) => this.#fieldsOf(id),
-    })
+    const table = await this.#source.open()
+    const build = new TableBuild(this.#deps, this.definition, table)
+    await build.resume()
     this.forgetResults()
     this.#stored.clear()
     this.#position = this.#savedPosition = 0
-    this.#isListed = false
+    this.#build = build
     this.#table = table
     return table
   }
 
-  async #fieldsOf(id: string): Promise<string[]> {
-    try {
-      return comparedFields(
-        this.definition,
-        indexFieldsOf(this.definition, (await this.#storedState(id)).state),
-      )
-    } catch {
-      return []
-    }
-  }
-
-  async #addColumns(table: IndexTable, names: readonly string[]): Promise<void> {
-    if (!(await table.addFields(names)))
-      throw new Fault('definition-invalid', `an index has at most ${indexFieldsMax} fields`)
-  }
-
-  async #put(table: IndexTable, rows: readonly IndexRow[]): Promise<void> {
+  async #put(
+    table: IndexTable,
+    rows: readonly IndexRow[],
+    options: { replacesItems?: boolean } = {},
+  ): Promise<void> {
     const { results } = this
     if (rows.length === 0) return
-    if (results === undefined) return await table.put(rows)
+    if (results === undefined) return await table.put(rows, options)
     await results.during(async () => {
       // Comparing costs a read of each row, which a flood of writes does not repay.
       if (rows.length > comparedRowsMost) results.clear()
-      if (results.isEmpty) return await table.put(rows)
-      const stored = await table.rowsOf(rows.map(({ id }) => id))
-      await table.put(rows, stored)
-      for (const { id, fields } of rows) {
-        const { data = null, dirty = 0 } = stored.get(id) ?? {}
-        const before = data && (this.#deps.durability.codec.decode(data).events?.[0]?.[1] as IndexFields)
-        results.changed(id, [dirty < 0 ? null : before, fields], [...table.fields.keys()])
+      if (results.isEmpty) return await table.put(rows, options)
+      // SQLite runs statements in the order of the calls.
+      const [stored] = await Promise.all([table.rowsOf(rows.map(({ id }) => id)), table.put(rows, options)])
+      const compared = [...table.fields.keys()]
+      for (const { id, seq, fields, data } of rows) {
+        const old = stored.get(id)
+        if (seq < (old?.seq ?? 0)) continue
+        const before = old?.data ? decodeFields(this.#deps.durability.codec, old.data) : null
+        if (before !== null || fields === null || data === null)
+          results.changed(id, [(old?.dirty ?? 0) < 0 ? null : before, fields], compared)
+        else
+          results.dropMatching(id, fields, compared, (found, plan) =>
+            found.shards.includes(shardOf(id)) ? withNewRow(found, plan, { id, fields, data }) : found,
+          )
       }
     })
   }
@@ -250,17 +313,12 @@ export class EntityIndex {
     const updates = this.#updates
     if (updates.size === 0) return
     this.#updates = new Map()
-    const rows: IndexRow[] = []
-    for (const [id, seq, fields] of updates.values()) {
-      if (this.#keyOf(id) === undefined) continue
-      try {
-        const names = comparedFields(this.definition, fields)
-        if (names.some((name) => !table.fields.has(name))) await this.#addColumns(table, names)
-        rows.push(this.#rowOf(id, seq, fields, 0))
-      } catch {
-        // The replay meets the same problem, and reports it.
-      }
-    }
+    const entities = updates
+      .values()
+      .filter(([id]) => keyOf(this.definition, id) !== undefined)
+      .map(([id, seq, fields]) => ({ id, seq, fields }))
+    // The replay meets the same failures, and reports them.
+    const { rows } = await this.#rowsOf(table, entities, 0)
     await this.#put(table, rows)
     if (this.#stored.size > updatesMax) this.#stored.clear()
     for (const { id, seq } of rows) this.#stored.set(id, seq)
@@ -277,9 +335,7 @@ export class EntityIndex {
     const { changes, next } = await database.changes(this.definition.name, this.#position, position)
     // Updates that have arrived meanwhile save replaying their entities.
     await this.#flush(table)
-    const missed = changes.filter(
-      ([id, seq]) => seq > (this.#stored.get(id) ?? 0) && this.#keyOf(id) !== undefined,
-    )
+    const missed = changes.filter((change) => this.#isMissed(change))
     if (missed.length > 0) this.#isClean = false
     await table.mark(missed)
     for (const [id, seq] of changes) if (seq >= (this.#stored.get(id) ?? Infinity)) this.#stored.delete(id)
@@ -297,111 +353,64 @@ export class EntityIndex {
     this.#savedPosition = this.#position
   }
 
-  /** @returns whether all entities that were stored before the table existed are marked */
-  async #markStored(table: IndexTable): Promise<boolean> {
-    if (this.#isListed) return true
-    const { listed } = await table.progress()
-    if (listed === null) return (this.#isListed = true)
-    this.#rebuiltTo = ''
-    const heads = await this.#deps.durability.journal.heads(listed, listedAtOnce)
-    const own = heads.filter(({ id }) => id.startsWith(`${this.definition.name}/`))
-    await table.mark(own.filter(({ id }) => this.#keyOf(id) !== undefined).map(({ id, seq }) => [id, seq, 1]))
-    this.#isListed = own.length < listedAtOnce
-    await table.saveListed(listed, this.#isListed ? null : (own.at(-1)?.id ?? null))
-    return this.#isListed
-  }
-
-  /**
-   * Goes through a new table in path order, in which neighbours share their pages in the table and in the journal's index.
-   * @returns whether it has reached the last batch, which it leaves to the search for dirty rows
-   */
-  async #rebuildSome(table: IndexTable, shards: readonly number[], position: number): Promise<boolean> {
-    if (this.#rebuiltTo === undefined) return true
-    const dirty = await table.dirtyAfter(this.#rebuiltTo, shards, replayedAtOnce)
-    this.#rebuiltTo = dirty[replayedAtOnce - 1]?.id
-    if (this.#rebuiltTo === undefined) return true
-    await this.#replayAll(table, dirty, position, { areNeighbours: true })
-    return false
+  #isMissed([id, seq]: Change): boolean {
+    return seq > (this.#stored.get(id) ?? 0) && keyOf(this.definition, id) !== undefined
   }
 
   async #replayAll(
     table: IndexTable,
-    dirty: readonly { id: string; wanted: number }[],
+    dirty: readonly DirtyRow[],
     position: number,
-    { areNeighbours = false } = {},
+    options: { areNeighbours?: boolean; replacesItems?: boolean } = {},
   ): Promise<void> {
-    const { journal } = this.#deps.durability
-    const asOf = Math.max(position, journal.tip)
-    const listed = areNeighbours ? await journal.heads(dirty[0]?.id, dirty.length) : []
-    const heads = new Map(listed.map((head) => [head.id, head]))
-    const rows = await Promise.all(dirty.map((row) => this.#replay(table, row, asOf, heads.get(row.id))))
-    await this.#put(table, rows.flat())
-  }
-
-  async #replay(
-    table: IndexTable,
-    { id, wanted }: { id: string; wanted: number },
-    asOf: number,
-    head: JournalHead | undefined,
-  ): Promise<IndexRow[]> {
     const { definition } = this
-    try {
-      return [await this.#replayedRow(table, id, asOf, head)]
-    } catch (error) {
-      if (Fault.is(error) && hasTrait(error, 'storage')) throw error
-      const problem = `"${id}" cannot be indexed: ${describeThrown(error).message}`
-        .toWellFormed()
-        .replaceAll('\0', '')
+    const asOf = Math.max(position, this.#deps.durability.journal.tip)
+    const wanted = new Map(dirty.map((row) => [row.id, row.wanted]))
+    const computed = await computeFields(this.#deps, definition, [...wanted.keys()], options)
+    const { rows, failures } = await this.#rowsOf(table, computed, asOf)
+    await this.#put(table, rows, options)
+    for (const { id, error } of failures) {
+      const problem = indexingProblem(id, error)
       const isDefinitionWrong =
         Fault.is(error) && (error.code === 'definition-differs' || error.code === 'definition-invalid')
-      await table.fail(id, wanted, problem, isDefinitionWrong ? definition.version : undefined)
+      await table.fail(id, wanted.get(id) ?? 0, problem, isDefinitionWrong ? definition.version : undefined)
       this.forgetResults()
       if (this.#problemsLogged++ < problemsLogged)
         this.#deps.warn(`Queries on "${definition.name}" are incomplete: ${problem}`)
-      return []
     }
   }
 
-  async #replayedRow(table: IndexTable, id: string, asOf: number, head?: JournalHead): Promise<IndexRow> {
-    const { seq, hasData, state } = await this.#storedState(id, head)
-    return await this.#rowWithColumns(
-      table,
-      [id, seq, hasData ? indexFieldsOf(this.definition, state) : null],
-      asOf,
-    )
-  }
-
-  async #rowWithColumns(table: IndexTable, [id, seq, fields]: IndexUpdate, asOf: number): Promise<IndexRow> {
-    const names = comparedFields(this.definition, fields)
-    if (names.some((name) => !table.fields.has(name))) await this.#addColumns(table, names)
-    return this.#rowOf(id, seq, fields, asOf)
-  }
-
-  async #storedState(id: string, head?: JournalHead): Promise<Replay> {
-    const { definition } = this
-    const { journal, codec } = this.#deps.durability
-    const actor = { definition, id, fresh: () => definition.spec.state?.(this.#keyOf(id)) }
-    for (let attempt = 0; attempt < readAttempts; attempt++) {
-      const replay = await rebuildState(
-        actor,
-        codec,
-        journalSource(journal, id, attempt === 0 ? head : undefined),
-      )
-      // A record can be read before its replicas have it, and is lost if they never do.
-      if ((await journal.settled?.([id])) !== false) return replay
+  /** Also adds the columns that the rows need. */
+  async #rowsOf(
+    table: IndexTable,
+    entities: Iterable<ComputedFields>,
+    asOf: number,
+  ): Promise<{ rows: IndexRow[]; failures: { id: string; error: unknown }[] }> {
+    const rows: IndexRow[] = []
+    const failures: { id: string; error: unknown }[] = []
+    for (const entity of entities) {
+      if ('error' in entity) {
+        failures.push(entity)
+        continue
+      }
+      const { id, seq } = entity
+      const fields = withoutFields(entity.fields, this.#source.omitted)
+      const names = comparedFields({ spec: this.#source }, fields)
+      const hasColumns = names.every((name) => table.fields.has(name)) || (await table.addFields(names))
+      try {
+        if (!hasColumns)
+          throw new Fault('definition-invalid', `an index has at most ${indexFieldsMax} fields`)
+        rows.push({
+          id,
+          seq,
+          fields,
+          data: fields && encodeFields(this.#deps.durability.codec, id, fields),
+          asOf,
+        })
+      } catch (error) {
+        failures.push({ id, error })
+      }
     }
-    throw new Error('its last records are not replicated')
-  }
-
-  #rowOf(id: string, seq: number, fields: IndexFields | null, asOf: number): IndexRow {
-    const bytes =
-      fields && this.#deps.durability.codec.encode({ events: [['', rowFields(fields), 0]] }, `index "${id}"`)
-    return { id, seq, fields, data: bytes && Uint8Array.from(bytes), asOf }
-  }
-
-  /** Undefined for a descendant or a stream of keys. */
-  #keyOf(id: string): string | undefined {
-    const { name } = this.definition
-    return id.startsWith(`${name}/`) ? decodeKey(id.slice(name.length + 1)) : undefined
+    return { rows, failures }
   }
 }

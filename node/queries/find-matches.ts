@@ -32,10 +32,17 @@ export class MatchFinder {
   readonly #layout: TableLayout
   readonly #plan: QueryPlan
   readonly #shards: readonly number[]
+  readonly #hasOldWriters: boolean
   #isProvisional = false
 
-  constructor(database: IndexDatabase, layout: TableLayout, plan: QueryPlan, shards: readonly number[]) {
-    this.#database = database
+  constructor(
+    deps: { readonly database: IndexDatabase; mayHaveOldWriters(): boolean },
+    layout: TableLayout,
+    plan: QueryPlan,
+    shards: readonly number[],
+  ) {
+    this.#database = deps.database
+    this.#hasOldWriters = deps.mayHaveOldWriters()
     this.#layout = layout
     this.#plan = plan
     this.#shards = shards
@@ -57,9 +64,9 @@ export class MatchFinder {
     }
   }
 
-  /** Counts few matches one by one, so that a cache knows whose changes affect the result. */
+  /** Counts few matches one by one, so that a cache knows whose changes affect the result, and they wait for no slow sum. */
   async #listedTotals(): Promise<Totals | undefined> {
-    if (this.#plan.listsCounted !== true) return undefined
+    if (this.#plan.paths !== undefined) return undefined
     const matches = await this.#all<Tally & { id: string }>((sql) => sql.matches(false))
     if (matches.length > listedMatchesMost) return undefined
     const members = matches.every(isScalar)
@@ -74,25 +81,28 @@ export class MatchFinder {
   }
 
   async #computedTotals(): Promise<Totals> {
+    const isSlow = this.#plan.paths === undefined
     const tally = (ofMembers: boolean): Promise<Tally[]> =>
-      this.#all<Tally>((sql) => sql.tallies(ofMembers)).then(allTallies)
+      this.#all<Tally>((sql) => sql.tallies(ofMembers), isSlow).then(allTallies)
     const [[counted], tallies] = await Promise.all([
-      this.#plan.count ? this.#all<{ total: number }>((sql) => sql.count()) : [],
+      this.#plan.count ? this.#all<{ total: number }>((sql) => sql.count(), isSlow) : [],
       isAggregate(this.#plan) ? tally(false) : undefined,
     ])
     const members = tallies?.every(isScalar) === false ? await tally(true) : []
     return { total: counted?.total ?? 0, tallies: tallies?.filter(isScalar).concat(members) }
   }
 
-  /** When two nodes write one row at once, it can lack its items until it is computed again; see `IndexTable.put`. */
-  async #all<Row>(write: (sql: QuerySql) => Statement): Promise<Row[]> {
+  /** When a release before 0.6.0 writes a row together with another node, the row can lack its items until it is computed again. */
+  async #all<Row>(write: (sql: QuerySql) => Statement, isSlow = false): Promise<Row[]> {
+    const options = { isSlow, abandonedAfterMs: this.#plan.deadlineMs }
     const writer = new QuerySql(this.#layout, this.#plan, this.#shards)
     const [sql, values] = write(writer)
-    if (!this.#database.isShared || !writer.usesItems) return await this.#database.all<Row>(sql, values)
+    if (!this.#hasOldWriters || !writer.usesItems) return await this.#database.all<Row>(sql, values, options)
     const rows = await this.#database.all<Row & { lacking: boolean; ordinal: number | null }>(
       `select * from (select exists (select from ${this.#layout.table} where dirty <> 0 and dirty = 1) as lacking) items
       left join (select *, row_number() over () as ordinal from (${sql}) found) numbered on true order by ordinal`,
       values,
+      options,
     )
     this.#isProvisional ||= rows[0]?.lacking === true
     return rows.filter(({ ordinal }) => ordinal !== null)

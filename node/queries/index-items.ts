@@ -25,7 +25,7 @@ export interface TableLayout {
 export interface RowItems {
   /** Equal if the items are, so that unchanged ones need not be written. Null if there are none. */
   readonly digest: string | null
-  list(): Item[]
+  readonly list: () => Item[]
 }
 
 export function itemsOf({ fields: places, orders }: TableLayout, fields: IndexFields | null): RowItems {

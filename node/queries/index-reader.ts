@@ -4,11 +4,12 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { missingKey, typeOfKey } from './sort-key.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
-import { shardCount } from '../../runtime/cluster/placement/shard-of.ts'
+import { shardCount, shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { usedFields } from './query-plan.ts'
 import { MatchFinder } from './find-matches.ts'
 import { resultKey } from './result-cache.ts'
 import { UnstoredWrites } from './freshness/unstored-writes.ts'
+import type { IndexRelease } from './index-signature.ts'
 import type { Backlog, EntityIndex, EntityIndexDeps } from './entity-index.ts'
 import type { FaultCode } from '../../runtime/faults/fault-table.ts'
 import type { Found } from './find-matches.ts'
@@ -18,6 +19,8 @@ import type { QueryPlan } from './query-plan.ts'
 /** Bytes of index fields in one page of a query. */
 export const queryBytesMax = 4_194_304
 const retryMs = 50
+/** During a build, a read reports back this often, because the callers who share it have deadlines of their own. */
+const buildWaitMs = 200
 /** Another attempt would fail in the same way. */
 const finalCodes: ReadonlySet<string> = new Set<FaultCode>([
   'query-invalid',
@@ -34,6 +37,8 @@ export interface Matches extends Found {
   readonly types?: readonly (readonly string[])[]
   /** No entity at all is in its index. */
   readonly hasNoRows?: boolean
+  /** In an embedded cluster, from 0.6.0 on. */
+  readonly release?: IndexRelease
   /** Null if it is complete. */
   readonly backlog: Backlog | null
 }
@@ -112,8 +117,11 @@ export class IndexReader {
     if (usedFields(plan).some((field) => !table.fields.has(field))) await table.loadFields()
     const fields = [...table.fields.keys()]
     if (!isCaughtUp(backlog) && !plan.allowIncomplete) return { rows: [], total: 0, fields, backlog }
-    const find = (): Promise<Found> => new MatchFinder(this.#deps.database, table, plan, shards).find()
-    const found = await ((backlog === null
+    const find = async (): Promise<Found & { shards: readonly number[] }> => ({
+      ...(await new MatchFinder(this.#deps, table, plan, shards).find()),
+      shards,
+    })
+    const { shards: _, ...found } = await ((backlog === null
       ? this.index.results?.through(resultKey(plan, keyOf(shards)), plan, find)
       : undefined) ?? find())
     const isEmpty = found.rows.length + found.total + (found.tallies?.length ?? 0) === 0
@@ -123,20 +131,18 @@ export class IndexReader {
       if (given === undefined || !table.fields.has(field) || !(isEmpty || operator === '<>')) types.push([])
       else types.push(table.holdsOnly(field, given) ? [given] : await table.typesOf(field))
     }
-    if (
-      found.rows.slice(0, plan.limit).reduce((bytes, { data }) => bytes + data.byteLength, 0) > queryBytesMax
-    )
-      throw queryTooLarge(this.index.definition.name, `its fields take more than ${queryBytesMax} bytes`)
+    checkPageBytes(this.index.definition.name, plan, found.rows)
     return { ...found, fields, types, backlog, hasNoRows: isEmpty && !(await table.hasHeldRows()) }
   }
 
   async #catchUp(
     table: IndexTable,
-    { staleMs, allowIncomplete, paths }: QueryPlan,
+    plan: QueryPlan,
     shards: readonly number[],
     untilMs: number,
   ): Promise<Backlog | null> {
     const { clock, durability } = this.#deps
+    const { staleMs, paths } = plan
     const [atMs, key] = [clock.now(), keyOf(shards)]
     const checked = this.#checked?.shards === key && this.#checked.table === table ? this.#checked : undefined
     if (checked !== undefined && atMs - checked.atMs < staleMs) return null
@@ -145,12 +151,15 @@ export class IndexReader {
     if (journal.refreshTip !== undefined) await journal.refreshTip()
     const position = this.#lastPosition
     if (checked === undefined || checked.position < position) {
-      let isDone = await this.index.advance(shards, position)
-      // A caller that accepts old rows need not wait for a rebuild.
-      if (!isDone && allowIncomplete)
-        isDone = (await this.index.backlog(shards, position)).hasOldRows === true
-      while (!isDone && clock.now() < untilMs) isDone = await this.index.advance(shards, position)
+      let isDone = this.index.isBuilt && (await this.index.advance(shards, position))
+      if (!isDone && (await this.#refreshKeys(table, plan, shards))) return null
+      isDone ||= await this.#advanceUntil(plan, shards, position, untilMs)
+      if (isDone && (await this.index.markOvertaken(position)))
+        isDone = await this.#advanceUntil(plan, shards, position, untilMs)
       const backlog = await this.index.backlog(shards, position)
+      // Without `markOvertaken`, the table may lack an entity that is not marked.
+      if (!isDone && this.#deps.database.isShared)
+        return { ...backlog, isListing: backlog.isListing || isCaughtUp(backlog) }
       if (backlog.isListing || (backlog.waiting > 0 && paths === undefined)) return backlog
       if (backlog.waiting > 0) {
         const own = await this.index.backlog(shards, position, paths)
@@ -161,10 +170,41 @@ export class IndexReader {
     this.#checked = { shards: key, position, atMs, table }
     return null
   }
+
+  /** A query with `keys` need not wait for other entities, unless only those can show that it names an unknown field. */
+  async #refreshKeys(table: IndexTable, plan: QueryPlan, shards: readonly number[]): Promise<boolean> {
+    const own = plan.paths?.filter((path) => shards.includes(shardOf(path)))
+    if (own === undefined || !(await this.index.refresh(own))) return false
+    return usedFields(plan).every((field) => table.fields.has(field))
+  }
+
+  /** @returns whether the shards have reached the position */
+  async #advanceUntil(
+    plan: QueryPlan,
+    shards: readonly number[],
+    position: number,
+    untilMs: number,
+  ): Promise<boolean> {
+    const { clock } = this.#deps
+    const endMs = this.index.isBuilt ? untilMs : Math.min(untilMs, clock.now() + buildWaitMs)
+    while (!(await this.index.advance(shards, position))) {
+      if (clock.now() >= endMs) return false
+      // A caller that accepts old rows need not wait for a rebuild.
+      if (plan.allowIncomplete && (await this.index.backlog(shards, position)).hasOldRows === true)
+        return false
+    }
+    return true
+  }
 }
 
 function keyOf(shards: readonly number[]): string {
   return shards.length === shardCount ? 'all' : String.fromCharCode(...shards)
+}
+
+/** @throws {Fault} `query-too-large` */
+export function checkPageBytes(type: string, { limit }: QueryPlan, rows: Found['rows']): void {
+  if (rows.slice(0, limit).reduce((bytes, { data }) => bytes + data.byteLength, 0) > queryBytesMax)
+    throw queryTooLarge(type, `its fields take more than ${queryBytesMax} bytes`)
 }
 
 export function queryTooLarge(type: string, problem: string): Fault {

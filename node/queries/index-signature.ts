@@ -34,6 +34,17 @@ export function indexSignature(definition: ActorDefinition): string {
   )
 }
 
+/** Lets a node tell whether another node lacks a field because of its code, or only because of its entities. */
+export interface IndexRelease {
+  readonly code: string
+  readonly initialFields: readonly string[]
+}
+
+export function indexRelease(definition: ActorDefinition): IndexRelease {
+  const code = digestOf(indexSignature(definition) + withoutFormatting(String(definition.spec.index)))
+  return { code, initialFields: initialFields(definition) }
+}
+
 /** A function's syntax tree, which has no comments, spaces, optional punctuation or style of quotes. */
 export function withoutFormatting(text: string): string {
   const readings = [

@@ -3,8 +3,9 @@ import { missingKey, sortKey, typeOfKey } from './sort-key.ts'
 import { shardCount, shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { itemsOf, wordsPlace } from './index-items.ts'
 import { columnOf, indexFieldsMax } from './query-sql.ts'
+import { allShards } from './shard-owners.ts'
 import type { TableLayout } from './index-items.ts'
-import type { Change, IndexDatabase, Upsert } from './index-database.ts'
+import type { Change, IndexDatabase, SqlIndex, Upsert } from './index-database.ts'
 import type { IndexFields } from '../../runtime/contracts/query.ts'
 
 /** The `dirty` of an entity that cannot be indexed. If that is the fault of a definition, its version is subtracted. */
@@ -13,6 +14,10 @@ const failed = -1
 export const tablePrefix = 'query3_'
 export const isQueried = 'data is not null and problem is null'
 const idsAtOnce = 500
+/** A backlog counts this many waiting entities at most, so that its cost does not grow with the table. */
+export const countedBacklogMost = 5_000
+/** Written as `stamp` to keep a row's items. */
+const keptStamp = -1
 const fieldColumns = Array.from({ length: indexFieldsMax }, (_, place) => `f${place}`)
 
 export interface IndexRow {
@@ -27,10 +32,8 @@ export interface IndexRow {
 }
 
 /** A row before a write. */
-export interface StoredRow extends Pick<IndexRow, 'id' | 'seq' | 'data'> {
+export interface StoredRow extends DirtyRow, Pick<IndexRow, 'seq' | 'data'> {
   readonly dirty: number
-  readonly stamp: number
-  readonly digest: string | null
 }
 
 interface Lag {
@@ -38,7 +41,11 @@ interface Lag {
   readonly failed: number
   readonly problem: string | null
   readonly isUnusable?: boolean
-  readonly hasOldRows?: boolean
+}
+
+export interface DirtyRow {
+  readonly id: string
+  readonly wanted: number
 }
 
 export interface Progress {
@@ -52,15 +59,19 @@ export interface Progress {
  * `data`, which stops a late update and is in none of the indexes that queries read. `stamp` is the record at which
  * its items last changed, and `digest` identifies them.
  */
-export function tableSchema({ prefix, columnTypes }: IndexDatabase, name: string): string[] {
-  return [
-    `create table if not exists ${prefix}${name} (id ${columnTypes.path} primary key, shard integer not null,
-      seq bigint not null default 0, wanted bigint not null default 0, dirty bigint not null default 0, problem text,
-      stamp bigint not null default 0, digest text, data bytea, ${fieldColumns.map((column) => `${column} ${columnTypes.key}`).join(', ')})`,
-    `create index if not exists ${name}_dirty on ${prefix}${name} (shard, dirty) where dirty <> 0`,
-    `create index if not exists ${name}_live on ${prefix}${name} (id) where ${isQueried}`,
-  ]
+export function tableColumns({ columnTypes }: IndexDatabase): string {
+  return `id ${columnTypes.path} primary key, shard integer not null,
+    seq bigint not null default 0, wanted bigint not null default 0, dirty bigint not null default 0, problem text,
+    stamp bigint not null default 0, digest text, data bytea, ${fieldColumns.map((column) => `${column} ${columnTypes.key}`).join(', ')}`
 }
+
+/** An inserted row is clean, so the `wanted` of a write can carry its negated `asOf`. */
+const replaceOlderRow = `(id) do update set seq = excluded.seq, data = excluded.data, problem = null, digest = excluded.digest,
+  stamp = case when excluded.stamp = ${keptStamp} then t.stamp else excluded.stamp end,
+  dirty = case when excluded.seq >= t.wanted then 0
+    when t.dirty < -excluded.wanted then -excluded.wanted when t.dirty < 0 then 1 else t.dirty end,
+  ${fieldColumns.map((column) => `${column} = excluded.${column}`).join(', ')}
+  where excluded.seq >= t.seq and (excluded.stamp <> ${keptStamp} or excluded.digest = t.digest)`
 
 export class IndexTable implements TableLayout {
   /** The place of each field's column. */
@@ -68,7 +79,7 @@ export class IndexTable implements TableLayout {
   readonly #database: IndexDatabase
   readonly name: string
   readonly table: string
-  /** The members of list fields. Those with their row's `stamp` count, so the two tables need no transaction. */
+  /** The members of list fields. Only those with their row's `stamp` count, because 0.5.0 writes them before the row. */
   readonly items: string
   readonly orders: TableLayout['orders']
   /** The type that all values of a field have, once `typesOf` has found it and until another is written. */
@@ -83,24 +94,33 @@ export class IndexTable implements TableLayout {
     this.items = `${database.prefix}query_items`
   }
 
-  async loadFields({ createsIndexes = false } = {}): Promise<void> {
+  async loadFields(): Promise<void> {
     const database = this.#database
     const rows = await database.all<{ name: string; place: number }>(
       `select name, place from ${database.prefix}query_fields where table_name = $1 order by place`,
       [this.name],
     )
-    for (const { name, place } of rows) {
-      if (createsIndexes)
-        await database.all(
-          `create index if not exists ${this.name}_f${place} on ${this.table} (f${place}, id) where ${isQueried}`,
-        )
-      this.fields.set(name, place)
-    }
-    for (const [index, order] of createsIndexes ? this.orders.entries() : [])
-      if (order.every((field) => this.fields.has(field)))
-        await database.all(
-          `create index if not exists ${this.name}_o${index} on ${this.table} (${order.map((field) => columnOf(this, field)).join()}, id) where ${isQueried}`,
-        )
+    for (const { name, place } of rows) this.fields.set(name, place)
+  }
+
+  async createIndexes(): Promise<void> {
+    const on = (suffix: string, columns: readonly string[]): SqlIndex => ({
+      name: `${this.name}_${suffix}`,
+      definition: `(${[...columns, 'id'].join()}) where ${isQueried}`,
+    })
+    await this.#database.createIndexes(this.name, [
+      { name: `${this.name}_dirty`, definition: '(shard, dirty) where dirty <> 0' },
+      on('live', []),
+      ...this.fields.values().map((place) => on(`f${place}`, [`f${place}`])),
+      ...this.orders.flatMap((order, index) =>
+        order.every((field) => this.fields.has(field))
+          ? on(
+              `o${index}`,
+              order.map((field) => columnOf(this, field)),
+            )
+          : [],
+      ),
+    ])
   }
 
   /** @returns false if there is no column left for one of them */
@@ -108,7 +128,7 @@ export class IndexTable implements TableLayout {
     const fields = `${this.#database.prefix}query_fields`
     for (;;) {
       const missing = names.filter((name) => !this.fields.has(name))
-      if (missing.length === 0) return true
+      if (missing.length === 0) break
       if (this.fields.size + missing.length > indexFieldsMax) return false
       // Another node may take the place first.
       await this.#database.all(`insert into ${fields} values ($1, $2, $3) on conflict do nothing`, [
@@ -116,8 +136,10 @@ export class IndexTable implements TableLayout {
         missing[0] ?? '',
         this.fields.size,
       ])
-      await this.loadFields({ createsIndexes: true })
+      await this.loadFields()
     }
+    await this.createIndexes()
+    return true
   }
 
   async progress(): Promise<Progress> {
@@ -155,67 +177,44 @@ export class IndexTable implements TableLayout {
 
   /**
    * Stores rows, unless newer ones are there. All of their fields must have been added.
-   * @param known the result of `rowsOf` for them, if the caller has it
+   * Most changes keep an entity's lists and words, so its items are sent only if the stored digest turns out to differ.
+   * @param replacesItems sends them at once, and replaces them whatever the stored digest is
    */
-  async put(rows: readonly IndexRow[], known?: ReadonlyMap<string, StoredRow>): Promise<void> {
-    const listed = rows.map((row) => ({ row, items: itemsOf(this, row.fields) }))
-    const stored =
-      known ??
-      (listed.some(({ items }) => items.digest !== null)
-        ? await this.rowsOf(rows.map(({ id }) => id))
-        : undefined)
-    const entries = listed.map(({ row, items }) => {
-      const before = stored?.get(row.id)
-      const isKept = items.digest !== null && before?.digest === items.digest
-      // Without a digest, a row that a rebuild has copied may have items too.
-      const mayHaveOthers =
-        before?.seq === 0 ||
-        (row.seq > 1 &&
-          (stored === undefined ||
-            this.#database.isShared ||
-            (before !== undefined && before.digest !== null)))
-      return { row, items, isKept, mayHaveOthers, stamp: isKept ? before.stamp : row.seq }
-    })
-    const changed = entries.filter(({ isKept }) => !isKept)
-    await this.#putItems(
-      changed.flatMap(({ row, items }) =>
-        items.list().map((item) => [row.id, this.name, row.seq, item[0], item[1]]),
-      ),
-    )
+  async put(rows: readonly IndexRow[], { replacesItems = false } = {}): Promise<void> {
+    for (let from = 0; from < rows.length; from += idsAtOnce) {
+      const refused = await this.#putRows(rows.slice(from, from + idsAtOnce), replacesItems)
+      if (refused.length > 0) await this.#putRows(refused, true)
+    }
+  }
+
+  /** @returns the rows that were sent without items and not written */
+  async #putRows(rows: readonly IndexRow[], replacesItems: boolean): Promise<IndexRow[]> {
     const places = [...this.fields]
-    // Another node may have replaced the items that this write counts on. The row is then computed again.
-    const lacksItems = 'excluded.stamp <> excluded.seq and excluded.stamp <> t.stamp'
-    await this.#upsert({
-      columns: [
-        ['id', 'text'],
-        ['shard', 'bigint'],
-        ['seq', 'bigint'],
-        ['wanted', 'bigint'],
-        ['stamp', 'bigint'],
-        ['digest', 'text'],
-        ['data', 'bytea'],
-        ...places.map(([, place]) => [`f${place}`, 'bytea'] as const),
-      ],
-      // An inserted row is clean, so its `wanted` can carry `asOf`.
-      // oxlint-disable-next-line oxc/no-map-spread -- each row is a new list
-      rows: entries.map(({ row: { id, seq, asOf, data, fields }, items, stamp }) => [
-        id,
-        shardOf(id),
-        seq,
-        -asOf,
-        stamp,
-        items.digest,
-        data,
-        ...places.map(([name]) => this.#keyOf(fields, name)),
-      ]),
-      onConflict: `seq = excluded.seq, data = excluded.data, problem = null, stamp = excluded.stamp,
-        digest = case when ${lacksItems} then null else excluded.digest end,
-        dirty = case when ${lacksItems} then 1 when excluded.seq >= t.wanted then 0
-          when t.dirty < -excluded.wanted then -excluded.wanted when t.dirty < 0 then 1 else t.dirty end,
-        ${fieldColumns.map((column) => `${column} = excluded.${column}`).join(', ')}
-        where excluded.seq >= t.seq`,
+    const sent = rows.map(({ id, seq, asOf, data, fields }) => {
+      const { digest, list } = itemsOf(this, fields)
+      const items = replacesItems || seq === 1 || digest === null ? list() : undefined
+      const keys = places.map(([name]) => this.#keyOf(fields, name))
+      const stamp = items === undefined ? keptStamp : seq
+      return { id, seq, items, values: [id, shardOf(id), seq, -asOf, stamp, digest, data].concat(keys) }
     })
-    await this.#dropOldItems(changed.filter(({ mayHaveOthers }) => mayHaveOthers).map(({ row }) => row.id))
+    const written = new Set(
+      await this.#database.putRows({
+        name: this.name,
+        columns: [
+          'id',
+          'shard',
+          'seq',
+          'wanted',
+          'stamp',
+          'digest',
+          'data',
+          ...places.map(([, place]) => `f${place}`),
+        ],
+        rows: sent,
+        onConflict: replaceOlderRow,
+      }),
+    )
+    return rows.filter(({ id }, index) => sent[index]?.items === undefined && !written.has(id))
   }
 
   /** Removes the values that an entity had up to a record. */
@@ -249,34 +248,6 @@ export class IndexTable implements TableLayout {
     return key
   }
 
-  async #putItems(items: Upsert['rows']): Promise<void> {
-    const columns = [
-      ['id', 'text'],
-      ['table_name', 'text'],
-      ['seq', 'bigint'],
-      ['place', 'bigint'],
-      ['item', 'bytea'],
-    ] as const
-    if (items.length > 0)
-      await this.#database.upsert({
-        table: this.items,
-        columns,
-        rows: sortedById(items),
-        onConflict: 'do nothing',
-      })
-  }
-
-  async #dropOldItems(ids: readonly string[]): Promise<void> {
-    // The join makes SQLite look each entity's items up, whatever its statistics say.
-    const outdated = `select i.table_name, i.id, i.seq from ${this.table} t cross join ${this.items} i
-      where i.table_name = '${this.name}' and i.id = t.id and i.seq < t.stamp`
-    await this.#forIds(
-      ids,
-      (list) =>
-        `delete from ${this.items} where (table_name, id, seq) in (${outdated} and t.id in (${list}))`,
-    )
-  }
-
   async #forIds<Row>(ids: readonly string[], sql: (list: string) => string): Promise<Row[]> {
     const rows: Row[] = []
     for (let from = 0; from < ids.length; from += idsAtOnce) {
@@ -294,7 +265,7 @@ export class IndexTable implements TableLayout {
 
   async retryFailed(): Promise<void> {
     await this.#database.all(
-      `update ${this.table} set dirty = 1, problem = null where dirty <> 0 and dirty < 0`,
+      `update ${this.table} set dirty = 1, problem = null where ${inShards(allShards)} and dirty < 0`,
     )
   }
 
@@ -304,35 +275,41 @@ export class IndexTable implements TableLayout {
     return (await this.#database.all(sql, [failed - version])).length > 0
   }
 
-  /** The path of any entity that is in the index. */
-  async anyRow(): Promise<string | undefined> {
-    const sql = `select id from ${this.table} where data is not null and problem is null limit 1`
-    return (await this.#database.all<{ id: string }>(sql))[0]?.id
+  /** Some entities that are in the index. @param field they have a value in it */
+  someRows(count: number, field?: string): Promise<Pick<IndexRow, 'id' | 'seq'>[]> {
+    const column = field === undefined ? 'id' : columnOf(this, field)
+    const sql = `select id, seq from ${this.table} where ${isQueried} and ${column} > $1 order by ${column} limit ${count}`
+    return this.#database.all(sql, [field === undefined ? '' : missingKey])
   }
 
   async rowsOf(ids: readonly string[]): Promise<Map<string, StoredRow>> {
     const rows = await this.#forIds<StoredRow>(
       ids,
-      (list) => `select id, seq, data, dirty, stamp, digest from ${this.table} where id in (${list})`,
+      (list) => `select id, seq, data, dirty, wanted from ${this.table} where id in (${list})`,
     )
     return new Map(rows.map((row) => [row.id, row]))
   }
 
-  /** Copies the rows of an earlier table as outdated ones, for the queries that accept those. */
-  async seedFrom(old: IndexTable): Promise<void> {
+  /** Copies a range of an earlier table's rows as outdated ones, for the queries that accept those. */
+  async seedFrom(old: IndexTable, afterId: string, lastId: string): Promise<void> {
     const moves = [...this.fields].flatMap(([name, to]) =>
       old.fields.has(name) ? { from: old.fields.get(name), to } : [],
     )
     await this.#database.all(
       `insert into ${this.table} (id, shard, wanted, dirty, data${moves.map(({ to }) => `, f${to}`).join('')})
       select id, shard, seq, 1, data${moves.map(({ from }) => `, f${from}`).join('')} from ${old.table}
-      where data is not null order by id on conflict do nothing`,
+      where id > $1 and id <= $2 and data is not null order by id on conflict do nothing`,
+      [afterId, lastId],
     )
-    for (const { from, to } of [...moves, { from: wordsPlace, to: wordsPlace }])
-      await this.#database.all(
-        `insert into ${this.items} (table_name, id, seq, place, item) select '${this.name}', id, 0, ${to}, item from ${this.items}
-        where table_name = '${old.name}' and place = ${from} and (id, seq) in (select id, ${old.#stamp} from ${old.table}) on conflict do nothing`,
-      )
+    const places = [...moves, { from: wordsPlace, to: wordsPlace }]
+    const newPlace = `case i.place ${places.map(({ from, to }) => `when ${from} then ${to}`).join(' ')} end`
+    await this.#database.all(
+      `insert into ${this.items} (table_name, id, seq, place, item) select '${this.name}', i.id, 0, ${newPlace}, i.item
+      from ${this.items} i where i.table_name = '${old.name}' and i.id > $1 and i.id <= $2 and ${newPlace} is not null
+        and i.seq = (select o.${old.#stamp} from ${old.table} o where o.id = i.id)
+        and 0 = (select t.seq from ${this.table} t where t.id = i.id) on conflict do nothing`,
+      [afterId, lastId],
+    )
   }
 
   async isClean(): Promise<boolean> {
@@ -340,23 +317,14 @@ export class IndexTable implements TableLayout {
   }
 
   /** Rows of these shards that may lack a record before the position. */
-  dirty(
-    shards: readonly number[],
-    position: number,
-    countMax: number,
-  ): Promise<{ id: string; wanted: number }[]> {
+  dirty(shards: readonly number[], position: number, countMax: number): Promise<DirtyRow[]> {
     const sql = `select id, wanted from ${this.table} where ${dirtyIn(shards)} and dirty > 0 and dirty < $1 limit ${countMax}`
     return this.#database.all(sql, [position])
   }
 
-  /** The next dirty rows in path order. It passes over all clean rows, so it suits a rebuild only. */
-  dirtyAfter(
-    id: string,
-    shards: readonly number[],
-    countMax: number,
-  ): Promise<{ id: string; wanted: number }[]> {
-    const ofShards = shards.length === shardCount ? '' : `and shard in (${shards.join() || -1})`
-    const sql = `select id, wanted from ${this.table} where id > $1 and dirty > 0 ${ofShards} order by id limit ${countMax}`
+  /** The next rows in path order. */
+  rowsAfter(id: string, countMax: number): Promise<Omit<StoredRow, 'seq' | 'data'>[]> {
+    const sql = `select id, wanted, dirty from ${this.table} where id > $1 order by id limit ${countMax}`
     return this.#database.all(sql, [id])
   }
 
@@ -364,16 +332,20 @@ export class IndexTable implements TableLayout {
   async backlog(shards: readonly number[], position: number, paths?: readonly string[]): Promise<Lag> {
     const ofPaths =
       paths === undefined ? '' : `and id in (${paths.map((_, index) => `$${index + 2}`).join() || 'null'})`
-    const sql = `select count(*) as waiting, count(problem) as failed, min(problem) as problem, min(dirty) as least,
-      count(case when seq = 0 and data is not null then 1 end) as seeded
-      from ${this.table} where ${dirtyIn(shards)} and dirty < $1 ${ofPaths}`
-    const [row] = await this.#database.all<Lag & { least: number; seeded: number }>(sql, [
-      position,
-      ...(paths ?? []),
-    ])
+    const due = `select 1 from ${this.table} where ${dirtyIn(shards)} and dirty > 0 and dirty < $1 ${ofPaths} limit ${countedBacklogMost}`
+    const sql = `select count(*) + (select count(*) from (${due}) due) as waiting, count(*) as failed,
+      min(problem) as problem, min(dirty) as least from ${this.table} where ${inShards(shards)} and dirty < 0 ${ofPaths}`
+    const [row] = await this.#database.all<Lag & { least: number | null }>(sql, [position, ...(paths ?? [])])
     if (row === undefined || row.waiting === 0) return { waiting: 0, failed: 0, problem: null }
-    const { least, seeded, ...lag } = row
-    return { ...lag, isUnusable: least < failed, hasOldRows: seeded > 0 }
+    const { least, ...lag } = row
+    return { ...lag, isUnusable: (least ?? 0) < failed }
+  }
+
+  /** By shard. */
+  async countDirty(): Promise<Map<number, number>> {
+    const sql = `select shard, count(*) as count from ${this.table} where dirty <> 0 group by shard`
+    const rows = await this.#database.all<{ shard: number; count: number }>(sql, [], { isSlow: true })
+    return new Map(rows.map(({ shard, count }) => [shard, count]))
   }
 
   /** On a shared store, other nodes may have written values of other types. */
@@ -386,7 +358,7 @@ export class IndexTable implements TableLayout {
   }
 
   async hasHeldRows(): Promise<boolean> {
-    return (this.#hasHeldRows ||= (await this.anyRow()) !== undefined)
+    return (this.#hasHeldRows ||= (await this.someRows(1)).length > 0)
   }
 
   /** The types of a field's least and greatest value. If they are equal, it has no other. */
@@ -423,5 +395,10 @@ function sortedById(rows: Upsert['rows']): Upsert['rows'] {
 }
 
 function dirtyIn(shards: readonly number[]): string {
-  return shards.length === shardCount ? 'dirty <> 0' : `dirty <> 0 and shard in (${shards.join() || -1})`
+  return shards.length === shardCount ? 'dirty <> 0' : inShards(shards)
+}
+
+/** Naming each shard lets the SQL index find a range of `dirty` without passing over the other dirty rows. */
+function inShards(shards: readonly number[]): string {
+  return `dirty <> 0 and shard in (${shards.join() || -1})`
 }

@@ -1,13 +1,14 @@
 // A node's indexes, and the background work that keeps them close to the journal.
 import { describeThrown } from '../../runtime/thrown.ts'
-import { EntityIndex } from './entity-index.ts'
-import { IndexReader } from './index-reader.ts'
+import { TypeIndex } from './versions/type-index.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
 import { shardCount } from '../../runtime/cluster/placement/shard-of.ts'
-import { tablesOf } from './index-catalog.ts'
+import { eraseEverywhere } from './index-catalog.ts'
 import { allShards } from './shard-owners.ts'
+import type { TypeIndexDeps } from './versions/type-index.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
-import type { Backlog, EntityIndexDeps } from './entity-index.ts'
+import type { Backlog, EntityIndex } from './entity-index.ts'
 import type { IndexUpdate } from '../../runtime/contracts/query.ts'
 
 /** Long enough that a busy entity is stored once for many writes. A query does not wait for it. */
@@ -20,8 +21,12 @@ const quietRoundMs = 5_000
 const fullRoundMs = 60_000
 const retryMs = 5_000
 const progressMs = 5_000
+/** Counting a large backlog for a progress report takes at most this share of the time. */
+const countingShare = 0.05
+/** A node does not start if a build fails this often in a row. */
+const startAttempts = 5
 
-export interface IndexesDeps extends EntityIndexDeps {
+export interface IndexesDeps extends TypeIndexDeps {
   /** The shards of a type that this node serves. */
   ownShards(type: string): readonly number[]
   inform(message: string): void
@@ -29,7 +34,7 @@ export interface IndexesDeps extends EntityIndexDeps {
 
 export class Indexes {
   readonly #deps: IndexesDeps
-  readonly #readers = new Map<string, IndexReader>()
+  readonly #types = new Map<string, TypeIndex>()
   readonly #unsubscribe: (() => void) | undefined
   /** The tip at the last round. Work stops there, so that actors have had time to send their updates. */
   #position: number
@@ -37,10 +42,10 @@ export class Indexes {
   #flush: Alarm | undefined = undefined
   #running: Promise<void> | undefined = undefined
   #isClosed = false
-  /** When each index that is behind has last reported its progress. */
-  readonly #reportedMs = new Map<EntityIndex, number>()
+  /** When each index that is behind next reports its progress. */
+  readonly #reportDueMs = new Map<EntityIndex, number | 'counting'>()
   /** When a full round last left nothing to do for an index. Absent if the last one did not. */
-  readonly #finishedMs = new Map<EntityIndex, number>()
+  readonly #finishedMs = new Map<TypeIndex, number>()
   /** Where the last round's work stopped. */
   #passedPosition: number
 
@@ -57,48 +62,74 @@ export class Indexes {
   }
 
   /** Starts to build the index, if it is new. */
-  readerOf(definition: ActorDefinition): IndexReader {
-    const known = this.#readers.get(definition.name)
+  of(definition: ActorDefinition): TypeIndex {
+    const known = this.#types.get(definition.name)
     if (known !== undefined) return known
-    const reader = new IndexReader(new EntityIndex(definition, this.#deps), this.#deps)
-    this.#readers.set(definition.name, reader)
+    const type = new TypeIndex(definition, this.#deps)
+    this.#types.set(definition.name, type)
     if (this.#deps.database.isShared && this.#running === undefined) {
       this.#round?.cancel()
       this.#round = undefined
     }
     this.#schedule(0)
-    return reader
+    return type
   }
 
   update(update: IndexUpdate, version: number): void {
-    const { index } = this.#readers.get(update[0].slice(0, update[0].indexOf('/'))) ?? {}
-    if (index?.definition.version !== version) return
-    index.update(update)
+    const type = this.#types.get(update[0].slice(0, update[0].indexOf('/')))
+    if (type?.definition.version !== version) return
+    for (const index of type.indexes) index.update(update)
     const { database, clock } = this.#deps
     if (!database.isShared || this.#isClosed) return
     this.#flush ??= clock.alarm(clock.now() + sharedFlushMs, () => {
-      const flushes = Array.from(this.#readers.values(), (reader) => reader.index.flush())
       // What is not stored now is replayed later.
-      void Promise.allSettled(flushes).then(() => (this.#flush = undefined))
+      void this.#flushAll().then(() => (this.#flush = undefined))
     })
   }
 
   /** What each type's index lacks of this node's entities. */
   backlogs(): Promise<(Backlog & { readonly type: string })[]> {
-    return Array.fromAsync(this.#readers, async ([type, { index }]) => ({
+    return Array.fromAsync(this.#types, async ([type, { own }]) => ({
       type,
-      ...(await index.backlog(this.#deps.ownShards(type), this.#position)),
+      ...(await own.index.backlog(this.#deps.ownShards(type), this.#position)),
     }))
   }
 
-  /** Finishes an index that replaces the one of an earlier release. A first index is built in the background. */
+  /** The progress of the indexes that are being built, by type. */
+  async builds(): Promise<Map<string, string>> {
+    const builds = new Map<string, string>()
+    for (const [type, { own }] of this.#types) {
+      const backlog = own.index.isBuilt ? undefined : await own.index.backlog(allShards, this.#position)
+      if (backlog !== undefined && backlog.waiting > (backlog.failed ?? 0))
+        builds.set(type, progressText(type, backlog))
+    }
+    return builds
+  }
+
+  /**
+   * On a shared store, before the node joins: finishes the table on which the queries of the previous release depend.
+   * A first index and an online build are left to the background.
+   * @throws {Fault} those of the database
+   */
   async rebuild(definition: ActorDefinition): Promise<void> {
-    const { index } = this.readerOf(definition)
-    const { journal } = this.#deps.durability
+    const type = this.of(definition)
+    const {
+      durability: { journal },
+      clock,
+    } = this.#deps
     await journal.refreshTip?.()
     const position = journal.tip
-    if ((await index.backlog(allShards, position)).hasOldRows !== true) return
-    while (!this.#isClosed && !(await this.#advanceReporting(index, allShards, position)));
+    for (let failures = 0; !this.#isClosed;) {
+      try {
+        const index = await type.serving()
+        if (type.repair.isDue) await type.repair.advance()
+        if (!type.hasOtherVersion || (await this.#advanceReporting(index, allShards, position))) return
+        failures = 0
+      } catch (error) {
+        if (++failures === startAttempts) throw error
+        await pause(clock, roundMs)
+      }
+    }
   }
 
   /** Covers the tables of other versions and of types that are not loaded, too. */
@@ -108,8 +139,8 @@ export class Indexes {
       const { firstSeq = 1, isEnded = false } = (await durability.journal.head(id)) ?? {}
       // The values of a later write stay.
       const seq = isEnded ? firstSeq : firstSeq - 1
-      for (const table of await tablesOf(database, id.slice(0, id.indexOf('/')))) await table.erase(id, seq)
-      this.#readers.get(id.slice(0, id.indexOf('/')))?.index.forgetResults()
+      await eraseEverywhere(database, id, seq)
+      for (const index of this.#types.get(id.slice(0, id.indexOf('/')))?.indexes ?? []) index.forgetResults()
     }
     await database.scrub()
   }
@@ -121,13 +152,19 @@ export class Indexes {
     this.#flush?.cancel()
     await this.#running
     // Saves replaying the last writes at the next start.
-    await Promise.allSettled(Array.from(this.#readers.values(), ({ index }) => index.flush()))
+    await this.#flushAll()
     await this.#deps.database.close()
+  }
+
+  async #flushAll(): Promise<void> {
+    await Promise.allSettled(
+      this.#types.values().flatMap(({ indexes }) => indexes.map((index) => index.flush())),
+    )
   }
 
   #schedule(delayMs: number): void {
     const { clock } = this.#deps
-    if (this.#isClosed || this.#readers.size === 0) return
+    if (this.#isClosed || this.#types.size === 0) return
     this.#round ??= clock.alarm(clock.now() + delayMs, () => void (this.#running = this.#run()))
   }
 
@@ -135,7 +172,7 @@ export class Indexes {
     const { journal } = this.#deps.durability
     const position = this.#position
     this.#position = journal.tip
-    const { size } = this.#readers
+    const { size } = this.#types
     const due = await this.#dueIndexes(position)
     const { isShared } = this.#deps.database
     let delayMs = isShared ? (due.length > 0 ? roundMs : quietRoundMs) : Infinity
@@ -156,14 +193,14 @@ export class Indexes {
     }
     this.#round = this.#running = undefined
     if (delayMs === Infinity && position < journal.tip) delayMs = roundMs
-    if (size < this.#readers.size) delayMs = Math.min(delayMs, roundMs)
+    if (size < this.#types.size) delayMs = Math.min(delayMs, roundMs)
     if (delayMs !== Infinity) this.#schedule(delayMs)
   }
 
   /** On a shared store, one statement finds the types that have changed, and the others need none. */
-  async #dueIndexes(position: number): Promise<EntityIndex[]> {
+  async #dueIndexes(position: number): Promise<TypeIndex[]> {
     const { database, clock, durability } = this.#deps
-    const all = Array.from(this.#readers.values(), ({ index }) => index)
+    const all = [...this.#types.values()]
     if (database.changedTypes === undefined) return all
     const from = this.#passedPosition
     this.#passedPosition = position
@@ -172,8 +209,13 @@ export class Indexes {
       from < position ? await database.changedTypes(from, position).catch(() => undefined) : new Set()
     const due = all.filter((index) => {
       const finishedMs = this.#finishedMs.get(index)
-      const isRecent = finishedMs !== undefined && clock.now() - finishedMs < fullRoundMs
-      return !(isRecent && changed?.has(index.definition.name) === false && index.passOver(from, position))
+      const isRecent =
+        !index.repair.isDue && finishedMs !== undefined && clock.now() - finishedMs < fullRoundMs
+      return !(
+        isRecent &&
+        changed?.has(index.definition.name) === false &&
+        index.own.index.passOver(from, position)
+      )
     })
     // Not awaited, because it lasts as long as an outage.
     if (due.length > 0) durability.journal.refreshTip?.().catch(() => undefined)
@@ -182,24 +224,43 @@ export class Indexes {
 
   async #advanceReporting(index: EntityIndex, shards: readonly number[], position: number): Promise<boolean> {
     const isDone = await index.advance(shards, position, true)
-    const [nowMs, reportedMs] = [this.#deps.clock.now(), this.#reportedMs.get(index)]
-    if (isDone) this.#reportedMs.delete(index)
-    else if (reportedMs === undefined) this.#reportedMs.set(index, nowMs)
-    else if (nowMs - reportedMs >= progressMs) {
-      this.#reportedMs.set(index, nowMs)
-      const { waiting, isListing } = await index.backlog(shards, position)
-      this.#deps.inform(
-        `Building the index of "${index.definition.name}": ${isListing ? 'at least ' : ''}${waiting} entities are waiting`,
-      )
-    }
+    const [nowMs, dueMs] = [this.#deps.clock.now(), this.#reportDueMs.get(index)]
+    if (isDone) this.#reportDueMs.delete(index)
+    else if (dueMs === undefined) this.#reportDueMs.set(index, nowMs + (index.isBuilt ? progressMs : roundMs))
+    else if (dueMs !== 'counting' && nowMs >= dueMs) void this.#report(index, position)
     return isDone
   }
 
-  /** Replicas get one batch in each round, so that a failover finds little to do. @returns when there is more work */
-  async #advance(index: EntityIndex, position: number): Promise<number> {
-    const own = this.#deps.ownShards(index.definition.name)
-    if (!(await this.#advanceReporting(index, own, position))) return 0
-    if (own.length === shardCount || this.#deps.database.isShared) return Infinity
-    return (await index.advance(allShards, position)) ? Infinity : roundMs
+  async #report(index: EntityIndex, position: number): Promise<void> {
+    const { clock } = this.#deps
+    const startMs = clock.now()
+    this.#reportDueMs.set(index, 'counting')
+    try {
+      await index.countBacklog()
+      const backlog = await index.backlog(allShards, position)
+      if (backlog.waiting > 0) this.#deps.inform(progressText(index.definition.name, backlog))
+    } catch {
+      // The work on the index reports a failure that lasts.
+    }
+    if (this.#reportDueMs.has(index))
+      this.#reportDueMs.set(index, startMs + Math.max(progressMs, (clock.now() - startMs) / countingShare))
   }
+
+  /** Owned shards and replicas get a batch in turn, so that a failover finds little to do. @returns when there is more work */
+  async #advance(type: TypeIndex, position: number): Promise<number> {
+    const { isShared } = this.#deps.database
+    const own = this.#deps.ownShards(type.definition.name)
+    let isDone = true
+    for (const index of type.indexes) {
+      // On a shared store, a node leaves other shards to their owners once the table is built.
+      const hasReplicas = own.length < shardCount && !(isShared && index.isBuilt)
+      if (!(await this.#advanceReporting(index, own, position))) isDone = false
+      if (hasReplicas && !(await index.advance(allShards, position))) isDone = false
+    }
+    return isDone && (await type.upkeep()) ? Infinity : 0
+  }
+}
+
+function progressText(type: string, { waiting, isListing }: Backlog): string {
+  return `Building the index of "${type}": ${isListing ? 'at least ' : ''}${waiting} entities are waiting`
 }

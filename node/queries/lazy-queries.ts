@@ -1,5 +1,6 @@
 // Loads the code of indexes when the first one is used, so that other nodes pay nothing for it.
 import { anyInput, rpcMethod } from '../rpc/rpc-table.ts'
+import { expired, within } from '../../runtime/scheduling/timeout.ts'
 import type { ChangedPathsRequest, EntityChange } from './entity-changes.ts'
 import type { IndexDatabase } from './index-database.ts'
 import type { Backlog } from './entity-index.ts'
@@ -11,6 +12,8 @@ import type { Indexer, IndexUpdate, Query, QueryResult } from '../../runtime/con
 import type { NodeQueries, NodeQueriesDeps } from './node-queries.ts'
 import type { ShardQuery, TenureQuery } from './owner-queries.ts'
 import type { WritesRequest } from './freshness/owner-follower.ts'
+
+const progressWaitMs = 1_000
 
 export class LazyQueries implements Indexer {
   /** Set by the test kit, because an import takes real time that a simulated clock cannot wait for. */
@@ -27,7 +30,7 @@ export class LazyQueries implements Indexer {
   /** Starts to maintain the index of an entity type, if it has one. */
   add(definition: ActorDefinition): void {
     if (definition.spec.index === undefined || this.#isClosed) return
-    void this.#load().then(({ indexes }) => indexes?.readerOf(definition))
+    void this.#load().then(({ indexes }) => indexes?.of(definition))
   }
 
   serve({ peerRpc }: Cluster): void {
@@ -76,11 +79,17 @@ export class LazyQueries implements Indexer {
     return (await this.#loaded?.indexes?.backlogs().catch(() => [])) ?? []
   }
 
+  /** A line of progress for each type whose index this node is building. Does not wait for a database that is blocked. */
+  async builds(): Promise<ReadonlyMap<string, string>> {
+    const reading = this.#loaded?.indexes?.builds().catch(() => undefined)
+    const builds = reading && (await within(this.#deps().host.clock, { ms: progressWaitMs }, reading))
+    return builds === undefined || builds === expired ? new Map() : builds
+  }
+
   /** On a shared store, call before joining: the nodes of the previous release answer exact queries meanwhile. */
   async rebuild(definitions: readonly ActorDefinition[]): Promise<void> {
     for (const definition of definitions.filter(({ spec }) => spec.index !== undefined))
-      // The background work repeats what fails here, and reports it.
-      await (await this.#load()).indexes?.rebuild(definition).catch(() => undefined)
+      await (await this.#load()).indexes?.rebuild(definition)
   }
 
   /** @param scope a second `where` that must hold too */

@@ -21,6 +21,7 @@ import { OwnerFollower } from './freshness/owner-follower.ts'
 import { StoreFollower } from './freshness/store-follower.ts'
 import { OwnerQueries } from './owner-queries.ts'
 import { resultKey } from './result-cache.ts'
+import { SharedReads } from './shared-reads.ts'
 import type { ChangeFollower } from './freshness/change-follower.ts'
 import type { ClusterResult } from './freshness/cluster-cache.ts'
 import type { RecordDecoder } from './freshness/record-writes.ts'
@@ -62,6 +63,8 @@ export class NodeQueries {
   readonly #journalFollower: ChangeFollower
   #owners: OwnerQueries | undefined = undefined
   readonly #caches = new Map<string, ClusterCache>()
+  readonly #loneReads = new SharedReads<Matches>()
+  readonly #clusterReads = new SharedReads<ClusterResult>()
 
   constructor(deps: NodeQueriesDeps) {
     const { host, folder } = deps
@@ -88,6 +91,10 @@ export class NodeQueries {
       clock,
       random: random.fork('indexes'),
       ownShards: (type) => allShards.filter((shard) => servesShard(deps.cluster(), type, shard)),
+      buildsOnline: () => behaviourOf(host).buildsIndexesOnline,
+      mayHaveOldWriters: () =>
+        this.#isShared && (deps.cluster()?.facts.formatLevel ?? 0) < formatLevels.atomicIndexRows,
+      dropCachedResults: (type) => this.#caches.get(type)?.reset(),
       inform: (message) => host.events.emit('log', { path: host.name }, { level: 'info', message }),
       warn: (message) => host.events.emit('log', { path: host.name }, { level: 'warn', message }),
     })
@@ -126,13 +133,16 @@ export class NodeQueries {
 
   async #queryAlone(type: string, query: Query, access: QueryAccess | undefined): Promise<QueryResult> {
     const text = access === undefined ? queryText(query) : undefined
-    const reader = text === undefined ? undefined : this.indexes?.readerOf(this.#definitionOf(type))
+    const reader = text === undefined ? undefined : this.indexes?.of(this.#definitionOf(type)).own
     const results = reader?.index.results
     const known = text !== undefined && reader?.isCurrent === true ? results?.answerTo(text) : undefined
     if (known !== undefined) return copyResult(known)
     let part: Matches | undefined
     const answer = await this.#run(type, query, access, async (plan) => {
-      part = await this.#readLocal({ type, plan: Object.assign(plan, { text }), shards: allShards })
+      plan.text = text
+      part = await this.#share(this.#loneReads, type, plan, (shared) =>
+        this.#readLocal({ type, plan: shared, shards: allShards }),
+      )
       return [part]
     })
     if (text === undefined || part === undefined) return answer
@@ -151,15 +161,30 @@ export class NodeQueries {
     const answer = await this.#run(type, query, access, async (plan) => {
       // The rows of changed entities are looked up once.
       const isRepeatable = access?.paths === undefined
-      result = await this.#readThroughCache(type, Object.assign(plan, { text }), {
-        isValidated,
-        isRepeatable,
-      })
+      plan.text = text
+      result = await this.#share(this.#clusterReads, type, plan, (shared, hasWaited) =>
+        this.#readThroughCache(type, shared, { isValidated: isValidated && !hasWaited, isRepeatable }),
+      )
       return result.parts
     })
     if (text === undefined || result === undefined) return answer
     this.#cacheOf(type).results.keepAnswer(text, result.rows, answer)
     return copyResult(answer)
+  }
+
+  /** The shared read ends with the first caller's timeout, after which the other callers ask again. */
+  #share<Result>(
+    reads: SharedReads<Result>,
+    type: string,
+    plan: QueryPlan,
+    read: (plan: QueryPlan, hasWaited: boolean) => Promise<Result>,
+  ): Promise<Result> {
+    const { clock } = this.#deps.host
+    const untilMs = clock.now() + plan.timeoutMs
+    const key = `${type} ${plan.staleMs} ${plan.allowIncomplete} ${Math.ceil(plan.timeoutMs / 1_000)} ${plan.deadlineMs} ${resultKey(plan, 'all')}`
+    return reads.run(key, (hasWaited) =>
+      read(hasWaited ? { ...plan, timeoutMs: Math.max(0, untilMs - clock.now()) } : plan, hasWaited),
+    )
   }
 
   async #readThroughCache(
@@ -175,13 +200,22 @@ export class NodeQueries {
     if (!isChecked || !isRepeatable || !this.follower().covers(type, plan))
       return await this.#readCluster(type, plan, isChecked)
     const exact = { ...plan, staleMs: 0, listsCounted: plan.paths === undefined }
-    return await cache.results.through(key, plan, () => this.#readCluster(type, exact, isChecked))
+    const result = await cache.results.through(key, plan, () => this.#readCluster(type, exact, isChecked))
+    // The sooner a check follows a large count, the likelier it is that new entities can be added to the count.
+    if (
+      result.counted === undefined &&
+      plan.paths === undefined &&
+      result.precedesReportedWrites?.() === false
+    )
+      await this.follower().check(type, {})
+    return result
   }
 
   async #readCluster(type: string, plan: QueryPlan, isChecked: boolean): Promise<ClusterResult> {
     const { parts, isSettled } = await (this.owners()?.read(type, plan) ??
       this.#readStore(type, plan, isChecked))
-    return clusterResult(parts, isSettled && isConclusive(type, plan, parts))
+    const precedesReportedWrites = this.follower().afterRead?.()
+    return { ...clusterResult(parts, isSettled && isConclusive(type, plan, parts)), precedesReportedWrites }
   }
 
   #cacheOf(type: string): ClusterCache {
@@ -191,6 +225,7 @@ export class NodeQueries {
     const cache = new ClusterCache({
       definition,
       follower: this.follower(),
+      codec: this.#codec,
       readRows: async (paths) => {
         const { rows, isComplete } = await this.query(type, { timeoutMs: lookupMs }, { paths })
         return isComplete
@@ -201,9 +236,9 @@ export class NodeQueries {
     this.#caches.set(type, cache)
     this.followed.listen(type, cache)
     if (this.#isShared && this.indexes !== undefined) {
-      const { unstored } = this.indexes.readerOf(definition)
-      unstored.reset()
-      this.followed.listen(type, unstored)
+      const index = this.indexes.of(definition)
+      index.reset()
+      this.followed.listen(type, index)
     }
     return cache
   }
@@ -215,12 +250,13 @@ export class NodeQueries {
     read: (plan: QueryPlan) => Promise<readonly Matches[]>,
   ): Promise<QueryResult> {
     const { host } = this.#deps
-    const { failsIncompleteQuery } = behaviourOf(host)
+    const { failsIncompleteQuery, limitsQueryStatements } = behaviourOf(host)
     if (query?.keys !== undefined)
       requireFormatLevel({ formatLevel: host.formatLevel() }, formatLevels.queryContains, 'query with "keys"')
     const source: QuerySource = {
       clock: host.clock,
       failsIncompleteQuery,
+      hasDeadline: limitsQueryStatements && this.#isShared,
       codec: this.#codec,
       read: (_, plan) => {
         this.#checkSupported(type, plan)
@@ -260,7 +296,7 @@ export class NodeQueries {
 
   async #readLocal({ type, plan, shards }: ShardQuery, isChecked = false): Promise<Matches> {
     if (this.indexes !== undefined)
-      return await this.indexes.readerOf(this.#definitionOf(type)).read(plan, shards, isChecked)
+      return await this.indexes.of(this.#definitionOf(type)).read(plan, shards, isChecked)
     throw new Fault('journal-missing', `Cannot query "${type}": this node has no access to the records`, {
       hint: 'Start the node with a journal, or query a trusted node of the store.',
     })

@@ -2,6 +2,7 @@
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { isConclusive } from './queries.ts'
 import { shardOwners, whileServing } from './shard-owners.ts'
+import { markMissingFields } from './versions/mixed-releases.ts'
 import type { Journal } from '../../runtime/contracts/journal.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { OwnerFollower } from './freshness/owner-follower.ts'
@@ -47,11 +48,14 @@ export class OwnerQueries {
     // An owner caches its part under the plan, because the text names the whole query.
     const { text: _, ...plan } = given
     const settled = await this.#readSettled(type, plan)
-    const parts = settled ?? (await this.#readAfterCouncil(type, plan, plan.paths))
+    const parts = markMissingFields(plan, settled ?? (await this.#readAfterCouncil(type, plan, plan.paths)))
     if (plan.paths === undefined || isConclusive(type, plan, parts))
       return { parts, isSettled: settled !== undefined }
     // Only all owners together can tell that a field is unknown, or that no entity can be indexed.
-    return { parts: await this.#readAfterCouncil(type, plan, undefined), isSettled: false }
+    return {
+      parts: markMissingFields(plan, await this.#readAfterCouncil(type, plan, undefined)),
+      isSettled: false,
+    }
   }
 
   /** @throws {Fault} `shard-moved` */

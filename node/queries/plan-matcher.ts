@@ -3,8 +3,9 @@ import { toHex } from '../../runtime/bytes/text-encodings.ts'
 import { searchField } from '../../runtime/durable/state/index-fields.ts'
 import { isAggregate, isOnPage } from './query-plan.ts'
 import { itemKeys, missingKey, sortKey } from './sort-key.ts'
+import { wordsOf } from './words.ts'
 import type { IndexFields } from '../../runtime/contracts/query.ts'
-import type { Condition, QueryPlan } from './query-plan.ts'
+import type { Condition, Place, QueryPlan } from './query-plan.ts'
 
 /** Every row has this label. */
 const anyRow = ''
@@ -47,9 +48,30 @@ export class PlanMatcher {
     const { plan } = this
     this.#tests ??= plan.conditions.filter(({ field }) => field !== searchField).map(testOf)
     if (!this.#tests.every((holds) => holds(row))) return false
-    const sort = plan.orderBy === null ? missingKey : sortKey(row.fields[plan.orderBy])
-    return plan.count || isAggregate(plan) || isOnPage(plan, { id: row.id, sort })
+    return plan.count || isAggregate(plan) || isOnPage(plan, placeOf(plan, row))
   }
+}
+
+/** Whether all conditions hold, exactly as in SQL. @param fields with the text of `search` */
+export function meetsConditions({ conditions }: QueryPlan, fields: IndexFields): boolean {
+  return conditions.every(({ field, operator, keys }) => {
+    const value = field === searchField ? wordsOf(String(fields[field] ?? '')) : ownValue(fields, field)
+    const held = operator === 'contains' ? itemKeys(value) : [sortKey(value)]
+    const accepted = operator === 'contains' || operator === 'in' ? '=' : operator
+    return held.some((one) => keys.some((key) => accepted.includes(orderOf(one, key))))
+  })
+}
+
+export function placeOf({ orderBy }: QueryPlan, { id, fields }: Pick<MatchedRow, 'id' | 'fields'>): Place {
+  return { id, sort: orderBy === null ? missingKey : sortKey(ownValue(fields, orderBy)) }
+}
+
+export function ownValue(fields: IndexFields, field: string): unknown {
+  return Object.hasOwn(fields, field) ? fields[field] : undefined
+}
+
+function orderOf(a: Uint8Array, b: Uint8Array): string {
+  return '<=>'.charAt(Buffer.compare(a, b) + 1)
 }
 
 /** Finds the entries whose queries a row may belong to. */
@@ -87,8 +109,7 @@ function labelOf(field: string, key: Uint8Array): string {
 function testOf({ field, operator, keys }: Condition): (row: MatchedRow) => boolean {
   const [key = missingKey] = keys
   if (operator === 'contains') return ({ labels }) => keys.some((one) => labels.has(labelOf(field, one)))
-  if (operator !== 'in')
-    return ({ fields }) => operator.includes('<=>'.charAt(Buffer.compare(sortKey(fields[field]), key) + 1))
+  if (operator !== 'in') return ({ fields }) => operator.includes(orderOf(sortKey(fields[field]), key))
   const allowed = new Set(keys.map((one) => toHex(one)))
   return ({ fields }) => allowed.has(toHex(sortKey(fields[field])))
 }

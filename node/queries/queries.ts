@@ -17,6 +17,8 @@ import { pause } from '../../runtime/scheduling/pause.ts'
 import { queryTooLarge } from './index-reader.ts'
 import { typeOfKey } from './sort-key.ts'
 import { aggregate } from './aggregates.ts'
+import { expired, within } from '../../runtime/scheduling/timeout.ts'
+import { decodeFields } from './row-data.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { IndexFields, Query, QueryResult } from '../../runtime/contracts/query.ts'
@@ -26,12 +28,16 @@ import type { Place, QueryPlan } from './query-plan.ts'
 const checkedAtOnce = 50
 /** Below the timeout of a call between nodes. */
 const attemptMsMax = 5_000
+/** For the statements of a query that has spent its timeout waiting for the index, or that has a timeout of 0. */
+const statementGraceMs = 2_000
 
 export interface QuerySource {
   readonly clock: Clock
   readonly codec: CommitCodec
   /** For a query that does not set `allowIncomplete`: whether an entity that cannot be indexed fails it. */
   readonly failsIncompleteQuery?: boolean
+  /** Whether `timeoutMs` also limits the statements. */
+  readonly hasDeadline?: boolean
   /** Returns the matches of every shard once. */
   read(type: string, plan: QueryPlan): Promise<readonly Matches[]>
 }
@@ -50,7 +56,7 @@ export interface QueryAccess {
 }
 
 /**
- * @throws {Fault} `query-invalid` `query-too-large` `index-incomplete` `records-unavailable`
+ * @throws {Fault} `query-invalid` `query-too-large` `index-incomplete` `records-unavailable` `query-timeout`
  */
 export async function runQuery(
   source: QuerySource,
@@ -72,7 +78,11 @@ export async function runQuery(
     count: false,
     ...(plan.count && { after: null, until: undefined }),
   }
-  const parts = await readParts(source, type, mayShow === undefined ? plan : candidates)
+  const parts = await (source.hasDeadline === true ? readInTime : readParts)(
+    source,
+    type,
+    mayShow === undefined ? plan : candidates,
+  )
   const isComplete = parts.every(({ backlog }) => backlog === null)
   const isCurrent = parts.every(({ backlog }) => isCaughtUp(backlog))
   const mayBeIncomplete =
@@ -99,7 +109,7 @@ export async function runQuery(
   return {
     rows: found.slice(offset, end).map(({ id, data }) => ({
       key: decodeKey(id.slice(type.length + 1)) ?? '',
-      fields: without(hidden, source.codec.decode(data.slice()).events?.[0]?.[1] as IndexFields),
+      fields: without(hidden, decodeFields(source.codec, data.slice())),
     })),
     next: last === undefined ? null : cursorAfter(last, plan),
     ...(plan.count && { total }),
@@ -150,6 +160,23 @@ async function permitted<Row extends Place>(
   return shown
 }
 
+async function readInTime(source: QuerySource, type: string, plan: QueryPlan): Promise<readonly Matches[]> {
+  const deadlineMs = plan.timeoutMs + statementGraceMs
+  const parts = await within(
+    source.clock,
+    { ms: deadlineMs },
+    readParts(source, type, { ...plan, deadlineMs }),
+  )
+  if (parts !== expired) return parts
+  throw new Fault(
+    'query-timeout',
+    `Cannot query "${type}": PostgreSQL has not answered within ${deadlineMs} ms`,
+    {
+      hint: 'Narrow the query or raise timeoutMs. "troupe doctor" names a session that blocks Troupe.',
+    },
+  )
+}
+
 /** Waits through a failover, a move of shards or a backfill. */
 async function readParts(
   { clock, read }: QuerySource,
@@ -170,6 +197,7 @@ async function readParts(
         )
       )
         return parts
+      if (parts.some(({ backlog }) => backlog?.lacksField === true)) await pause(clock, ownerRetryMs)
     } catch (error) {
       if (!mayPass(error) || clock.now() >= untilMs) throw error
       await pause(clock, ownerRetryMs)
@@ -221,11 +249,14 @@ function incomplete(type: string, parts: readonly Matches[]): Fault {
   const waiting = waitingIn(parts)
   const problem = backlogs.find((backlog) => backlog.problem !== null)?.problem ?? undefined
   const count = `${backlogs.some(({ isListing }) => isListing) ? 'at least ' : ''}${waiting}`
+  const remedy = backlogs.some(({ lacksField }) => lacksField === true)
+    ? 'Finish the rollout'
+    : 'Fix the definition or erase that entity'
   return new Fault(
     'index-incomplete',
     `Cannot query "${type}": ${problem ?? `its index is being built, and ${count} entities are waiting`}`,
     {
-      hint: `${problem === undefined ? 'Retry later or raise timeoutMs' : 'Fix the definition or erase that entity'}, or pass allowIncomplete.`,
+      hint: `${problem === undefined ? 'Retry later or raise timeoutMs' : remedy}, or pass allowIncomplete.`,
       details: { waiting },
     },
   )

@@ -12,6 +12,8 @@ import type { QueryPlan } from './query-plan.ts'
 /** Estimated bytes of the cached query results of one entity type. The oldest go first. */
 export const cachedResultBytesMax = 8_388_608
 const overheadBytes = { entry: 800, item: 200, dependency: 200 }
+/** A result that gets this many new entities without being read is not worth keeping current. */
+const unreadAdditionsMost = 100
 
 export interface Cached {
   readonly rows: readonly { readonly id: string; readonly data: Uint8Array }[]
@@ -29,6 +31,7 @@ interface Entry<Result> {
   readonly bytes: number
   /** What the query returns, for a caller without access rules. */
   answer?: QueryResult
+  unreadAdditions: number
 }
 
 /** A query that is running. Its result is kept only if the writes that were reported meanwhile do not affect it. */
@@ -62,7 +65,7 @@ export class ResultCache<Result extends Cached> {
 
   /** @param key the plan's `resultKey` */
   async through(key: string, plan: QueryPlan, read: () => Promise<Result>): Promise<Result> {
-    const known = this.#entries.get(key)
+    const known = this.#use(key)
     if (known !== undefined) return known.result
     const reading: Reading = {
       matcher: new PlanMatcher(plan),
@@ -89,7 +92,7 @@ export class ResultCache<Result extends Cached> {
   }
 
   answerTo(key: string): QueryResult | undefined {
-    return this.#entries.get(key)?.answer
+    return this.#use(key)?.answer
   }
 
   /** Does nothing if a write has affected these rows since they were found. */
@@ -113,14 +116,28 @@ export class ResultCache<Result extends Cached> {
       for (const entry of entries ?? []) this.#remove(entry)
   }
 
-  /** Drops the results that an entity is a part of now. */
-  dropMatching(path: string, fields: IndexFields, compared: readonly string[]): void {
+  /**
+   * Drops the results that an entity is a part of now.
+   * @param extend for an entity that was not in the index: returns the result to keep instead, if it can be computed
+   */
+  dropMatching(
+    path: string,
+    fields: IndexFields,
+    compared: readonly string[],
+    extend?: (result: Result, plan: QueryPlan) => Result | undefined,
+  ): void {
     const row = new MatchedRow(path, fields, compared)
     for (const reading of this.#readings) {
       const { matcher } = reading
       reading.isAffected ||= matcher.labels.some((label) => row.labels.has(label)) && matcher.mayInclude(row)
     }
-    for (const entry of this.#matchers.including(row)) this.#remove(entry)
+    for (const entry of new Set(this.#matchers.including(row))) {
+      const { key, matcher, result, unreadAdditions } = entry
+      const extended = unreadAdditions < unreadAdditionsMost ? extend?.(result, matcher.plan) : undefined
+      if (extended === result) continue
+      this.#remove(entry)
+      if (extended !== undefined) this.#add(key, matcher, extended, unreadAdditions + 1)
+    }
   }
 
   dropUnkeyed(): void {
@@ -169,7 +186,13 @@ export class ResultCache<Result extends Cached> {
     for (const reading of this.#readings) reading.isAffected = true
   }
 
-  #add(key: string, matcher: PlanMatcher, result: Result): void {
+  #use(key: string): Entry<Result> | undefined {
+    const entry = this.#entries.get(key)
+    if (entry !== undefined) entry.unreadAdditions = 0
+    return entry
+  }
+
+  #add(key: string, matcher: PlanMatcher, result: Result, unreadAdditions = 0): void {
     const { rows, tallies = [], counted = [] } = result
     const fixed =
       overheadBytes.entry +
@@ -180,6 +203,7 @@ export class ResultCache<Result extends Cached> {
       key,
       matcher,
       result,
+      unreadAdditions,
       bytes: rows.reduce((sum, { data }) => sum + 3 * data.byteLength, fixed),
     }
     if (entry.bytes > cachedResultBytesMax / 8) return

@@ -12,8 +12,7 @@ import { entityKeyOf, readEntity, storedEntity, walkHeads } from '../journal/wal
 import { familyNames } from '../modules/families.ts'
 import { isActive } from '../workflows/history.ts'
 import { bodyOfWorkflow } from '../workflows/workflow.ts'
-import { findTable } from '../queries/index-catalog.ts'
-import { indexSignature } from '../queries/index-signature.ts'
+import { canAnswerMeanwhile, chooseTable } from '../queries/versions/table-choice.ts'
 import { TypeFindings } from './findings.ts'
 import {
   indexProblem,
@@ -26,6 +25,7 @@ import {
 import { pendingProblem, runProblem } from './work-checks.ts'
 import { initialStateProblem, upgradeProblem } from './upgrade-checks.ts'
 import { optionWarnings } from '../../runtime/definition-options.ts'
+import type { IndexStore } from '../queries/stored-states.ts'
 import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
 import type { JournalHead } from '../../runtime/contracts/journal.ts'
@@ -35,7 +35,8 @@ import type { Durability } from '../../runtime/durable/durable-context.ts'
 import type { Definitions } from '../modules/definitions.ts'
 import type { History } from '../workflows/history.ts'
 import type { IndexDatabase } from '../queries/index-database.ts'
-import type { IndexRow, IndexTable } from '../queries/index-table.ts'
+import type { IndexRow } from '../queries/index-table.ts'
+import type { TableChoice } from '../queries/versions/table-choice.ts'
 import type { Problem, ReleaseFinding } from './findings.ts'
 
 const checkedAtOnce = 32
@@ -83,7 +84,7 @@ export async function checkRelease(
 interface TypeCheck {
   readonly found: TypeFindings
   /** The table that the release would keep in each store. */
-  readonly tables: Map<CheckedStore, IndexTable | undefined>
+  readonly tables: Map<CheckedStore, TableChoice>
   readMs: number
   compared: number
 }
@@ -125,8 +126,12 @@ class ReleaseCheck {
     if (definition === undefined || entities.length === 0) return
     const check = this.#checkOf(type)
     if (definition.spec.index !== undefined && store.indexes !== undefined && !check.tables.has(store))
-      check.tables.set(store, await findTable(store.indexes, type, indexSignature(definition)))
-    const rows = await check.tables.get(store)?.rowsOf(entities.map(({ id }) => id))
+      check.tables.set(
+        store,
+        await this.#tablesIn({ database: store.indexes, durability: store }, definition),
+      )
+    const { own, previous } = check.tables.get(store) ?? {}
+    const rows = await (previous?.table ?? own)?.rowsOf(entities.map(({ id }) => id))
     const startMs = this.#clock.now()
     while (entities.length > 0)
       await Promise.all(
@@ -145,10 +150,24 @@ class ReleaseCheck {
       .toSorted(([a], [b]) => (a < b ? -1 : 1))
       .flatMap(([type, { found, tables, readMs }]) => {
         const definition = this.#definitions.find(type)
-        if (found.entities > 0 && [...tables.values()].includes(undefined))
-          found.note(`its index will be rebuilt: about ${Math.max(1, Math.round(readMs / 1_000))} s`)
+        const missing = [...tables.values()].filter(({ own }) => own === undefined)
+        const how = missing.every(({ previous }) => previous !== undefined)
+          ? 'built while queries go on'
+          : 'rebuilt'
+        if (found.entities > 0 && missing.length > 0)
+          found.note(`its index will be ${how}: about ${Math.max(1, Math.round(readMs / 1_000))} s`)
         return found.list(definition !== undefined)
       })
+  }
+
+  /** Has a `previous` table only if that table would answer queries. */
+  async #tablesIn(store: IndexStore, definition: ActorDefinition): Promise<TableChoice> {
+    const { previous, ...choice } = await chooseTable(store, definition)
+    const isOnline =
+      this.#behaviour.buildsIndexesOnline &&
+      previous !== undefined &&
+      canAnswerMeanwhile(store.database, previous)
+    return { ...choice, previous: isOnline ? previous : undefined }
   }
 
   async #checkEntity(
@@ -177,7 +196,13 @@ class ReleaseCheck {
     // A dormant entity's random default differs each time, until the entity is converted.
     const isRandom = async (): Promise<boolean> =>
       payloadDigest((await readEntity(store, entity, head)).state) !== payloadDigest(replay.state)
-    const indexed = indexProblem(definition, replay, store.codec, row)
+    const { added = [], removed = [] } = this.#checkOf(definition.name).tables.get(store)?.previous ?? {}
+    const indexed = indexProblem(
+      definition,
+      replay,
+      store.codec,
+      row && { ...row, ignored: [...added, ...removed] },
+    )
     add(
       indexed === outdatedRow && (await isRandom())
         ? { level: 'warning', claim: 'have a random index value until "troupe migrate" stores it' }

@@ -9,6 +9,7 @@ import { Fault } from '../../runtime/fault.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import { indexFieldsMax } from '../queries/query-sql.ts'
 import { largeStateBytes } from '../../runtime/durable/state/stored-state.ts'
+import { decodeFields, withoutFields } from '../queries/row-data.ts'
 import type { Viewer } from '../../runtime/actor.ts'
 import type { CommitCodec } from '../../runtime/contracts/commit.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -89,12 +90,12 @@ function typeOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1)
 }
 
-/** @param row what the table that the release would keep has for this entity */
+/** @param row what the table that the release would query has for this entity; `ignored` are the fields that it adds or removes */
 export function indexProblem(
   definition: ActorDefinition,
   { state, seq }: Replay,
   codec: CommitCodec,
-  row: Pick<IndexRow, 'seq' | 'data'> | undefined,
+  row: (Pick<IndexRow, 'seq' | 'data'> & { readonly ignored: readonly string[] }) | undefined,
 ): Problem | undefined {
   if (definition.spec.index === undefined) return undefined
   try {
@@ -103,8 +104,10 @@ export function indexProblem(
       return { level: 'failure', claim: `have more than ${indexFieldsMax} index fields` }
     codec.encode({ events: [['', fields, 0]] }, 'store the fields')
     if (row?.seq !== seq) return undefined
-    const stored = row.data && codec.decode(row.data).events?.[0]?.[1]
-    return payloadDigest(stored) === payloadDigest(fields) ? undefined : outdatedRow
+    const stored = withoutFields(row.data && decodeFields(codec, row.data), row.ignored)
+    return payloadDigest(stored) === payloadDigest(withoutFields(fields, row.ignored))
+      ? undefined
+      : outdatedRow
   } catch (error) {
     return thrownProblem('fail in index', error)
   }

@@ -300,6 +300,7 @@ export const faultTable = {
   'proposal-forbidden': ['refusal', 403],
   'quarantine-invalid': ['refusal', 400, ...invalid],
   'query-invalid': ['bug', 400, ...invalid, 'unwatchable'],
+  'query-timeout': ['bug', 503, 'lagging'],
   'query-too-large': ['bug', 413, 'lasting', 'unwatchable'],
   'queue-invalid': ['refusal', 400, ...invalid],
   'quorum-invalid': ['refusal', 400, ...invalid],

@@ -13,6 +13,8 @@ import type { ChildProcess } from 'node:child_process'
 
 /** A release is the folder of an earlier one, or `current`. */
 export class MixedCluster {
+  /** Starts nodes without a cluster. */
+  isLone = false
   readonly #folder = mkdtempSync(join(tmpdir(), 'troupe-mixed-'))
   readonly #store: string | undefined
   readonly #nodes = new Map<string, { http: number; peer: number; child?: ChildProcess; isReady?: boolean }>()
@@ -46,12 +48,13 @@ export class MixedCluster {
     const run = (...args: string[]) =>
       String(execFileSync(process.execPath, [...program, 'cluster', ...args], options)).trim()
     const [first] = this.#nodes.keys()
-    if (!this.#store && !this.#nodes.has(name))
+    if (!this.#store && !this.isLone && !this.#nodes.has(name))
       run(...(first ? ['join', name, run('token', first)] : ['init', name]))
     const node = this.#nodes.get(name) ?? { http: await freePort(), peer: await freePort() }
     this.#nodes.set(name, node)
     const place = this.#store ? `--store ${this.#store} --data ${name}` : `--cluster ${name}`
-    const line = `serve --name ${name} ${place} --threads 1 --listen 127.0.0.1:${node.peer} --http 127.0.0.1:${node.http} --app`
+    const mode = this.isLone ? `--data ${name}` : `${place} --listen 127.0.0.1:${node.peer}`
+    const line = `serve --name ${name} ${mode} --threads 1 --http 127.0.0.1:${node.http} --app`
     const child = (node.child = spawn(process.execPath, [...program, ...line.split(' '), app], options))
     let output = ''
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk))

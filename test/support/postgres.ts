@@ -20,8 +20,9 @@ export interface PostgresServer extends AsyncDisposable {
   stop(): Promise<void>
 }
 
-/** The folder of the server programs, or undefined if they cannot be installed. */
+/** The folder of the server programs, or undefined if they cannot be installed. `TEST_POSTGRES_BIN` chooses another version. */
 export function postgresBin(): string | undefined {
+  if (process.env['TEST_POSTGRES_BIN'] !== undefined) return process.env['TEST_POSTGRES_BIN']
   if (debianProgram('pg_ctlcluster', ['postgresql']) === undefined) return undefined
   return execFileSync('pg_config', ['--bindir'], { encoding: 'utf8' }).trim()
 }

@@ -20,7 +20,12 @@ export interface QueryInput {
   readonly timeout: number
 }
 
-export const query: Command<QueryInput, QueryResult<Record<string, unknown>>> = defineCommand({
+export interface QueryOutput extends QueryResult<Record<string, unknown>> {
+  /** The progress of a build that the query did not have to wait for. */
+  readonly building?: string
+}
+
+export const query: Command<QueryInput, QueryOutput> = defineCommand({
   name: 'query',
   summary: 'Find entities by the fields of their index, without activating them.',
   details: 'Write a date as {"$date":"2026-01-31T00:00:00.000Z"} and a big integer as {"$bigint":"7"}.',
@@ -58,7 +63,8 @@ export const query: Command<QueryInput, QueryResult<Record<string, unknown>>> = 
       timeoutMs,
     })
     const rows = result.rows.map(({ key, fields }) => ({ key, fields: shownFields(fields) }))
-    return { ...result, rows }
+    const building = result.isComplete ? (await node.queries.builds()).get(type) : undefined
+    return { ...result, rows, ...(building !== undefined && { building }) }
   },
 })
 

@@ -165,8 +165,10 @@ const headFields = ['epoch', 'version', 'firstSeq', 'seq', 'snapshotSeq', 'endSe
 /** A deferred deletion is a row of `obsolete` that is dated so that the housekeeping finds it due at the right time. */
 function appendStatement(schema: string, rows: BatchRows): [sql: string, values: unknown[]] {
   const values = appendArguments(rows)
+  // The condition runs first. A pooler can switch to a copy of the database without closing a connection.
   const append = `select rejected::integer[], stored, last_position as "lastPosition"
-    from ${schema}.append(${values.map((_, index) => `$${index + 1}`).join()})`
+    from ${schema}.append(${values.map((_, index) => `$${index + 1}`).join()})
+    where (select ${schema}.advance_sequences()) is not null`
   const deferred = rows.records.filter(({ earlierKeptMs }) => earlierKeptMs !== undefined)
   if (deferred.length === 0) return [append, values]
   const sql = `with appended as materialized (${append}), deferred as (

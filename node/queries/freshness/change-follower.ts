@@ -35,6 +35,11 @@ export interface ChangeFollower {
   check(type: string, scope: ReadScope): Promise<boolean>
   /** Whether later checks will report all writes that a read which starts now might miss. */
   covers(type: string, scope: ReadScope): boolean
+  /**
+   * On a shared store: call when a read has ended. The function returns true once a later check has finished. All writes
+   * that are reported from then on were committed after the read, so the read has not seen them.
+   */
+  afterRead?(): () => boolean
 }
 
 export interface CheckResult {

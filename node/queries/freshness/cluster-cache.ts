@@ -2,6 +2,9 @@
 import { comparedFields } from '../../../runtime/durable/state/index-fields.ts'
 import { queryRowsMax } from '../query-plan.ts'
 import { ResultCache } from '../result-cache.ts'
+import { withNewRow } from '../new-rows.ts'
+import { encodeFields } from '../row-data.ts'
+import type { CommitCodec } from '../../../runtime/contracts/commit.ts'
 import type { IndexFields } from '../../../runtime/contracts/query.ts'
 import type { ActorDefinition } from '../../../runtime/definition.ts'
 import type { Matches } from '../index-reader.ts'
@@ -14,11 +17,14 @@ const rerunEntries = 2
 
 export interface ClusterResult extends Cached {
   readonly parts: readonly Matches[]
+  /** See `ChangeFollower.afterRead`. */
+  readonly precedesReportedWrites?: (() => boolean) | undefined
 }
 
 export interface ClusterCacheDeps {
   readonly definition: ActorDefinition
   readonly follower: ChangeFollower
+  readonly codec: CommitCodec
   /** The current fields of those of the entities that are in the index; undefined if the index is incomplete. */
   readRows(paths: readonly string[]): Promise<ReadonlyMap<string, IndexFields> | undefined>
 }
@@ -39,6 +45,7 @@ export class ClusterCache implements WriteListener {
     // An entity's first record cannot remove it from a result.
     if (seq > 1 || fields === undefined) this.results.dropDependents(path)
     if (fields === undefined) this.#unread.add(path)
+    else if (fields !== null && seq === 1) this.#addNew(path, fields)
     else if (fields !== null) this.#dropMatching(path, fields)
     if (this.#unread.size > queryRowsMax) this.#dropUnkeyed()
   }
@@ -68,6 +75,28 @@ export class ClusterCache implements WriteListener {
     const rows = await this.#deps.readRows(paths).catch(() => undefined)
     if (rows === undefined) return this.#dropUnkeyed()
     for (const [path, fields] of rows) this.#dropMatching(path, fields)
+  }
+
+  #addNew(id: string, fields: IndexFields): void {
+    const compared = comparedFields(this.#deps.definition, fields)
+    let data: Uint8Array | undefined
+    this.results.dropMatching(id, fields, compared, (result, plan) => {
+      const [part] = result.parts
+      if (part === undefined || result.precedesReportedWrites?.() !== true) return undefined
+      // Only the table can tell whether there is a column for a further field, and whether `ne` still fits its field.
+      if (compared.some((field) => !part.fields.includes(field))) return undefined
+      if (plan.conditions.some(({ operator }) => operator === '<>')) return undefined
+      try {
+        data ??= encodeFields(this.#deps.codec, id, fields)
+      } catch {
+        // The query runs again, and reports the entity.
+        return undefined
+      }
+      const extended = withNewRow(part, plan, { id, fields, data })
+      if (extended === part) return undefined
+      const { rows, tallies, counted } = extended
+      return { ...result, rows, tallies, counted, parts: [{ ...extended, types: [], hasNoRows: false }] }
+    })
   }
 
   #dropMatching(path: string, fields: IndexFields): void {

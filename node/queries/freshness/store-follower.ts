@@ -9,14 +9,19 @@ import type { RecordDecoder } from './record-writes.ts'
 export class StoreFollower implements ChangeFollower {
   readonly #types: FollowedTypes
   readonly #check: SharedCheck
+  /** Checks are numbered from 1, and run one at a time. */
+  #lastBegun = 0
+  #lastReported = 0
 
   constructor(types: FollowedTypes, tail: RecordTail, deps: RecordDecoder & { readonly clock: Clock }) {
     this.#types = types
     this.#check = new SharedCheck(deps.clock, async () => {
+      const number = ++this.#lastBegun
       const asked = types.current
       const records = await tail.read([...asked.keys()])
       if (records === 'skipped') types.resetAll()
       else types.report(asked, writesOf(records, deps))
+      this.#lastReported = number
     })
   }
 
@@ -24,6 +29,11 @@ export class StoreFollower implements ChangeFollower {
     const following = this.#types.follow(type)
     await this.#check.wait(staleMs)
     return this.#types.current.get(type) === following
+  }
+
+  afterRead(): () => boolean {
+    const begun = this.#lastBegun
+    return () => this.#lastReported > begun
   }
 
   covers(type: string): boolean {

@@ -5,7 +5,17 @@ import { closed } from '../../journal/append-faults.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import { SqliteFile } from './sqlite-file.ts'
 import { SqliteThread } from './sqlite-thread.ts'
-import type { Change, ChangePage, IndexDatabase, SqlValue, Upsert } from '../index-database.ts'
+import { Mutex } from '../../../runtime/scheduling/mutex.ts'
+import type {
+  Change,
+  ChangePage,
+  IndexDatabase,
+  ReadOptions,
+  RowWrite,
+  SqlIndex,
+  SqlValue,
+  Upsert,
+} from '../index-database.ts'
 import type { Journal, RecentRecord } from '../../../runtime/contracts/journal.ts'
 import type { SqliteRequest } from './sqlite-file.ts'
 
@@ -26,6 +36,9 @@ export class SqliteDatabase implements IndexDatabase {
   readonly #journal: Journal
   readonly #path: string | undefined
   readonly #sqlite: SqliteFile | SqliteThread
+  /** Runs the slow statements, one at a time. */
+  readonly #slowThread: SqliteThread | undefined
+  readonly #slowTurns = new Mutex()
   /** The indexes of all types follow the same records, so they share the last scan. */
   #scan: Scan | undefined = undefined
   #recordsInPage = recordsAtFirst
@@ -35,10 +48,33 @@ export class SqliteDatabase implements IndexDatabase {
     this.#journal = journal
     this.#path = folder === undefined ? undefined : join(folder, 'queries.sqlite')
     this.#sqlite = this.#path === undefined ? new SqliteFile(':memory:') : new SqliteThread(this.#path)
+    this.#slowThread = this.#path === undefined ? undefined : new SqliteThread(this.#path)
   }
 
-  async all<Row>(sql: string, values: readonly SqlValue[] = []): Promise<Row[]> {
-    return (await this.#run({ sql, rows: [values] })) as Row[]
+  async all<Row>(sql: string, values: readonly SqlValue[] = [], options: ReadOptions = {}): Promise<Row[]> {
+    const scanned = options.isSlow === true ? await this.#runSlow(sql, values) : undefined
+    return (scanned ?? (await this.#run({ sql, rows: [values] }))) as Row[]
+  }
+
+  async putRows(write: RowWrite): Promise<string[]> {
+    return (await this.#run(write)) as string[]
+  }
+
+  async createTable(name: string, columns: string): Promise<void> {
+    await this.all(`create table if not exists ${name} (${columns})`)
+  }
+
+  async createIndexes(table: string, indexes: readonly SqlIndex[]): Promise<void> {
+    await Promise.all(
+      indexes.map(({ name, definition }) =>
+        this.all(`create index if not exists ${name} on ${table} ${definition}`),
+      ),
+    )
+  }
+
+  async dropTable(name: string): Promise<boolean> {
+    await this.all(`drop table if exists ${name}`)
+    return true
   }
 
   async hasTable(name: string): Promise<boolean> {
@@ -69,11 +105,24 @@ export class SqliteDatabase implements IndexDatabase {
   }
 
   async scrub(): Promise<void> {
-    if (this.#exists) await this.all('pragma wal_checkpoint(truncate)')
+    if (!this.#exists) return
+    // A running scan keeps the old pages in the log.
+    const [result] = await this.#slowTurns.run(() =>
+      this.all<{ busy: number }>('pragma wal_checkpoint(truncate)'),
+    )
+    if (result?.busy !== 1) return
+    throw new Fault(
+      'index-failed',
+      `Cannot remove erased values from "${this.#path}": another program is reading it`,
+      {
+        hint: 'Close that program, and erase again.',
+      },
+    )
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
+    await this.#slowThread?.close()
     await this.#sqlite.close()
   }
 
@@ -94,6 +143,13 @@ export class SqliteDatabase implements IndexDatabase {
     const fitting = Math.ceil((bytesAtOnce * Math.max(1, records.length)) / bytes)
     this.#recordsInPage = Math.min(recordsAtOnce, fitting, this.#recordsInPage * 8)
     return { byType: changesByType(records), next }
+  }
+
+  /** Undefined leaves the statement to the writer, which deals with a damaged file, and may have moved to memory. */
+  #runSlow(scan: string, values: readonly SqlValue[]): Promise<unknown[] | undefined> {
+    return this.#slowTurns.run(() =>
+      this.#isClosed ? undefined : this.#slowThread?.run({ scan, values }).catch(() => undefined),
+    )
   }
 
   async #run(request: SqliteRequest): Promise<unknown[]> {

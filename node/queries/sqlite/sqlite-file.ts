@@ -2,25 +2,34 @@
 import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import type { StatementSync } from 'node:sqlite'
-import type { SqlValue } from '../index-database.ts'
+import type { RowWrite, SqlValue } from '../index-database.ts'
 
 const statementsMax = 256
 /** A file with another `user_version` is rebuilt. Version 0 may have wrong rows if it was written under `node --watch`. */
 const fileVersion = 1
 /** SQLITE_CORRUPT and SQLITE_NOTADB. */
 const damageCodes: ReadonlySet<number> = new Set([11, 26])
-/** SQLITE_FULL. */
-const diskFullCode = 13
+/** SQLITE_FULL and SQLITE_IOERR_SHMSIZE. */
+const diskFullCodes: ReadonlySet<number> = new Set([13, 4874])
+const busyTimeoutMs = 2_000
 /** The largest query index that a node rebuilds in memory when its disk is full, in bytes. */
 const memoryIndexBytesMax = 268_435_456
 /** Rows written, at least, before the planner's statistics are renewed. */
 const analyzeRowsMin = 1_000
 
 /** One statement, run for each row of values in one transaction. */
-export interface SqliteRequest {
+interface SqliteStatement {
   readonly sql: string
   readonly rows: readonly (readonly SqlValue[])[]
 }
+
+/** A `select` on a read-only connection of its own, which cannot outlive a file that the writer replaces. */
+interface SqliteScan {
+  readonly scan: string
+  readonly values: readonly SqlValue[]
+}
+
+export type SqliteRequest = SqliteStatement | SqliteScan | RowWrite
 
 export type SqliteReply = { readonly rows: unknown[] } | { readonly error: string }
 
@@ -36,9 +45,12 @@ export class SqliteFile {
   }
 
   /** @returns the result, if there is one row of values */
-  run({ sql, rows }: SqliteRequest): unknown[] {
+  run(request: SqliteRequest): unknown[] {
+    if ('scan' in request) return this.#scan(request)
     try {
       const database = (this.#database ??= this.#open())
+      if ('onConflict' in request) return this.#putRows(database, request)
+      const { sql, rows } = request
       const statement = this.#prepare(database, sql)
       if (rows.length === 1) return statement.all(...(rows[0] ?? []))
       database.exec('begin')
@@ -50,7 +62,7 @@ export class SqliteFile {
       // Closing also rolls back.
       this.close()
       if (damageCodes.has(((error as { errcode?: number }).errcode ?? 0) & 0xff)) this.#delete()
-      if ((error as { errcode?: number }).errcode === diskFullCode) this.#moveToMemory()
+      if (diskFullCodes.has((error as { errcode?: number }).errcode ?? 0)) this.#moveToMemory()
       throw error
     }
   }
@@ -59,6 +71,36 @@ export class SqliteFile {
     this.#statements.clear()
     this.#database?.close()
     this.#database = undefined
+  }
+
+  #scan({ scan, values }: SqliteScan): unknown[] {
+    using database = new DatabaseSync(this.#path, { readOnly: true, timeout: busyTimeoutMs })
+    return database.prepare(scan.replaceAll('$', '?')).all(...values)
+  }
+
+  #putRows(database: DatabaseSync, { name, columns, rows, onConflict }: RowWrite): string[] {
+    const values = columns.map((_, index) => `$${index + 1}`)
+    const upsert = this.#prepare(
+      database,
+      `insert into ${name} as t (${columns.join()}) values (${values.join()}) on conflict ${onConflict}`,
+    )
+    const find = this.#prepare(database, `select 1 from ${name} where id = $1`)
+    const dropItems = this.#prepare(database, 'delete from query_items where table_name = $1 and id = $2')
+    const addItem = this.#prepare(
+      database,
+      'insert into query_items values ($1, $2, $3, $4, $5) on conflict do nothing',
+    )
+    const written: string[] = []
+    database.exec('begin')
+    for (const { id, seq, items, values: row } of rows) {
+      if ((items === undefined && find.get(id) === undefined) || upsert.run(...row).changes === 0) continue
+      written.push(id)
+      if (items !== undefined) dropItems.run(name, id)
+      for (const [place, key] of items ?? []) addItem.run(name, id, seq, place, key)
+    }
+    database.exec('commit')
+    this.#analyze(database, rows.length)
+    return written
   }
 
   /** Until the next start. The file is emptied, because later erasures would not reach it. */
@@ -87,9 +129,9 @@ export class SqliteFile {
   }
 
   #connect(): DatabaseSync {
-    const database = (this.#database = new DatabaseSync(this.#path))
+    const database = (this.#database = new DatabaseSync(this.#path, { timeout: busyTimeoutMs }))
     // A crash may lose the last transactions, which the journal restores. Erased values must not stay in free space.
-    database.exec(`pragma locking_mode = exclusive; pragma journal_mode = wal; pragma synchronous = normal;
+    database.exec(`pragma journal_mode = wal; pragma synchronous = normal;
       pragma secure_delete = on; pragma cache_size = -16000; pragma wal_autocheckpoint = 8000`)
     return database
   }

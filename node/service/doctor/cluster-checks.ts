@@ -2,7 +2,7 @@
 import { newestFormatLevel } from '../../../runtime/format-level.ts'
 import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { defineCommand } from '../../apps/app-command.ts'
-import { connectionFindings } from './connection-checks.ts'
+import { connectionFindings, lockFindings } from './connection-checks.ts'
 import { findingsExitCode, findingsText } from './finding.ts'
 import { domainFindings } from './domain-checks.ts'
 import { lostWriteFindings } from './lost-writes.ts'
@@ -73,6 +73,10 @@ export const serviceCheck: AppCommand = defineCommand({
       ...(await recoveryFindings(app.state as Recovery)),
       ...domainFindings(members, cluster?.councilClient.council.voters ?? []),
       ...(await connectionFindings(node, members.length - untrusted.length)),
+      ...(await lockFindings(node.storeEnvironment?.['TROUPE_STORE'])),
+      ...(await node.queries.builds())
+        .values()
+        .map((message): Finding => ({ check: 'indexes', level: 'ok', message })),
       // The academy lets its users add nodes. Otherwise an operator has chosen each untrusted member.
       ...(node.apps.has('academy') ? app.cluster.exposures() : []).map(({ message, hint }) =>
         warning('access', message, hint),

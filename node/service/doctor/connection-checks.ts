@@ -1,4 +1,4 @@
-// Compares the connections that a cluster can open to PostgreSQL with the server's limit.
+// Compares the connections that a cluster can open to PostgreSQL with the server's limit, and finds sessions that block them.
 import type { Node } from '../../node.ts'
 import type { ConnectionBudget } from '../../postgres/connection-checks.ts'
 import type { StoreOptions } from '../../postgres/store-options.ts'
@@ -29,6 +29,19 @@ export async function storeConnectionFindings(store: string | StoreOptions): Pro
     ({ nodes, ...budget }) => budgetFindings(budget, Math.max(1, nodes)),
     () => [],
   )
+}
+
+/** Other checks report a database that cannot be used. */
+export async function lockFindings(store: string | StoreOptions | undefined): Promise<Finding[]> {
+  if (store === undefined) return []
+  const { inspectLocks } = await import('../../postgres/check-store.ts')
+  const sessions = await inspectLocks(typeof store === 'string' ? store : store.url).catch(() => [])
+  return sessions.map(({ pid, user, application, waiting }) => ({
+    check: 'locks',
+    level: 'warning',
+    message: `PostgreSQL session ${pid} (${[user, application].filter(Boolean).join(', ')}) blocks ${waiting} of Troupe's statements`,
+    hint: `Finish its transaction, or end it with "select pg_terminate_backend(${pid})".`,
+  }))
 }
 
 function budgetFindings({ limit, perNode, route }: ConnectionBudget, nodes: number): Finding[] {

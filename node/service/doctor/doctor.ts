@@ -6,7 +6,7 @@ import { endpointAt, getJson } from '../endpoint.ts'
 import { loadConfiguration } from '../configuration.ts'
 import { runningService } from '../service-file.ts'
 import { serviceOptionsOf, settingTable } from '../settings.ts'
-import { storeConnectionFindings } from './connection-checks.ts'
+import { lockFindings, storeConnectionFindings } from './connection-checks.ts'
 import { findingsExitCode, findingsText } from './finding.ts'
 import { failedCheck, runCheck, startupChecks } from './startup-checks.ts'
 import type { CliCommand } from '../../apps/app-command.ts'
@@ -49,7 +49,7 @@ async function checkMachine(flags: ConfigFlags, env: Environment): Promise<Findi
   if (service !== undefined) return [...findings, ...(await checkService(service))]
   return options.store === undefined
     ? findings
-    : [...findings, ...(await storeConnectionFindings(options.store))]
+    : [...findings, ...(await storeConnectionFindings(options.store)), ...(await lockFindings(options.store))]
 }
 
 async function checkService(endpoint: Endpoint): Promise<Finding[]> {

@@ -31,7 +31,10 @@ export function rowFields(fields: IndexFields | null): IndexFields | null {
 }
 
 /** The names of the fields that a query can compare. */
-export function comparedFields({ spec }: ActorDefinition, fields: IndexFields | null): string[] {
+export function comparedFields(
+  { spec }: { readonly spec: Pick<ActorDefinition['spec'], 'carries'> },
+  fields: IndexFields | null,
+): string[] {
   return Object.keys(fields ?? {}).filter(
     (name) => name !== searchField && spec.carries?.includes(name) !== true,
   )

@@ -9,7 +9,7 @@ import type { ViewOf } from '../../define.ts'
 type Row = QueryRow<Record<string, unknown>>
 
 export const query: ViewOf<typeof command> = {
-  print({ rows, next, total, waiting }, style) {
+  print({ rows, next, total, waiting, building }, style) {
     const names = new Set(rows.flatMap(({ fields }) => Object.keys(fields)))
     const columns = Array.from(names, (name): Column<Row> => ({
       title: style.safe(name.toUpperCase(), 40),
@@ -23,6 +23,7 @@ export const query: ViewOf<typeof command> = {
       lines.push(style.paint('faint', `${style.characters.more} continue with --after ${next}`))
     if (waiting !== undefined)
       lines.push(style.paint('warning', `The index is incomplete. Entities waiting: ${waiting}`))
+    if (building !== undefined) lines.push(style.paint('faint', building))
     return lines.join('\n')
   },
 }

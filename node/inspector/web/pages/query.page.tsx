@@ -120,7 +120,11 @@ function Results({ type }: { type: string }): ReactNode {
   const cursors = useCursors(filter)
   // Counting all entities would take time in proportion to their number.
   const input = { ...filter, after: cursors.after, count: where !== '{}', allowIncomplete: true }
-  const query = useCommand<QueryResult<Record<string, unknown>>>('query', input, { refreshMs: 5_000 })
+  const query = useCommand<QueryResult<Record<string, unknown>> & { readonly building?: string }>(
+    'query',
+    input,
+    { refreshMs: 5_000 },
+  )
   const fields = [...new Set(query.data?.rows.flatMap((row) => Object.keys(row.fields)))]
   const orders = fields.flatMap((name) => [
     { value: `+${name}`, label: name },
@@ -149,11 +153,12 @@ function Results({ type }: { type: string }): ReactNode {
         />
       </Form>
       <Loaded query={query}>
-        {({ rows, next, total, waiting }) => (
+        {({ rows, next, total, waiting, building }) => (
           <>
             {waiting !== undefined && (
               <Notice tone="warn">The index is incomplete. Entities waiting: {waiting}</Notice>
             )}
+            {building !== undefined && <Notice>{building}</Notice>}
             <Card flush title={total === undefined ? undefined : plural(total, 'result')}>
               <Table
                 label="Entities"

@@ -1,0 +1,47 @@
+// Nodes behind a seeded proxy that delays statements, so that those of different connections overtake each other.
+import { once } from 'node:events'
+import { connect, createServer } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { startNode } from 'troupe'
+import { seededRandom } from '../../../../runtime/contracts/random.ts'
+import { freePort } from '../../../support/programs.ts'
+import { secret } from '../../postgres/servers.ts'
+import { clientOf, TicketModel } from './ticket-model.ts'
+import { appOf, releases } from './tickets-app.ts'
+
+const delayMsMax = 60
+const patient = { timeoutMs: 60_000 }
+
+async function startProxy(server, seed) {
+  const [random, port] = [seededRandom(seed), await freePort()]
+  const proxy = createServer({ noDelay: true }, (near) => {
+    const far = connect({ host: '127.0.0.1', port: server.port, noDelay: true })
+    let sent = Promise.resolve()
+    near.on('data', (bytes) => {
+      sent = Promise.all([sent, sleep(random.next() ** 5 * delayMsMax)]).then(() => void far.write(bytes))
+    })
+    near.on('error', () => {}).on('close', () => far.destroy())
+    far.on('error', () => near.destroy()).pipe(near)
+  })
+  await once(proxy.listen(port, '127.0.0.1'), 'listening')
+  return {
+    url: server.url.replace(`:${server.port}`, `:${port}`),
+    [Symbol.dispose]: () => void proxy.close(),
+  }
+}
+
+export async function playReordered(server, { seed, rounds }) {
+  await server.query('drop schema if exists troupe cascade')
+  using proxy = await startProxy(server, seed)
+  const start = () =>
+    startNode({ store: { url: proxy.url, secret }, apps: [appOf(releases.first)], threads: 0 })
+  await using a = await start()
+  await using b = await start()
+  const [clients, model] = [[clientOf(a), clientOf(b)], new TicketModel(seed)]
+  for (let round = 0; round < rounds; round++) {
+    await model.burst(clients[round % 2])
+    await model.race(clients, 4, patient)
+    await model.grow(clients, 4)
+    for (const client of clients) await model.check(client, patient)
+  }
+}

@@ -1,0 +1,35 @@
+// Releases of an entity whose every field follows from its key and its number of changes.
+import { defineApp, defineEntity } from 'troupe'
+
+/** Lists and words change at every third write, so that the other writes keep their items. */
+export const fieldsOf = ({ id, n }) => ({
+  id,
+  n,
+  team: id % 7,
+  members: ['all', `m${Math.floor(n / 3) % 3}`],
+})
+export const addedOf = ({ id, n }) => ({ score: (id + n) % 5 })
+
+export const releases = {
+  first: { index: fieldsOf, orders: [['members', 'id']] },
+  added: {
+    index: (state) => ({ ...fieldsOf(state), ...addedOf(state) }),
+    orders: [
+      ['team', 'n'],
+      ['members', 'id'],
+    ],
+  },
+}
+
+export function ticketOf(options): any {
+  return defineEntity('ticket', {
+    state: () => ({ id: 0, n: 0 }),
+    search: ({ n }) => `every w${Math.floor(n / 3) % 3}`,
+    indexVersion: 1,
+    on: { set: (self, next: { id: number; n: number }) => void (self.state = next) },
+    ...options,
+  })
+}
+
+export const appOf = (options, compatibility: any = '0.6') =>
+  defineApp({ name: 'tickets', compatibility, entities: [ticketOf(options)] })
