@@ -35,7 +35,7 @@ async function expectResumed({ files = {}, observed }, ...args: string[]) {
   })
 }
 
-describe.each(['ae06ed8', '6582be52', 'cea627fa', '5cc15380'])('commit %s', (release) => {
+describe.each(['ae06ed8', '6582be52', 'cea627fa', '5cc15380', 'b5fe44e1'])('commit %s', (release) => {
   const { disk, postgres } = loadFixture(`${release}-apps.json.br`)
 
   test('a data folder', () => expectResumed(disk))

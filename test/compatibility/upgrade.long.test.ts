@@ -15,6 +15,7 @@ const releases = [
   { version: '0.2.0', previous: releaseFolder('6582be52')!, previousLevel: 3, declinedStatus: 'failed' },
   { version: '0.3.0', previous: releaseFolder('cea627fa')!, previousLevel: 4, declinedStatus: 'paused' },
   { version: '0.4.0', previous: releaseFolder('5cc15380')!, previousLevel: 5, declinedStatus: 'paused' },
+  { version: '0.5.0', previous: releaseFolder('b5fe44e1')!, previousLevel: 6, declinedStatus: 'paused' },
 ]
 const names = ['a', 'b', 'c']
 

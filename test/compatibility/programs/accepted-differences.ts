@@ -114,4 +114,8 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
     ...ofOwnRelease,
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
+  '0.5.0': [
+    ...ofOwnRelease.filter(([name]) => !name.startsWith('test/transports/link/record')),
+    ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
+  ],
 }

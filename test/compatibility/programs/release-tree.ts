@@ -20,6 +20,7 @@ export const releases: readonly Release[] = [
   { version: '0.2.0', commit: '6582be52', compatibility: '0.2' },
   { version: '0.3.0', commit: 'cea627fa', compatibility: '0.3' },
   { version: '0.4.0', commit: '5cc15380', compatibility: '' },
+  { version: '0.5.0', commit: 'b5fe44e1', compatibility: '' },
 ]
 
 export const hasHistory = releases.every(
