@@ -9,7 +9,6 @@ import { throughOwnerChanges } from '../queries/owner-changes.ts'
 import { planQuery, queryInvalid, queryTimeoutMsDefault } from '../queries/query-plan.ts'
 import { defineCommand } from './app-command.ts'
 import { copyData } from '../../runtime/durable/state/copy-data.ts'
-import { isCloneError } from '../live/lazy-copy.ts'
 import type { Loans } from '../live/replica-pool.ts'
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
 import type { Definition, Indexed } from '../../runtime/actor.ts'
@@ -87,9 +86,6 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
         const result = await run(given as Input, readContext(spec.name, context, loans))
         // The result may contain parts of a lazy copy.
         return loans.length === 0 ? result : copyData(result)
-      } catch (error) {
-        if (loans.length === 0 || !isCloneError(error)) throw error
-        return await run(given as Input, readContext(spec.name, context))
       } finally {
         for (const end of loans) end()
         errand.refuse = undefined
@@ -102,7 +98,7 @@ export function defineRead<N extends string, R, Given = Record<never, never>, In
 function readContext(
   name: string,
   { node, caller, watched }: AppCommandContext & { readonly watched?: WatchedCall },
-  loans?: Loans,
+  loans: Loans,
 ): ReadContext {
   const used = { calls: 0, rows: 0 }
   const count = (calls: number, rows: number): void => {

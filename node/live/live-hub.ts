@@ -109,12 +109,10 @@ export class LiveHub implements ChangeSources {
 
   /**
    * An entity's committed state, without activating it. Undefined if it has stored none.
-   * @param loans allows a lazy copy of a large state; see `ReplicaPool`
+   * @param loans a large state is a lazy copy, valid until they end; see `ReplicaPool`
    */
-  async stateOf(entity: LiveEntity, loans?: Loans): Promise<unknown> {
-    if (loans !== undefined) return await this.#replicas.borrow(entity, loans)
-    const { state, hasData } = await this.read(entity)
-    return hasData ? state : undefined
+  stateOf(entity: LiveEntity, loans: Loans): Promise<unknown> {
+    return this.#replicas.borrow(entity, loans)
   }
 
   watchComputed(computed: Computed, watcher: Watcher): Watch {

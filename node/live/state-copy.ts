@@ -1,6 +1,5 @@
 // Keeps a view from changing the state that other viewers and later events use.
-import { isCloneError, lazyCopy } from './lazy-copy.ts'
-import { copyData } from '../../runtime/durable/state/copy-data.ts'
+import { lazyCopy } from './lazy-copy.ts'
 
 /**
  * Returns a function that calls `view` on a frozen copy of `state`, which all viewers share. A view that writes to
@@ -16,9 +15,9 @@ export function isolatedView<V>(
     try {
       if (!writes) return view((shared ??= lazyCopy(state, { isFrozen: true })), viewer)
     } catch (error) {
-      if (!(error instanceof TypeError || isCloneError(error))) throw error
+      if (!(error instanceof TypeError)) throw error
       writes = true
     }
-    return view(copyData(state), viewer)
+    return view(lazyCopy(state, { isFrozen: false }), viewer)
   }
 }

@@ -1,3 +1,5 @@
+import { isDeepStrictEqual, types } from 'node:util'
+import { deserialize, serialize } from 'node:v8'
 import { expect, test } from 'vitest'
 import { defineApp, defineEntity, defineRead } from 'troupe'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
@@ -19,6 +21,10 @@ function large() {
 
 const uses: ((state: any) => unknown)[] = [
   (state) => state,
+  (state) => deserialize(serialize(state)),
+  (state) => [isDeepStrictEqual(state, large()), isDeepStrictEqual(state.set, new Set())],
+  ({ list, map, set }) => [types.isProxy(list), types.isMap(map), types.isSet(set)],
+  (state) => ((state.list = [1]), delete state.map, state),
   ({ list }) => [list.slice(-3), list.length, Array.isArray(list), [0].concat(list), JSON.stringify(list)],
   ({ list, first, set, map }) => [list.indexOf(first), set.has(first), map.get('k0') === first, map.size],
   ({ byKey }) => [byKey.k7, 'k8' in byKey, Object.hasOwn(byKey, 'no'), Object.keys(byKey)],
@@ -34,11 +40,17 @@ test.each(uses)('a lazy copy behaves like a whole one: %s', (use) => {
   expect(state).toEqual(large())
 })
 
-test('a view copies only the items that it reads, and may clone the state', () => {
+test('a view copies only the large fields that it reads, and may clone the state', () => {
   let reads = 0
   const item = () => Object.defineProperty({}, 'n', { enumerable: true, get: () => ++reads })
-  isolatedView((state: any) => state.list.slice(-20), { list: Array.from({ length: 5_000 }, item) })('ada')
-  expect(reads).toBe(20)
+  const lines = { old: Array.from({ length: 5_000 }, item), recent: Array.from({ length: 300 }, item) }
+  const valueFor = isolatedView((state: any) => state.lines.recent.slice(-20), { lines })
+  valueFor('ada')
+  const forOne = reads
+  valueFor('bo')
+  // Finding out that a field is large reads its first members.
+  expect(forOne).toBeLessThan(700)
+  expect(reads).toBe(forOne)
   expect(isolatedView((state) => structuredClone(state), large())('ada')).toEqual(large())
 })
 
