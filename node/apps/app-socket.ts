@@ -34,18 +34,20 @@ interface SocketOptions<C, S> {
   authenticate?(this: void, login: SocketLogin<C, S>): SocketUser | Promise<SocketUser>
 }
 
+/** An endpoint always gets `params`, but a test that calls `open` itself may leave them out. */
+type WithParams = { params: SocketParams } | { [name: `params${string}`]: SocketParams }
+
 /** An endpoint whose sockets the app handles itself, on the node that has accepted them. */
 export interface AppSocket<C = unknown, S = unknown> extends SocketOptions<C, S> {
   readonly role: Role
-  open(
-    socket: WebSocket,
-    context: { caller: Caller; url: URL; params: SocketParams; app: AppContext<C, S> },
-  ): unknown
+  open(socket: WebSocket, context: { caller: Caller; url: URL; app: AppContext<C, S> } & WithParams): unknown
 }
 
 /** An endpoint whose sockets become connections of the entity that `:key` names. Its `presence` rule admits them. */
 export interface EntitySocket<C = unknown, S = unknown> extends SocketOptions<C, S> {
   readonly entity: Pick<Definition, 'name' | 'version'>
+  /** Absent. This lets code read `role` and `open` of an app's sockets without narrowing them. */
+  readonly [member: `${'role' | 'open'}${string}`]: never
 }
 
 /** Undefined if the path does not match. @throws {URIError} */

@@ -29,7 +29,9 @@ export interface HttpOptions {
   readonly tlsCert?: string | undefined
   readonly tlsKey?: string | undefined
   /** A proxy terminates TLS: allows a routable address and trusts `X-Forwarded-*` headers. A number counts the proxies; `true` is one. */
-  readonly behindProxy?: boolean | number | undefined
+  // Released programs read it as a boolean and set it to a number. No other type allows both.
+  // oxlint-disable-next-line no-explicit-any
+  readonly behindProxy?: any
   /** Accepted host names besides `localhost` and IP addresses. Default: none, or any with TLS or a proxy. */
   readonly allowedHosts?: readonly string[] | undefined
   /** Other origins whose pages may call the API. `*` allows all, but without cookies. */
