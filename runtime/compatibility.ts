@@ -62,12 +62,19 @@ const table = {
   buildsIndexesOnline: { since: '0.6' },
   /** On PostgreSQL, a query whose statements outlast its `timeoutMs` fails with `query-timeout`, and they are cancelled. */
   limitsQueryStatements: { since: '0.6' },
+  /** A node without peers refuses requests that would wait too long for its main thread, as the nodes of a cluster do. */
+  loneNodeShedsRequests: { since: '0.5' },
+  /** An app's own fault is hidden from its users if its message looks like an error of the engine. */
+  hidesFaultsByWording: { since: '0.5', until: '0.5' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */
 export type Behaviour = { readonly [Name in keyof typeof table]: boolean }
 
-type Span = { readonly until: Compatibility } | { readonly since: Compatibility }
+interface Span {
+  readonly since?: Compatibility
+  readonly until?: Compatibility
+}
 
 const behaviours = Object.fromEntries(compatibilities.map((value) => [value, behaviourWith(value)]))
 
@@ -86,8 +93,8 @@ export function canonicalCompatibility(value: Compatibility): Compatibility {
 }
 
 function behaviourWith(value: Compatibility): Behaviour {
-  const applies = (span: Span): boolean =>
-    'until' in span ? rankOf(value) <= rankOf(span.until) : rankOf(value) >= rankOf(span.since)
+  const applies = ({ since = value, until = value }: Span): boolean =>
+    rankOf(since) <= rankOf(value) && rankOf(value) <= rankOf(until)
   const entries = Object.entries(table).map(([name, span]) => [name, applies(span)])
   return Object.freeze(Object.fromEntries(entries) as Behaviour)
 }

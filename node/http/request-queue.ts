@@ -20,6 +20,8 @@ interface Waiting {
 }
 
 export class RequestQueue {
+  /** If it returns false, requests wait however long it takes, and only their number is limited. */
+  refusesLongWaits: () => boolean = () => true
   /** In order of arrival. */
   readonly #waiting = new Set<Waiting>()
   #oldestSinceMs = 0
@@ -41,8 +43,8 @@ export class RequestQueue {
     const { size } = this.#waiting
     if (size === 0) this.#oldestSinceMs = nowMs
     const isStanding = nowMs - this.#oldestSinceMs > standingMs
-    if (size >= queuedRequestsMax || (isStanding && size * this.#paceMs > requestWaitMsMax))
-      throw overloaded(size)
+    const isLongWait = isStanding && size * this.#paceMs > requestWaitMsMax
+    if (size >= queuedRequestsMax || (isLongWait && this.refusesLongWaits())) throw overloaded(size)
     if (!this.#isDraining) void this.#drain()
     return new Promise((start) => this.#waiting.add({ sinceMs: nowMs, start }))
   }
