@@ -1,6 +1,6 @@
 // Turns an error into the fault that a client gets, and logs what only the operator should read.
 import { Fault } from '../../runtime/fault.ts'
-import { quotesBug, withoutBugCause, withoutBugText } from '../../runtime/faults/bug-text.ts'
+import { quotesBug, withoutBugCause, withoutBugText, withoutTextMark } from '../../runtime/faults/bug-text.ts'
 import { randomId } from '../../runtime/messaging/outgoing-call.ts'
 import { logOf } from '../apps/apps.ts'
 import { statusOf, toFault } from './fault-status.ts'
@@ -33,8 +33,8 @@ export function faultReporter({
     const showsBugs =
       (options.showsBugs ?? !node.behaviour.hidesBugText) ||
       (caller !== undefined && node.apps.access.hasRole(caller, 'view'))
-    if (!showsBugs && quotesBug(fault)) return hide(fault)
+    if (!showsBugs && quotesBug(fault, node.behaviour.hidesFaultsByWording)) return hide(fault)
     if (statusOf(fault) === 500) logFault(fault)
-    return showsBugs ? fault : withoutBugCause(fault)
+    return withoutTextMark(showsBugs ? fault : withoutBugCause(fault))
   }
 }

@@ -2,11 +2,12 @@
 import { Fault } from '../../runtime/fault.ts'
 import {
   hiddenText,
-  mayQuoteBug,
   quotesBug,
   withoutBugCause,
   withoutBugText,
+  withoutTextMark,
 } from '../../runtime/faults/bug-text.ts'
+import { mayQuoteBug } from '../../runtime/faults/text-mark.ts'
 import type { QueryResult } from '../../runtime/contracts/query.ts'
 import type { FaultRecord } from '../../runtime/fault.ts'
 
@@ -26,7 +27,9 @@ export function statusForUser<T>(status: T, run: string, isAfterBug = false): T 
   return {
     ...status,
     ...(fault && {
-      fault: quotesBug(fault) ? withoutBugText(fault, run) : withoutBugCause(Fault.from(fault)).toJSON(),
+      fault: quotesBug(fault)
+        ? withoutBugText(fault, run)
+        : withoutTextMark(withoutBugCause(Fault.from(fault))).toJSON(),
     }),
     ...(error !== undefined && (hasBug || mayQuoteBug(error)) && { error: hiddenText(run) }),
     ...(steps && { steps: steps.map((step) => statusForUser(step, run, hasBug)) }),

@@ -90,7 +90,8 @@ export function isPresumedOutage(code: string): boolean {
 
 /** Whether the JavaScript engine threw this for a mistake in the code, as opposed to an error thrown on purpose. */
 export function isBug(error: unknown): boolean {
-  if (!Error.isError(error)) return false
+  // Some browsers lack `Error.isError`.
+  if (!Error.isError?.(error)) return false
   if (error.name === 'DataCloneError') return true
   // `fetch` reports a network failure as a TypeError with a cause, which the engine's own errors never have.
   if (error instanceof TypeError) return error.cause === undefined

@@ -1,25 +1,20 @@
 // Finds the text of a bug in a fault. The engine quotes the values that it has met, which can be anybody's data.
 import { isBug } from './app-faults.ts'
 import { Fault } from './fault-class.ts'
+import { ambiguousError, engineError, mayQuoteBug, quotingCodes, textMarkOf } from './text-mark.ts'
 import type { FaultRecord } from './fault-class.ts'
 
-/** How an error of the engine prints. Faults quote each other, as `entity-cooling` does, and only the text survives that. */
-const engineError = /\b(TypeError|ReferenceError|DataCloneError): /
-/** Apps also throw these on purpose. Only their stack tells, and it stays on the thread that threw. */
-const ambiguousError = /\b(RangeError|SyntaxError|URIError): /
 /** These codes can report an error that was thrown to refuse a request. A bug has `details.isBug`, or pauses its run. */
 const refusingCodes: ReadonlySet<string> = new Set(['handler-failed', 'step-failed', 'workflow-failed'])
-/** Troupe's own texts for these name entities, or the keys of a state. */
-const quotingCodes: ReadonlySet<string> = new Set([
-  'workflow-broken',
-  'index-incomplete',
-  'payload-unencodable',
-])
 /** `JSON.parse` refuses a message without being a bug, but it quotes its input, which may be stored data. */
 const quotedJson = /\bSyntaxError: .* is not valid JSON/
 
-export function quotesBug(fault: Fault | FaultRecord): boolean {
+/** @param judgesOwnText whether the wording also decides for a fault that an app has written */
+export function quotesBug(fault: Fault | FaultRecord, judgesOwnText: boolean = false): boolean {
   const { code, message, details, cause } = fault
+  const mark = textMarkOf(fault)
+  if (mark === 'bug') return true
+  if (mark === 'own' && !judgesOwnText) return details?.['isBug'] === true
   // These describe the caller's own input, unless the code of a schema has failed.
   if (code === 'payload-refused' && cause === undefined) return false
   if (code === 'request-invalid' || code === 'argument-invalid')
@@ -29,11 +24,6 @@ export function quotesBug(fault: Fault | FaultRecord): boolean {
   if (!ambiguousError.test(message)) return false
   const isOriginal = [RangeError, SyntaxError, URIError].some((type) => cause instanceof type)
   return isOriginal ? isBug(cause) : !refusingCodes.has(code)
-}
-
-/** For a text that has lost its fault. */
-export function mayQuoteBug(text: string): boolean {
-  return engineError.test(text) || ambiguousError.test(text)
 }
 
 /** These decide the HTTP status, and whether a client retries. */
@@ -71,4 +61,10 @@ export function withoutBugCause(fault: Fault): Fault {
   const { cause, ...record } = fault.toJSON()
   const isQuoted = cause !== undefined && mayQuoteBug(`${cause.name}: ${cause.message}`)
   return isQuoted && !fault.message.includes(cause.message) ? Fault.from(record) : fault
+}
+
+/** The mark is for other threads and nodes, and means nothing to a client. */
+export function withoutTextMark(fault: Fault): Fault {
+  const { textMark, ...record } = fault.toJSON()
+  return textMark === undefined ? fault : Fault.from(record)
 }

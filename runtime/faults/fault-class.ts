@@ -2,6 +2,7 @@
 import { faultDetails } from '../fault-details.ts'
 import { describeCauses, describeThrown, installHint } from '../thrown.ts'
 import { recordedKindOf, setSource, sourceOf } from './fault-source.ts'
+import { setTextMark, textMarkOf } from './text-mark.ts'
 import type { FaultDetails } from '../fault-details.ts'
 import type { Thrown } from '../thrown.ts'
 
@@ -30,6 +31,8 @@ export interface FaultRecord {
   readonly cause?: Thrown
   /** Left out if the code implies it. Keep it when you copy a record, so that an app's fault is not read as Troupe's. */
   readonly kind?: 'refusal' | 'bug'
+  /** Whether the text is an app's own or quotes a bug. Left out if its wording shows that. @internal */
+  readonly textMark?: 'own' | 'bug'
 }
 
 /**
@@ -82,7 +85,7 @@ export class Fault extends Error {
           ...(cause === undefined ? {} : { cause: causeError(cause) }),
         }),
     )
-    return setSource(fault, sourceOf(record))
+    return setSource(setTextMark(fault, textMarkOf(record)), sourceOf(record))
   }
 
   /**
@@ -93,7 +96,7 @@ export class Fault extends Error {
     if (Fault.is(error)) return error
     const { name, message } = describeThrown(error)
     const thrown = message === '' ? name : `${name}: ${message}`
-    return withoutStack(
+    const fault = withoutStack(
       () =>
         new Fault(code, `${attempted}: it threw ${thrown}${describeCauses(error)}`, {
           hint: installHint(error) ?? 'Fix the code that threw the cause, or make it throw a Fault.',
@@ -101,9 +104,11 @@ export class Fault extends Error {
           details,
         }),
     )
+    return setTextMark(fault, undefined)
   }
 
   toJSON(): FaultRecord {
+    const textMark = textMarkOf(this)
     return {
       code: this.code,
       message: this.message,
@@ -112,6 +117,7 @@ export class Fault extends Error {
       ...(this.outcome === 'known' ? {} : { outcome: this.outcome }),
       ...(Object.hasOwn(this, 'cause') ? { cause: describeThrown(this.cause) } : {}),
       ...recordedKindOf(this),
+      ...(textMark === undefined ? {} : { textMark }),
     }
   }
 }

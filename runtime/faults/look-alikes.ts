@@ -4,6 +4,7 @@ import { escapeText } from '../escape.ts'
 import { declaredKindOf, hasTrait } from './declaration.ts'
 import { Fault } from './fault-class.ts'
 import { setSource, sourceOf } from './fault-source.ts'
+import { setTextMark, textMarkOf } from './text-mark.ts'
 import type { Host } from '../cell.ts'
 
 /** Bounds the memory if an app puts values into its codes. */
@@ -12,6 +13,8 @@ const warnedCodes = new WeakMap<Host, Set<string>>()
 
 /** Call it where an app's code has thrown, before anything reads the kind. The decision travels with the fault. */
 export function classifyAppFault(error: unknown, host: Host, path: string): void {
+  if (Fault.is(error) && behaviourOf(host).hidesFaultsByWording && textMarkOf(error) === 'own')
+    setTextMark(error, undefined)
   if (!isUndeclaredAppFault(error)) return
   if (declaredKindOf(error) !== 'outage' && !hasTrait(error, 'journal')) return
   if (behaviourOf(host).appsDeclareOutages) setSource(error, 'app-refusal')

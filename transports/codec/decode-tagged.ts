@@ -1,5 +1,6 @@
 // Restores the original value from a tag and its encoded value.
 import { isRecordedKind } from '../../runtime/faults/fault-source.ts'
+import { isTextMark } from '../../runtime/faults/text-mark.ts'
 import type { Thrown } from '../../runtime/thrown.ts'
 import { setOwn } from '../../runtime/own-property.ts'
 import { Fault } from '../../runtime/fault.ts'
@@ -107,7 +108,7 @@ function listOf(value: unknown): readonly unknown[] {
 }
 
 function faultRecord(value: unknown): FaultRecord {
-  const { code, message, hint, outcome, details, cause, kind } = recordOf(value)
+  const { code, message, hint, outcome, details, cause, kind, textMark } = recordOf(value)
   if (typeof code !== 'string' || typeof message !== 'string' || typeof hint !== 'string') {
     throw new Error('a fault must have a code, a message and a hint')
   }
@@ -117,6 +118,7 @@ function faultRecord(value: unknown): FaultRecord {
     hint,
     ...(outcome === 'unknown' ? { outcome } : {}),
     ...(isRecordedKind(kind) ? { kind } : {}),
+    ...(isTextMark(textMark) ? { textMark } : {}),
     // Fault.from accepts any record as details.
     ...(details === undefined ? {} : { details: recordOf(details) as NonNullable<FaultRecord['details']> }),
     ...(cause === undefined ? {} : { cause: thrownOf(recordOf(cause)) }),

@@ -2,6 +2,7 @@
 import { fromBase64, toBase64 } from '../../runtime/bytes/text-encodings.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { isRecordedKind } from '../../runtime/faults/fault-source.ts'
+import { isTextMark } from '../../runtime/faults/text-mark.ts'
 import { setOwn } from '../../runtime/own-property.ts'
 import { isPath } from '../../runtime/path.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
@@ -259,7 +260,10 @@ class ExactJsonDecoder {
   }
 
   #fault(value: unknown): Fault {
-    const { code, message, hint, details, outcome, cause, kind } = Object(value) as Record<string, unknown>
+    const { code, message, hint, details, outcome, cause, kind, textMark } = Object(value) as Record<
+      string,
+      unknown
+    >
     const texts = [code, message, hint]
     if (!texts.every((text) => typeof text === 'string')) return this.#refuse('not a fault')
     const thrown = Object(cause) as Record<string, unknown>
@@ -270,6 +274,7 @@ class ExactJsonDecoder {
       hint: hint as string,
       ...(outcome === 'unknown' ? { outcome } : {}),
       ...(isRecordedKind(kind) ? { kind } : {}),
+      ...(isTextMark(textMark) ? { textMark } : {}),
       // Fault.from makes details of any record.
       ...(details === undefined ? {} : { details: Object(details) as NonNullable<FaultRecord['details']> }),
       ...(isCause ? { cause: cause as NonNullable<FaultRecord['cause']> } : {}),

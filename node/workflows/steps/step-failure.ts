@@ -5,6 +5,7 @@ import { setSource, sourceOf } from '../../../runtime/faults/fault-source.ts'
 import { isClusterOutage, isOutage } from '../../../runtime/messaging/outage.ts'
 import { retryDelayMs } from '../../patterns/retry.ts'
 import { isBugInRun, receiverBroken, stepUnrecorded, workflowBroken } from '../faults.ts'
+import { setTextMark, textMarkOf } from '../../../runtime/faults/text-mark.ts'
 import type { Behaviour } from '../../../runtime/compatibility.ts'
 import type { FaultCode } from '../../../runtime/fault.ts'
 import type { StepRecord } from '../history.ts'
@@ -130,5 +131,6 @@ function inDoubt(fault: Fault): Fault {
   const { code, message, hint, details, cause } = fault
   // An unknown outcome alone would make the run's callers take it for an outage.
   const options = { hint, cause, details: { ...details, isTransient: false }, outcome: 'unknown' } as const
-  return setSource(new Fault(code as FaultCode, message, options), sourceOf(fault))
+  const copy = new Fault(code as FaultCode, message, options)
+  return setSource(setTextMark(copy, textMarkOf(fault)), sourceOf(fault))
 }

@@ -1,6 +1,7 @@
 // What an app's users learn about a failure: the text of a refusal, and only a reference for a bug.
 import { defineApp, defineEntity, defineRead, defineWorkflow, Fault } from 'troupe'
 import { expect, test } from 'vitest'
+import { quotesBug } from '../../../runtime/faults/bug-text.ts'
 import { serveInProcess } from '../../support/serve.ts'
 
 const secret = 'hidden@example.test'
@@ -10,6 +11,26 @@ const throwers = {
   json: () => JSON.parse(secret),
   caught() {
     throw new Fault('fund-closed', 'The fund is closed', { cause: new TypeError(secret) })
+  },
+  own() {
+    throw new Fault('ticket-exists', 'There is a ticket "TypeError: no cart"', {
+      hint: 'Correct it.',
+      details: { field: 'title' },
+    })
+  },
+  quoted() {
+    try {
+      throwers.syntax()
+    } catch (cause) {
+      throw new Fault('fund-closed', `It failed: ${cause.message}`, { cause })
+    }
+  },
+  detailed() {
+    const cause = new TypeError(secret)
+    throw new Fault('fund-closed', 'It failed', { cause, details: { why: cause.message } })
+  },
+  plain() {
+    throw new Error(`It failed with TypeError: ${secret}`)
   },
   purpose() {
     throw new RangeError('The amount is too large')
@@ -97,6 +118,38 @@ test.each([
     expect(fault.message).toContain(text)
     expect(JSON.stringify(fault)).not.toContain(secret)
   }
+})
+
+test.each(['0.4', '0.5', '0.6'])(
+  "with %s, the mark tells an app's own text from a bug's",
+  async (compatibility) => {
+    await using service = await serveInProcess({ apps: [app], compatibility, http: { showsBugs: false } })
+    async function faultsOf(how) {
+      await service.node.entity(job, how).ask('start', how)
+      await service.node.entity(job, how).ask('ended')
+      const { fault } = await service.client('ada').entity('job', how).ask('status')
+      return [fault, ...(await failuresOf(service, 'ada', how))].map((one) => Fault.from(one).toJSON())
+    }
+    const whole = {
+      message: 'There is a ticket "TypeError: no cart"',
+      hint: 'Correct it.',
+      details: { field: 'title' },
+    }
+    for (const fault of await faultsOf('own')) {
+      expect(fault).toMatchObject(
+        compatibility === '0.5' ? { details: { reference: expect.any(String) } } : whole,
+      )
+      expect(fault).not.toHaveProperty('textMark')
+    }
+    for (const how of ['quoted', 'detailed', 'plain'])
+      expect(JSON.stringify(await faultsOf(how))).not.toContain(secret)
+  },
+)
+
+test('a record without the mark is judged by its wording, also after it is copied', () => {
+  const { textMark, ...stored } = new Fault('ticket-exists', 'TypeError: no cart').toJSON()
+  const records = [{ ...stored, textMark }, stored].map((record) => Fault.from(record).toJSON())
+  expect(records.map((record) => quotesBug(record))).toEqual([false, true])
 })
 
 test("a schema's bug, an unstorable state and the cause of a run's refusal stay hidden", async () => {
