@@ -127,6 +127,8 @@ export class CellExtras {
   lastRefusal: Fault | undefined = undefined
   /** The sender of the last message whose handler threw. */
   lastFailedSender: string | undefined = undefined
+  /** The replies to access checks since the last other message, and the record at the first of them. */
+  checkReplies: { incarnation: number; sinceSeq: number; byKey: Map<string, unknown> } | undefined = undefined
   nextStartMs: number | undefined = undefined
   /** The scheduled restart. Rescheduling replaces it and termination cancels it. */
   nextStart: TimerEntry | undefined = undefined

@@ -3,6 +3,7 @@ import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { asRefusal, classifyAppFault } from '../../runtime/faults/look-alikes.ts'
 import { isThenable } from '../../runtime/thenable.ts'
+import type { MarkRef } from './self-checks.ts'
 import type { QueryAccess } from '../queries/queries.ts'
 import type { Timers } from '../../runtime/contracts/clock.ts'
 import type { Caller } from '../commands/access.ts'
@@ -19,7 +20,7 @@ export interface ClientAttempt {
   readonly path: string
   readonly message?: { readonly action: 'ask' | 'tell'; readonly name: string; readonly payload: unknown }
   /** Called if a rule consults the very entity that the attempt is about. */
-  readonly onSelfReference?: (() => void) | undefined
+  readonly onSelfReference?: MarkRef | undefined
 }
 
 /** The rules that offer an operation to anybody. */
@@ -209,8 +210,7 @@ function asks(
 ): boolean | Promise<boolean> {
   const entity: AccessContext['entity'] = (definition, key) => {
     const ref = node.entity(definition, key)
-    if (ref.path === path) onSelfReference?.()
-    return ref
+    return ref.path === path && onSelfReference !== undefined ? onSelfReference(ref) : ref
   }
   const answer = allows?.({ caller, operation, message, entity }, path)
   return isThenable(answer)

@@ -12,6 +12,8 @@ import { listenWithKeys } from '../patterns/topic.ts'
 import { encodeReply } from './value-codec.ts'
 import { pingName } from '../../runtime/durable/system-messages.ts'
 import { refAt } from '../../runtime/messaging/ref.ts'
+import { SelfChecks } from '../apps/self-checks.ts'
+import type { CheckOccasion } from '../apps/self-checks.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { Caller } from '../commands/access.ts'
 import type { Subject } from './live/delivery-guard.ts'
@@ -108,19 +110,23 @@ export class ActorGateway {
     listener: (message: unknown, key: string | undefined) => void,
     accepted: (subject: Subject) => void,
   ): Promise<AsyncDisposable> {
-    let decidesAccess = false
-    const onSelfReference = (): void => void (decidesAccess = true)
-    const check = (path: string, now: Caller): Promise<unknown> =>
-      decide(this.#node, { caller: now, operation: 'topic', path, onSelfReference })
+    const selfChecks = new SelfChecks(this.#node.runtime.host.random)
+    const check = (path: string, now: Caller, occasion?: CheckOccasion): Promise<unknown> =>
+      decide(this.#node, {
+        caller: now,
+        operation: 'topic',
+        path,
+        onSelfReference: selfChecks.begin(occasion),
+      })
     const names = this.#topicNames(name)
     const checks = await Promise.allSettled(names.map((one) => check(one, caller)))
     const allowed = names.filter((_, index) => checks[index]?.status === 'fulfilled')
     if (allowed.length === 0) throw (checks[0] as PromiseRejectedResult).reason
     accepted({
       path: allowed.at(-1) ?? name,
-      decidesAccess,
+      decidesAccess: selfChecks.isUsed,
       mayOvertake: true,
-      recheck: (now) => Promise.all(allowed.map((one) => check(one, now))),
+      recheck: (now, occasion) => Promise.all(allowed.map((one) => check(one, now, occasion))),
     })
     await using listening = new AsyncDisposableStack()
     for (const one of allowed) listening.defer(await listenWithKeys(this.#node, one, listener))

@@ -421,7 +421,7 @@ export class SocketSession implements ReleasedSession {
       },
       send: (frame) =>
         this.send(
-          frame.type === 'stale' && quotesBug(frame.error)
+          frame.type === 'stale' && (frame.error.textMark !== undefined || quotesBug(frame.error))
             ? { ...frame, error: this.#context.report(Fault.from(frame.error), caller).toJSON() }
             : frame,
         ),
@@ -451,7 +451,7 @@ export class SocketSession implements ReleasedSession {
         mayOvertake && this.#seats.size > 0
           ? this.#seats.values().find((one) => one.path === path)
           : undefined
-      return decidesAccess ? Promise.all([recheck(caller), seat?.caughtUp()]) : seat?.caughtUp()
+      return decidesAccess ? Promise.all([recheck(caller, 'delivery'), seat?.caughtUp()]) : seat?.caughtUp()
     })
   }
 

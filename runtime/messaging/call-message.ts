@@ -22,7 +22,16 @@ export type Metadata = Readonly<Record<string, string>>
 
 export const noMetadata: Metadata = Object.freeze({})
 
+/** Marks a message of an access rule to the entity that it guards; see `work/access-check.ts`. */
+export interface AccessCheckHeader {
+  /** Equal in each check of one open operation. */
+  readonly key: string
+  readonly goesFirst: boolean
+  readonly mayRepeatReply: boolean
+}
+
 export interface CallHeader {
+  readonly accessCheck?: AccessCheckHeader | undefined
   readonly metadata?: Metadata | undefined
   /** Set if the caller can cancel. */
   readonly id?: string | undefined
@@ -75,8 +84,9 @@ export function messageName({
 
 /** Wraps a message only if its header has content. */
 export function withHeader(message: Message, header: CallHeader): Message {
-  const { metadata, id, retryKey, isExternal, isUntrusted } = header
-  const isPlain = (metadata ?? id ?? retryKey) === undefined && isExternal !== true && isUntrusted !== true
+  const { metadata, id, retryKey, accessCheck, isExternal, isUntrusted } = header
+  const isPlain =
+    (metadata ?? id ?? retryKey ?? accessCheck) === undefined && isExternal !== true && isUntrusted !== true
   return isPlain ? message : { name: callName, payload: Object.assign({}, message, header) }
 }
 
@@ -84,6 +94,12 @@ export function withHeader(message: Message, header: CallHeader): Message {
 export function markedUntrusted({ name, payload }: Message): Message {
   const message: unknown = name === callName ? payload : { name, payload }
   return { name: callName, payload: { ...(Object(message) as object), isUntrusted: true } }
+}
+
+/** An untrusted sender cannot mark its `$call` as an access check. */
+export function accessCheckIn(call: unknown): AccessCheckHeader | undefined {
+  const { accessCheck, isUntrusted } = Object(call) as CallHeader
+  return isUntrusted !== true && typeof accessCheck?.key === 'string' ? accessCheck : undefined
 }
 
 /** Validates an untrusted `$call` payload. */

@@ -446,6 +446,8 @@ export function keepsKeys(cause: Envelope | undefined): boolean {
 function headerFor(cause: Envelope | undefined, options: MessageOptions | undefined): CallHeader {
   const metadata = mergeMetadata(inheritedMetadata(cause), options?.metadata)
   const isExternal = options?.isExternal
+  const accessCheck = (options as CallHeader | undefined)?.accessCheck
+  if (accessCheck !== undefined && isExternal !== true) return { metadata, accessCheck }
   return isExternal === true ? { metadata, isExternal, isUntrusted: true } : { metadata, isExternal }
 }
 

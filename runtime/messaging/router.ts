@@ -7,7 +7,7 @@ import { copyOfReply } from '../durable/copy-reply.ts'
 import { unsentReply } from './late-fault.ts'
 import { Fault } from '../fault.ts'
 import { notQueued } from '../scheduling/scheduler.ts'
-import { isControl, messageName, taskName } from './call-message.ts'
+import { accessCheckIn, callName, isControl, messageName, taskName } from './call-message.ts'
 import { reliableName } from '../durable/system-messages.ts'
 import type { Cell, Host } from '../cell.ts'
 import type { DeadReason } from './dead-letters.ts'
@@ -22,9 +22,18 @@ export function deliver(cell: Cell, envelope: Envelope): void {
   if (cell.mailbox.count >= cell.definition.messagesMax && !makeRoom(cell, envelope)) return
   envelope.origin?.operation?.reached(cell)
   cell.accepted++
-  cell.mailbox.push(envelope)
+  if (envelope.name === callName && accessCheckIn(envelope.payload)?.goesFirst === true)
+    putFirst(cell, envelope)
+  else cell.mailbox.push(envelope)
   if (cell.readyMs === notQueued && ((cell.flags & blocked) === 0 || cell.hasUrgentLane))
     cell.host.scheduler.ready(cell)
+}
+
+function putFirst(cell: Cell, envelope: Envelope): void {
+  cell.mailbox.unshift(envelope)
+  // The search for read-only messages looks only at the newest ones, so it has to start again.
+  const work = cell.extrasIfAny?.work
+  if (work !== undefined) work.scannedReads = cell.accepted - cell.mailbox.count
 }
 
 /** Records a dead letter for a message with no receiver or route. */

@@ -34,6 +34,7 @@ import { invoke } from '../work/invoke.ts'
 import { runReadOnly } from '../work/read-only.ts'
 import { flushReplies, undoDeferral } from '../work/replies.ts'
 import { logFailure } from '../diagnostics/log-failure.ts'
+import { discardCheckReplies } from '../work/access-check.ts'
 import type { Fault } from '../fault.ts'
 import type { Self } from '../actor.ts'
 import type { Handler } from '../definition.ts'
@@ -104,6 +105,7 @@ function handle(cell: Cell, envelope: Envelope, wrapped?: Handler): void {
     drop(cell, envelope, 'message-unwanted')
     return
   }
+  if (cell.extrasIfAny?.checkReplies !== undefined) discardCheckReplies(cell, envelope)
   const handler = wrapped ?? cell.behaviour.find(envelope.name)
   if (handler === undefined || self === undefined) {
     handleUnknown(cell, envelope)

@@ -2,6 +2,7 @@
 import { withRetryKey } from '../durable/keys/key-lookup.ts'
 import { dispatchSystemMessage } from '../durable/system-dispatch.ts'
 import {
+  accessCheckIn,
   callName,
   cancelledFault,
   cancelName,
@@ -89,6 +90,7 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
   const { from, origin, isFromPeer } = wrapper
   const context = {
     wrapper,
+    accessCheck: wrapper.call?.isUntrusted === true ? undefined : accessCheckIn(message),
     metadata: message.metadata && Object.freeze(message.metadata),
     isExternal: message.isExternal === true || isExternal(wrapper),
     isUntrusted: message.isUntrusted === true || wrapper.call?.isUntrusted === true,
@@ -112,6 +114,7 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
     { to: cell, name, payload, from, origin: call, isFromPeer },
     {
       wrapper,
+      accessCheck: context.accessCheck,
       metadata: context.metadata,
       isExternal: context.isExternal,
       isUntrusted: context.isUntrusted,

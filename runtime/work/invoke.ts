@@ -6,6 +6,7 @@ import { isExternal } from '../messaging/envelope.ts'
 import { checkNotInternal, validatePayload } from '../messaging/validation.ts'
 import { isThenable } from '../thenable.ts'
 import { findCall } from './incoming-call.ts'
+import { answerCheck } from './access-check.ts'
 import type { Interceptor, Self } from '../actor.ts'
 import type { Cell } from '../cell.ts'
 import type { Handler } from '../definition.ts'
@@ -20,8 +21,14 @@ interface Invocation {
 
 /** Stays synchronous if the schema, the interceptors and the handler are. */
 export function invoke(invocation: Invocation): unknown {
-  const { envelope, self } = invocation
-  const result = inContextOf(envelope, () => validateAndRun(invocation), self)
+  const { cell, envelope, handler, self } = invocation
+  const run = (): unknown => validateAndRun(invocation)
+  const check = handler.isReadOnly ? undefined : envelope.call?.accessCheck
+  const result = inContextOf(
+    envelope,
+    check === undefined ? run : () => answerCheck(cell, envelope, check, run),
+    self,
+  )
   const call = envelope.call?.cancellable
   return call !== undefined && isThenable(result) ? translateAbort(result, call) : result
 }

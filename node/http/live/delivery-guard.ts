@@ -2,7 +2,8 @@
 //
 // An entity can remove a member and store a secret in its next record. A periodic check would let that record through.
 // So where access depends on the entity itself, a check that began after the data was read precedes its delivery.
-import type { Recheck } from '../authenticator.ts'
+import type { CheckOccasion } from '../../apps/self-checks.ts'
+import type { Caller } from '../../commands/access.ts'
 
 /** The entity or topic whose data an open operation delivers. */
 export interface Subject {
@@ -11,7 +12,7 @@ export interface Subject {
   readonly decidesAccess: boolean
   /** The data travels apart from the entity's output to its connections, so it could overtake a `close`. */
   readonly mayOvertake: boolean
-  readonly recheck: Recheck
+  readonly recheck: (caller: Caller, occasion?: CheckOccasion) => Promise<unknown>
 }
 
 /** Rejects if the client may not get the data. Returns undefined if there is nothing to check. */

@@ -18,6 +18,8 @@ import { acceptRead } from './watched-read.ts'
 import { roomEdgeOf } from '../../rooms/room-edge.ts'
 import { Seat } from '../rooms/seat.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
+import { SelfChecks } from '../../apps/self-checks.ts'
+import type { CheckOccasion } from '../../apps/self-checks.ts'
 import type { Rule } from '../../apps/access-rules.ts'
 import type { Presence } from '../../live/live-server.ts'
 import type { SeatChannel } from '../rooms/seat.ts'
@@ -126,17 +128,16 @@ export class LiveGateway {
     const { definition } = this.#node.entityManager.register.get(name) ?? {}
     const offered = rulesFor(this.#node, { caller: channel.caller, operation, path })
     if (definition === undefined || offered.length === 0) throw notExposed(operation, path)
-    let decidesAccess = false
-    const onSelfReference = (): void => void (decidesAccess = true)
-    const authorize = (caller: Caller): Promise<Rule[]> =>
-      decide(this.#node, { caller, operation, path, onSelfReference })
+    const selfChecks = new SelfChecks(this.#node.runtime.host.random)
+    const authorize = (caller: Caller, occasion?: CheckOccasion): Promise<Rule[]> =>
+      decide(this.#node, { caller, operation, path, onSelfReference: selfChecks.begin(occasion) })
     const allowing = await authorize(channel.caller)
     const names = operation === 'events' ? eventsOf(allowing, offered) : []
-    const recheck: Recheck =
+    const recheck: Subject['recheck'] =
       operation !== 'events'
         ? authorize
-        : async (caller) => {
-            const now = eventsOf(await authorize(caller), offered)
+        : async (caller, occasion) => {
+            const now = eventsOf(await authorize(caller, occasion), offered)
             if (!names.every((one) => now.includes(one))) throw accessChanged()
           }
     const entity = { definition, key, path }
@@ -144,7 +145,7 @@ export class LiveGateway {
       path,
       recheck,
       // The list of present clients is not the entity's data, and changes with every cursor.
-      decidesAccess: decidesAccess && operation !== 'presence',
+      decidesAccess: selfChecks.isUsed && operation !== 'presence',
       mayOvertake: operation === 'events' || (operation === 'watch' && !hasTransient(entity)),
     })
     return { entity, names }
