@@ -2,7 +2,7 @@
 // enforces the budget.
 import { columnIndexes, keysOf, termRange } from './planner.ts'
 import { SqlWriter } from './sql-writer.ts'
-import type { Filter, Link, NodeVariable, Pattern } from './pattern.ts'
+import type { Filter, Link, NodeVariable, OuterLink, Pattern } from './pattern.ts'
 import type { Join, Planner, Ranking, Start } from './planner.ts'
 
 export interface Statement {
@@ -17,6 +17,7 @@ export class Compiler {
   readonly #planner: Planner
   readonly #sql = new SqlWriter()
   readonly #tables: string[] = []
+  readonly #leftJoins: string[] = []
   readonly #steps: string[] = []
   readonly #conditions: string[] = []
   /** From the outermost loop to the innermost. */
@@ -39,7 +40,9 @@ export class Compiler {
       const others = nodes.filter((node) => !this.#joined.includes(node))
       this.#joinFrom(this.#planner.join(others) ?? this.#planner.start(others))
     }
-    for (const filter of this.#filters) this.#conditions.push(sql.test(filter))
+    for (const outer of this.#pattern.outerLinks) this.#joinOuter(outer)
+    for (const filter of [...this.#filters, ...this.#pattern.outerFilters])
+      this.#conditions.push(sql.test(filter))
     const ranked = ranking && readsInOrder ? `${ranking.start.node.table}t` : undefined
     const sortKeys = order.map(({ output, isDescending }, index) => {
       const key = index === 0 && ranked ? `${ranked}.value` : sql.output(output, '->>')
@@ -56,10 +59,13 @@ export class Compiler {
     const count = sql.values.length
     // A bare parameter in LIMIT would make SQLite prepare the statement again for each run.
     const text = `SELECT ${isDistinct ? 'DISTINCT' : ''} ${columns.join()}
-      FROM ${this.#tables.join(' CROSS JOIN ')} WHERE ${[...this.#steps, ...this.#conditions].join(' AND ')}
+      FROM ${this.#tables.join(' CROSS JOIN ')} ${this.#leftJoins.join(' ')}
+      WHERE ${[...this.#steps, ...this.#conditions].join(' AND ')}
       ${groups.length > 0 ? `GROUP BY ${groups.join()}` : ''} ${sortKeys.length > 0 ? `ORDER BY ${sortKeys.join()}` : ''}
       LIMIT ?${count + 1} + 1 OFFSET ?${count + 2} + 0`
-    const operands = sql.operands.map(([position, filter]) => [position, filters.indexOf(filter)] as const)
+    const operands = sql.operands
+      .map(([position, filter]) => [position, filters.indexOf(filter)] as const)
+      .filter(([, index]) => index >= 0)
     return {
       sql: text,
       valuesFor(pattern) {
@@ -151,8 +157,24 @@ export class Compiler {
     this.#tables.push(`edges ${table}`)
     this.#conditions.push(this.#sql.edgesAt(link, near, `${near.table}.key`, farKey))
     if (farKey !== undefined) this.#steps.push(`step(${table}.source)`)
-    else if (link.isUndirected) this.#arriveAt(far, `(${table}.source + ${table}.target - ${near.table}.key)`)
-    else this.#arriveAt(far, `${table}.${near === link.from ? 'target' : 'source'}`)
+    else this.#arriveAt(far, farKeyOf(link, near))
+  }
+
+  /** An edge to a node that is missing or invisible counts as no edge. */
+  #joinOuter({ kind, link, newEnd, filters }: OuterLink): void {
+    const [sql, near] = [this.#sql, newEnd === link.from ? link.to : link.from]
+    const atEnds = sql.edgesAt(link, near, `${near.table}.key`, newEnd ? undefined : `${link.to.table}.key`)
+    const isEnd = newEnd && `${newEnd.table}.key = ${farKeyOf(link, near)}`
+    let tests = filters.map((filter) => sql.test(filter))
+    if (newEnd)
+      tests = [
+        `(SELECT 1 FROM nodes ${newEnd.table} NOT INDEXED WHERE ${[isEnd, this.#isVisible(newEnd), ...tests].join(' AND ')})`,
+      ]
+    const matches = [`step(${link.table}.source)`, atEnds, ...tests].join(' AND ')
+    if (kind === 'absent')
+      return void this.#conditions.push(`NOT EXISTS (SELECT 1 FROM edges ${link.table} WHERE ${matches})`)
+    this.#leftJoins.push(`LEFT JOIN edges ${link.table} ON ${matches}`)
+    if (newEnd) this.#leftJoins.push(`LEFT JOIN nodes ${newEnd.table} NOT INDEXED ON ${isEnd}`)
   }
 
   #joinWalk(link: Link, origin: NodeVariable, end: NodeVariable): void {
@@ -174,11 +196,20 @@ export class Compiler {
   }
 
   #joinNode(node: NodeVariable, hint: string): void {
-    const { types } = this.#pattern
     this.#joined.push(node)
     this.#tables.push(`nodes ${node.table} ${hint}`)
+    this.#conditions.push(this.#isVisible(node))
+  }
+
+  #isVisible(node: NodeVariable): string {
+    const { types } = this.#pattern
     const visible =
       types === null ? 'IS NOT NULL' : `IN (SELECT value FROM json_each(${this.#sql.bind(types)}))`
-    this.#conditions.push(`+${node.table}.type ${visible}`)
+    return `+${node.table}.type ${visible}`
   }
+}
+
+function farKeyOf({ table, from, isUndirected }: Link, near: NodeVariable): string {
+  if (isUndirected) return `(${table}.source + ${table}.target - ${near.table}.key)`
+  return `${table}.${near === from ? 'target' : 'source'}`
 }

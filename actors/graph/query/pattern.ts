@@ -27,6 +27,15 @@ export interface Link {
   readonly isUndirected: boolean
 }
 
+/** An edge that is looked for once all other patterns have matched. */
+export interface OuterLink {
+  readonly kind: 'absent' | 'optional'
+  readonly link: Link
+  /** The end that no other pattern has given. */
+  readonly newEnd: NodeVariable | undefined
+  readonly filters: readonly Filter[]
+}
+
 export interface Field {
   readonly variable: NodeVariable | Link
   /** Undefined for a property. */
@@ -49,7 +58,8 @@ export interface Output {
 }
 
 const queryKeys = ['match', 'where', 'select', 'order', 'distinct', 'limit', 'offset']
-const linkKeys = ['from', 'to', 'type', 'as', 'hops', 'undirected', 'shortest']
+const linkKeys = ['from', 'to', 'type', 'as', 'hops', 'undirected', 'shortest', 'absent', 'optional']
+const outerLinkKeys = ['from', 'to', 'type', 'as', 'undirected', 'absent', 'optional', 'where']
 const operators = ['=', '!=', '<', '<=', '>', '>=', 'in', 'contains', 'startsWith', 'exists']
 const nodeColumns = new Set(['id', 'type', 'title', 'text', 'version', 'tags', 'properties', 'attachments'])
 const edgeColumns = new Set(['type', 'properties'])
@@ -66,6 +76,10 @@ export class Pattern {
   readonly nodes: NodeVariable[] = []
   readonly links: Link[] = []
   readonly filters: Filter[] = []
+  /** Their variables are in neither `nodes` nor `links`, so no plan starts at them. */
+  readonly outerLinks: OuterLink[] = []
+  /** The filters of the query that use such a variable. */
+  readonly outerFilters: Filter[] = []
   readonly select: readonly Output[]
   readonly order: readonly { output: Output; isDescending: boolean }[]
   readonly isDistinct: boolean
@@ -81,9 +95,20 @@ export class Pattern {
   constructor(input: unknown, types: readonly string[] | undefined) {
     const query = check.object(input, 'the query', queryKeys)
     const list = (key: string): unknown[] => check.list(query[key] ?? [], key, graphQueryTermsMax)
-    for (const pattern of list('match')) this.#match(check.object(pattern, 'a pattern'))
-    if (this.nodes.length === 0) throw check.fault('match needs at least one pattern')
-    for (const filter of list('where')) this.#filter(check.list(filter, 'a filter', 3))
+    const patterns = list('match').map((pattern) => check.object(pattern, 'a pattern'))
+    const outer = patterns.filter(isOuter)
+    for (const pattern of patterns) if (!outer.includes(pattern)) this.#match(pattern)
+    if (this.nodes.length === 0)
+      throw check.fault(
+        `match needs at least one pattern${outer.length > 0 ? ' that is neither absent nor optional' : ''}`,
+      )
+    for (const pattern of outer)
+      this.#matchOuter(check.object(pattern, 'an absent or optional edge', outerLinkKeys))
+    for (const given of list('where')) {
+      const filter = this.#filter(check.list(given, 'a filter', 3))
+      if (this.#usesOuterVariable(filter)) this.outerFilters.push(filter)
+      else this.filters.push(filter)
+    }
     const selected =
       list('select').length > 0
         ? check.names(list('select'), 'select')
@@ -106,48 +131,77 @@ export class Pattern {
   }
 
   #match(pattern: Record<string, unknown>): void {
-    if (!('node' in pattern)) return this.#link(check.object(pattern, 'an edge pattern', linkKeys))
+    if (!('node' in pattern))
+      return void this.links.push(this.#link(check.object(pattern, 'an edge pattern', linkKeys), this.nodes))
     const { node, id, type, tag } = check.object(pattern, 'a node pattern', ['node', 'id', 'type', 'tag'])
-    this.#node(node)
-    if (id !== undefined) this.#filter([node, '=', id])
-    if (type !== undefined) this.#filter([`${String(node)}.type`, '=', type])
-    if (tag !== undefined) this.#filter([`${String(node)}.tags`, '=', tag])
+    this.#node(node, this.nodes)
+    if (id !== undefined) this.filters.push(this.#filter([node, '=', id]))
+    if (type !== undefined) this.filters.push(this.#filter([`${String(node)}.type`, '=', type]))
+    if (tag !== undefined) this.filters.push(this.#filter([`${String(node)}.tags`, '=', tag]))
   }
 
-  #link({ from, to, type, as, hops, undirected = false, shortest }: Record<string, unknown>): void {
+  #matchOuter(pattern: Record<string, unknown>): void {
+    const kind = pattern['absent'] === true ? 'absent' : 'optional'
+    const newEnds: NodeVariable[] = []
+    const link = this.#link(pattern, newEnds)
+    if (newEnds.includes(link.from) && newEnds.includes(link.to))
+      throw check.fault(`one end of an ${kind} edge must be a node of another pattern`)
+    const [newEnd] = newEnds
+    const filters = check
+      .list(pattern['where'] ?? [], 'where', graphQueryTermsMax)
+      .map((filter) => this.#filter(check.list(filter, 'a filter', 3)))
+    this.outerLinks.push({ kind, link, newEnd, filters })
+    if (kind === 'optional') return
+    // What is absent has no fields outside of its own pattern.
+    for (const [name, variable] of this.#variables)
+      if (variable === link || variable === newEnd) this.#variables.delete(name)
+  }
+
+  #usesOuterVariable({ variable, value }: Filter): boolean {
+    const other = typeof value === 'object' ? value.variable : variable
+    return this.outerLinks.some(({ link, newEnd }) =>
+      [variable, other].some((one) => one === link || one === newEnd),
+    )
+  }
+
+  /** Adds the ends that are new to `nodes`. */
+  #link(
+    { from, to, type, as, hops, undirected = false, shortest }: Record<string, unknown>,
+    nodes: NodeVariable[],
+  ): Link {
     if (typeof undirected !== 'boolean') throw check.fault('undirected must be true or false')
     if (shortest !== undefined && typeof shortest !== 'string')
       throw check.fault('shortest must name a variable for the path, such as "p"')
     const plainKind = hops === undefined ? 'edge' : 'walk'
     const link: Link = {
       kind: shortest === undefined ? plainKind : 'path',
-      table: `e${this.links.length}`,
-      from: this.#node(from),
-      to: this.#node(to),
+      table: `e${this.links.length + this.outerLinks.length}`,
+      from: this.#node(from, nodes),
+      to: this.#node(to, nodes),
       type: type === undefined ? null : check.name(type, 'type'),
       hops: hops === undefined ? anyLength : parseHops(hops),
       isUndirected: undirected,
     }
-    this.links.push(link)
-    if (as === undefined && shortest === undefined) return
+    if (as === undefined && shortest === undefined) return link
     if (as !== undefined && link.kind !== 'edge') throw check.fault('"as" needs a single edge')
     const name = variableName(as ?? shortest)
     if (this.#variables.has(name)) throw check.fault(`the variable "${name}" is already in use`)
     this.#variables.set(name, link)
+    return link
   }
 
-  #node(given: unknown): NodeVariable {
+  #node(given: unknown, nodes: NodeVariable[]): NodeVariable {
     const name = variableName(given)
     const known = this.#variables.get(name)
     if (known?.kind === 'node') return known
     if (known !== undefined) throw check.fault(`"${name}" is an edge or a path, not a node`)
-    const node = { kind: 'node', table: `n${this.nodes.length}` } as const
+    const node = { kind: 'node', table: `n${this.nodes.length + this.outerLinks.length}` } as const
     this.#variables.set(name, node)
-    this.nodes.push(node)
+    nodes.push(node)
     return node
   }
 
-  #filter([name, operator, given]: unknown[]): void {
+  #filter([name, operator, given]: unknown[]): Filter {
     const { variable, column, property } = comparable(this.#field(check.name(name, 'the field of a filter')))
     if (typeof operator !== 'string' || !operators.includes(operator))
       throw check.fault(`the operator must be one of ${operators.join(' ')}`)
@@ -155,7 +209,7 @@ export class Pattern {
       operator === 'exists'
         ? Number(given !== false)
         : this.#operand(operator, column === 'tags' ? foldTags(given) : given)
-    this.filters.push({ variable, column, property, operator, value })
+    return { variable, column, property, operator, value }
   }
 
   #operand(operator: string, value: unknown): Filter['value'] {
@@ -201,6 +255,13 @@ export class Pattern {
 /** Whether the field's values are in the index of tags and properties. */
 export function isTerm({ variable, column }: Field): boolean {
   return variable.kind === 'node' && (column === undefined || column === 'tags')
+}
+
+function isOuter({ absent = false, optional = false }: Record<string, unknown>): boolean {
+  if (typeof absent !== 'boolean' || typeof optional !== 'boolean')
+    throw check.fault('absent and optional must be true or false')
+  if (absent && optional) throw check.fault('an edge is either absent or optional')
+  return absent || optional
 }
 
 function comparable(field: Field): Field {

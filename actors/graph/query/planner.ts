@@ -159,7 +159,8 @@ export class Planner {
 
   /** How to read the matches in the order of a property's index, if that is exact and no filter is selective. */
   ranking(): Ranking | undefined {
-    const { order, isGrouped, isDistinct, filters } = this.#pattern
+    const { order, isGrouped, isDistinct, filters, outerLinks } = this.#pattern
+    if (outerLinks.some(({ kind }) => kind === 'optional')) return undefined
     const { output, isDescending = false } = order[0] ?? {}
     const { variable: node, property = '' } = output?.field ?? {}
     if (isGrouped || isDistinct || node?.kind !== 'node' || property === '') return undefined

@@ -12,6 +12,12 @@ export interface Query {
         undirected?: boolean
         /** Names a path with the fewest edges: `p` selects the IDs of its nodes, and `p.length` counts its edges. */
         shortest?: string
+        /** Keeps only the matches that have no such edge. */
+        absent?: boolean
+        /** Also keeps the matches that have no such edge. Its fields, and those of its new end, are then null. */
+        optional?: boolean
+        /** Narrows which edges count as the absent or optional one. */
+        where?: Query['where']
       }
   )[]
   readonly where?: readonly (readonly [field: string, operator: string, value: unknown])[]

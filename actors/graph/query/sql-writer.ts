@@ -76,7 +76,7 @@ export class SqlWriter {
     const { column = '', variable } = field
     let value = this.#field(field, aggregate === undefined ? arrow : '->>')
     if (aggregate?.name === 'count' && variable.kind === 'edge' && !name.includes('.'))
-      value = `json_array(${variable.table}.source, ${value}, ${variable.table}.target)`
+      value = `iif(${value} IS NULL, NULL, json_array(${variable.table}.source, ${value}, ${variable.table}.target))`
     if (aggregate !== undefined && aggregate.name !== 'count') {
       const json = isJson({ name, field }) ? this.#field(field, '->') : `json_quote(${value})`
       value = `aggregated(${json}, ${this.bind(name)})`

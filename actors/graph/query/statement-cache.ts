@@ -18,7 +18,7 @@ export class StatementCache {
     readsInOrder: boolean,
   ): Statement {
     const compile = (): Statement => new Compiler(pattern, planner).compile(ranking, readsInOrder)
-    if (pattern.nodes.length > 1 || pattern.links.length > 0) return compile()
+    if (pattern.nodes.length > 1 || pattern.links.length + pattern.outerLinks.length > 0) return compile()
     const start = ranking && readsInOrder ? ranking.start : planner.start(pattern.nodes)
     const key = `${ranking !== undefined} ${readsInOrder} ${shapeOf(pattern, start)}`
     let statement = this.#statements.get(key)

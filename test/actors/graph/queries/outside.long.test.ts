@@ -1,4 +1,4 @@
-// The graph against other programs: NetworkX, two compilers and release 0.4.0.
+// The graph against other programs: NetworkX, Kùzu, two compilers and release 0.4.0.
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -32,6 +32,26 @@ test('generated queries on air-routes agree with NetworkX', async ({ skip }) => 
   expect(cases.length).toBeGreaterThan(160)
   for (const [query, rows] of cases)
     expect([query, (await device.queries.query(query, {})).rows.map(Object.values)]).toEqual([query, rows])
+})
+
+const sorted = (rows: unknown[]) => rows.map((row) => JSON.stringify(row)).toSorted()
+
+test('generated queries with absent and optional edges agree with Kùzu, on the same files', async ({
+  skip,
+}) => {
+  const python = join(pythonBin('kuzu') ?? skip('it needs Python'), 'python')
+  const [device, folder] = [await open(), folderWith()]
+  const printed = execFileSync(python, [join(import.meta.dirname, 'outer_edges.py'), folder], {
+    maxBuffer: 2 ** 26,
+  })
+  const cases = JSON.parse(printed.toString())
+  expect(await device.import(folder, undefined, { type: '{file}' })).toMatchObject({
+    problems: [],
+    notes: [],
+  })
+  expect(cases.filter(([, rows]) => rows.length > 0).length).toBeGreaterThan(160)
+  for (const [query, rows] of cases)
+    expect([query, sorted(device.graph.query(query).rows.map(Object.values))]).toEqual([query, sorted(rows)])
 })
 
 test.for([
