@@ -64,6 +64,8 @@ const table = {
   limitsQueryStatements: { since: '0.6' },
   /** A node without peers refuses requests that would wait too long for its main thread, as the nodes of a cluster do. */
   loneNodeShedsRequests: { since: '0.5' },
+  /** A graph import applies only what has changed in each table, instead of refreshing the graph with all of its rows. */
+  tracksGraphTables: { since: '0.5' },
   /** An app's own fault is hidden from its users if its message looks like an error of the engine. */
   hidesFaultsByWording: { since: '0.5', until: '0.5' },
 } as const

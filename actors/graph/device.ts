@@ -1,7 +1,7 @@
 // Opens the parts of one device from its folder: graph, sync and chat.
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { Fault, formatLevels } from 'troupe'
+import { Fault, formatLevels, standaloneBehaviour } from 'troupe'
 import { openSearchIndex } from 'troupe/search'
 import { ChunkStore } from './attachments/chunk-store.ts'
 import { BackgroundTask } from './background-task.ts'
@@ -23,6 +23,7 @@ import { parsePeer } from './sync/protocol.ts'
 import { Replicator } from './sync/replicator.ts'
 import { Sync } from './sync/sync.ts'
 import { messageOf } from './validation.ts'
+import type { Behaviour, Compatibility } from 'troupe'
 import type { Embedder } from 'troupe/search'
 import type { ExportReport } from './files/export.ts'
 import type { ImportReport } from './files/import-writer.ts'
@@ -41,6 +42,10 @@ export interface DeviceOptions extends SyncOptions {
   readonly ignore?: readonly string[] | undefined
   /** The properties that hold the time of a save. In a merge, the later value wins. Default `updated` and `modified`. */
   readonly stamps?: readonly string[] | undefined
+  /** The release whose rules imports follow. Default `TROUPE_COMPATIBILITY`, or else `0.4`. */
+  readonly compatibility?: Compatibility | undefined
+  /** That of the device's node. @internal */
+  readonly behaviour?: () => Behaviour
   /** Receives background failures. Default `process.emitWarning`. */
   readonly warn?: (message: string) => void
 }
@@ -86,6 +91,7 @@ export async function startDevice(
 ): Promise<Device> {
   const { name, embedder, warn = (message: string) => process.emitWarning(message) } = options
   const isIgnored = ignoring(options.ignore ?? [])
+  const { behaviour = (): Behaviour => standaloneBehaviour(options.compatibility) } = options
   const stamps = checkStamps(options.stamps)
   await using opening = new AsyncDisposableStack()
   const log = opening.adopt(openLog(folder, master), (opened) => opened.close())
@@ -160,7 +166,10 @@ export async function startDevice(
     roster,
     signal: closing.signal,
     import: async (path, author, given = {}) =>
-      (await import('./files/import.ts')).importPath(graph, log, path, author, given),
+      (await import('./files/import.ts')).importPath(graph, log, path, author, {
+        ...given,
+        rules: behaviour().tracksGraphTables ? '0.5' : undefined,
+      }),
     export: async (path) => new (await import('./files/export.ts')).Exporter(graph, log).run(path),
     close,
     [Symbol.asyncDispose]: close,

@@ -15,6 +15,7 @@ export type * from './model.ts'
 export type { NodeConflicts } from './store/graph-index.ts'
 export type { Graph, UpdateResult } from './store/graph.ts'
 export type { Query, QueryResult } from './query/query.ts'
+export type { TableDeclarations } from './tables/declarations.ts'
 export type { PeerStatus, Sync } from './sync/sync.ts'
 
 /**

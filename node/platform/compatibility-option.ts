@@ -1,8 +1,8 @@
 // Reads the compatibility that the operator has chosen for this process.
-import { canonicalCompatibility, isCompatibility } from '../../runtime/compatibility.ts'
+import { behaviourOf, canonicalCompatibility, isCompatibility } from '../../runtime/compatibility.ts'
 import { escapeText } from '../../runtime/escape.ts'
 import { Fault } from '../../runtime/fault.ts'
-import type { Compatibility } from '../../runtime/compatibility.ts'
+import type { Behaviour, Compatibility } from '../../runtime/compatibility.ts'
 
 /**
  * The option, or else `TROUPE_COMPATIBILITY`. Undefined leaves the choice to the stored data.
@@ -16,4 +16,12 @@ export function chosenCompatibility(option: string | undefined): Compatibility |
   throw new Fault('argument-invalid', `Cannot start a node: the compatibility ${shown} is unknown`, {
     hint: 'Set compatibility or TROUPE_COMPATIBILITY to the string "0.2", "0.3", "0.4", "0.5" or "0.6".',
   })
+}
+
+/**
+ * The defaults for a library that runs without a node: those of `compatibility`, or else of `TROUPE_COMPATIBILITY`.
+ * @throws {Fault} `argument-invalid`
+ */
+export function standaloneBehaviour(compatibility?: Compatibility): Behaviour {
+  return behaviourOf({ compatibility: () => chosenCompatibility(compatibility) ?? 'current' })
 }

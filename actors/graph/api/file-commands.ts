@@ -4,6 +4,7 @@ import { defineCommand, param } from 'troupe'
 import { noPassphraseWarning } from '../keys/warnings.ts'
 import { deviceOf, editor, nodeId, serviceOf } from './command-parts.ts'
 import type { AppCommand } from 'troupe'
+import type { ImportOptions } from '../files/import.ts'
 
 export const fileCommands: readonly AppCommand[] = [
   defineCommand({
@@ -16,10 +17,17 @@ export const fileCommands: readonly AppCommand[] = [
         param.text('of files that are not Unicode, such as windows-1250; default detected'),
       ),
       edgesAsNodes: param.flag('keep rows that connect the same nodes, as a node for each row'),
+      type: param.option(param.text("of the rows that have none; {file} stands for the file's name")),
+      columns: param.option(param.json('types of CSV columns, such as {"zip":"text","price":"number"}')),
+      totals: param.option(
+        param.choice('whether the last row of a CSV table is a total; default detected', ['last', 'none']),
+      ),
+      headerLine: param.option(param.number("the line of a CSV table's header; default detected")),
     },
-    run: async ({ path, ...options }, context) => ({
+    run: async ({ path, columns, ...options }, context) => ({
       ...(await deviceOf(context).import(path, context.caller.id, {
         ...options,
+        columns: columns as ImportOptions['columns'],
         progress: context.progress,
         signal: context.signal,
       })),

@@ -1,10 +1,15 @@
 // Applies a table's row to its edge. The edge's source records a digest of the row that each table last gave, and an
 // import applies only the rows that have changed since. The record outlives the edge, so a removed edge stays removed.
+// With the rules of 0.4.0, every row applies.
 import { hash } from 'node:crypto'
 import { edgeRecordField } from '../store/node-state.ts'
 import type { Edge, EdgeOperation, Properties } from '../model.ts'
 import type { GraphIndex } from '../store/graph-index.ts'
 import type { Transaction } from '../store/transaction.ts'
+import type { TableFiles } from './table-files.ts'
+
+/** The type of the nodes that a plain list of edges creates. */
+export const vertexType = 'vertex'
 
 type Ends = Omit<Edge, 'properties'>
 
@@ -23,19 +28,21 @@ const shortDigestOf = (properties: Properties): string => digestOf(properties).s
 
 export class EdgeRows {
   readonly #index: GraphIndex
+  readonly #files: TableFiles
   /** Edges arrive sorted by their source, so one node's fields are enough. */
   #source: { id: string; fields: Map<string, string> } | undefined
 
-  constructor(index: GraphIndex) {
+  constructor(index: GraphIndex, files: TableFiles) {
+    this.#files = files
     this.#index = index
   }
 
-  /** `kept` means that the edge differs from its row, which has not changed. */
+  /** `kept` and `restored` mean that the edge differed from its row, which has not changed. */
   apply(
     transaction: Transaction,
     table: string,
     edge: EdgeOperation,
-  ): 'unchanged' | 'kept' | 'added' | 'replaced' {
+  ): 'unchanged' | 'kept' | 'restored' | 'added' | 'replaced' {
     const { from, type, to, properties = {} } = edge
     if (this.#source?.id !== from) this.#source = { id: from, fields: this.#fieldsOf(from) }
     const field = edgeRecordField(type, to)
@@ -44,19 +51,27 @@ export class EdgeRows {
     const stored = transaction.edgeJson(from, type, to)
     const storedDigest = stored && shortDigestOf(JSON.parse(stored) as Properties)
     // A table that was moved has no record yet, but its rows are known from its earlier path.
-    const isKept =
+    const isEdited =
       table in digests
         ? digests[table] === digest && storedDigest !== digest
         : known.includes(digest) && !known.includes(storedDigest ?? '')
+    const isKept = isEdited && !this.#restores(table, edge)
     if (!isKept) transaction.changeEdge(edge)
     if (digests[table] !== digest) {
-      const record = JSON.stringify({ ...digests, [table]: digest })
+      const record = this.#files.recordText({ ...digests, [table]: digest })
       transaction.setEdgeRecord(from, field, record)
       this.#source.fields.set(field, record)
     }
     if (isKept) return 'kept'
+    if (isEdited) return 'restored'
     if (stored === JSON.stringify(properties)) return 'unchanged'
     return stored === undefined || stored === '{}' || storedDigest === digest ? 'added' : 'replaced'
+  }
+
+  /** Release 0.4.0 needed both ends, and created no vertices. */
+  #restores(table: string, { from, to }: Ends): boolean {
+    const isPlainNode = (id: string): boolean => (this.#index.typeOf(id) ?? vertexType) !== vertexType
+    return this.#files.refreshes(table) && isPlainNode(from) && isPlainNode(to)
   }
 
   /** Edges are imported after their nodes, so a node with one version has no records and need not be read. */

@@ -9,12 +9,13 @@ import { modifiedField, setField } from '../store/node-state.ts'
 import { isDeclaredKey } from '../tables/declared-columns.ts'
 import { messageOf } from '../validation.ts'
 import { EdgeRows, digestOf } from './edge-rows.ts'
-import { NodeRows, rowRecordOf } from './node-rows.ts'
+import { NodeRows } from './node-rows.ts'
+import { rowRecordOf } from './row-cells.ts'
 import type { Edge, EdgeOperation, PutOperation } from '../model.ts'
 import type { Graph } from '../store/graph.ts'
 import type { NodeState } from '../store/node-state.ts'
 import type { Transaction } from '../store/transaction.ts'
-import type { RowRecord, Table } from './node-rows.ts'
+import type { RowRecord, Table } from './row-cells.ts'
 import type { Reimport } from './reimport.ts'
 import type { Source } from './source-file.ts'
 import type { TableFiles } from './table-files.ts'
@@ -35,6 +36,10 @@ const summaries = {
     `rows replace the values of stored edges (${cases}); "graph diff" shows the earlier values, and --edges-as-nodes keeps every row`,
   kept: (cases: string) =>
     `edges that were changed or removed in the graph stay so, because their rows have not changed (${cases})`,
+  restored: (cases: string) =>
+    `rows restore edges that were changed or removed in the graph (${cases}); with the compatibility "0.5", such edits stay`,
+  refreshed: (cases: string) =>
+    `rows replace or remove values that earlier tables gave (${cases}); with the compatibility "0.5", a table removes only its own values`,
   overridden: (cases: string) =>
     `rows replace values that other tables gave (${cases}); "graph diff" shows the earlier values`,
   shared: (cases: string) =>
@@ -98,7 +103,7 @@ export class ImportWriter {
   ) {
     this.#tableFiles = tableFiles
     this.#nodeRows = new NodeRows(reimport, tableFiles)
-    this.#edgeRows = new EdgeRows(graph.index)
+    this.#edgeRows = new EdgeRows(graph.index, tableFiles)
     this.#graph = graph
     this.#reimport = reimport
     this.#root = root
@@ -189,7 +194,7 @@ export class ImportWriter {
     const before = { exists: state.exists, isKnown: last !== undefined }
     if (last === undefined && !state.exists) this.#checkEqualRows(file, row)
     const replaced = this.#nodeRows.merge(state, table, row)
-    if (replaced !== undefined) this.#summarize('overridden', file, `${replaced} of "${id}"`)
+    if (replaced !== undefined) this.#summarize(replaced.kind, file, `${replaced.label} of "${id}"`)
     if (row.ends !== undefined) this.#moveEnds(transaction, file, id, last?.ends, row.ends)
     if (!before.exists) this.#noteMisread(file, row.put)
     this.#noteHidden(file, row.put)
@@ -219,8 +224,8 @@ export class ImportWriter {
     const name = edgeName(operation)
     if (name === this.#lastEdge && outcome === 'unchanged') this.#summarize('shared', file, name)
     this.#lastEdge = name
-    if (outcome === 'added' || outcome === 'replaced') this.report.edges++
-    if (outcome === 'kept' || outcome === 'replaced') this.#summarize(outcome, file, name)
+    if (outcome !== 'unchanged' && outcome !== 'kept') this.report.edges++
+    if (outcome !== 'unchanged' && outcome !== 'added') this.#summarize(outcome, file, name)
   }
 
   /** A row follows its node through a rename. A document keeps the name of its first ID. */

@@ -18,21 +18,24 @@ import { Reimport } from './reimport.ts'
 import { idOf, isMarkdown, markdownSource, storableBytes, suffixedId } from './source-file.ts'
 import { TableFiles, tableKeyOf } from './table-files.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
+import { checkedDeclarations } from '../tables/declarations.ts'
+import { vertexType } from './edge-rows.ts'
+import { storedRulesOf } from './import-rules.ts'
+import type { TableDeclarations, TableReading } from '../tables/declarations.ts'
+import type { ImportRules } from './import-rules.ts'
 import type { EdgeOperation, PutOperation } from '../model.ts'
 import type { FeedLog } from '../store/feed-log.ts'
 import type { Graph } from '../store/graph.ts'
 import type { Stage } from '../tables/open-stage.ts'
 import type { StagedEdge } from '../tables/table-stage.ts'
 import type { ImportReport } from './import-writer.ts'
-import type { Table } from './node-rows.ts'
+import type { Table } from './row-cells.ts'
 import type { Imported } from './record.ts'
 import type { Source } from './source-file.ts'
 
-/** The type of the nodes that a plain list of edges creates. */
-const vertexType = 'vertex'
 const vertexTable: Table = { key: vertexType, columns: new Set() }
 
-export interface ImportOptions {
+export interface ImportOptions extends TableDeclarations {
   /** The code page of the files that are not Unicode. By default it is guessed. */
   readonly encoding?: string | undefined
   /** Makes each row of edges a node between its ends, so that rows with the same ends and type are all kept. */
@@ -43,27 +46,32 @@ export interface ImportOptions {
   readonly signal?: AbortSignal | undefined
 }
 
+type Settings = ImportOptions & { readonly reading: TableReading }
+
+/** Without `rules`, the graph's earlier imports decide. */
 export async function importPath(
   graph: Graph,
   log: FeedLog,
   path: string,
   author: string | undefined,
-  options: ImportOptions,
+  options: ImportOptions & { readonly rules: ImportRules | undefined },
 ): Promise<ImportReport> {
+  const declared = checkedDeclarations(options)
   const info = await stat(path).catch((error: unknown) => {
     throw new Fault('import-invalid', `Cannot import ${path}: ${messageOf(error)}`, {
       hint: 'Give a Markdown folder, or a Markdown, CSV or JSON file.',
     })
   })
   const [folder, only] = info.isDirectory() ? [path] : [dirname(path), basename(path)]
-  return new Importer(graph, log, await realpath(folder), author, options).run(only)
+  const reading = { ...declared, rules: options.rules ?? (await storedRulesOf(graph, log)) }
+  return new Importer(graph, log, await realpath(folder), author, { ...options, reading }).run(only)
 }
 
 class Importer {
   readonly #graph: Graph
   readonly #reimport: Reimport
   readonly #author: string | undefined
-  readonly #options: ImportOptions
+  readonly #options: Settings
   readonly #writer: ImportWriter
   readonly #report: ImportReport
   readonly #tableFiles: TableFiles
@@ -74,6 +82,8 @@ class Importer {
   /** By file, the tables whose rows of edges become nodes. */
   readonly #edgeTables = new Map<string, Table>()
   readonly #progress = { done: 0, all: 0 }
+  /** Declared columns that no table has had so far. */
+  readonly #unusedColumns: Set<string>
   readonly #root: string
   readonly #isLogseq: boolean
   /** Whether a table has nodes, or could not be read. */
@@ -82,13 +92,14 @@ class Importer {
   /** Beside notes, a table is kept as a file, and also gives its rows if it is a table of nodes or edges. */
   #noteIds = new Set<string>()
 
-  constructor(graph: Graph, log: FeedLog, root: string, author: string | undefined, options: ImportOptions) {
+  constructor(graph: Graph, log: FeedLog, root: string, author: string | undefined, options: Settings) {
+    this.#unusedColumns = new Set(Object.keys(options.columns ?? {}))
     this.#graph = graph
     this.#reimport = new Reimport(graph, log, root)
     this.#root = root
     this.#author = author
     this.#options = options
-    this.#tableFiles = new TableFiles(log)
+    this.#tableFiles = new TableFiles(log, options.reading.rules)
     this.#writer = new ImportWriter(graph, this.#reimport, this.#tableFiles, root, author)
     this.#report = this.#writer.report
     this.#isLogseq = isLogseqFolder(root)
@@ -106,6 +117,8 @@ class Importer {
     // In a vault, tables are attachments.
     const isVault = only === undefined && (this.#isLogseq || existsSync(join(this.#root, '.obsidian')))
     this.#tables = new Set(isVault ? [] : files.filter(isTable))
+    for (const path of this.#tables.values().map((file) => join(this.#root, file)))
+      if (existsSync(path)) this.#tableFiles.together.add(tableKeyOf(realpathSync(path)))
     const sizes = [...this.#tables].map(
       (file) => statSync(join(this.#root, file), { throwIfNoEntry: false })?.size ?? 0,
     )
@@ -122,6 +135,8 @@ class Importer {
         this.#advance(1)
         await nextTurn()
       }
+      for (const name of this.#unusedColumns)
+        this.#writer.reportProblem('--columns', `no CSV table has the column "${name}"`)
       // Edges come last, because their ends may be in any file.
       await this.#addEdges(stage)
       this.#writer.finish()
@@ -141,16 +156,18 @@ class Importer {
   }
 
   async #readTable(stage: Stage, file: string): Promise<void> {
-    const { encoding, edgesAsNodes = false } = this.#options
+    const { encoding, edgesAsNodes = false, reading } = this.#options
     const problems = this.#report.problems.length
     let table: Table | undefined
     await this.#attempt(file, async () => {
       const path = realpathSync(this.#readablePath(file))
       const key = tableKeyOf(path)
-      const { rows, nodes, notes, columns } = await stage.call('read', [
-        { path, file, key, encoding, edgesAsNodes, isBesideNotes: this.#noteIds.size > 0 },
+      const { rows, nodes, notes, columns, header } = await stage.call('read', [
+        { path, file, key, encoding, edgesAsNodes, reading, isBesideNotes: this.#noteIds.size > 0 },
       ])
       table = { key, columns }
+      if (edgesAsNodes || header?.isDeclared) this.#tableFiles.ofLaterKind.add(key)
+      for (const name of header?.names ?? []) this.#unusedColumns.delete(name)
       if (nodes > 0 || edgesAsNodes) this.#tableFiles.remember(path)
       this.#mayHaveNodes ||= nodes > 0
       for (const note of notes) this.#report.notes.push({ file, note })

@@ -1,30 +1,31 @@
 // Merges a table's row into its node. The node records the row that each table last gave it, and an import applies
 // only the cells that have changed since. A changed cell replaces an imported value, and conflicts with an edit.
 import { mergeStates } from '../store/conflicts.ts'
-import { copyState, emptyState, getField, replaceContent, setField } from '../store/node-state.ts'
-import { exportColumns } from './csv.ts'
+import { copyState, emptyState, replaceContent, setField } from '../store/node-state.ts'
+import { refreshOf } from './refreshed-row.ts'
+import { cellsOf, cellsOfRow, hasColumnFor, rowRecordOf, rowRecordsOf } from './row-cells.ts'
 import { rowRecordPrefix, stateOf } from './source-file.ts'
-import type { Edge, PutOperation } from '../model.ts'
+import type { PutOperation } from '../model.ts'
 import type { NodeState } from '../store/node-state.ts'
 import type { Reimport } from './reimport.ts'
+import type { Cells, RowRecord, Table } from './row-cells.ts'
 import type { TableFiles } from './table-files.ts'
 
-export interface Table {
-  readonly key: string
-  readonly columns: ReadonlySet<string>
+/** What a row is compared with. */
+interface Baseline {
+  readonly record: RowRecord
+  readonly last: Cells
+  /** Whether `last` comes from a record of this table, or of one that it refreshes. */
+  readonly isRecorded: boolean
+  /** The rows of the other tables that still apply. */
+  readonly others: Map<string, Cells>
 }
 
-export interface RowRecord {
-  readonly put: PutOperation
-  /** Set if the node stands for an edge. */
-  readonly ends?: Omit<Edge, 'properties'> | undefined
+/** A field whose value came from another table, and was replaced or emptied. */
+interface Replacement {
+  readonly kind: 'overridden' | 'refreshed'
+  readonly label: string
 }
-
-/** The JSON of a node's content by field, with its text as the field `text`. */
-type Cells = Map<string, string>
-
-export const rowRecordOf = (state: NodeState, table: string): RowRecord | undefined =>
-  (getField(state, rowRecordPrefix + table) as RowRecord | null) ?? undefined
 
 export class NodeRows {
   readonly #reimport: Reimport
@@ -37,37 +38,70 @@ export class NodeRows {
     this.#files = files
   }
 
-  /** Returns a field whose value came from another table and was replaced. Throws if that table is in this import. */
-  merge(state: NodeState, table: Table, row: RowRecord): string | undefined {
+  /** Throws if the row contradicts another table of this import. */
+  merge(state: NodeState, table: Table, row: RowRecord): Replacement | undefined {
     this.#tables.add(table.key)
-    const [field, json] = [rowRecordPrefix + table.key, JSON.stringify(row)]
+    const field = rowRecordPrefix + table.key
+    const refresh = this.#files.refreshes(table.key) ? this.#refreshBaseline(state, table, row) : undefined
+    const json = this.#files.recordText(refresh?.record ?? row)
     if (state.fields.get(field) === json) return undefined
     const isImported = state.fields.keys().some((key) => /^(import:|source$)/.test(key))
-    let replaced: string | undefined
-    if (state.exists || isImported) replaced = this.#applyChanges(state, table, row)
+    let replaced: Replacement | undefined
+    if (state.exists || isImported)
+      replaced = this.#applyChanges(state, table, refresh ?? this.#baseline(state, table, row))
     else replaceContent(state, { ...stateOf(row), id: state.id })
     state.fields.set(field, json)
     return replaced
   }
 
-  #applyChanges(state: NodeState, table: Table, row: RowRecord): string | undefined {
+  #baseline(state: NodeState, table: Table, record: RowRecord): Baseline {
+    const own = rowRecordOf(state, table.key)
+    return {
+      record,
+      last: own === undefined ? this.#assumedRow(state, table) : cellsOfRow(own),
+      isRecorded: own !== undefined,
+      others: cellsByTable(rowRecordsOf(state).filter(([key]) => key !== table.key)),
+    }
+  }
+
+  /** The tables of the same import and of other devices stand beside the row. It succeeds all others. */
+  #refreshBaseline(state: NodeState, table: Table, row: RowRecord): Baseline {
+    const files = this.#files
+    const { beside = [], before = [] } = Object.groupBy(rowRecordsOf(state), ([key]) =>
+      key !== table.key && (files.together.has(key) || files.presenceOf(key) === 'unknown')
+        ? 'beside'
+        : 'before',
+    )
+    const base = this.#reimport.folderBase(state) ?? this.#reimport.latestRow(state)
+    const refresh = refreshOf(table, row, {
+      rows: before.map(([, record]) => record),
+      own: rowRecordOf(state, table.key),
+      base: new Map(base && cellsOf(base)),
+    })
+    return { ...refresh, isRecorded: before.length > 0, others: cellsByTable(beside) }
+  }
+
+  #applyChanges(
+    state: NodeState,
+    table: Table,
+    { record: row, last, isRecorded, others }: Baseline,
+  ): Replacement | undefined {
     const [given, current, own] = [cellsOfRow(row), cellsOf(state), rowRecordOf(state, table.key)]
-    const last = own === undefined ? this.#assumedRow(state, table) : cellsOfRow(own)
-    const others = this.#otherRows(state, table)
+    const ownCells = own && cellsOfRow(own)
     const earlier = [...others.values(), ...this.#reimport.importedStates(state).map(cellsOf)]
     const [base, changed] = [emptyState(state.id), emptyState(state.id)]
-    let replaced: string | undefined
+    let replaced: Replacement | undefined
     let isChanged = own !== undefined && JSON.stringify(own.ends) !== JSON.stringify(row.ends)
     for (const key of new Set([...given.keys(), ...last.keys()])) {
       const [cell, before, stored] = [given.get(key), last.get(key), current.get(key)]
       if (
         cell === before ||
-        (cell === undefined && !canRemove(row.put, key) && !(own && hasOwnColumn(table, key)))
+        (cell === undefined && !canRemove(row.put, key) && !(ownCells?.has(key) && hasOwnColumn(table, key)))
       )
         continue
       const imported = [last, ...earlier].flatMap((cells) => cells.get(key) ?? [])
       // A table without a record may have been moved, so it is compared with what any table gave.
-      const compared = own === undefined && before === undefined ? imported : [before ?? []].flat()
+      const compared = !isRecorded && before === undefined ? imported : [before ?? []].flat()
       const isNews = !compared.some((each) => isSameCell(each, cell))
       const isEdited = stored === undefined ? compared.length > 0 : !imported.includes(stored)
       isChanged ||= isNews
@@ -78,8 +112,9 @@ export class NodeRows {
           throw new Error(
             `the ID "${state.id}" appears twice, and an earlier table gives another ${labelOf(key)}; change the IDs or rename the column`,
           )
-        replaced = labelOf(key)
-      }
+        replaced = { kind: 'overridden', label: labelOf(key) }
+      } else if (isRecorded && isNews && before !== undefined && before !== ownCells?.get(key))
+        replaced = { kind: 'refreshed', label: labelOf(key) }
       setCell(base, key, isEdited ? (before ?? imported[0]) : stored)
       setCell(changed, key, value)
     }
@@ -98,22 +133,14 @@ export class NodeRows {
   }
 
   /** An export and a record of release 0.4 name only the folder, so they count only for this table's columns. */
-  #assumedRow(state: NodeState, { columns }: Table): Cells {
+  #assumedRow(state: NodeState, table: Table): Cells {
     const base = this.#reimport.folderBase(state)
-    const isExport = exportColumns.every((name) => columns.has(name))
-    const hasColumn = (key: string): boolean =>
-      isExport || columns.has(key.startsWith('tag:') ? 'tags' : key.replace(/^property:/, ''))
-    return new Map(base && [...cellsOf(base)].filter(([key]) => hasColumn(key)))
+    return new Map(base && [...cellsOf(base)].filter(([key]) => hasColumnFor(table, key)))
   }
+}
 
-  #otherRows(state: NodeState, own: Table): Map<string, Cells> {
-    const tables = state.fields
-      .keys()
-      .filter((field) => field.startsWith(rowRecordPrefix))
-      .map((field) => field.slice(rowRecordPrefix.length))
-      .filter((table) => table !== own.key)
-    return new Map(tables.map((table) => [table, cellsOfRow(rowRecordOf(state, table) as RowRecord)]))
-  }
+function cellsByTable(records: readonly [string, RowRecord][]): Map<string, Cells> {
+  return new Map(records.map(([table, record]) => [table, cellsOfRow(record)]))
 }
 
 /** A row without a text, title, type or attachments does not remove the node's. */
@@ -126,13 +153,6 @@ function canRemove(put: PutOperation, key: string): boolean {
 function hasOwnColumn({ columns }: Table, key: string): boolean {
   if (key === 'title') return ['title', 'name', 'label'].some((name) => columns.has(name))
   return (key === 'text' || key === 'type') && columns.has(key)
-}
-
-const cellsOfRow = (row: RowRecord): Cells => cellsOf(stateOf(row))
-
-function cellsOf({ text, fields }: NodeState): Cells {
-  const cells = new Map(fields.entries().filter(([key]) => /^(type$|title$|tag:|property:|file:)/.test(key)))
-  return text === '' ? cells : cells.set('text', JSON.stringify(text))
 }
 
 function setCell(state: NodeState, key: string, json: string | undefined): void {

@@ -45,9 +45,10 @@ export const bodyRivalPrefix = 'saved:rival:body:'
 /** Records of imports (`source`, `import:…`), moves, undos and saves, which are not part of the node's content. */
 export const isHiddenField = (key: string): boolean => /^(source$|import:|moved:|undone:|saved:)/.test(key)
 
+export const edgeRecordPrefix = 'saved:edge-1:'
 /** Holds what tables last gave for an edge. Release 0.4 would take a field under `import:` for a note. */
-export const edgeRecordField = (type: string, to: string): string => `saved:edge-1:${type}\t${to}`
-export const isEdgeRecord = (key: string): boolean => key.startsWith('saved:edge-1:')
+export const edgeRecordField = (type: string, to: string): string => `${edgeRecordPrefix}${type}\t${to}`
+export const isEdgeRecord = (key: string): boolean => key.startsWith(edgeRecordPrefix)
 
 const isImport = ([key]: [string, string]): boolean => key.startsWith('import:') || isEdgeRecord(key)
 

@@ -1,5 +1,7 @@
 // Reads tables with the headers of Neo4j's import tool (`:ID`, `:START_ID`) and of Gremlin's bulk loader (`~id`,
 // `~from`). A column such as `age:int` has its declared type, and any other is text.
+import { declaredTypeOf } from './declarations.ts'
+import type { TableDeclarations } from './declarations.ts'
 import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
 
@@ -40,12 +42,16 @@ export class DeclaredColumns implements Columns {
   readonly names: readonly string[]
   readonly #columns: Column[]
   readonly #isEdges: boolean
+  readonly #hasType: boolean
   /** From an option such as `:ID{label:Person}`. */
   readonly #labels: string[]
   readonly #withLongIntegers = new Set<string>()
 
-  constructor(header: readonly string[]) {
-    const columns = header.map((cell, index) => parseColumn(cell || `column ${index + 1}`))
+  constructor(header: readonly string[], declared: TableDeclarations) {
+    const columns = header.map((cell, index) => {
+      const column = parseColumn(cell || `column ${index + 1}`)
+      return Object.assign(column, { type: declaredTypeOf(declared, column.name) ?? column.type })
+    })
     const keys = columns.flatMap(({ name, role = '' }) => [
       name,
       /^(id|from|to)$/.test(role) ? `:${role}` : '',
@@ -56,6 +62,8 @@ export class DeclaredColumns implements Columns {
     this.names = columns.map(({ name }) => name)
     this.#labels = header.flatMap((cell) => /:ID\b.*[{, ]label: *['"]?([^,}'"]+)/i.exec(cell)?.[1] ?? [])
     this.#isEdges = columns.some(({ role }) => role === 'from' || role === 'to')
+    this.#hasType =
+      declared.type !== undefined || this.#labels.length > 0 || columns.some(({ role }) => role === 'label')
   }
 
   kindOf(): RowKind {
@@ -76,7 +84,7 @@ export class DeclaredColumns implements Columns {
       if (name !== '')
         values.push([
           name,
-          isList ? itemsOf(cell).map((item) => valueOf(column, item)) : valueOf(column, cell),
+          isList ? itemsOf(cell).map((item) => declaredValueOf(column, item)) : declaredValueOf(column, cell),
         ])
     }
     const [{ id, from, to }, [type, ...tags], properties] = [
@@ -94,10 +102,16 @@ export class DeclaredColumns implements Columns {
   }
 
   notes(): string[] {
-    return [...this.#withLongIntegers].map(
+    const notes = [...this.#withLongIntegers].map(
       (name) =>
         `some integers in the column "${name}" stay text, because they have more digits than a number can keep`,
     )
+    if (this.#hasType) return notes
+    const result = this.#isEdges ? 'edges have the type "related"' : 'nodes have the type "note"'
+    return [
+      ...notes,
+      `no column gives a label or a type, so its ${result}; to keep tables apart, pass --type NAME or --type '{file}'`,
+    ]
   }
 }
 
@@ -127,7 +141,8 @@ function itemsOf(cell: string): string[] {
   return cell.split(/(?<!\\);/).map((item) => item.replaceAll('\\;', ';'))
 }
 
-function valueOf({ name, type }: Column, cell: string): unknown {
+/** Throws if the cell does not have the type. */
+export function declaredValueOf({ name, type }: Pick<Column, 'name' | 'type'>, cell: string): unknown {
   if (isInteger(type)) {
     // As in JSON, an integer that a number cannot hold stays text.
     if (/^[+-]?\d+(\.00?)?$/.test(cell)) return Number.isSafeInteger(Number(cell)) ? Number(cell) : cell

@@ -1,6 +1,8 @@
 // Finds a table's header below its title rows: the first line that names a key column.
 import { isDeclaredKey } from './declared-columns.ts'
 import { columnName, keyColumns } from './inferred-columns.ts'
+import type { ImportRules } from '../files/import-rules.ts'
+import type { TableReading } from './declarations.ts'
 
 const searchedLines = 20
 const noHeader =
@@ -13,27 +15,48 @@ const isKey = (cell: string): boolean =>
 export function findHeader(
   text: string,
   note: (message: string) => void,
+  { headerLine, rules }: TableReading,
 ): { start: number; delimiter: string } {
+  if (headerLine !== undefined) return headerAt(text, headerLine)
   for (const { 0: line, index: start } of text.matchAll(/[^\r\n]+/g).take(searchedLines)) {
-    const delimiter = [',', ';', '\t', '|'].find((candidate) => line.split(candidate).some(isKey))
+    const delimiter = delimiterOf(line)
     if (delimiter === undefined) continue
     const above = text
       .slice(0, start)
       .split(/\r\n?|\n/)
       .slice(0, -1)
     const rows = above.map((each) => cellsOf(each, delimiter))
-    if (continuesRows(cellsOf(line, delimiter), rows))
+    const cells = cellsOf(line, delimiter)
+    const next = cellsOf(/[^\r\n]+/.exec(text.slice(start + line.length))?.[0] ?? '', delimiter)
+    if (continuesRows(cells, rows) && !differsFromRows(cells, [rows.at(-1) ?? [], next], rules))
       throw new Error(
-        `${noHeader}. Line ${above.length + 1} has such a word, but it continues the rows above it`,
+        `${noHeader}. Line ${above.length + 1} has such a word, but it continues the rows above it; if it is the header, pass --header-line ${above.length + 1}`,
       )
     const skipped = above.filter((_, index) => (rows[index]?.filter(Boolean).length ?? 0) > 1)
     if (skipped.length > 0)
       note(
-        `the header is line ${above.length + 1}, so ${skipped.length} lines above it were left out, such as "${skipped[0]?.slice(0, 60)}"`,
+        `the header is line ${above.length + 1}, so ${skipped.length} lines above it were left out, such as "${skipped[0]?.slice(0, 60)}"; to choose another line, pass --header-line`,
       )
     return { start, delimiter }
   }
   throw new Error(noHeader)
+}
+
+function headerAt(text: string, number: number): { start: number; delimiter: string } {
+  const line = text
+    .matchAll(/([^\r\n]*)(?:\r\n?|\n|$)/g)
+    .drop(number - 1)
+    .next().value
+  const delimiter = delimiterOf(line?.[1] ?? '')
+  if (line === undefined || delimiter === undefined)
+    throw new Error(
+      `line ${number} is no header with a column id, title or name, or from and to; correct --header-line`,
+    )
+  return { start: line.index, delimiter }
+}
+
+function delimiterOf(line: string): string | undefined {
+  return [',', ';', '\t', '|'].find((candidate) => line.split(candidate).some(isKey))
 }
 
 function cellsOf(line: string, delimiter: string): string[] {
@@ -49,4 +72,22 @@ function continuesRows(line: readonly string[], above: readonly (readonly string
     !/:$|^#/.test(cells[0] ?? '')
   const rows = above.length - 1 - above.findLastIndex((cells) => !isRow(cells))
   return line.filter(isKey).length === 1 && rows > (isKey(line[0] ?? '') ? 1 : 0)
+}
+
+const isNumber = (cell: string = ''): boolean => /^-?\d[\d.,]*$/.test(cell)
+
+/** Release 0.4.0 took any such line for the header, so its rules refuse only one that names no nodes, or a code among codes. */
+function differsFromRows(
+  line: readonly string[],
+  [previous, next]: readonly [readonly string[], readonly string[]],
+  rules: ImportRules,
+): boolean {
+  const key = line.findIndex(isKey)
+  const isCode = (cells: readonly string[]): boolean => /^[A-Z]{2}$/.test(cells[key] ?? '')
+  if (!/^(id|title|name|label)$/i.test(line[key] ?? '') || (isCode(line) && [previous, next].some(isCode)))
+    return false
+  return (
+    rules === '0.4' ||
+    line.some((cell, at) => isNumber(next[at]) && !isNumber(cell) && !isNumber(previous[at]))
+  )
 }

@@ -3,6 +3,9 @@ import { exportColumns, formula, jsonColumns } from '../files/csv.ts'
 import { isAmbiguousNumber, isExactDecimal } from '../files/record.ts'
 import { DecimalSpellings } from './decimal-spellings.ts'
 import { RowKinds } from './row-kinds.ts'
+import { columnsOption, declaredTypeOf } from './declarations.ts'
+import { declaredValueOf } from './declared-columns.ts'
+import type { TableReading } from './declarations.ts'
 import type { Row, RowKind } from '../files/record.ts'
 import type { Columns } from './columns.ts'
 
@@ -28,12 +31,12 @@ export class InferredColumns implements Columns {
   readonly #columns: Column[]
   readonly #kinds: RowKinds
 
-  constructor(header: readonly string[]) {
+  constructor(header: readonly string[], reading: TableReading) {
     const names = header.map((name) => (knownColumns.has(columnName(name)) ? columnName(name) : name))
     const repeated = names.find((name, index) => name !== '' && names.indexOf(name) < index)
     if (repeated !== undefined) throw new Error(`the column "${repeated}" appears twice`)
     this.isExact = names.join() === exportColumns.join()
-    this.#columns = names.map((name, index) => new Column(name || `column ${index + 1}`))
+    this.#columns = names.map((name, index) => new Column(name || `column ${index + 1}`, reading))
     this.names = this.#columns.map(({ name }) => name)
     this.#kinds = new RowKinds(names)
   }
@@ -70,6 +73,7 @@ class Column {
   readonly name: string
   /** What the column's values show a point to be. `12.345` alone may be either. */
   #point: 'unknown' | 'decimal' | 'grouping' = 'unknown'
+  readonly #declaredType: string | undefined
   readonly #decimals: DecimalSpellings
   #numbers = 0
   #texts = 0
@@ -77,9 +81,13 @@ class Column {
   #lastFormatted: string | undefined
   #lastLong: string | undefined
 
-  constructor(name: string) {
+  constructor(name: string, reading: TableReading) {
+    const type = declaredTypeOf(reading, name)
+    if (knownColumns.has(name) && (type ?? 'string') !== 'string')
+      throw new Error(`the column "${name}" can only be declared as text; rename it`)
+    this.#declaredType = knownColumns.has(name) ? undefined : type
     this.name = name
-    this.#decimals = new DecimalSpellings(name)
+    this.#decimals = new DecimalSpellings(name, reading.rules)
   }
 
   observe(cell: string): void {
@@ -90,6 +98,8 @@ class Column {
   }
 
   read(cell: string, record: number): unknown {
+    if (this.#declaredType !== undefined)
+      return declaredValueOf({ name: this.name, type: this.#declaredType }, cell)
     const value = this.#valueOf(cell)
     if (typeof value === 'number') this.#numbers++
     if (typeof value !== 'string' || knownColumns.has(this.name)) return value
@@ -101,15 +111,16 @@ class Column {
   }
 
   note(): string | undefined {
+    if (this.#declaredType !== undefined) return undefined
     if (this.#decimals.version !== undefined) return this.#decimals.note()
     const formatted = this.#lastFormatted
     if (formatted !== undefined)
-      return `values such as ${formatted} in the column "${this.name}" stay text, because it ${whyText(formatted)}; to compare them as numbers, save them without separators or units`
+      return `values such as ${formatted} in the column "${this.name}" stay text, because it ${whyText(formatted)}; to compare them as numbers, save them without separators or units, or declare the column with --columns`
     if (this.#numbers === 0 && this.#lastLong !== undefined)
-      return `values such as ${this.#lastLong} in the column "${this.name}" stay text, because more than 15 digits may be a code; to compare them as numbers, use a larger unit`
+      return `values such as ${this.#lastLong} in the column "${this.name}" stay text, because more than 15 digits may be a code; to compare them as numbers, use a larger unit, or round them with ${columnsOption(this.name, 'number')}`
     if (this.#numbers === 0 || this.#firstText === undefined) return this.#decimals.note()
     const { cell, record } = this.#firstText
-    return `the column "${this.name}" mixes numbers (${this.#numbers}) and text (${this.#texts}): "${cell.slice(0, 40)}" in record ${record} ${whyText(cell)}. A comparison with a number skips the text`
+    return `the column "${this.name}" mixes numbers (${this.#numbers}) and text (${this.#texts}): "${cell.slice(0, 40)}" in record ${record} ${whyText(cell)}. A comparison with a number skips the text; to keep all as text, pass ${columnsOption(this.name, 'text')}`
   }
 
   #valueOf(cell: string): unknown {

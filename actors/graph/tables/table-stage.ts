@@ -9,6 +9,8 @@ import { Database, connect, isStorageError } from '../store/database.ts'
 import { isRecord, messageOf } from '../validation.ts'
 import { readCsv } from './csv-reader.ts'
 import { decodeText } from '../../shared/text/encoding.ts'
+import type { CsvHeader } from './csv-reader.ts'
+import type { TableReading } from './declarations.ts'
 import type { Imported, RowKind } from '../files/record.ts'
 import type { EdgeOperation } from '../model.ts'
 
@@ -28,6 +30,7 @@ export interface TableFile {
   readonly key: string
   readonly encoding: string | undefined
   readonly edgesAsNodes: boolean
+  readonly reading: TableReading
   /** It may then be any other table, which its first row shows. */
   readonly isBesideNotes: boolean
 }
@@ -53,14 +56,24 @@ export class TableStage {
   readonly #database = new Database(connect(''), [schema], 'FILE')
 
   /** Stages all rows of the file, or none if it throws. */
-  read(table: TableFile): { rows: number; nodes: number; notes: string[]; columns: Set<string> } {
+  read(table: TableFile): {
+    rows: number
+    nodes: number
+    notes: string[]
+    columns: Set<string>
+    header?: CsvHeader | undefined
+  } {
     const notes = new Set<string>()
     const note = (text: string): void => void notes.add(text)
     const text = withoutFence(decodeText(readFileSync(table.path), note, table.encoding))
     let [rows, nodes] = [0, 0]
     const columns = new Set<string>()
-    const add = (row: unknown, record: number, kind?: RowKind): void => {
-      if (row === undefined) return
+    const type = table.reading.type?.replaceAll('{file}', () => basename(table.file, extname(table.file)))
+    let header: CsvHeader | undefined
+    const add = (given: unknown, record: number, kind?: RowKind): void => {
+      if (given === undefined) return
+      const isTyped = type !== undefined && isRecord(given) && !(given instanceof Error)
+      const row = isTyped ? { ...given, type: given['type'] ?? type } : given
       if (rows++ === 0 && table.isBesideNotes) operationsOf(row, kind)
       if (this.#add(table, row, record, kind) !== 'put' || !isRecord(row)) return
       nodes++
@@ -70,11 +83,11 @@ export class TableStage {
     try {
       this.#database.atomically(() => {
         const extension = extname(table.file).toLowerCase()
-        if (extension === '.csv' || extension === '.tsv')
-          for (const name of readCsv(text, add, note)) columns.add(name)
+        if (extension === '.csv' || extension === '.tsv') header = readCsv(text, add, note, table.reading)
         else readJsonRows(extension === '.json' ? readJson(text, note) : readJsonLines(text, note), add)
       })
-      return { rows, nodes, notes: [...notes], columns }
+      for (const name of header?.names ?? []) columns.add(name)
+      return { rows, nodes, notes: [...notes], columns, header }
     } catch (error) {
       if (!table.isBesideNotes || isStorageError(error)) throw error
       return {

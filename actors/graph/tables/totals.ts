@@ -1,8 +1,11 @@
 // Tells a row of totals from a record with a name such as "Total".
 import { totalLabel } from '../../shared/text/layout.ts'
+import type { ImportRules } from '../files/import-rules.ts'
 
 /** Totals may be computed from more digits than the cells show. */
 const roundingShare = 0.001
+const averageRoundingShare = 0.02
+const roundedPercentMost = 3
 
 const subtotalLabel = /^(sub-?\s?totals?|grand\s+total|zwischensumme|sous-total)\b/i
 /** An amount in any locale, or the formula that computes it. */
@@ -29,28 +32,62 @@ function readingsOf(cell: string): [point: number, comma: number] {
   return [read(cell.replaceAll(/[^\d.]/g, '')), read(cell.replaceAll(/[^\d,]/g, '').replace(',', '.'))]
 }
 
+interface Amounts {
+  count: number
+  sum: number
+  largest: number
+}
+
+const noAmounts = (): Amounts => ({ count: 0, sum: 0, largest: 0 })
+
 export class ColumnSums {
-  readonly #sums: [point: number, comma: number][] = []
+  readonly #rules: ImportRules
+  readonly #columns: [point: Amounts, comma: Amounts][] = []
+
+  constructor(rules: ImportRules) {
+    this.#rules = rules
+  }
 
   add(cells: readonly string[]): void {
     for (const [index, cell] of cells.entries()) {
       if (!/^\D{0,5}\d/.test(cell)) continue
-      const [sums, [point, comma]] = [(this.#sums[index] ??= [0, 0]), readingsOf(cell)]
-      sums[0] += point
-      sums[1] += comma
+      const values = readingsOf(cell)
+      for (const [reading, amounts] of (this.#columns[index] ??= [noAmounts(), noAmounts()]).entries()) {
+        const value = values[reading] ?? 0
+        amounts.count++
+        amounts.sum += value
+        amounts.largest = Math.max(amounts.largest, Math.abs(value))
+      }
     }
   }
 
-  /** A label that could be a name also needs a formula, or an amount that is the sum of its column. */
+  /**
+   * A label that could be a name also needs a formula, or an amount that is the sum of its column. Release 0.4.0 left
+   * out every such row, so its rules import only one whose amounts are like those of the other rows.
+   */
   confirmTotal(cells: readonly string[]): boolean {
-    if (/[:(]/.test(labelOf(cells) ?? '')) return true
-    return cells.some(
-      (cell, index) =>
-        cell.startsWith('=') ||
-        readingsOf(cell).some((value, reading) => {
-          const sum = this.#sums[index]?.[reading] ?? 0
-          return value !== 0 && Math.abs(value - sum) <= Math.abs(sum) * roundingShare
-        }),
-    )
+    if (/[:(]/.test(labelOf(cells) ?? '') || cells.some((cell) => cell.startsWith('='))) return true
+    const hasAmount = (matches: (value: number, column: Amounts) => boolean): boolean =>
+      cells.some((cell, index) =>
+        readingsOf(cell).some(
+          (value, reading) => value !== 0 && matches(value, this.#columns[index]?.[reading] ?? noAmounts()),
+        ),
+      )
+    if (hasAmount(isSum)) return true
+    const lacksAmounts = this.#columns.length > 1 && !hasAmount(() => true)
+    return this.#rules === '0.4' && (lacksAmounts || hasAmount(isOtherSummary))
   }
+}
+
+/** Each of the percentages that make up 100 may be rounded by a half. */
+function isSum(value: number, { sum, count }: Amounts): boolean {
+  return (
+    Math.abs(value - sum) <=
+    (value === 100 ? Math.min(count / 2, roundedPercentMost) : Math.abs(sum) * roundingShare)
+  )
+}
+
+/** A count, an average, or the sum of more rows than the table shows. */
+function isOtherSummary(value: number, { sum, count, largest }: Amounts): boolean {
+  return Math.abs(value) > largest || Math.abs(value * count - sum) <= Math.abs(sum) * averageRoundingShare
 }
