@@ -1,0 +1,23 @@
+// Runs generated programs on whichever release `troupe` resolves to, and writes what they observe:
+// node main.ts SEED ROUNDS OUTPUT. They may use only the public API of 0.4.0.
+import { writeFileSync } from 'node:fs'
+import { describeValue, seededRandom } from '../values.ts'
+import { access } from './access.ts'
+import { bursts } from './bursts.ts'
+import { faults } from './faults.ts'
+import { graph } from './graph.ts'
+import { pipelines } from './pipelines.ts'
+import { queries } from './queries.ts'
+import { states } from './states.ts'
+
+const [seed, rounds, output] = process.argv.slice(2)
+const observed: Record<string, string> = {}
+for (const [area, program] of Object.entries({ states, access, queries, faults, graph, pipelines, bursts })) {
+  let count = 0
+  await program({
+    random: seededRandom(Number(seed)),
+    rounds: Number(rounds),
+    observe: (name, value) => void (observed[`${area}: ${name} #${count++}`] = describeValue(value)),
+  })
+}
+writeFileSync(output!, JSON.stringify(observed))

@@ -1,0 +1,31 @@
+// A pipeline reads generated tables, and loads one of them.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { previewSource, runPipelineFile } from 'troupe/pipelines'
+import { pick } from '../values.ts'
+import { newFolder, outcomeOf } from './support.ts'
+import { generateTables } from './tables.ts'
+import type { Run } from './support.ts'
+
+const definition = `name: load
+tasks:
+  rows: { read: { path: table.csv } }
+  copy: { inputs: [rows], write: { path: out.sqlite, table: copied, mode: replace } }`
+
+const tableIn = (source) => outcomeOf(previewSource(source).then(({ columns, rows }) => ({ columns, rows })))
+
+export async function pipelines({ random, rounds, observe }: Run) {
+  for (let round = 0; round < rounds; round++) {
+    const [folder, tables] = [newFolder(), generateTables(random)]
+    const [path, file, target] = ['table.csv', 'load.yaml', 'out.sqlite'].map((name) => join(folder, name))
+    const [loaded] = pick(random, tables)
+    writeFileSync(file, definition)
+    for (const [trait, text] of tables) {
+      writeFileSync(path, text)
+      observe(`${trait}, read from ${JSON.stringify(text)}`, await tableIn({ path }))
+      if (trait !== loaded) continue
+      const status = await outcomeOf(runPipelineFile(file).then((run) => run.status))
+      observe(`${trait}, loaded`, [status, await tableIn({ path: target, table: 'copied' })])
+    }
+  }
+}

@@ -1,0 +1,3 @@
+import { guardReleases } from './release-guard.ts'
+
+guardReleases({ seed: Number(process.env['TEST_SEED'] ?? 1) + 1, rounds: 15 })
