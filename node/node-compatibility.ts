@@ -25,6 +25,11 @@ export class NodeCompatibility {
     host.compatibility = () => this.#chosen ?? host.storedCompatibility()
   }
 
+  /** Whether neither the operator, an app nor the data asks for a value. */
+  get isDefault(): boolean {
+    return this.#chosen === undefined && this.#host.compatibility() === 'current'
+  }
+
   /** Takes the value that the apps pin, unless the operator has chosen one. Call it before any actor runs. */
   adopt(pinned: () => Compatibility | undefined): void {
     this.#chosen ??= pinned()

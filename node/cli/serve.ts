@@ -22,6 +22,7 @@ import { checkNodeCount, serveNodes } from './serve-nodes.ts'
 import { sharedPortStarter } from './shared-port/child.ts'
 import { noteProjectFile } from './unknown-command.ts'
 import { limitHeapGrowth } from '../platform/worker-limits.ts'
+import { prepareUnpinnedNotice } from '../service/unpinned-notice.ts'
 import type { AnySignature } from '../commands/signature.ts'
 import type { Token } from '../console/parser/tokens.ts'
 import type { Service, ServiceOptions } from '../service/service-options.ts'
@@ -73,6 +74,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     if (options.cluster !== undefined)
       stderr.write('Waiting for a majority of the cluster and for the apps to start\n')
   }, 10_000)
+  const noteIfUnpinned = prepareUnpinnedNotice(options)
   let service = await Promise.race([start(options), stopRequested.then(() => undefined)])
   clearTimeout(waiting)
   if (service === undefined) return 0
@@ -87,6 +89,7 @@ export async function runServe(args: readonly Token[], signal: AbortSignal): Pro
     log.warn(
       `The data is in ${served.data}, not in PostgreSQL. In a container, set TROUPE_STORE or mount a volume there, or the data ends with it.`,
     )
+  noteIfUnpinned(service)
   process.send?.('up')
   // A service that is killed would otherwise never write it.
   flushCompileCache()

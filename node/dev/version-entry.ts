@@ -69,8 +69,11 @@ async function start(): Promise<Started> {
   const { session, options } = loaded
   closeDebugPort = session.debugAddress && listenForDebugger(session.debugAddress)
   const listener = await Listener.open({ ...options.http, listen: '127.0.0.1:0' }, session.address)
+  const { prepareUnpinnedNotice } = await import('../service/unpinned-notice.ts')
+  const noteIfUnpinned = prepareUnpinnedNotice(options)
   const service = await openService(options, { ...session, listener })
   running = { service, listener }
+  noteIfUnpinned(service)
   void checkData(service)
   return {
     url: service.url,
