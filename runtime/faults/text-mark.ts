@@ -53,7 +53,7 @@ function quotesCause({ message, hint, details, cause }: Marked): boolean {
   const quoted = cause instanceof Error ? describeThrown(cause).message : ''
   if (quoted === '') return false
   // Details are escaped and cut like a described error, and the message is not.
-  const forms = [quoted, String((cause as Error).message)].map((text) => JSON.stringify(text).slice(1, -1))
+  const forms = [quoted, (cause as Error).message].map((text) => JSON.stringify(text).slice(1, -1))
   const shown = JSON.stringify([message, hint, details])
   return forms.some((form) => shown.includes(form))
 }

@@ -443,10 +443,13 @@ export function keepsKeys(cause: Envelope | undefined): boolean {
   )
 }
 
-function headerFor(cause: Envelope | undefined, options: MessageOptions | undefined): CallHeader {
+function headerFor(
+  cause: Envelope | undefined,
+  options: (MessageOptions & Pick<CallHeader, 'accessCheck'>) | undefined,
+): CallHeader {
   const metadata = mergeMetadata(inheritedMetadata(cause), options?.metadata)
   const isExternal = options?.isExternal
-  const accessCheck = (options as CallHeader | undefined)?.accessCheck
+  const accessCheck = options?.accessCheck
   if (accessCheck !== undefined && isExternal !== true) return { metadata, accessCheck }
   return isExternal === true ? { metadata, isExternal, isUntrusted: true } : { metadata, isExternal }
 }

@@ -116,6 +116,21 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
   ],
   '0.5.0': [
     ...ofOwnRelease.filter(([name]) => !name.startsWith('test/transports/link/record')),
+    [
+      'test/node/live/large-state.test.ts: a view copies only the items',
+      'Only a proxy can copy single items of a list, and native code misread the proxies.',
+    ],
+    ...[
+      'test/actors/graph/table-model.integration.test.ts',
+      'test/actors/graph/table-rows.test.ts: tables with the same IDs add to one node',
+      'test/actors/graph/table-rows.test.ts: a moved folder keeps edits',
+      'test/actors/graph/table-rows.test.ts: the column python with',
+      'test/actors/graph/table-rows.test.ts: an emptied title, type or text',
+      'test/actors/graph/table-values.test.ts: repeated imports keep edits',
+    ].map((name): Difference => [
+      name,
+      "It contradicts 0.4.0, whose rules a new graph has without the setting '0.5'.",
+    ]),
     ['test/node/journal/folder-upgrade.test.ts: an app that does not load', formatNumber],
   ],
 }
