@@ -2,6 +2,7 @@
 //
 // Every object is a real one. Native comparisons and serializers misread a proxy, so a collection is copied whole.
 import { fill, freezeCopy, shellOf } from '../../runtime/durable/state/copy-data.ts'
+import { frozenItemsOf } from './frozen-items.ts'
 
 /** A field with more members, at any depth, is copied at its first use. An object with more keys is a collection. */
 const eagerMembers = 256
@@ -14,9 +15,10 @@ type Fields = Record<string, unknown>
 /** Like `copyData`, but valid only while `root` does not change. */
 export function lazyCopy<T>(root: T, { isFrozen }: { readonly isFrozen: boolean }): T {
   const copies = new Map<object, object>()
+  const items = isFrozen ? frozenItemsOf(root) : undefined
   const copy = (value: unknown, mayDefer: boolean = false): unknown => {
     if (typeof value !== 'object' || value === null) return value
-    const known = copies.get(value)
+    const known = items?.copyOf(value) ?? copies.get(value)
     if (known !== undefined) return known
     const made = shellOf(value)
     if (made === undefined) return value

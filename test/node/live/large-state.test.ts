@@ -6,6 +6,7 @@ import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { lazyCopy } from '../../../node/live/lazy-copy.ts'
 import { isolatedView } from '../../../node/live/state-copy.ts'
 import { copyData } from '../../../runtime/durable/state/copy-data.ts'
+import { describeValue } from '../../differential/values.ts'
 
 function large() {
   const list = Array.from({ length: 300 }, (_, n) => ({ n, tags: [n] }))
@@ -52,6 +53,28 @@ test('a view copies only the large fields that it reads, and may clone the state
   expect(forOne).toBeLessThan(700)
   expect(reads).toBe(forOne)
   expect(isolatedView((state) => structuredClone(state), large())('ada')).toEqual(large())
+})
+
+test('views share the unchanged items of a state, and see every change of the others', () => {
+  const list: any[] = Array.from({ length: 300 }, (_, n) => ({ n, text: 'line' }))
+  const state = { list, first: list[0] }
+  const shown = (): any => isolatedView((copy: any) => ({ ...copy }), state)('ada')
+  shown()
+  for (const change of [
+    () => list.push({ n: 0 }),
+    () => (list[0].n = -0),
+    () => delete list[1].text,
+    () => (list[2].more = undefined),
+    () => (delete list[3].n, (list[3].n = 3)),
+    () => (list[4].text = ['line']),
+    () => list[4].text.push('more'),
+  ]) {
+    const before = new Set(shown().list)
+    change()
+    const after = shown()
+    expect(describeValue(after)).toBe(describeValue(state))
+    expect(after.list.filter((item) => !before.has(item))).toHaveLength(1)
+  }
 })
 
 test('a read replays only the new events of a large entity, and its copy is its own', async () => {
