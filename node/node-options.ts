@@ -30,7 +30,7 @@ export interface NodeOptions {
   /** Folder for the apps' files and, unless `journal` is given, the journal. */
   readonly data?: string
   /**
-   * Validates and freezes payloads, so that code that works locally also works across threads and hosts. Default
+   * Validates, copies and freezes payloads, so that code that works locally also works across threads and hosts. Default
    * false. Consoles and test nodes turn it on.
    */
   readonly strict?: boolean

@@ -157,6 +157,7 @@ export class Node implements AsyncDisposable {
       clock: contracts.clock,
       durability: () => this.runtime.host.durability,
       cluster: () => this.#cluster,
+      hasOtherJournals: () => this.#cluster?.mirrors !== undefined,
       behaviour: () => this.behaviour,
       warn: (message) =>
         this.runtime.host.events.emit('log', { path: this.name }, { level: 'warn', message }),

@@ -58,5 +58,7 @@ export const working = 131072
 export const replying = 262144
 /** An entity that has taken part in a transaction. */
 export const enlisted = 524288
+/** A remote child, which takes orders from its parent's proxy. */
+export const remotelySupervised = 4194304
 /** Any of these prevents direct local delivery. */
 export const absent: number = ended | detached | settling

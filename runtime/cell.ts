@@ -19,6 +19,8 @@ import { Children } from './children.ts'
 import { Mailbox } from './messaging/mailbox.ts'
 import { notQueued } from './scheduling/scheduler.ts'
 import { SignalQueue } from './messaging/signal-queue.ts'
+import { behaviourOf } from './compatibility.ts'
+import type { RefTable } from './messaging/ref-table.ts'
 import type { Compatibility } from './compatibility.ts'
 import type { OperationMeter } from './diagnostics/operations.ts'
 import type { OutputGate } from './durable/output-gate.ts'
@@ -157,6 +159,8 @@ export interface Supervision {
   directive(cell: Cell, error: unknown): Directive
   /** A cell is down because of `fault`; `directive` is not resume. */
   failed(cell: Cell, fault: Fault, directive: Directive): void
+  /** A remote child has received a `ChildOrder`. Runs no actor code at once. */
+  ordered(cell: Cell, envelope: Envelope): void
   /** An operator requested a restart. */
   restart(cell: Cell): void
   /** The incarnation stopped or was killed, and the cell is halted. */
@@ -191,6 +195,8 @@ export interface Host {
     readonly steps: { turnFor(cell: Cell, envelope: Envelope, step: HandlerStep): Promise<void> | undefined }
   }
   readonly registry: Registry<Cell>
+  /** Empty without `hasUniqueRefs`. */
+  readonly refs: RefTable<Ref>
   readonly deadLetters: DeadLetters
   readonly events: EventLog
   readonly asks: AskCounters
@@ -348,6 +354,12 @@ export class Cell implements Runnable, Addressable {
     return (
       typeof this.key === 'string' || (this.host.remoting !== undefined && this.parent?.parent === undefined)
     )
+  }
+
+  /** Lets the path lead to this cell's ref although the registry does not. Doing so at each spawn would be too slow. */
+  retainRef(): void {
+    if (this.ref !== undefined && behaviourOf(this.host).hasUniqueRefs)
+      this.host.refs.add(this.path, this.ref)
   }
 
   get extras(): CellExtras {

@@ -68,6 +68,19 @@ const table = {
   tracksGraphTables: { since: '0.5' },
   /** An app's own fault is hidden from its users if its message looks like an error of the engine. */
   hidesFaultsByWording: { since: '0.5', until: '0.5' },
+
+  /** `accepts` parses only a payload from outside the app, and not also one from a trusted node. */
+  parsesOnlyExternal: { since: '0.6' },
+  /** Faults, an entity's payloads and, in strict mode, all values arrive in the same thread as they do in another. */
+  deliversCopies: { since: '0.6' },
+  /** The refs to one path are one object in each thread. */
+  hasUniqueRefs: { since: '0.6' },
+  /** A durable actor applies a copy of each event, and `simulateApp` fails if a state differs from its stored one. */
+  keepsStateAsStored: { since: '0.6' },
+  /** A child with a `place` restarts where it is, with its mailbox, and its parent's rules also match by class. */
+  restartsRemoteChildInPlace: { since: '0.6' },
+  /** In an embedded cluster, a projection or an event stream without a `scope` reads the events of all nodes. */
+  readsEventsOfAllNodes: { since: '0.6' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

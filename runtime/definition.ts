@@ -100,6 +100,13 @@ export class ActorDefinition {
   readonly hasOutputGate: boolean
   /** Made by `defineEntity`: each message is one record, or nothing. */
   readonly isAtomic: boolean
+  /** An entity or a workflow, whose senders give it copies. */
+  readonly ownsPayloads: boolean
+  /**
+   * Set by `defineSupervisor`, whose state holds definitions. A move carries this instead, and the target makes its own
+   * state if its digest is the same. An earlier release takes it as the state, and reads `listed`.
+   */
+  childList: { readonly digest: string; readonly listed: readonly object[] } | undefined = undefined
   /** An entity with `connections` or `transient`. */
   readonly isRoom: boolean
   readonly creates: ReadonlySet<string> | undefined
@@ -113,6 +120,7 @@ export class ActorDefinition {
     checkDefinition(name, spec)
     if (isAtomic) checkRoom(name, spec)
     this.isAtomic = isAtomic
+    this.ownsPayloads = isAtomic || spec.checksEvents === true
     this.isRoom = isAtomic && (spec.connections ?? spec.transient) !== undefined
     this.name = name
     this.spec = spec

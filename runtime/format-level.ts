@@ -18,6 +18,9 @@ export const formatLevels = {
   sickNodeDrain: 6,
   servingHandoffs: 6,
   pinnedShards: 6,
+  externalMarks: 7,
+  remoteRestarts: 7,
+  groupWithdrawals: 7,
 
   // Backup
   backupPassphraseChange: 5,
@@ -40,6 +43,7 @@ export const formatLevels = {
   richQueries: 5,
   connections: 6,
   recordedAsks: 6,
+  sharedObjectsInEvents: 7,
   pipelineRecipients: 6,
 
   // Workflows and queries

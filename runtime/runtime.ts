@@ -27,6 +27,9 @@ import { ownerOf } from './lifecycle/actor-owner.ts'
 import { isolated } from './context.ts'
 import { OperationMeter } from './diagnostics/operations.ts'
 import { LoadShedder } from './scheduling/load-shedder.ts'
+import { RefTable } from './messaging/ref-table.ts'
+import { behaviourOf } from './compatibility.ts'
+import { copyFault } from './faults/copy-fault.ts'
 import type { Interceptor } from './actor.ts'
 import type { Audit } from './diagnostics/accounting.ts'
 import type { Host, Supervision } from './cell.ts'
@@ -97,6 +100,7 @@ export class Runtime {
       timers,
       scheduler,
       registry: new Registry<Cell>(),
+      refs: new RefTable(),
       deadLetters: new DeadLetters(nowMs),
       events: new EventLog(nowMs),
       asks: new AskCounters(),
@@ -130,6 +134,7 @@ export class Runtime {
       postpones: undefined,
       makeSelf: (cell) => new ActorSelf(cell),
     }
+    this.host.asks.asDelivered = (fault) => (behaviourOf(this.host).deliversCopies ? copyFault(fault) : fault)
     this.guardian = guardianOf(this.host)
   }
 

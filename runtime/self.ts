@@ -11,7 +11,7 @@ import { forgetAll, historyOf, persistEvent, persistEvents, saveState } from './
 import { stopPermanently, requestStop } from './lifecycle/termination.ts'
 import { childRef, findRemoteChildProxy, startRemoteChild } from './lifecycle/remote-child-proxy.ts'
 import { NEVER_EXISTED, STOPPED } from './lifecycle/exit.ts'
-import { checkEncodable, checkPayload, localRef, lookupRef, refAt, refOf } from './messaging/ref.ts'
+import { checkPayload, localRef, lookupRef, refAt, refOf } from './messaging/ref.ts'
 import { spawnAndWait, spawnNow } from './lifecycle/spawn.ts'
 import { stashCurrent, unstashAll } from './messaging/stash.ts'
 import { cancelDurableTimer, startDurableTimer } from './durable/timers/durable-timer.ts'
@@ -27,6 +27,7 @@ import { cancelTask, checkTask, startTask } from './work/tasks.ts'
 import { warnOnce } from './diagnostics/warn-once.ts'
 import { noteEntityType } from './durable/keys/handler-asks.ts'
 import { uuidOf } from './durable/keys/digest.ts'
+import { strictReply } from './messaging/delivered-value.ts'
 import type { BroadcastOptions, Connection } from './connections.ts'
 import type { RoomContext } from './durable/room-context.ts'
 import type { VolatileEffect } from './durable/atomic/volatile-effect.ts'
@@ -161,7 +162,7 @@ export class ActorSelf implements Self {
 
   reply(id: string, value?: unknown): boolean {
     const cell = alive(this, this.#cell)
-    if (cell.host.isStrict) checkEncodable(cell.host, `reply from "${cell.path}"`, value)
+    if (cell.host.isStrict) value = strictReply(cell.host, `reply from "${cell.path}"`, value)
     const reply = cell.gate === undefined ? value : cell.gate.copy(value)
     return completeReply(cell, id, (origin) =>
       origin.settle(origin.serializesReply === true ? reply : copyOfReply(cell, reply)),

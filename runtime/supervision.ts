@@ -61,6 +61,8 @@ export interface ChildSpec {
   readonly backoff?: Backoff | undefined
   /** Fallback rules after the supervisor's own. They match by code only, to be serializable. */
   readonly directives?: readonly DirectiveRule[] | undefined
+  /** @internal Of a remote child: the path of its proxy, and the name of its parent's definition. */
+  readonly remoteParent?: { readonly proxy: string; readonly definition: string } | undefined
 }
 
 /** A partial child spec. Omitted fields, including backoff fields, take their defaults. */

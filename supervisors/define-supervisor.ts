@@ -1,4 +1,5 @@
 // Defines supervisors with a static list of children.
+import { inspect } from 'node:util'
 import { compiled, defineActor } from '../runtime/definition.ts'
 import { Fault } from '../runtime/fault.ts'
 import { checkName } from '../runtime/path.ts'
@@ -64,7 +65,7 @@ export function defineSupervisor(
   checkList(name, children)
   const listed = children.map((line) => complete(line, supervision))
   const ownSpec = childSpec({ shutdownMs: Infinity, ...child })
-  return defineActor(name, {
+  const definition = defineActor(name, {
     state: (): SupervisorState => ({ listed }),
     on: { children: statesOf },
     supervision,
@@ -75,6 +76,23 @@ export function defineSupervisor(
         await self.start(actor, options, ...((args ?? []) as never))
     },
   })
+  compiled(definition).childList = {
+    digest: digestOf(listed),
+    listed: listed.map((line) => ({
+      name: line.name,
+      restart: line.restart,
+      actor: { name: line.actor.name },
+    })),
+  }
+  return definition
+}
+
+/** Leaves out the children's versions, since a move upgrades their states. */
+function digestOf(listed: readonly ListedChild[]): string {
+  const lines = listed.map(({ actor, ...options }) => [actor.name, options])
+  const whole = { depth: 16, maxArrayLength: null, maxStringLength: null, breakLength: Infinity }
+  const text = inspect(lines, { ...whole, compact: true, sorted: true, customInspect: false })
+  return process.getBuiltinModule('node:crypto').hash('sha256', text, 'base64url')
 }
 
 /** Applies defaults and validates at definition time rather than at spawn. */

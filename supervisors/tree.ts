@@ -1,7 +1,7 @@
 // Implements a runtime's supervision, creating a supervisor per parent on demand.
 import { down, ended, halting } from '../runtime/cell-flags.ts'
-import { finish } from '../runtime/lifecycle/termination.ts'
-import { failedExit } from '../runtime/lifecycle/exit.ts'
+import { awaitsRemoteParent, finish } from '../runtime/lifecycle/termination.ts'
+import { failedExit, STOPPED } from '../runtime/lifecycle/exit.ts'
 import { directiveFor } from './directive.ts'
 import { shouldRestart, Supervisor } from './supervisor.ts'
 import {
@@ -11,6 +11,8 @@ import {
   supervisionDefaults,
   supervisionSpec,
 } from './supervision-spec.ts'
+import { haltAndReport, takeOrder } from './remote-child.ts'
+import type { Envelope } from '../runtime/messaging/envelope.ts'
 import type { CapturedChild, CapturedSupervisor } from './supervisor.ts'
 import type { Cell, Supervision } from '../runtime/cell.ts'
 import type { ActorDefinition } from '../runtime/definition.ts'
@@ -37,6 +39,10 @@ export class SupervisionTree implements Supervision {
   readonly #specs = new WeakMap<ActorDefinition, Specs>()
 
   childSpec(definition: ActorDefinition, options: ChildOptions | undefined, parent: Cell): ChildSpec {
+    if (options?.remoteParent !== undefined) {
+      const { remoteParent, ...own } = options
+      return { ...this.childSpec(definition, own, parent), remoteParent }
+    }
     const { child } = this.#specsOf(definition)
     const spec = options === undefined ? child : childSpec(options, child, spawnKeys)
     if (spec.significant) admitChild(this.#specsOf(parent.definition).supervision, spec)
@@ -44,8 +50,12 @@ export class SupervisionTree implements Supervision {
   }
 
   directive(cell: Cell, error: unknown): Directive {
-    const { parent, spec } = cell
-    const rules = parent === undefined ? [] : this.#specsOf(parent.definition).supervision.directives
+    const { parent, spec, host } = cell
+    const above =
+      spec.remoteParent === undefined
+        ? parent?.definition
+        : host.services?.findDefinition(spec.remoteParent.definition)
+    const rules = above === undefined ? [] : this.#specsOf(above).supervision.directives
     return directiveFor(spec.directives === undefined ? rules : [...rules, ...spec.directives], error)
   }
 
@@ -53,7 +63,10 @@ export class SupervisionTree implements Supervision {
     const exit = failedExit(fault)
     // A root has the guardian above it, which cannot fail.
     const canEscalate = cell.parent?.parent !== undefined && !cell.isStopOrdered
-    if (directive === 'restart') this.#supervisorOf(cell).failed(cell, fault)
+    const { remoteParent } = cell.spec
+    if (remoteParent !== undefined && (cell.flags & (halting | ended)) === 0)
+      haltAndReport(cell, remoteParent.proxy, exit, directive)
+    else if (directive === 'restart') this.#supervisorOf(cell).failed(cell, fault)
     else if (directive === 'escalate' && canEscalate) this.#escalate(cell, exit, fault)
     else this.#supervisorOf(cell).end(cell, exit)
   }
@@ -65,7 +78,12 @@ export class SupervisionTree implements Supervision {
   }
 
   stopDown(cell: Cell): void {
-    this.#supervisorOf(cell).stopDown(cell)
+    if (awaitsRemoteParent(cell)) finish(cell, cell.extras.exit ?? STOPPED)
+    else this.#supervisorOf(cell).stopDown(cell)
+  }
+
+  ordered(cell: Cell, envelope: Envelope): void {
+    takeOrder(cell, envelope)
   }
 
   restart(cell: Cell): void {

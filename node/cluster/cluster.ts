@@ -3,6 +3,7 @@ import { newestFormatLevel } from '../../runtime/format-level.ts'
 import { anyInput, rpcMethod } from '../rpc/rpc-table.ts'
 import { nextTickMs } from '../../runtime/scheduling/next-tick.ts'
 import { leasesOf, settingsOf } from './consensus/coordination.ts'
+import { groupPlacementOf } from './roots/group-placement.ts'
 import type { Leases, Settings } from './consensus/coordination.ts'
 import { CouncilClient } from './consensus/council-client.ts'
 import { MemberLinks } from './peers/member-links.ts'
@@ -420,7 +421,8 @@ export class Cluster {
       ...deps,
       host: deps.runtime.host,
       send: (to, bytes) => this.#links.connection(to)?.wire.sendControl('groups', bytes),
-      survivingOwnerOf: (path) => this.#resolver.survivingOwnerOf(path),
+      ...groupPlacementOf(this, (path) => this.#resolver.survivingOwnerOf(path)),
+      isLeaving: () => this.#lifecycle.isLeaving,
       overfull: () => this.peerRpc.count('groups-full'),
     })
   }

@@ -1,8 +1,10 @@
 // The public API for cluster groups. Stopped actors are removed; actors that outlive the node that added them stay.
+// An entity stops when its shard moves. Its entries stay too, and watching it again activates it at the new owner.
 import { gossipMs, Groups } from '../../runtime/cluster/groups/groups.ts'
 import { lookupRef, refAt } from '../../runtime/messaging/ref.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
-import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Exit } from '../../runtime/lifecycle/exit.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { GroupEntry } from '../../runtime/cluster/groups/groups.ts'
 import type { GroupListener } from '../../runtime/cluster/groups/group-index.ts'
 import type { Host } from '../../runtime/cell.ts'
@@ -17,6 +19,12 @@ export interface GroupsApiDeps {
   send(member: number, bytes: Uint8Array): void
   /** The member hosting an actor after a node loss: 0 if failover is pending, undefined if the actor stops. */
   survivingOwnerOf(path: string): number | undefined
+  /** A number that changes with an entity's node, or `moving` while it has none. Undefined for other actors. */
+  entityEpochOf?(path: string): number | 'moving' | undefined
+  /** Whether a member may remove the entries that other nodes have made for an actor. */
+  mayWithdraw?(member: number, path: string): boolean
+  /** Whether this node is stopping. Its watches then end although their actors go on. */
+  isLeaving?(): boolean
   /** An inherited entry was dropped because this node is at its entry limit. */
   overfull(): void
 }
@@ -24,6 +32,7 @@ export interface GroupsApiDeps {
 /** For this long after a node has joined, reading a group waits for the other members' entries. */
 const catchUpMs = 2_000
 const catchUpPollMs = 25
+const movingPollMs = 250
 
 export class GroupsApi {
   readonly #deps: GroupsApiDeps
@@ -31,6 +40,9 @@ export class GroupsApi {
   /** This node's members by path. The ref is kept because finding an anonymous actor needs a scan. */
   readonly #watched = new Map<string, { readonly ref: LocalRef; readonly end: () => void }>()
   readonly #listeners = new Set<{ readonly group: string; readonly hear: GroupListener; end: () => void }>()
+  /** Entities in this node's entries that wait for their next owner, and are not watched meanwhile. */
+  readonly #moving = new Set<string>()
+  #movingPoll: Alarm | undefined
   #peers: readonly number[] = []
   /** This node's member number, or 0 if it is not a member. */
   #self = 0
@@ -44,25 +56,20 @@ export class GroupsApi {
   }
 
   /**
-   * Adds an actor to a group until this node removes it or it stops, even if it moves. If this node is lost, the
+   * Adds an actor to a group until it is removed or stops, even if it moves. If this node is lost, the
    * actor's node inherits the entry.
    * @param group a name like a path
    * @throws {Fault} `name-invalid` `groups-full`
    */
   join(group: string, { path }: { readonly path: string }): void {
     this.#groups.join(group, path)
-    if (this.#watched.has(path)) return
-    const ref = lookupRef(this.#deps.host, path)
-    const end = ref.watch(() => this.#ended(path))
-    this.#watched.set(path, { ref, end })
+    this.#watch(path)
   }
 
-  /** Removes an entry that this node added or inherited. */
+  /** Removes an actor from a group, whichever node has added it. */
   leave(group: string, { path }: { readonly path: string }): void {
-    this.#groups.leave(group, path)
-    if (this.#groups.groupsOf(path).length > 0) return
-    this.#watched.get(path)?.end()
-    this.#watched.delete(path)
+    this.#removeOwn({ group, path })
+    if (this.#deps.mayWithdraw?.(this.#self, path) === true) this.#groups.withdraw(group, path)
   }
 
   /** Returns the group's members. The result is eventually consistent across nodes. */
@@ -101,6 +108,7 @@ export class GroupsApi {
     this.#groups.close()
     for (const { end } of this.#watched.values()) end()
     this.#watched.clear()
+    this.#moving.clear()
     const before = this.#groups
     this.#groups = this.#open(member)
     this.#self = member
@@ -125,6 +133,7 @@ export class GroupsApi {
   }
 
   close(): void {
+    this.#movingPoll?.cancel()
     this.#groups.close()
   }
 
@@ -140,7 +149,10 @@ export class GroupsApi {
 
   #open(self: number): Groups {
     const { clock, random, send: say } = this.#deps
-    return new Groups({ self, clock, random: random.fork(`groups ${self}`), send: say })
+    const withdrawn = (by: number, entry: GroupEntry): void => {
+      if (this.#deps.mayWithdraw?.(by, entry.path) === true) this.#removeOwn(entry)
+    }
+    return new Groups({ self, clock, random: random.fork(`groups ${self}`), send: say, withdrawn })
   }
 
   /** Inherits a lost node's entries for actors that this node now hosts. */
@@ -150,11 +162,14 @@ export class GroupsApi {
     const kept = groups.removePeer(from, (path) => heirOf(path) !== undefined)
     const isOwn = ({ path }: GroupEntry): boolean => heirOf(path) === this.#self
     const [own, open] = [kept.filter(isOwn), kept.filter(({ path }) => heirOf(path) === 0)]
+    const isRetained = (entry: GroupEntry): boolean => groups.isRetained(from, entry)
     // Takeovers are known only after all changes caused by the loss have been published.
     clock.later(() => this.#joinAgain(groups, own))
     // Durable roots are claimed later, by a node with their records. This leaves one gossip round to inform the others.
     if (open.length > 0)
-      clock.alarm(clock.now() + gossipMs, () => this.#joinAgain(groups, open.filter(isOwn)))
+      clock.alarm(clock.now() + gossipMs, () =>
+        this.#joinAgain(groups, open.filter(isOwn).filter(isRetained)),
+      )
   }
 
   #joinAgain(groups: Groups, entries: readonly GroupEntry[]): void {
@@ -168,8 +183,40 @@ export class GroupsApi {
     }
   }
 
-  #ended(path: string): void {
+  #removeOwn({ group, path }: GroupEntry): void {
+    this.#groups.leave(group, path)
+    if (this.#groups.groupsOf(path).length > 0) return
+    this.#watched.get(path)?.end()
     this.#watched.delete(path)
-    this.#groups.leaveAll(path)
+    this.#moving.delete(path)
+  }
+
+  #watch(path: string): void {
+    if (this.#watched.has(path)) return
+    const epoch = this.#deps.entityEpochOf?.(path)
+    if (epoch === 'moving') return this.#watchLater(path)
+    this.#moving.delete(path)
+    const ref = lookupRef(this.#deps.host, path)
+    this.#watched.set(path, { ref, end: ref.watch((exit) => this.#ended(path, exit, epoch)) })
+  }
+
+  #watchLater(path: string): void {
+    const { clock } = this.#deps
+    if (this.#groups.isClosed) return
+    this.#moving.add(path)
+    this.#movingPoll ??= clock.alarm(clock.now() + movingPollMs, () => {
+      this.#movingPoll = undefined
+      for (const other of this.#moving) this.#watch(other)
+    })
+  }
+
+  /** @param epoch that of an entity when the watch began */
+  #ended(path: string, { cause }: Exit, epoch: number | undefined): void {
+    const deps = this.#deps
+    this.#watched.delete(path)
+    if (deps.isLeaving?.() === true && deps.survivingOwnerOf(path) !== undefined) return
+    const hasMoved = epoch !== undefined && (cause === 'node-lost' || deps.entityEpochOf?.(path) !== epoch)
+    if (hasMoved) this.#watchLater(path)
+    else this.#groups.leaveAll(path)
   }
 }

@@ -6,6 +6,7 @@ import { SubscriptionHub } from './subscription-hub.ts'
 import { drainMicrotasks } from '../platform/drain-microtasks.ts'
 import { openRoom } from '../rooms/room.ts'
 import { hangMonitorOf } from '../entities/hang-monitor.ts'
+import { createRoundTrip } from '../../transports/codec/round-trip.ts'
 import type { NodeRequest, NodeServices } from '../../runtime/contracts/node-services.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
 import type { MoveDestination } from '../../runtime/handler-api.ts'
@@ -30,6 +31,7 @@ export class MainServices implements NodeServices {
   readonly openRoom: NodeServices['openRoom'] = openRoom
   readonly tolerate: NodeServices['tolerate'] = tolerateUncaught
   readonly drainMicrotasks: NodeServices['drainMicrotasks'] = drainMicrotasks
+  readonly roundTrip: NodeServices['roundTrip']
   readonly hangs: NodeServices['hangs']
   readonly #node: ServedNode
   readonly #hub: SubscriptionHub
@@ -38,8 +40,17 @@ export class MainServices implements NodeServices {
   constructor(node: ServedNode) {
     containStrayErrors()
     this.#node = node
+    this.roundTrip = createRoundTrip(node.runtime.host)
     this.hangs = hangMonitorOf(node.runtime.host)
     this.#hub = new SubscriptionHub(node, () => this.#groups)
+  }
+
+  findDefinition(name: string): ActorDefinition | undefined {
+    return this.#node.definitions.find(name)
+  }
+
+  findEntityType(path: string): ActorDefinition | undefined {
+    return this.#node.entityManager.register.find(path)?.definition
   }
 
   registerEntity(definition: ActorDefinition): void {
@@ -108,6 +119,7 @@ export class MainServices implements NodeServices {
       random: host.random,
       send: () => undefined,
       survivingOwnerOf: () => undefined,
+      entityEpochOf: (path) => (this.findEntityType(path) === undefined ? undefined : 0),
       overfull: () => undefined,
     })
     return this.#localGroups

@@ -6,6 +6,7 @@ import { drainMicrotasks } from '../platform/drain-microtasks.ts'
 import { openRoom } from '../rooms/room.ts'
 import { hangMonitorOf } from '../entities/hang-monitor.ts'
 import { WithheldWork } from '../threads/recovery/withheld-work.ts'
+import { createRoundTrip } from '../../transports/codec/round-trip.ts'
 import type { Suspicions } from '../threads/recovery/withheld-work.ts'
 import type { NodeRequest, NodeServices } from '../../runtime/contracts/node-services.ts'
 import type { ActorDefinition } from '../../runtime/definition.ts'
@@ -16,6 +17,7 @@ export class WorkerServices implements NodeServices {
   readonly openRoom: NodeServices['openRoom'] = openRoom
   readonly tolerate: NodeServices['tolerate'] = tolerateUncaught
   readonly drainMicrotasks: NodeServices['drainMicrotasks'] = drainMicrotasks
+  readonly roundTrip: NodeServices['roundTrip']
   readonly hangs: NodeServices['hangs']
   readonly withheld: WithheldWork
   readonly #endpoint: Endpoint
@@ -25,6 +27,7 @@ export class WorkerServices implements NodeServices {
 
   constructor(endpoint: Endpoint, definitions: Definitions) {
     this.#endpoint = endpoint
+    this.roundTrip = createRoundTrip(endpoint.runtime.host)
     this.hangs = hangMonitorOf(endpoint.runtime.host)
     this.withheld = new WithheldWork((method, attempt) => endpoint.control(0, method, attempt))
     this.#definitions = definitions
@@ -32,6 +35,14 @@ export class WorkerServices implements NodeServices {
       endpoint.runtime,
       (notices) => void this.#notify({ type: 'lifecycle', notices }),
     )
+  }
+
+  findDefinition(name: string): ActorDefinition | undefined {
+    return this.#definitions.find(name)
+  }
+
+  findEntityType(path: string): ActorDefinition | undefined {
+    return path.includes('/') ? this.#definitions.find(path.slice(0, path.indexOf('/'))) : undefined
   }
 
   /** The registration precedes the entity's lookup on the same link. */

@@ -4,7 +4,11 @@ import { Decoder } from '../../transports/codec/decoder.ts'
 import { Encoder } from '../../transports/codec/encoder.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { recordBytesMax } from '../../runtime/contracts/journal.ts'
-import { findSharedObjects, restoreSharedObjects } from '../../runtime/durable/state/shared-objects.ts'
+import {
+  findSharedObjects,
+  replaceObjects,
+  restoreSharedObjects,
+} from '../../runtime/durable/state/shared-objects.ts'
 import { describeThrown } from '../../runtime/thrown.ts'
 import type {
   Commit,
@@ -19,17 +23,37 @@ import type {
 const [nil, shortArray] = [0xc0, 0x90]
 
 /**
+ * Stands for a ref until the shared objects are restored. A stored Set may have two refs to one path. They can now be
+ * one object, which would shift the numbers of all later objects.
+ */
+class StoredRef {
+  readonly path: string
+
+  constructor(path: string) {
+    this.path = path
+  }
+}
+
+/**
  * A body is a positional array of the commit's fields in declaration order, with null for absent fields and no
  * field names. Each body can be decoded independently.
  */
 export class BodyCodec implements CommitCodec {
   readonly #encoder: Encoder = new Encoder({ isWhole: true })
   readonly #causeEncoder: Encoder = new Encoder({ isWhole: true })
-  readonly #decoder: Decoder
+  readonly #refAt: (path: string) => unknown
+  /** Whether the body that is being decoded has refs. */
+  #hasRefs = false
+  readonly #decoder: Decoder = new Decoder({
+    refAt: (path) => {
+      this.#hasRefs = true
+      return new StoredRef(path)
+    },
+  })
 
   /** @param refAt makes a ref of a path */
   constructor(refAt: (path: string) => unknown) {
-    this.#decoder = new Decoder({ refAt })
+    this.#refAt = refAt
   }
 
   encode(commit: Commit, attempt: string): Uint8Array {
@@ -55,11 +79,16 @@ export class BodyCodec implements CommitCodec {
   }
 
   decode(body: Uint8Array): Commit {
+    this.#hasRefs = false
     const row = this.#decoder.decode(body, [])
     try {
       const commit = parseCommit(row)
       restoreSharedObjects(commit.state?.data, commit.state?.shared)
       restoreSharedObjects(commit.converted?.data, commit.converted?.shared)
+      if (commit.events !== undefined)
+        for (const event of commit.events) restoreSharedObjects(event[1], event[3])
+      if (this.#hasRefs)
+        replaceObjects(commit, (one) => (one instanceof StoredRef ? this.#refAt(one.path) : one))
       return commit
     } catch (error) {
       const { message } = describeThrown(error)

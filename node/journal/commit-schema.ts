@@ -36,8 +36,16 @@ function causeOf([message, caller]: Row): NonNullable<Commit['cause']> {
 }
 
 function eventOf(row: Row): JournalEvent {
-  check(row.length === 3, 'an event has a name, a payload and a version')
-  return [textOf(row[0], 'the name of an event'), row[1], countOf(row[2], 'the version of an event')]
+  check(
+    row.length === 3 || (Array.isArray(row[3]) && row.length === 4),
+    'an event has a name, a payload and a version',
+  )
+  const event = [
+    textOf(row[0], 'the name of an event'),
+    row[1],
+    countOf(row[2], 'the version of an event'),
+  ] as const
+  return row.length === 3 ? event : [...event, rowsOf(row[3], 'shared objects').map(sharedOf)]
 }
 
 function stateOf(row: Row): NonNullable<Commit['state']> {

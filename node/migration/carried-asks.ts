@@ -15,6 +15,8 @@ export interface CarriedAsk {
 }
 
 export class CarriedAsks {
+  /** The wire forms of the asks whose replies pass through this runtime. */
+  readonly proxied: Map<Origin, CarriedAsk> = new Map()
   readonly #endpoint: Endpoint
   readonly #target: number
   /** Ids of local asks, and of proxies opened for other runtimes. */
@@ -50,7 +52,9 @@ export class CarriedAsks {
     if (caller === target || !(isNode(caller) || isNode(target))) return carried(caller, id, chain)
     const proxy = replies.open(new ProxiedAsk(origin), responder)
     this.#proxied.push(proxy)
-    return carried(thread, proxy, isNode(target) ? expandChain(chain, thread, replies) : [])
+    const viaProxy = carried(thread, proxy, isNode(target) ? expandChain(chain, thread, replies) : [])
+    this.proxied.set(origin, viaProxy)
+    return viaProxy
   }
 
   /** Undoes the registrations after an aborted move. */

@@ -1,4 +1,4 @@
-// Lets a shard's new owner answer the asks in a moved mailbox without the previous owner, which is about to leave.
+// Lets the new owner of a shard or a root answer the asks in a moved mailbox without the previous owner, which is about to leave.
 // A node accepts a reply only from the node that it has asked, so the previous owner first introduces its successor.
 import { RemoteOrigin } from '../../transports/rpc/remote-origin.ts'
 import { ProxiedAsk } from '../../transports/rpc/request-proxy.ts'
@@ -6,7 +6,7 @@ import { isNode } from '../../transports/link/id-translation.ts'
 import { within } from '../../runtime/scheduling/timeout.ts'
 import type { Origin } from '../../runtime/messaging/envelope.ts'
 import type { Endpoint } from '../threads/endpoint.ts'
-import type { CarriedAsk } from './carried-asks.ts'
+import type { CarriedAsk, CarriedAsks } from './carried-asks.ts'
 
 /** The shard serves nobody meanwhile. After this time the replies pass through the previous owner. */
 const introductionMs = 500
@@ -20,14 +20,34 @@ export interface Introduction {
 }
 
 /**
+ * Changes the wire forms of a captured root's asks, so that they are answered directly.
+ * @returns the ids of the proxies to drop if the move commits
+ */
+export async function bypassProxies(
+  endpoint: Endpoint,
+  target: number,
+  { proxied }: CarriedAsks,
+): Promise<number[]> {
+  const bypassed: number[] = []
+  const direct = await introduceSuccessor(endpoint, target, [...proxied.keys()], (id) => bypassed.push(id))
+  for (const [origin, carried] of proxied) {
+    if (direct.has(origin)) bypassed.push(carried.id)
+    Object.assign(carried, direct.get(origin))
+  }
+  return bypassed
+}
+
+/**
  * Main thread only. Never rejects.
  * @param target the new owner, as a negative number
+ * @param dropProxy takes each proxy on this node that the replies will bypass
  * @returns the wire forms of the asks that it may answer directly
  */
 export async function introduceSuccessor(
   endpoint: Endpoint,
   target: number,
   origins: readonly (Origin | undefined)[],
+  dropProxy: (id: number) => void = (id) => endpoint.replies.delete(id),
 ): Promise<Map<Origin, CarriedAsk>> {
   const { replies, runtime, ids } = endpoint
   const { clock } = runtime.host
@@ -44,7 +64,7 @@ export async function introduceSuccessor(
     const called = endpoint.callInBulk(caller, 'expect-replies', input).catch(() => false)
     if ((await within(clock, { ms: introductionMs }, called)) !== true) return
     for (const { origin, ask } of some) {
-      if (origin.ask !== ask) replies.delete(origin.ask.id)
+      if (origin.ask !== ask) dropProxy(origin.ask.id)
       const chain = ids?.chainOut(ask.chain, target) ?? []
       carried.set(origin, { replyTo: caller, id: ask.id, remainingMs: origin.dueMs - clock.now(), chain })
     }

@@ -10,6 +10,7 @@ import { findPinnedFault, findUnmovableFault } from '../../runtime/migration/cap
 import { isWithin } from '../../runtime/path.ts'
 import { quiesce, subtree, unpause } from '../../runtime/migration/quiesce.ts'
 import { unlessAborted, withTimeout } from '../../runtime/scheduling/timeout.ts'
+import { bypassProxies } from './direct-replies.ts'
 import type { CancelSignal } from '../../runtime/contracts/cancel-signal.ts'
 import type { Captured } from '../../runtime/migration/captured.ts'
 import type { CapturedSubtree } from '../../runtime/migration/captured-subtree.ts'
@@ -31,6 +32,8 @@ export interface RootMoveRequest {
   readonly target: number
   /** How long to wait for running handlers. */
   readonly deadlineMs: number
+  /** Whether this node is about to leave, so that replies should bypass it. */
+  readonly isLeaving?: boolean
   /** Cancels the move until the root is captured. */
   readonly signal?: CancelSignal | undefined
   readonly failpoint?: ((step: 'quiesced' | 'captured', rootPath: string) => void) | undefined
@@ -70,6 +73,8 @@ export async function moveRoot(
   const asks = new CarriedAsks(endpoint, target)
   const departure = await captureWhenFenced(rootHost, root, request, asks)
   const { captured } = departure
+  const bypassed =
+    request.isLeaving === true && asks.proxied.size > 0 ? await bypassProxies(endpoint, target, asks) : []
   let failure: Fault | undefined
   try {
     await strategy.transfer(captured)
@@ -80,6 +85,7 @@ export async function moveRoot(
   if (type === 'committed') {
     detachedRoots.delete(departure)
     departure.discard()
+    for (const id of bypassed) endpoint.replies.delete(id)
     strategy.committed(captured)
   } else if (type === 'aborted') {
     asks.rollBack()

@@ -36,7 +36,7 @@ const cellFields: Readonly<Record<string, (value: unknown) => boolean>> = {
 
 /** @param path the root path in the reservation @throws {Fault} `frame-malformed` */
 export function validateCapture(value: unknown, path: string): Captured {
-  const { path: top, cells } = fieldsOf(value)
+  const { path: top, cells, shared } = fieldsOf(value)
   if (top !== path || !Array.isArray(cells) || cells.length === 0)
     throw malformed(path, 'the root does not match the reservation')
   for (const [index, cell] of cells.entries()) {
@@ -44,6 +44,8 @@ export function validateCapture(value: unknown, path: string): Captured {
     if (problem !== undefined) throw malformed(path, `"${problem}" of actor ${index} is invalid`)
   }
   if (fieldsOf(cells[0])['key'] !== path) throw malformed(path, 'its first actor has another name')
+  if (shared !== undefined && !isListOf(shared, (pair) => isListOf(pair, isWhole)))
+    throw malformed(path, 'its list of shared objects is invalid')
   return value as Captured
 }
 

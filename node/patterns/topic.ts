@@ -31,7 +31,7 @@ export interface Topic<T = unknown> {
   publish(context: TopicContext, message: T): Promise<number>
   /** The actor receives `published` until it terminates. Idempotent. */
   subscribe(...subscriber: Subscriber): Promise<void>
-  /** Must be called on the node that subscribed. */
+  /** Other nodes learn of it by gossip, so a few more messages may arrive. */
   unsubscribe(...subscriber: Subscriber): Promise<void>
   /** Subscribes a function and returns its unsubscribe function. Calls never overlap, and errors are logged. */
   listen(node: TopicNode, listener: (message: T) => unknown): Promise<() => Promise<void>>

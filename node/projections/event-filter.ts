@@ -30,7 +30,7 @@ export interface UpcastEvent {
 
 /** All given conditions must match. */
 export interface EventFilter {
-  /** `node` (default) reads the events written on this node; `cluster` reads all, in order per actor. */
+  /** `node` reads this node's journal; `cluster` reads all events, in order per actor. Default: `node`, or with the compatibility `0.6` in an embedded cluster, `cluster`. */
   readonly scope?: 'node' | 'cluster' | undefined
   /** A path such as `bank/ada`; `*` matches within a segment, `**` any number of segments. */
   readonly actor?: string | undefined

@@ -55,7 +55,7 @@ export function checkClusterStart(from: From | undefined, attempt: string): void
     'position-invalid',
     `Cannot ${attempt}: the scope "cluster" has no position ${describeValue(from)}`,
     {
-      hint: 'Leave out `from`. Use a projection to resume after a restart.',
+      hint: "Leave out `from`, and use a projection to resume after a restart. For only this node's events, set scope: 'node'.",
     },
   )
 }

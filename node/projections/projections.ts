@@ -18,6 +18,8 @@ export const projectionsMax = 64
 export const eventStreamsMax = 256
 
 export interface ProjectionsContext extends Omit<ClusterReaderContext, 'journal'> {
+  /** Whether other nodes write events to journals of their own, as in an embedded cluster. */
+  hasOtherJournals?(): boolean
   /** Undefined on a node without a journal. */
   durability(): { readonly journal: Journal; readonly codec: CommitCodec } | undefined
 }
@@ -28,6 +30,7 @@ export class Projections {
   readonly #projections = new Map<string, Projection | undefined>()
   readonly #starting = new Set<Promise<unknown>>()
   readonly #readers = new Set<RecordReader>()
+  readonly #warned = new Set<string>()
   #isClosed = false
 
   constructor(context: ProjectionsContext) {
@@ -42,7 +45,10 @@ export class Projections {
   /** @throws {Fault} `journal-missing` `projection-stopped` `position-invalid` `filter-invalid`; `event-streams-full` once it is iterated */
   events(options: EventOptions): EventStream {
     const enter = (reader: RecordReader): (() => void) => this.#enter(reader)
-    return new EventStream({ ...this.#journal('read events'), enter }, options)
+    return new EventStream(
+      { ...this.#journal('read events'), enter },
+      this.#withScope(options, 'An event stream'),
+    )
   }
 
   /** @throws {Fault} see `Node.project` */
@@ -53,7 +59,7 @@ export class Projections {
     const { name } = any
     const context = this.#journal(`start the projection "${name}"`)
     this.#reserve(name)
-    const starting = startProjection<S>(context, any)
+    const starting = startProjection<S>(context, this.#withScope(any, `The projection "${name}"`), any.scope)
     this.#starting.add(starting)
     try {
       const projection = await starting
@@ -74,6 +80,19 @@ export class Projections {
     for (const reader of this.#readers) reader.close()
     await Promise.allSettled(this.#starting)
     await Promise.all(this.list.map((projection) => projection.stop()))
+  }
+
+  /** A reader without a scope gets all events on a lone node and on PostgreSQL, so it should in an embedded cluster too. */
+  #withScope<T extends Pick<EventOptions, 'scope'>>(options: T, subject: string): T {
+    const context = this.#context
+    if (context.hasOtherJournals?.() !== true || options.scope !== undefined) return options
+    if (context.behaviour?.().readsEventsOfAllNodes === true) return { ...options, scope: 'cluster' }
+    if (!this.#warned.has(subject))
+      context.warn?.(
+        `${subject} gets only this node's events. Set scope: 'cluster' for all, or scope: 'node' if that is intended.`,
+      )
+    this.#warned.add(subject)
+    return options
   }
 
   #journal(attempt: string): CheckpointContext {

@@ -5,6 +5,7 @@ import { Projection } from './projection.ts'
 import { CheckpointStore } from './checkpoint-store.ts'
 import { compileFilter } from './event-filter.ts'
 import { upcastOf } from './recorded-event.ts'
+import { Fault } from '../../runtime/fault.ts'
 import type { AnyProjectionSpec } from './projection-spec.ts'
 import type { Progress, CheckpointContext } from './checkpoint-store.ts'
 
@@ -15,6 +16,7 @@ import type { Progress, CheckpointContext } from './checkpoint-store.ts'
 export async function startProjection<S>(
   context: CheckpointContext,
   spec: AnyProjectionSpec,
+  declaredScope?: AnyProjectionSpec['scope'],
 ): Promise<Projection<S>> {
   const attempt = `start the projection "${spec.name}"`
   const filter = compileFilter(spec, attempt)
@@ -31,6 +33,7 @@ export async function startProjection<S>(
     const stored = await record.claim()
     // A change of scope rebuilds the projection.
     const known = (stored?.actors !== undefined) === isCluster ? stored : undefined
+    if (isCluster && declaredScope === undefined && known !== stored) throw scopeUndeclared(attempt)
     // Another node may have written the checkpoint just now.
     if (context.journal.refreshTip !== undefined) await context.journal.refreshTip()
     const { tip } = context.journal
@@ -48,4 +51,15 @@ export async function startProjection<S>(
 function newProgress(next: number, spec: AnyProjectionSpec): Progress {
   const progress = { next, index: 0, state: spec.state(), applied: 0, skipped: 0 }
   return spec.scope === 'cluster' ? { ...progress, actors: new Map() } : progress
+}
+
+/** A rebuild repeats whatever the handlers do beside changing the state, so a default must not cause one. */
+function scopeUndeclared(attempt: string): Fault {
+  return new Fault(
+    'projection-invalid',
+    `Cannot ${attempt}: its checkpoint has only the events of this node`,
+    {
+      hint: "Set scope: 'cluster' to rebuild it from the events of all nodes, or scope: 'node' to go on.",
+    },
+  )
 }

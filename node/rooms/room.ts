@@ -15,6 +15,7 @@ import { encodeMessage, RoomConnection } from './room-connection.ts'
 import { RoomSession } from './room-session.ts'
 import { RoomViews } from './room-views.ts'
 import { entityUnknown } from '../../runtime/durable/existence.ts'
+import { findSharedObjects, restoreSharedObjects } from '../../runtime/durable/state/shared-objects.ts'
 import type { Viewer } from '../../runtime/actor.ts'
 import type { Cell } from '../../runtime/cell.ts'
 import type { BroadcastOptions, Connection } from '../../runtime/connections.ts'
@@ -192,15 +193,16 @@ class Room implements RoomContext, ConnectionOwner {
     const data = this.#transient?.value
     if (data === undefined) return undefined
     const problem = host.findPayloadProblem(data)
-    if (problem === undefined) return { version: definition.version, data }
+    if (problem === undefined) return { version: definition.version, data, shared: findSharedObjects(data) }
     const message = `The transient state is rebuilt instead of moved: ${problem.path} is ${problem.what}`
     host.events.emit('log', this.#cell, { level: 'warn', message })
     return undefined
   }
 
   /** Another version of the definition builds its own. */
-  adoptTransient({ version, data }: CarriedTransient): void {
+  adoptTransient({ version, data, shared }: CarriedTransient): void {
     if (version !== this.#cell.definition.version) return
+    restoreSharedObjects(data, shared)
     if (this.#transient !== undefined) addNewFields(data, this.#transient.value, undefined)
     this.transient = data
   }

@@ -1,7 +1,7 @@
 // The contents of a journal record, and the interface of its codec.
 
-/** An event with the version of its payload schema. */
-export type JournalEvent = readonly [name: string, payload: unknown, version: number]
+/** An event with the version of its payload schema. `shared` is that of the payload. */
+export type JournalEvent = readonly [name: string, payload: unknown, version: number, shared?: SharedObjects]
 
 /** Sets or removes a durable timer. */
 export type TimerChange =
@@ -27,7 +27,10 @@ export interface ReliableMessage {
   readonly payload: unknown
 }
 
-/** Repeated objects in a value. Objects are numbered depth-first from 0, without descending into a repeat. */
+/**
+ * Repeated objects in a value. Objects are numbered depth-first from 0, without descending into a repeat.
+ * The entry `[2 ** 31 + n, n]` says that object `n` has no prototype. No object has that number, so earlier releases ignore it.
+ */
 export type SharedObjects = readonly (readonly [repeat: number, first: number])[]
 
 /** The state is applied first, then the other fields in declaration order. A `whole` record or snapshot is applied to empty state. */

@@ -44,6 +44,12 @@ export type NodeRequest =
 export interface NodeServices {
   /** Registers an entity type ahead of any later message. @throws {Fault} `definition-unknown` `entity-taken` */
   registerEntity(definition: ActorDefinition): void
+  /** The definition that this thread has loaded under a name. */
+  findDefinition(name: string): ActorDefinition | undefined
+  /** The definition of the entity at this path, if this thread knows it. */
+  findEntityType(path: string): ActorDefinition | undefined
+  /** A value as another thread receives it. @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid` */
+  readonly roundTrip: (value: unknown, attempt: string, transfer?: readonly ArrayBuffer[]) => unknown
   /** Takes a `Cell` and its `Durable`, and returns a `RoomContext`. Those types import this one. */
   openRoom(cell: never, durable: never): unknown
   /** Takes each `Cell` whose handler has returned a promise, also a read-only handler. */

@@ -10,6 +10,8 @@ export class RemoteAddress implements Addressable {
   dictionary: object | undefined = undefined
   number = 0
   generation = 0
+  /** Caches that field of the definition, if this is the path of an entity. */
+  ownsPayloads: boolean | undefined = undefined
 
   constructor(path: string) {
     this.path = path

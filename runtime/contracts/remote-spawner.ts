@@ -1,6 +1,8 @@
 // Interface for spawning children on other nodes. Only clustered nodes have one.
+import type { FaultRecord } from '../fault.ts'
+import type { Exit } from '../lifecycle/exit.ts'
 import type { ClusterPlace } from '../actor.ts'
-import type { ChildOptions, DirectiveRule } from '../supervision.ts'
+import type { ChildOptions, Directive, DirectiveRule } from '../supervision.ts'
 
 /** Serializable description of a root owned by an actor on another node. */
 export interface RemoteChild {
@@ -9,7 +11,9 @@ export interface RemoteChild {
   readonly version: number
   readonly args: readonly unknown[]
   readonly place: ClusterPlace
-  readonly options: Pick<ChildOptions, 'shutdownMs'> & { readonly directives?: readonly DirectiveRule[] }
+  readonly options: Pick<ChildOptions, 'shutdownMs' | 'remoteParent'> & {
+    readonly directives?: readonly DirectiveRule[]
+  }
 }
 
 export interface RemoteSpawner {
@@ -19,4 +23,26 @@ export interface RemoteSpawner {
    * @throws {Fault} those of `node.spawn`
    */
   start(child: RemoteChild, owner: string): Promise<void>
+}
+
+/** A proxy's order to its child. It bypasses the mailbox, which waits for the next incarnation. */
+export const childOrderName = '$supervise'
+
+export interface ChildOrder {
+  readonly type: 'halt' | 'start'
+  readonly proxy: string
+}
+
+/** The reply to an order. A child that cannot follow it replies with nothing. */
+export interface OrderResult {
+  readonly restarts: number
+  readonly startFault?: FaultRecord | undefined
+}
+
+/** The payload of `failed`, which a halted child sends to its proxy. */
+export interface ChildFailure {
+  /** Identifies the incarnation. */
+  readonly restarts: number
+  readonly exit: Exit
+  readonly directive: Directive
 }

@@ -30,8 +30,13 @@ export interface Gate {
   askOnce?(ask: HandlerAsk, send: (retryKey: string) => Promise<unknown>): Promise<unknown> | undefined
 }
 
+interface GateOwner {
+  refusesBrokenText(): boolean
+}
+
 export class OutputGate implements Gate {
   readonly #codec: CommitCodec
+  readonly #owner: GateOwner | undefined
   readonly #held: { readonly seq: number; readonly output: Output }[] = []
   /** The last record that the state reflects, and the last durable one. */
   #appliedSeq = 0
@@ -41,7 +46,9 @@ export class OutputGate implements Gate {
   /** What waits for a record that has yet to be appended. */
   #paused: Output[] | undefined = undefined
 
-  constructor(codec: CommitCodec) {
+  /** @param owner decides on a string with half a character, which only a receiver in this thread could get */
+  constructor(codec: CommitCodec, owner?: GateOwner) {
+    this.#owner = owner
     this.#codec = codec
   }
 
@@ -99,7 +106,9 @@ export class OutputGate implements Gate {
   }
 
   copy<T>(value: T): T {
-    if (Object(value) !== value && typeof value !== 'symbol') return value
+    const isRefusedText =
+      typeof value === 'string' && !value.isWellFormed() && this.#owner?.refusesBrokenText() === true
+    if (Object(value) !== value && typeof value !== 'symbol' && !isRefusedText) return value
     const bytes = this.#codec.encode({ replies: [['', value]] }, 'send a message or reply')
     return this.#codec.decode(Uint8Array.from(bytes)).replies?.[0]?.[1] as T
   }

@@ -1,4 +1,5 @@
 // The kernel's interface to an entity's connections and transient state, which node/rooms implements.
+import type { SharedObjects } from '../contracts/commit.ts'
 import type { RoomSelf } from '../connections.ts'
 import type { Message } from '../messaging/call-message.ts'
 import type { Envelope } from '../messaging/envelope.ts'
@@ -18,6 +19,7 @@ export interface CarriedTransient {
   /** Of the definition. */
   readonly version: number
   readonly data: unknown
+  readonly shared?: SharedObjects | undefined
 }
 
 export interface RoomContext extends Omit<RoomSelf, 'connection'> {

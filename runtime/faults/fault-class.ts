@@ -111,8 +111,9 @@ export class Fault extends Error {
     const textMark = textMarkOf(this)
     return {
       code: this.code,
-      message: this.message,
-      hint: this.hint,
+      // Text that was cut inside a character could not be sent or stored.
+      message: this.message.toWellFormed(),
+      hint: typeof this.hint === 'string' ? this.hint.toWellFormed() : this.hint,
       ...(this.details === undefined ? {} : { details: this.details }),
       ...(this.outcome === 'known' ? {} : { outcome: this.outcome }),
       ...(Object.hasOwn(this, 'cause') ? { cause: describeThrown(this.cause) } : {}),

@@ -1,4 +1,5 @@
 // A local proxy that represents a remote child in the supervision tree and mirrors its exits.
+// `supervisors/remote-child.ts` describes how the two restart together.
 import { checkPath } from '../path.ts'
 import { compiled, defineActor } from '../definition.ts'
 import { down, halting } from '../cell-flags.ts'
@@ -8,10 +9,15 @@ import { invariant } from '../invariant.ts'
 import { kill } from './termination.ts'
 import { localRef, refAt, refOf } from '../messaging/ref.ts'
 import { spawnAndWait } from './spawn.ts'
-import type { ChildOptions, DirectiveRule } from '../supervision.ts'
+import { behaviourOf } from '../compatibility.ts'
+import { warnOnce } from '../diagnostics/warn-once.ts'
+import { formatLevels } from '../format-level.ts'
+import { childOrderName } from '../contracts/remote-spawner.ts'
+import { timeoutMsMax } from '../messaging/ask.ts'
+import type { ChildOptions, Directive, DirectiveRule } from '../supervision.ts'
 import type { Cell } from '../cell.ts'
 import type { Exit } from './exit.ts'
-import type { RemoteChild } from '../contracts/remote-spawner.ts'
+import type { ChildFailure, ChildOrder, OrderResult, RemoteChild } from '../contracts/remote-spawner.ts'
 import type { LocalRef } from '../messaging/ref.ts'
 import type { Definition, Self, StartOptions } from '../actor.ts'
 
@@ -19,22 +25,49 @@ interface ProxyState {
   readonly child: RemoteChild
   /** The child has already terminated. */
   isOver: boolean
+  /** The child's restarts before the incarnation that this one represents. */
+  restarts: number
+}
+
+/** An argument of the proxy, because it has to outlast the proxy's restarts and moves. */
+interface RestartProgress {
+  /** The child waits for the order to start. */
+  isHalted: boolean
 }
 
 /** Registered on every thread, so proxies can move with their parent. */
 export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = defineActor('troupe.envoy', {
-  state: (child: RemoteChild): ProxyState => ({ child, isOver: false }),
-  on: {},
+  state: (child: RemoteChild): ProxyState => ({ child, isOver: false, restarts: 0 }),
+  on: {
+    failed(self, { restarts, exit, directive }: ChildFailure) {
+      const cell = cellOf(self)
+      const progress = progressOf(cell)
+      if (progress === undefined || restarts < self.state.restarts) return
+      progress.isHalted = true
+      afterActorCode(cell.host, () => fail(cell, exit, directive))
+    },
+  },
   async started(self) {
-    const { host, path } = cellOf(self)
+    const cell = cellOf(self)
+    const { host, path } = cell
     const { child } = self.state
     if (host.remoteSpawner === undefined) throw notClusteredFault(child.path)
-    await host.remoteSpawner.start(child, path)
+    const progress = progressOf(cell)
+    const result = progress?.isHalted === true ? await order(cell, child, 'start') : undefined
+    if (result?.startFault !== undefined) throw Fault.from(result.startFault)
+    if (progress !== undefined) progress.isHalted = false
+    if (result === undefined) await host.remoteSpawner.start(child, path)
+    else self.state.restarts = result.restarts
     self.watch(refAt(host, child.path))
   },
   down(self, _ref, exit) {
     self.state.isOver = true
     const cell = cellOf(self)
+    if (exit.cause === 'failed' && progressOf(cell) === undefined && cell.spec.restart !== 'temporary')
+      warnOnce(
+        cell,
+        `A failed "${self.state.child.definition}" loses its mailbox, because it was started with a place. With compatibility '0.6', it keeps the mailbox like any child.`,
+      )
     // Termination is deferred until this hook returns.
     if (exit.cause === 'stopped') self.stop()
     else if (exit.cause === 'killed') kill(cell)
@@ -43,7 +76,14 @@ export const remoteChildProxy: Definition<[child: RemoteChild], ProxyState> = de
   async stopping(self) {
     const { child, isOver } = self.state
     if (isOver) return
-    const ref = refAt(cellOf(self).host, child.path)
+    const cell = cellOf(self)
+    const progress = progressOf(cell)
+    if (progress !== undefined && !cell.isStopOrdered && cell.spec.restart !== 'temporary') {
+      // If no restart follows, the end of the proxy ends the child.
+      progress.isHalted ||= (await order(cell, child, 'halt')) !== undefined
+      if (progress.isHalted) return
+    }
+    const ref = refAt(cell.host, child.path)
     await new Promise((resolve) => {
       ref.watch(resolve)
       ref.stop()
@@ -63,6 +103,10 @@ export async function startRemoteChild(
   // This generated name must be unique across the cluster.
   const path = name ?? `${of}.${host.random.integer(36 ** 8).toString(36)}`
   checkPath(path)
+  const own = { ...childOptions, name: path.replaceAll('/', '.') }
+  const restartsInPlace =
+    behaviourOf(host).restartsRemoteChildInPlace && host.formatLevel() >= formatLevels.remoteRestarts
+  const remoteParent = { proxy: `${parent.path}/${own.name}`, definition: parent.definition.name }
   const child: RemoteChild = {
     path,
     definition: of,
@@ -74,11 +118,15 @@ export async function startRemoteChild(
         : (place ?? 'anywhere'),
     options: {
       ...(childOptions.shutdownMs === undefined ? {} : { shutdownMs: childOptions.shutdownMs }),
-      directives: codeRules(parent),
+      directives: codeRules([
+        ...(parent.definition.spec.supervision?.directives ?? []),
+        ...(restartsInPlace ? (childOptions.directives ?? []) : []),
+      ]),
+      ...(restartsInPlace && { remoteParent }),
     },
   }
-  const own = { ...childOptions, name: path.replaceAll('/', '.') }
-  await spawnAndWait(parent, { definition: remoteChildProxy, options: own, args: [child] })
+  const progress: RestartProgress[] = restartsInPlace ? [{ isHalted: false }] : []
+  await spawnAndWait(parent, { definition: remoteChildProxy, options: own, args: [child, ...progress] })
   return refAt(host, path)
 }
 
@@ -101,20 +149,38 @@ function remotePathOf(cell: Cell): string | undefined {
   return isRemoteChildProxy(cell) ? (cell.args[0] as RemoteChild).path : undefined
 }
 
-/** The parent's rules that match by code. Rules that match by class cannot be serialized. */
-function codeRules({ definition }: Cell): readonly DirectiveRule[] {
-  const rules = definition.spec.supervision?.directives ?? []
+/** Undefined if each restart spawns a new child. */
+function progressOf({ args }: Cell): RestartProgress | undefined {
+  return args[1] as RestartProgress | undefined
+}
+
+/** @returns undefined if the child is gone or cannot follow the order */
+async function order(
+  { host, path }: Cell,
+  child: RemoteChild,
+  type: ChildOrder['type'],
+): Promise<OrderResult | undefined> {
+  const ask = refAt(host, child.path).startAsk(
+    childOrderName,
+    { type, proxy: path } satisfies ChildOrder,
+    timeoutMsMax,
+  )
+  return (await ask.promise.catch(() => undefined)) as OrderResult | undefined
+}
+
+/** Rules that match by class cannot be serialized, so the child finds those in its parent's definition. */
+function codeRules(rules: readonly DirectiveRule[]): readonly DirectiveRule[] {
   return rules.flatMap(({ code, error, directive }) =>
     code === undefined || error !== undefined ? [] : [{ code, directive }],
   )
 }
 
 /** Reports the remote child's failure to the supervisor as the proxy's own. */
-function fail(cell: Cell, exit: Exit): void {
+function fail(cell: Cell, exit: Exit, chosen?: Directive): void {
   const { host, flags } = cell
   if ((flags & (down | halting)) !== 0) return
   const fault = exit.fault === undefined ? lostFault(cell, exit) : Fault.from(exit.fault)
-  const directive = host.supervision.directive(cell, fault)
+  const directive = chosen ?? host.supervision.directive(cell, fault)
   cell.extras.lastFault = fault
   host.events.emit('failed', cell, fault)
   cell.flags |= down

@@ -1,7 +1,17 @@
 // Creates, registers and starts actors.
 import { startIncarnation } from './start.ts'
 import { Cell } from '../cell.ts'
-import { detached, closed, down, ended, halting, paused, quiescePending, settling } from '../cell-flags.ts'
+import {
+  closed,
+  detached,
+  down,
+  ended,
+  halting,
+  paused,
+  quiescePending,
+  remotelySupervised,
+  settling,
+} from '../cell-flags.ts'
 import { outsideOfActors } from '../context.ts'
 import { compiled } from '../definition.ts'
 import { finish, halt } from './termination.ts'
@@ -11,6 +21,7 @@ import { withoutMessageContext } from './hook.ts'
 import { checkName, checkPath, pathBytesMax } from '../path.ts'
 import { journalMissing } from '../durable/recovery.ts'
 import { refOf } from '../messaging/ref.ts'
+import { strictRootArgs } from './strict-spawn.ts'
 import type { EventKind } from '../diagnostics/event-log.ts'
 import type { ActorDefinition } from '../definition.ts'
 import type { LocalRef } from '../messaging/ref.ts'
@@ -127,7 +138,9 @@ function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spaw
   )
   if (definition.isDurable) checkDurable(parent, name, definition)
   const key = name ?? (request.number === undefined ? ++host.totals.spawned : request.number - host.keyBase)
-  const args = request.args.length === 0 ? noArgs : request.args
+  let args = request.args.length === 0 ? noArgs : request.args
+  if (host.isStrict && parent.parent === undefined && args !== noArgs)
+    args = strictRootArgs(host, definition, args)
   const cell = new Cell({ host, parent, key }, definition, { spec, args })
   if (name !== undefined) {
     claimName(cell, name, request.isNamedByNode === true)
@@ -136,6 +149,7 @@ function createCell(parent: Cell, request: SpawnRequest, kind: EventKind = 'spaw
   parent.link(cell)
   host.totals.actors++
   cell.flags |= parent.flags & settling
+  if (spec.remoteParent !== undefined) cell.flags |= remotelySupervised
   if ((parent.flags & (paused | quiescePending)) !== 0) host.quiescence?.spawned(cell)
   host.events.emit(kind, cell)
   return cell

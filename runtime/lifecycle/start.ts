@@ -7,6 +7,7 @@ import { recoverActor } from '../durable/recovery.ts'
 import { isThenable, whenSettled } from '../thenable.ts'
 import { runHook } from './hook.ts'
 import { disposeResources, openResources } from './resources.ts'
+import { warnIfUnmovable } from './strict-spawn.ts'
 import type { Self } from '../actor.ts'
 import type { Cell, StartCallback } from '../cell.ts'
 import type { Directive } from '../supervision.ts'
@@ -112,6 +113,7 @@ function awaitStart(cell: Cell, result: PromiseLike<unknown>, onStarted: StartCa
 
 function startSucceeded(cell: Cell, onStarted: StartCallback | undefined): void {
   if (cell.definition.spec.started !== undefined) cell.host.events.emit('started', cell)
+  if (cell.host.isStrict && cell.incarnation === 1) warnIfUnmovable(cell)
   cell.wake()
   onStarted?.('begun')
 }

@@ -2,16 +2,17 @@
 import {
   busy,
   closed,
-  killPending,
   down,
   ended,
   halting,
-  stopOrdered,
+  killPending,
   paused,
   quiescePending,
-  starting,
-  suspended,
+  remotelySupervised,
   resourcesClosed,
+  starting,
+  stopOrdered,
+  suspended,
 } from '../cell-flags.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { KILLED, STOPPED } from './exit.ts'
@@ -116,12 +117,18 @@ function killNow(cell: Cell): void {
     underWay.cut()
     return
   }
+  if (awaitsRemoteParent(cell)) return finish(cell, cell.extras.exit ?? KILLED)
   if ((cell.flags & ended) !== 0 || ((cell.flags & down) !== 0 && !cell.isStopOrdered)) return
   // Set `down` first: killing one child could otherwise unblock a restart of its siblings.
   cell.flags |= down
   abandon(cell)
   for (const child of cell.children().toReversed()) killPermanently(child)
   endBy(cell, KILLED)
+}
+
+/** Whether this is a halted remote child. If its parent gives it up, it terminates with the exit of that halt. */
+export function awaitsRemoteParent({ flags }: Cell): boolean {
+  return (flags & (remotelySupervised | down | halting | ended)) === (remotelySupervised | down)
 }
 
 /** Kills a subtree immediately, without hooks or restarts. */
@@ -171,7 +178,10 @@ export function finish(cell: Cell, exit: Exit, kind: EventKind = endKind(exit)):
   cancelNextStart(cell)
   drainToDeadLetters(cell, exit)
   parent?.unlink(cell)
-  if (cell.hasName) host.registry.delete(cell.path)
+  if (cell.hasName) {
+    host.registry.delete(cell.path)
+    cell.retainRef()
+  }
   const { totals } = host
   // The guardian is not counted as an actor.
   if (parent !== undefined) totals.actors--

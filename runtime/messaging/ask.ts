@@ -25,6 +25,9 @@ export class AskCounters {
   /** Set by the entity manager: why an entity last failed. */
   failureOf: ((path: string) => FaultRecord | undefined) | undefined = undefined
 
+  /** Set by the runtime: a fault as the caller gets it. */
+  asDelivered: (fault: Fault) => Fault = (fault) => fault
+
   get waiting(): number {
     return this.opened - this.replied - this.faulted - this.expired
   }
@@ -145,7 +148,7 @@ export class Ask implements Origin, TimerEntry {
 
   #fail(fault: Fault): void {
     this.operation?.end(fault)
-    this.#reject?.(fault)
+    this.#reject?.(this.#counters.asDelivered(fault))
   }
 
   #close(): boolean {

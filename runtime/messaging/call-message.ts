@@ -39,7 +39,7 @@ export interface CallHeader {
   readonly retryKey?: string | undefined
   /** Set if the caller reads a stream. */
   readonly window?: number | undefined
-  /** The payload came from outside the node and is not validated yet. */
+  /** The payload came from outside the app's trusted nodes and is not validated yet. */
   readonly isExternal?: boolean | undefined
   /** It came from a client or an untrusted node, which may not send internal messages. */
   readonly isUntrusted?: boolean | undefined
@@ -93,7 +93,7 @@ export function withHeader(message: Message, header: CallHeader): Message {
 /** The mark travels with the message, so it survives forwarding and moves. */
 export function markedUntrusted({ name, payload }: Message): Message {
   const message: unknown = name === callName ? payload : { name, payload }
-  return { name: callName, payload: { ...(Object(message) as object), isUntrusted: true } }
+  return { name: callName, payload: { ...(Object(message) as object), isExternal: true, isUntrusted: true } }
 }
 
 /** An untrusted sender cannot mark its `$call` as an access check. */

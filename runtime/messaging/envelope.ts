@@ -148,8 +148,3 @@ export function toQueued(envelope: Envelope): Envelope {
   envelope.call?.cancellable?.release()
   return envelope.call?.wrapper ?? envelope
 }
-
-/** Whether the message needs validation: it came from another node or from outside the cluster. */
-export function isExternal({ call, isFromPeer }: Envelope): boolean {
-  return call?.isExternal === true || isFromPeer
-}

@@ -22,6 +22,9 @@ import { askCancellably, randomId, readStream } from './outgoing-call.ts'
 import { checkWritable } from '../work/activities.ts'
 import { checkPath, isPath } from '../path.ts'
 import { Operation } from '../diagnostics/operations.ts'
+import { behaviourOf } from '../compatibility.ts'
+import { asDelivered, checkEncodable, describeSend } from './delivered-value.ts'
+import type { SendVerb } from './delivered-value.ts'
 import type { CallHeader, Message } from './call-message.ts'
 import type { AskOptions, MessageOptions, OfferOptions, Ref, StreamOptions, TellOptions } from '../actor.ts'
 import type { Host } from '../cell.ts'
@@ -45,7 +48,16 @@ export class LocalRef implements Ref {
   }
 
   get path(): string {
-    return this.#remoteAddress?.path ?? this.#cell?.path ?? ''
+    if (this.#remoteAddress !== undefined) return this.#remoteAddress.path
+    // The path may come back in a message or a record, also after the actor has ended.
+    if (this.#cell?.hasName === false) this.#cell.retainRef()
+    return this.#cell?.path ?? ''
+  }
+
+  /** @internal Makes this the ref of a new cell at its path. */
+  bind(cell: Cell): void {
+    this.#cell = cell
+    cell.ref = this
   }
 
   /** Allocated lazily to keep local refs small. */
@@ -86,9 +98,32 @@ export class LocalRef implements Ref {
       (host.hasGates && gateOf(cause) !== undefined)
     )
       this.#tellWithOptions(name, payload, cause, options)
-    else if (cell !== undefined && (cell.flags & absent) === 0)
+    else if (cell !== undefined && (cell.flags & absent) === 0 && !cell.definition.ownsPayloads)
       deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
+    else if (this.#receivesCopies) this.#tellWithOptions(name, payload, cause, undefined)
     else this.#tellSlowPath(name, payload, cause?.to, undefined)
+  }
+
+  /**
+   * @internal Returns a payload as this ref's actor is to get it. Strict mode also validates and freezes the original.
+   * @throws {Fault} `payload-unencodable` `payload-too-large` `transfer-invalid`
+   */
+  prepare(verb: SendVerb, name: string, payload: unknown, transfer?: readonly ArrayBuffer[]): unknown {
+    const host = this.#host
+    const isCopied = this.#receivesCopies
+    if (!host.isStrict && !isCopied) return payload
+    const attempt = describeSend(verb, this.path, name)
+    if (host.isStrict) checkPayload(host, attempt, payload)
+    return isCopied ? asDelivered(host, attempt, payload, transfer) : payload
+  }
+
+  /** A sender cannot know whether an entity shares its thread, so the entity never gets the sender's objects. */
+  get #receivesCopies(): boolean {
+    const host = this.#host
+    const ownsPayloads =
+      this.#cell?.definition.ownsPayloads ??
+      (this.remoteAddress.ownsPayloads ??= host.services?.findEntityType(this.path)?.ownsPayloads === true)
+    return (host.isStrict || ownsPayloads) && behaviourOf(host).deliversCopies
   }
 
   /** Sends with an explicit sender, outside a handler. Never throws. */
@@ -104,7 +139,7 @@ export class LocalRef implements Ref {
     try {
       if (typeof name !== 'string') throw nameInvalid(this.path)
       const timeoutMs = timeoutOf(options)
-      if (host.isStrict) checkPayload(host, `ask "${this.path}" for "${name}"`, payload)
+      payload = this.prepare('ask', name, payload)
       const keyed = cause?.origin?.receipt && this.#askOnce({ name, payload }, timeoutMs, cause, options)
       if (keyed !== undefined) return keyed as Promise<never>
       // The caller's typed ref determines the reply type.
@@ -124,7 +159,7 @@ export class LocalRef implements Ref {
   stream(name: string, payload?: unknown, options?: StreamOptions): AsyncGenerator<never, void> {
     if (typeof name !== 'string') throw nameInvalid(this.path)
     const host = this.#host
-    if (host.isStrict) checkPayload(host, `stream "${name}" from "${this.path}"`, payload)
+    payload = this.prepare('stream', name, payload)
     const header = headerFor(host.current ?? contextMessage(), options)
     const message = {
       name,
@@ -142,7 +177,7 @@ export class LocalRef implements Ref {
     if (typeof message !== 'string') throw nameInvalid(this.path)
     const host = this.#host
     const timeoutMs = timeoutOf(options)
-    if (host.isStrict) checkPayload(host, `offer "${this.path}" "${message}"`, data)
+    data = this.prepare('offer', message, data)
     const cause = host.current ?? contextMessage()
     const sender = cause?.to
     const gate = gateOf(cause)?.forRequest(`offer "${this.path}" "${message}"`)
@@ -317,10 +352,12 @@ export class LocalRef implements Ref {
     cause: Envelope | undefined,
     options: TellOptions | undefined,
   ): void {
-    if (this.#host.isStrict) checkPayload(this.#host, `tell "${this.path}" "${message}"`, data)
-    const { name, payload } = withHeader({ name: message, payload: data }, headerFor(cause, options))
-    const cell = this.#cell
     const gate = gateOf(cause)
+    // A message that is held or stored leaves its buffers with the sender.
+    const transfer = gate === undefined && options?.reliable !== true ? options?.transfer : undefined
+    const prepared = this.prepare('tell', message, data, transfer)
+    const { name, payload } = withHeader({ name: message, payload: prepared }, headerFor(cause, options))
+    const cell = this.#cell
     if (options?.reliable === true) this.#tellReliably(name, payload, cause?.to)
     else if (gate !== undefined) {
       const copy = gate.copy(payload)
@@ -332,7 +369,7 @@ export class LocalRef implements Ref {
       )
     } else if (cell !== undefined && (cell.flags & absent) === 0)
       deliver(cell, new Envelope(cell, name, payload, cause?.to, undefined))
-    else this.#tellSlowPath(name, payload, cause?.to, options)
+    else this.#tellSlowPath(name, payload, cause?.to, prepared === data ? transfer : undefined)
   }
 
   /** Skips the registry lookup while a remote route is cached. */
@@ -344,7 +381,7 @@ export class LocalRef implements Ref {
     name: string,
     payload: unknown,
     sender: Addressable | undefined,
-    options: TellOptions | undefined,
+    transfer: TellOptions['transfer'],
   ): void {
     const { remoting } = this.#host
     const { remoteAddress } = this
@@ -353,7 +390,7 @@ export class LocalRef implements Ref {
     else {
       const envelope = new Envelope(remoteAddress, name, payload, addressOf(sender), undefined)
       if (remoting === undefined) activateAndDeliver(this.#host, envelope)
-      else remoting.tell(remoteAddress, envelope, options?.transfer)
+      else remoting.tell(remoteAddress, envelope, transfer)
     }
   }
 
@@ -398,16 +435,30 @@ export class LocalRef implements Ref {
 
 /** Returns a cell's ref, creating it on first use. */
 export function refOf(cell: Cell): LocalRef {
+  if (cell.ref === undefined && !cell.host.refs.isEmpty && cell.hasName) adoptRef(cell)
   if (cell.ref instanceof LocalRef) return cell.ref
   const ref = new LocalRef(cell.host, cell)
   cell.ref = ref
   return ref
 }
 
+/** Gives a cell the ref that its path has had so far, if any. */
+export function adoptRef(cell: Cell): void {
+  const known = cell.host.refs.get(cell.path)
+  if (known instanceof LocalRef) known.bind(cell)
+}
+
 /** Returns a ref for any local or remote path. */
 export function refAt(host: Host, path: string): LocalRef {
   const cell = host.registry.get(path)
-  return cell === undefined ? new LocalRef(host, undefined, path) : refOf(cell)
+  if (cell !== undefined) return refOf(cell)
+  if (!behaviourOf(host).hasUniqueRefs) return new LocalRef(host, undefined, path)
+  const known = host.refs.get(path)
+  if (known instanceof LocalRef) return known
+  const anonymous = host.cellAt(path)
+  const ref = anonymous === undefined ? new LocalRef(host, undefined, path) : refOf(anonymous)
+  host.refs.add(path, ref)
+  return ref
 }
 
 /** Like `refAt`, for a path given by a caller. @throws {Fault} `name-invalid` */
@@ -465,16 +516,6 @@ export function checkPayload(host: Host, attempt: string, payload: unknown): voi
   // An entity sends copies, and may go on changing the original.
   const sender = (host.current ?? contextMessage())?.to
   if (!(sender instanceof Cell && sender.definition.isAtomic)) freezeDeep(payload, isRef)
-}
-
-/** @throws {Fault} `payload-unencodable` */
-export function checkEncodable(host: Host, attempt: string, payload: unknown): void {
-  const problem = host.findPayloadProblem(payload)
-  if (problem !== undefined) {
-    throw new Fault('payload-unencodable', `Cannot ${attempt}: ${problem.path} is ${problem.what}`, {
-      hint: 'Send plain data, Map, Set, Date, bytes, refs or Faults; functions and class instances cannot be serialized.',
-    })
-  }
 }
 
 function nameInvalid(path: string): Fault {

@@ -1,19 +1,31 @@
 // Delivers envelopes to local mailboxes or to dead letters.
 import { lockName, stepName } from '../durable/transaction/protocol.ts'
-import { detached, blocked, closed, ended, paused, traced, working, enlisted } from '../cell-flags.ts'
+import {
+  blocked,
+  closed,
+  detached,
+  ended,
+  enlisted,
+  paused,
+  remotelySupervised,
+  traced,
+  working,
+} from '../cell-flags.ts'
 import { Envelope } from './envelope.ts'
 import { RemoteAddress } from '../contracts/remote-address.ts'
 import { copyOfReply } from '../durable/copy-reply.ts'
 import { unsentReply } from './late-fault.ts'
 import { Fault } from '../fault.ts'
 import { notQueued } from '../scheduling/scheduler.ts'
-import { accessCheckIn, callName, isControl, messageName, taskName } from './call-message.ts'
+import { accessCheckIn, callName, isControl, messageName, taskName, withHeader } from './call-message.ts'
 import { reliableName } from '../durable/system-messages.ts'
+import { asDelivered } from './delivered-value.ts'
+import { childOrderName } from '../contracts/remote-spawner.ts'
 import type { Cell, Host } from '../cell.ts'
 import type { DeadReason } from './dead-letters.ts'
 import type { Addressable, Origin } from './envelope.ts'
 
-const slowDelivery = closed | ended | traced | paused | detached | enlisted
+const slowDelivery = closed | ended | traced | paused | detached | enlisted | remotelySupervised
 
 /** Puts a message into a mailbox, or refuses it. Never throws and never runs an actor's code. */
 export function deliver(cell: Cell, envelope: Envelope): void {
@@ -75,27 +87,43 @@ export function sendReply(cell: Cell, envelope: Envelope, origin: Origin, reply:
     }
     return
   }
-  const problem = cell.host.isStrict && origin.isAsk ? cell.host.findPayloadProblem(reply) : undefined
-  if (problem !== undefined) {
-    const fault = new Fault(
-      'payload-unencodable',
-      `Cannot answer "${envelope.name}" from "${cell.path}": ${problem.path} is ${problem.what}`,
-      { hint: 'Reply with plain data, refs, or a Fault.' },
-    )
-    origin.refuse(unsentReply(fault))
-  } else if (cell.definition.isDurable && origin.isAsk && origin.serializesReply !== true)
-    origin.settle(copyOfReply(cell, reply))
-  else origin.settle(reply)
+  if (cell.host.isStrict && origin.isAsk) {
+    try {
+      reply = checkedReply(cell, envelope, reply)
+    } catch (error) {
+      return origin.refuse(unsentReply(error))
+    }
+  }
+  const mustCopy = cell.definition.isDurable && origin.isAsk && origin.serializesReply !== true
+  origin.settle(mustCopy ? copyOfReply(cell, reply) : reply)
+}
+
+function checkedReply({ host, path }: Cell, { name }: Envelope, reply: unknown): unknown {
+  const attempt = `answer "${name}" from "${path}"`
+  const problem = host.findPayloadProblem(reply)
+  if (problem === undefined) return asDelivered(host, attempt, reply)
+  throw new Fault('payload-unencodable', `Cannot ${attempt}: ${problem.path} is ${problem.what}`, {
+    hint: 'Reply with plain data, refs, or a Fault.',
+  })
 }
 
 /** Replays a dead letter as a tell, since any ask has already settled. */
 export function resend(letter: Envelope, cell: Cell): void {
-  deliver(cell, new Envelope(cell, letter.name, letter.payload, letter.from, undefined))
+  // A dead letter has its payload as it came, before any schema.
+  const { name, payload } = withHeader(
+    { name: letter.name, payload: letter.payload },
+    { isExternal: letter.call?.isExternal },
+  )
+  deliver(cell, new Envelope(cell, name, payload, letter.from, undefined))
 }
 
 function isOpen(cell: Cell, envelope: Envelope): boolean {
   if ((cell.flags & detached) !== 0) {
     forwardToRemote(cell, envelope)
+    return false
+  }
+  if (envelope.name === childOrderName && (cell.flags & remotelySupervised) !== 0) {
+    cell.host.supervision.ordered(cell, envelope)
     return false
   }
   if ((cell.flags & traced) !== 0) cell.host.traces.sent(cell, envelope)

@@ -36,7 +36,7 @@ interface Problem {
 function checkCell(cell: Cell): Problem | undefined {
   const { host } = cell
   const problem =
-    checkValue(host, '$.state', cell.state) ??
+    checkValue(host, '$.state', cell.definition.childList ?? cell.state) ??
     (cell.args.length === 0 ? undefined : checkValue(host, '$.args', cell.args))
   if (problem !== undefined) return problem
   for (const tick of timersOf(cell)) {

@@ -6,7 +6,8 @@ import { subtree } from './quiesce.ts'
 import { ActorTimer, timersOf } from '../scheduling/actor-timer.ts'
 import { watcherOf } from '../lifecycle/watches.ts'
 import { callName, parseCall } from '../messaging/call-message.ts'
-import { isExternal } from '../messaging/envelope.ts'
+import { mustBeParsed } from '../messaging/validation.ts'
+import { withSharedObjects } from './captured-objects.ts'
 import type { Message } from '../messaging/call-message.ts'
 import type {
   CapturedCell,
@@ -36,7 +37,7 @@ export function capture(root: Cell, context: CaptureContext): CapturedSubtree {
   const indexes = new Map(cells.map((cell, index) => [cell, index]))
   const nowMs = host.clock.now()
   const captured = cells.map((cell) => captureCell(cell, { nowMs, indexes, context }))
-  return new CapturedSubtree({ path, cells: captured }, cells, context)
+  return new CapturedSubtree(withSharedObjects({ path, cells: captured }), cells, context)
 }
 
 interface CaptureScope {
@@ -64,7 +65,7 @@ function captureCell(cell: Cell, scope: CaptureScope): CapturedCell {
     isDown: (flags & down) !== 0,
     isClosed: (flags & closed) !== 0,
     isSuspended: (flags & suspended) !== 0,
-    state: cell.state,
+    state: definition.childList ?? cell.state,
     durable: extras?.durable?.capture(),
     handled: extras?.inbox?.capture() ?? [],
     counts: countsOf(cell),
@@ -100,7 +101,7 @@ function countsOf(cell: Cell): CapturedCell['counts'] {
 
 /** The source is not captured, so a message that still needs validation is marked. */
 function markedIfExternal(cell: Cell, envelope: Envelope): Message {
-  if (cell.definition.spec.accepts === undefined || !isExternal(envelope)) return envelope
+  if (cell.definition.spec.accepts === undefined || !mustBeParsed(cell.host, envelope)) return envelope
   const { name, payload } = envelope
   const message = name === callName ? parseCall(payload) : { name, payload }
   return { name: callName, payload: { ...message, isExternal: true } }

@@ -107,6 +107,7 @@ export class CapturedSubtree {
     const { host } = cell
     const extras = cell.extrasIfAny
     if (cell.hasName) host.registry.delete(cell.path)
+    cell.retainRef()
     cell.flags = (cell.flags | detached | paused) & ~quiescePending
     countCell(cell, -1)
     if (extras === undefined) return

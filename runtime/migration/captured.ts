@@ -1,4 +1,5 @@
 // The serialized form of a migrating subtree.
+import type { SharedObjects } from '../contracts/commit.ts'
 import type { DeadReason } from '../messaging/dead-letters.ts'
 import type { CapturedDurable, HandledMark } from '../durable/durable-context.ts'
 import type { Exit } from '../lifecycle/exit.ts'
@@ -90,6 +91,8 @@ export interface CapturedCell {
 export interface Captured {
   readonly path: string
   readonly cells: readonly CapturedCell[]
+  /** Of the actors' states and arguments together. Earlier releases omit and ignore it. */
+  readonly shared?: SharedObjects | undefined
 }
 
 /** The captured actors' paths, in capture order. */

@@ -2,6 +2,8 @@
 import { findSharedObjects } from '../durable/state/shared-objects.ts'
 import { Fault } from '../fault.ts'
 import { runHook } from '../lifecycle/hook.ts'
+import { withSharedObjects, withRestoredObjects } from './captured-objects.ts'
+import { copyData } from '../durable/state/copy-data.ts'
 import type { ActorDefinition } from '../definition.ts'
 import type { Captured, CapturedCell } from './captured.ts'
 import type { Host } from '../cell.ts'
@@ -18,11 +20,11 @@ export interface DowngradeTarget {
  * @throws {Fault} `downgrade-failed` a definition's `downgrade` threw
  */
 export function downgraded(host: Host, captured: Captured, code: DowngradeTarget): Captured {
-  const cells = captured.cells.map((cell) => {
+  const cells = withRestoredObjects(captured).cells.map((cell) => {
     const version = code.lower.get(cell.definition)
     return version === undefined ? cell : asOf(version, cell)
   })
-  return { ...captured, cells }
+  return withSharedObjects({ path: captured.path, cells })
 
   function asOf(version: number, cell: CapturedCell): CapturedCell {
     const { durable, isAlive } = cell
@@ -38,7 +40,7 @@ export function downgraded(host: Host, captured: Captured, code: DowngradeTarget
 
   function stateOf(version: number, { definition, state }: CapturedCell): unknown {
     try {
-      return code.definitionOf(definition)?.spec.downgrade?.(state, version)
+      return code.definitionOf(definition)?.spec.downgrade?.(copyData(state), version)
     } catch (error) {
       throw Fault.wrap(
         error,

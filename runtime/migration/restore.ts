@@ -1,20 +1,21 @@
 // Rebuilds a captured subtree in this runtime, paused.
 import { RestoredSubtree, removeRestoredCell } from './restored-subtree.ts'
 import { Cell, keysPerThread } from '../cell.ts'
-import { closed, ended, down, paused, resourcesClosed, suspended } from '../cell-flags.ts'
+import { closed, down, ended, paused, remotelySupervised, resourcesClosed, suspended } from '../cell-flags.ts'
 import { escapeText } from '../escape.ts'
 import { Fault } from '../fault.ts'
 import { runHook } from '../lifecycle/hook.ts'
 import { actorsMax } from '../lifecycle/spawn.ts'
 import { countCell } from './captured-subtree.ts'
 import { restoreDurable } from '../durable/recovery.ts'
-import { restoreSharedObjects } from '../durable/state/shared-objects.ts'
 import { addNewFields } from '../durable/state/state-fields.ts'
 import { inboxOf } from '../durable/reliable/inbox.ts'
 import { Envelope } from '../messaging/envelope.ts'
-import { refOf } from '../messaging/ref.ts'
+import { adoptRef, refOf } from '../messaging/ref.ts'
 import { restoreTimer } from '../scheduling/actor-timer.ts'
 import { watchCell, watchRemote } from '../lifecycle/watches.ts'
+import { withRestoredObjects } from './captured-objects.ts'
+import { copyData } from '../durable/state/copy-data.ts'
 import type { Captured, CapturedCell, CapturedMessage, CapturedSignal } from './captured.ts'
 import type { Host, Signal } from '../cell.ts'
 import type { ActorDefinition, Behaviour } from '../definition.ts'
@@ -37,7 +38,9 @@ export function restore(
   context: RestoreContext,
 ): RestoredSubtree {
   checkCapacity(host, guardian, captured)
-  const plans = captured.cells.map((cell) => planOf({ host, path: captured.path }, cell, context))
+  const plans = withRestoredObjects(captured).cells.map((cell) =>
+    planOf({ host, path: captured.path }, cell, context),
+  )
   const cells: Cell[] = []
   for (const plan of plans) cells.push(createCell(host, guardian, cells, plan))
   try {
@@ -79,7 +82,16 @@ function planOf({ host, path }: Attempt, data: CapturedCell, context: RestoreCon
   const definition = context.definitionOf(data.definition, data.version)
   if (Fault.is(definition)) throw definition
   const isOld = checkVersion(attempt, data, definition)
-  restoreSharedObjects(data.state, data.durable?.shared)
+  if (definition.childList !== undefined && data.isAlive) {
+    checkChildren(attempt, data, definition.childList.digest)
+    return {
+      data,
+      definition,
+      behaviour: definition.on,
+      state: definition.spec.state?.(),
+      isConverted: false,
+    }
+  }
   const state = isOld && data.isAlive ? runHook(host, () => upgraded(attempt, data, definition)) : data.state
   const hasNewFields =
     data.durable !== undefined &&
@@ -117,9 +129,23 @@ function checkVersion(attempt: string, data: CapturedCell, { version, spec }: Ac
   )
 }
 
+/** A moved supervisor does not start again, so it would go on with the children of the release that it comes from. */
+function checkChildren(attempt: string, data: CapturedCell, ownDigest: string): void {
+  const { digest } = Object(data.state) as { readonly digest?: unknown }
+  if (digest === ownDigest) return
+  throw new Fault(
+    'definition-differs',
+    `${attempt}: the supervisor "${data.definition}" lists other children, options or arguments here`,
+    {
+      hint: 'After a release that changes the list, stop the tree and spawn it again. Otherwise, keep values that vary by process out of args.',
+    },
+  )
+}
+
 function upgraded(attempt: string, data: CapturedCell, { spec }: ActorDefinition): unknown {
   try {
-    return spec.upgrade?.(data.state, data.version)
+    // Siblings may share an object, which each upgrade must see unconverted.
+    return spec.upgrade?.(copyData(data.state), data.version)
   } catch (error) {
     throw Fault.wrap(
       error,
@@ -216,7 +242,7 @@ export function populateCell(cell: Cell, plan: Plan, context: RestoreContext): R
   const { data } = plan
   const { host } = cell
   cell.incarnation = 1
-  cell.flags = flagsOf(data)
+  cell.flags = flagsOf(data) | (data.spec.remoteParent === undefined ? 0 : remotelySupervised)
   cell.behaviour = plan.behaviour
   cell.state = plan.state
   if (data.isAlive) cell.self = host.makeSelf(cell)
@@ -224,6 +250,7 @@ export function populateCell(cell: Cell, plan: Plan, context: RestoreContext): R
   if (data.durable !== undefined) cell.extras.durable = restoreDurable(cell, data.durable)
   for (const handled of data.handled) inboxOf(cell).keep(handled)
   if (cell.hasName) host.registry.set(cell.path, cell)
+  else if (!host.refs.isEmpty) adoptRef(cell)
   // Avoid reusing a generated name. Other threads' ranges cannot collide.
   if (typeof cell.key === 'number' && cell.key > 0 && cell.key < keysPerThread)
     host.totals.spawned = Math.max(host.totals.spawned, cell.key)

@@ -13,7 +13,7 @@ import {
   pullName,
   taskName,
 } from '../messaging/call-message.ts'
-import { CallEnvelope, Envelope, isExternal } from '../messaging/envelope.ts'
+import { CallEnvelope, Envelope } from '../messaging/envelope.ts'
 import { drop } from '../messaging/router.ts'
 import { capacityFault, hasUnfinishedWork, workOf } from './activities.ts'
 import { findCall, IncomingCall, streamInterrupted } from './incoming-call.ts'
@@ -74,9 +74,10 @@ function dispatchDurable(cell: Cell, envelope: Envelope): Dispatched {
 /** The unwrapped message keeps the call and the source of its wrapper. */
 function keepSource<T extends string>(cell: Cell, envelope: Envelope, inner: Envelope | T): Envelope | T {
   if (typeof inner === 'string' || inner.call?.connection !== undefined) return inner
-  if (envelope.call !== undefined) return new CallEnvelope(inner, envelope.call)
-  if (!envelope.isFromPeer) return inner
-  return new Envelope(cell, inner.name, inner.payload, inner.from, inner.origin, envelope.isFromPeer)
+  const { name, payload, from, origin } = inner
+  const { call, isFromPeer } = envelope
+  if (call !== undefined) return new CallEnvelope({ to: cell, name, payload, from, origin, isFromPeer }, call)
+  return isFromPeer ? new Envelope(cell, name, payload, from, origin, isFromPeer) : inner
 }
 
 function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
@@ -92,7 +93,7 @@ function unwrapCall(cell: Cell, wrapper: Envelope): Envelope | 'dropped' {
     wrapper,
     accessCheck: wrapper.call?.isUntrusted === true ? undefined : accessCheckIn(message),
     metadata: message.metadata && Object.freeze(message.metadata),
-    isExternal: message.isExternal === true || isExternal(wrapper),
+    isExternal: message.isExternal === true || wrapper.call?.isExternal === true,
     isUntrusted: message.isUntrusted === true || wrapper.call?.isUntrusted === true,
   }
   if (id === undefined || origin?.isAsk !== true)

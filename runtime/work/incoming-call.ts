@@ -2,9 +2,11 @@
 import { Fault } from '../fault.ts'
 import { runHook } from '../lifecycle/hook.ts'
 import { cancelledFault } from '../messaging/call-message.ts'
-import { checkEncodable } from '../messaging/ref.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import { addActivity, findActivity, removeActivity } from './activities.ts'
+import { strictReply } from '../messaging/delivered-value.ts'
+import { behaviourOf } from '../compatibility.ts'
+import { copyData } from '../durable/state/copy-data.ts'
 import type { Cell } from '../cell.ts'
 import type { CallMessage, StreamBatch } from '../messaging/call-message.ts'
 import type { Envelope, Origin } from '../messaging/envelope.ts'
@@ -77,7 +79,11 @@ export class IncomingCall implements Origin, Activity {
 
   refuse(fault: Fault): void {
     if (this.#items === undefined) this.release()?.refuse(fault)
-    else this.release()?.settle({ items: this.#items, fault } satisfies StreamBatch)
+    else
+      this.release()?.settle({
+        items: this.#items,
+        fault: this.#cell.host.asks.asDelivered(fault),
+      } satisfies StreamBatch)
     // The handler may still be running if it was abandoned.
     this.#abortSignal(fault)
   }
@@ -115,15 +121,13 @@ export class IncomingCall implements Origin, Activity {
 
   /** Sends the items to the consumer, pausing the source while the window is full. */
   async produce(source: AsyncIterable<unknown>): Promise<void> {
-    const { host } = this.#cell
-    const { name, window = 1 } = this.#message
+    const { window = 1 } = this.#message
     const items: unknown[] = []
     this.#items = items
     try {
       for await (const item of source) {
-        if (host.isStrict) checkEncodable(host, `stream "${name}" from "${this.#cell.path}"`, item)
         const { gate } = this.#cell
-        const copy = gate === undefined ? item : gate.copy(item)
+        const copy = this.#copyOf(item)
         if (gate?.isClosed === true) await gate.opened()
         items.push(copy)
         this.#cell.noteProgress()
@@ -135,6 +139,14 @@ export class IncomingCall implements Origin, Activity {
       // The end needs a pending pull: once the handler returns, the actor may move or be passivated.
       await this.#until(() => this.#request !== undefined)
     }
+  }
+
+  /** An item waits in the buffer while its producer goes on, and may change it. */
+  #copyOf(item: unknown): unknown {
+    const { host, path, gate } = this.#cell
+    if (host.isStrict) item = strictReply(host, `stream "${this.#message.name}" from "${path}"`, item)
+    if (gate !== undefined) return gate.copy(item)
+    return !host.isStrict && behaviourOf(host).deliversCopies ? copyData(item) : item
   }
 
   async #until(isMet: () => boolean): Promise<void> {

@@ -1,12 +1,14 @@
 // Calls a handler through payload validation, interceptors and stream production.
+import { isDeepStrictEqual } from 'node:util'
 import { inContextOf } from '../context.ts'
 import { Fault } from '../fault.ts'
 import { mergeMetadata, noMetadata } from '../messaging/call-message.ts'
-import { isExternal } from '../messaging/envelope.ts'
-import { checkNotInternal, validatePayload } from '../messaging/validation.ts'
+import { checkNotInternal, mustBeParsed, validatePayload } from '../messaging/validation.ts'
 import { isThenable } from '../thenable.ts'
 import { findCall } from './incoming-call.ts'
 import { answerCheck } from './access-check.ts'
+import { warnOnce } from '../diagnostics/warn-once.ts'
+import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { Interceptor, Self } from '../actor.ts'
 import type { Cell } from '../cell.ts'
 import type { Handler } from '../definition.ts'
@@ -38,8 +40,11 @@ function validateAndRun(invocation: Invocation): unknown {
   const { name, payload } = envelope
   if (envelope.call?.isUntrusted === true) checkNotInternal(cell.path, cell.definition, name)
   const chain = [...(cell.host.interceptors ?? []), ...cell.definition.interceptors]
-  if (handler.schema === undefined || !isExternal(envelope)) return intercept(invocation, payload, chain)
-  const valid = validatePayload(handler.schema, {
+  if (handler.schema === undefined || !mustBeParsed(cell.host, envelope))
+    return intercept(invocation, payload, chain)
+  const schema =
+    envelope.call?.isExternal === true ? handler.schema : withPeerWarning(handler.schema, cell, name)
+  const valid = validatePayload(schema, {
     actor: cell.path,
     definition: cell.definition,
     message: name,
@@ -47,6 +52,28 @@ function validateAndRun(invocation: Invocation): unknown {
   })
   if (valid instanceof Promise) return valid.then(({ value }) => intercept(invocation, value, chain))
   return intercept(invocation, valid.value, chain)
+}
+
+/** The same message from this node would not be parsed, so its result depends on placement if parsing has any effect. */
+function withPeerWarning(
+  { '~standard': standard }: StandardSchemaV1,
+  cell: Cell,
+  name: string,
+): StandardSchemaV1 {
+  type Result = StandardSchemaV1.Result<unknown>
+  const validate = (payload: unknown): Result | Promise<Result> => {
+    const check = (result: Result): Result => {
+      if (result.issues !== undefined || !isDeepStrictEqual(result.value, payload))
+        warnOnce(
+          cell,
+          `The schema of "${name}" has changed or refused a payload from a trusted node, which it would not do within one node. With compatibility '0.6', it parses only payloads from outside.`,
+        )
+      return result
+    }
+    const result = standard.validate(payload)
+    return isThenable(result) ? Promise.resolve(result).then(check) : check(result)
+  }
+  return { '~standard': { version: 1, vendor: standard.vendor, validate } }
 }
 
 function intercept(invocation: Invocation, payload: unknown, chain: readonly Interceptor[]): unknown {

@@ -6,7 +6,6 @@ import { withoutMessageContext } from '../lifecycle/hook.ts'
 import { timeoutMsDefault } from '../messaging/ask.ts'
 import { callName, cancelName, withHeader } from '../messaging/call-message.ts'
 import { randomId } from '../messaging/outgoing-call.ts'
-import { checkPayload } from '../messaging/ref.ts'
 import { Deadline } from '../scheduling/timer-queue.ts'
 import {
   addActivity,
@@ -17,6 +16,7 @@ import {
   workOf,
 } from './activities.ts'
 import { findCall } from './incoming-call.ts'
+import { behaviourOf } from '../compatibility.ts'
 import type { Cell } from '../cell.ts'
 import type { Message } from '../messaging/call-message.ts'
 import type { Envelope, Origin } from '../messaging/envelope.ts'
@@ -61,9 +61,8 @@ export function completeReply(cell: Cell, id: string, answer: (origin: Origin) =
 
 /** @throws {Fault} `reply-misused` `payload-unencodable` */
 export function forwardMessage(cell: Cell, target: LocalRef, message: Message): void {
-  const { host } = cell
-  if (host.isStrict) checkPayload(host, `forward "${message.name}" to "${target.path}"`, message.payload)
-  const send = prepareForward(cell, message)
+  const { name, payload } = message
+  const send = prepareForward(cell, { name, payload: target.prepare('forward', name, payload) })
   afterWrites(cell, (fault) => {
     if (fault === undefined) send(target)
   })
@@ -76,12 +75,18 @@ export function prepareForward(cell: Cell, message: Message): (target: LocalRef)
   const { id, window } = envelope.call ?? {}
   // A relay such as a pool must not make a client's message look like its own.
   const isUntrusted = envelope.call?.isUntrusted === true
+  // The first handler that has a schema parses the payload.
+  const isExternal =
+    envelope.call?.isExternal === true &&
+    !Object.hasOwn(cell.definition.spec.accepts ?? {}, envelope.name) &&
+    behaviourOf(cell.host).parsesOnlyExternal
   const retryKey = envelope.origin?.isAsk === true ? envelope.origin.receipt?.id : undefined
   const outgoing = withHeader(message, {
     metadata,
     id,
     window,
     ...(retryKey !== undefined && { retryKey }),
+    ...(isExternal && { isExternal }),
     ...(isUntrusted && { isUntrusted }),
   })
   const isAsk = envelope.origin?.isAsk === true

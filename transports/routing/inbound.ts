@@ -13,6 +13,7 @@ import { isNode } from '../link/id-translation.ts'
 import * as record from '../link/record.ts'
 import { handleRpc } from '../rpc/link-rpc.ts'
 import { decodeReceived, takeBack } from './record-decoder.ts'
+import { stepName } from '../../runtime/durable/transaction/protocol.ts'
 import type { RecordDecoderDeps } from './record-decoder.ts'
 import type { RemoteAddress } from '../../runtime/contracts/remote-address.ts'
 import type { InboundRecord, RelayHint } from '../link/lane-reader.ts'
@@ -80,7 +81,10 @@ export class InboundHandler {
     const isUntrusted = this.filter?.isUntrusted(link.thread, received) === true
     if (isUntrusted || this.filter?.readsPayload(received.name) === true)
       received.payload = this.#relay.unpacked(received.payload)
-    return isUntrusted ? { ...received, ...markedUntrusted(received) } : received
+    if (!isUntrusted) return received
+    // A transaction's step is recognized by its name as it arrives, so it cannot be wrapped.
+    if (received.name !== stepName) return { ...received, ...markedUntrusted(received) }
+    return { ...received, payload: { ...(Object(received.payload) as object), isExternal: true } }
   }
 
   #takeMessage(link: Link, to: RemoteAddress, received: InboundRecord<RemoteAddress>): void {

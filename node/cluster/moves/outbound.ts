@@ -28,6 +28,7 @@ export const loadMsMax = 10_000
 const loadMsPerMiB = 1_000
 
 export interface OutboundMovesDeps extends CommitMoveDeps {
+  member(): number
   readonly coordinator: ThreadCoordinator
   readonly definitions: Definitions
   journalTransfer(): JournalTransfer | undefined
@@ -139,7 +140,15 @@ export class OutboundMoves {
     let bytes = 0
     try {
       const epoch = await this.#epochOf(entry)
-      const request = { home: entry.home, target: -target, deadlineMs, signal: tracker.signal, failpoint }
+      const isLeaving = this.#deps.facts().member(this.#deps.member())?.status === 'draining'
+      const request = {
+        home: entry.home,
+        target: -target,
+        isLeaving,
+        deadlineMs,
+        signal: tracker.signal,
+        failpoint,
+      }
       const outcome = await moveRoot(rootHost, request, {
         transfer: async (captured) => {
           const serialized = this.#downgrade(move, pack(captured))

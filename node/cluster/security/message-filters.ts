@@ -3,6 +3,7 @@ import { isTrusted } from '../../../runtime/cluster/state/member.ts'
 import { ackName, onceName, reliableName } from '../../../runtime/durable/system-messages.ts'
 import { callName, isControl } from '../../../runtime/messaging/call-message.ts'
 import { spiffeId } from '../../../transports/libp2p/identity/node-name.ts'
+import { stepName } from '../../../runtime/durable/transaction/protocol.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { NodeKind } from '../../../runtime/contracts/transport.ts'
@@ -76,11 +77,11 @@ export class MessageFilters implements InboundFilter {
     return (isReturned && isTrusted(sender)) || this.#accepts(sender, path, name)
   }
 
-  /** The runtime's own messages reach no handler, so they need no mark. */
+  /** The runtime's other messages reach no handler, so they need no mark. */
   isUntrusted(node: number, { name }: Message): boolean {
     const sender = this.#cluster.facts.member(-node)
     if (sender !== undefined && isTrusted(sender)) return false
-    return !name.startsWith('$') || wrapperNames.includes(name)
+    return !name.startsWith('$') || wrapperNames.includes(name) || name === stepName
   }
 
   readsPayload(name: string): boolean {

@@ -1,5 +1,5 @@
 // ask: sends a message and waits for the reply.
-import { validateMessage } from './validate-message.ts'
+import { operatorPayload } from './validate-message.ts'
 import { actorUnknown, receiverAt } from '../dispatch/actor-lookup.ts'
 import { duration, message, optionOr, path, payload } from '../parameters.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
@@ -43,12 +43,12 @@ export const ask: Command<AskInput, AskResult> = defineCommand({
   view: async () => (await import('../views/actors.ts')).ask,
   async run(input: AskInput & SentBy, { local, signal }) {
     const { definition } = receiverAt(local, input.actor)
-    const value = await validateMessage({ ...input, definition }, signal)
+    const { value, marks } = await operatorPayload(local.runtime.host, { ...input, definition }, signal)
     const ref = local.runtime.find(input.actor)
     if (ref === undefined) throw actorUnknown(local, input.actor)
     const { clock } = local.runtime.host
     const startMs = clock.now()
-    const options = { timeoutMs: input.timeout, ...senderOptions(input, definition) }
+    const options = { timeoutMs: input.timeout, ...senderOptions(input, definition), ...marks }
     const reply = await unlessAborted(signal, ref.ask(input.message, value, options))
     const tookMs = Math.round((clock.now() - startMs) * 1_000) / 1_000
     const shown = local.operator.plain(reply, 'whole')

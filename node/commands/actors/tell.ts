@@ -1,5 +1,5 @@
 // tell: sends a message without waiting for a reply.
-import { validateMessage } from './validate-message.ts'
+import { operatorPayload } from './validate-message.ts'
 import { receiverAt } from '../dispatch/actor-lookup.ts'
 import { message, path, payload } from '../parameters.ts'
 import { defineCommand } from '../define.ts'
@@ -41,10 +41,10 @@ export const tell: Command<TellInput, TellResult> = defineCommand({
   view: async () => (await import('../views/actors.ts')).tell,
   async run(input: TellInput & SentBy, { local, signal }) {
     const { definition } = receiverAt(local, input.actor)
-    const value = await validateMessage({ ...input, definition }, signal)
+    const { value, marks } = await operatorPayload(local.runtime.host, { ...input, definition }, signal)
     // Validation is asynchronous, so the actor may have stopped or been replaced.
     const cell = receiverAt(local, input.actor)
-    local.operator.tell(cell, input.message, value, senderOptions(input, definition))
+    local.operator.tell(cell, input.message, value, { ...senderOptions(input, definition), ...marks })
     return { path: cell.path, message: input.message, waiting: cell.waiting }
   },
 })

@@ -4,6 +4,8 @@ import { Fault } from '../../../runtime/fault.ts'
 import { suggestName } from '../../../runtime/suggest-name.ts'
 import { unlessAborted } from '../../../runtime/scheduling/timeout.ts'
 import { checkNotInternal, validatePayload } from '../../../runtime/messaging/validation.ts'
+import { behaviourOf } from '../../../runtime/compatibility.ts'
+import type { Host } from '../../../runtime/cell.ts'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import type { ExternalMessage } from '../../../runtime/messaging/validation.ts'
 
@@ -25,6 +27,21 @@ export async function validateMessage(outside: ExternalMessage, signal: AbortSig
   const schema = accepts !== undefined && Object.hasOwn(accepts, message) ? accepts[message] : undefined
   if (schema === undefined) return payload
   return (await unlessAborted(signal, Promise.resolve(validatePayload(schema, outside)))).value
+}
+
+/**
+ * Checks an operator's message, and returns what to send. As with a client's message, the receiver parses the original
+ * payload, or the actor to which the receiver forwards it. @throws {Fault} those of `validateMessage`
+ */
+export async function operatorPayload(
+  host: Host,
+  outside: ExternalMessage,
+  signal: AbortSignal,
+): Promise<{ readonly value: unknown; readonly marks?: { readonly isExternal: true } }> {
+  const value = await validateMessage(outside, signal)
+  return behaviourOf(host).parsesOnlyExternal
+    ? { value: outside.payload, marks: { isExternal: true } }
+    : { value }
 }
 
 function messageUnknown({ actor, definition, message }: ExternalMessage): Fault {

@@ -61,7 +61,14 @@ function streamOf(local: ThreadContext, input: EventsInput, signal: AbortSignal)
   const { projections } = local
   if (projections === undefined) throw noJournal()
   const { actor, tag, follow: live, from = live ? 'now' : 'start' } = input
-  return projections.events({ from, actor, live, signal, tags: tag.length === 0 ? undefined : tag })
+  return projections.events({
+    scope: 'node',
+    from,
+    actor,
+    live,
+    signal,
+    tags: tag.length === 0 ? undefined : tag,
+  })
 }
 
 async function* lines(

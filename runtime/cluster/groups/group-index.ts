@@ -17,6 +17,11 @@ export class GroupIndex {
     return [...(this.#groups.get(group)?.keys() ?? [])]
   }
 
+  /** The nodes that report an entry. */
+  holders(group: string, path: string): number[] {
+    return [...(this.#groups.get(group)?.get(path) ?? [])]
+  }
+
   groups(): IterableIterator<string> {
     return this.#groups.keys()
   }

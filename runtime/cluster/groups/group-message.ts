@@ -46,7 +46,12 @@ export interface GroupDelta {
   readonly changes: readonly GroupChange[]
 }
 
-export type GroupMessage = VersionDigest | DeltaRequest | GroupDelta
+/** Asks the receiver to remove its entry, unless it has added that again since `version`. */
+export interface Withdrawal extends Omit<GroupChange, 'isIn'> {
+  readonly type: 'withdraw'
+}
+
+export type GroupMessage = VersionDigest | DeltaRequest | GroupDelta | Withdrawal
 
 export function encodeGroupMessage(message: GroupMessage): Uint8Array {
   return toBytes(messageShape, format, message)
@@ -92,5 +97,9 @@ const messageShape: BinarySchema<GroupMessage> = variants<GroupMessage>({
       isReset: flag,
       changes: list(change, deltaChangesMax),
     }),
+  ],
+  withdraw: [
+    4,
+    record<Withdrawal>({ type: constant('withdraw'), version: uint(), group: field.path, path: field.path }),
   ],
 })

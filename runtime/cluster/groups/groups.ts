@@ -3,12 +3,12 @@ import { Fault } from '../../fault.ts'
 import { checkPath, isPath } from '../../path.ts'
 import { RemoteEntries } from './remote-entries.ts'
 import { GroupIndex } from './group-index.ts'
-import { decodeGroupMessage, encodeGroupMessage } from './group-message.ts'
-import { entriesMax, LocalEntries } from './local-entries.ts'
+import { decodeGroupMessage, deltaChangesMax, encodeGroupMessage } from './group-message.ts'
+import { entriesMax, keyOf, LocalEntries } from './local-entries.ts'
 import type { Alarm, Clock } from '../../contracts/clock.ts'
 import type { Random } from '../../contracts/random.ts'
 import type { GroupListener } from './group-index.ts'
-import type { GroupChange, GroupMessage } from './group-message.ts'
+import type { GroupChange, GroupMessage, Withdrawal } from './group-message.ts'
 
 /** Interval of anti-entropy rounds. */
 export const gossipMs = 1_000
@@ -24,6 +24,8 @@ export interface GroupsDeps {
   readonly random: Random
   /** Best-effort send; must not throw. Takes ownership of `bytes`. */
   readonly send: (to: number, bytes: Uint8Array) => void
+  /** A peer asks this node to remove one of its entries. */
+  readonly withdrawn?: (by: number, entry: GroupEntry) => void
 }
 
 export type GroupEntry = Pick<GroupChange, 'group' | 'path'>
@@ -36,6 +38,8 @@ export class Groups {
   readonly #peers = new Map<number, RemoteEntries>()
   /** The peers whose entries have been complete here at least once. */
   readonly #synced = new Set<number>()
+  /** By peer and entry. The index already lacks these entries, and the peer is asked until it confirms. */
+  readonly #withdrawals = new Map<number, Map<string, Withdrawal>>()
   #broadcastVersion = 0
   #isBroadcastScheduled = false
   #isClosed = false
@@ -71,6 +75,25 @@ export class Groups {
   /** Takes an actor of this node out of a group; does nothing if it is not in. */
   leave(group: string, path: string): void {
     this.#put(group, path, false)
+  }
+
+  /** Takes an actor out of a group that other nodes have put it into. */
+  withdraw(group: string, path: string): void {
+    for (const holder of this.#index.holders(group, path)) {
+      if (holder === this.#deps.self) continue
+      this.#index.put(holder, { group, path, isIn: false })
+      const version = this.#peers.get(holder)?.versionOf(group, path)
+      if (version === undefined) continue
+      const withdrawal = { type: 'withdraw', version, group, path } as const
+      const pending = this.#withdrawals.get(holder) ?? new Map<string, Withdrawal>()
+      this.#withdrawals.set(holder, pending.set(keyOf(group, path), withdrawal))
+      this.#send(holder, withdrawal)
+    }
+  }
+
+  /** Whether an entry that `removePeer` has retained is still listed. */
+  isRetained(number: number, { group, path }: GroupEntry): boolean {
+    return this.#index.holders(group, path).includes(-number)
   }
 
   /** Removes a terminated actor from all groups that it joined on this node. */
@@ -126,7 +149,11 @@ export class Groups {
     this.#peers.delete(number)
     this.#synced.delete(number)
     const entries = [...peer.entries()]
-    const kept = entries.filter(({ path }) => livesOn(path))
+    const withdrawn = this.#withdrawals.get(number)
+    this.#withdrawals.delete(number)
+    const kept = entries.filter(
+      ({ group, path }) => withdrawn?.has(keyOf(group, path)) !== true && livesOn(path),
+    )
     // Retain them under a negative number, which no member has.
     this.#putAll(-number, kept, true)
     this.#putAll(number, entries, false)
@@ -145,9 +172,13 @@ export class Groups {
     if (peer === undefined || message === undefined) this.#refused++
     else if (message.type === 'want') this.#send(from, this.#own.delta(message))
     else if (message.type === 'have') this.#ask(from, peer.want(message.version))
-    else {
+    else if (message.type === 'withdraw') {
+      if (this.#own.versionOf(message.group, message.path) === message.version)
+        this.#deps.withdrawn?.(from, message)
+    } else {
       const { changes, want } = peer.merge(message)
       for (const change of changes) this.#index.put(from, change)
+      for (const change of message.changes) this.#settleWithdrawal(from, change)
       this.#ask(from, want)
     }
   }
@@ -155,6 +186,24 @@ export class Groups {
   close(): void {
     this.#isClosed = true
     this.#round.cancel()
+  }
+
+  /** Ends a withdrawal if the peer has removed the entry, or has added it again. */
+  #settleWithdrawal(holder: number, { group, path }: GroupEntry): void {
+    const pending = this.#withdrawals.get(holder)
+    const withdrawal = pending?.get(keyOf(group, path))
+    if (withdrawal === undefined) return
+    const version = this.#peers.get(holder)?.versionOf(group, path)
+    if (version === withdrawal.version) return
+    pending?.delete(keyOf(group, path))
+    this.#index.put(holder, { group, path, isIn: version !== undefined })
+  }
+
+  #repeatWithdrawals(): void {
+    for (const [holder, pending] of this.#withdrawals) {
+      for (const withdrawal of pending.values()) this.#settleWithdrawal(holder, withdrawal)
+      for (const withdrawal of pending.values().take(deltaChangesMax)) this.#send(holder, withdrawal)
+    }
   }
 
   #putAll(node: number, entries: readonly GroupEntry[], isIn: boolean): void {
@@ -193,6 +242,7 @@ export class Groups {
         const [peer] = peers.splice(random.integer(peers.length), 1)
         if (peer !== undefined) this.#send(peer, { type: 'have', version: this.#own.version })
       }
+      this.#repeatWithdrawals()
       this.#round = this.#nextRound()
     })
   }

@@ -43,6 +43,10 @@ export class LocalEntries {
     return this.#last.get(keyOf(group, path))?.isIn === true
   }
 
+  versionOf(group: string, path: string): number | undefined {
+    return this.#last.get(keyOf(group, path))?.version
+  }
+
   groupsOf(path: string): readonly string[] {
     return [...(this.#groups.get(path) ?? [])]
   }

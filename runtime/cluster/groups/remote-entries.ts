@@ -27,6 +27,11 @@ export class RemoteEntries {
     return this.#known.entries.values()
   }
 
+  /** The version at which the peer added an entry, if it has that entry. */
+  versionOf(group: string, path: string): number | undefined {
+    return this.#known.entries.get(keyOf(group, path))?.version
+  }
+
   /** The request needed to reach the peer's `version`, if any. */
   want(version: number): DeltaRequest | undefined {
     if (version <= this.#known.version) return undefined

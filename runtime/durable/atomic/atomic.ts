@@ -22,6 +22,7 @@ import { warnOnce } from '../../diagnostics/warn-once.ts'
 import { entityUnknown, isMissing } from '../existence.ts'
 import { indexFieldsOf } from '../state/index-fields.ts'
 import { largeStateBytes } from '../state/stored-state.ts'
+import { storedCopy } from '../state/stored-copy.ts'
 import type { NotedFields, StoredState } from '../state/stored-state.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { WriteDone, WriteMode } from '../writes/write-mode.ts'
@@ -191,7 +192,11 @@ export class Atomic implements AtomicContext, WriteMode {
         // The record and the state get a copy each, since later events and the sender may change the payload.
         open.events.push([name, copyData(payload), version])
         const of = { definition: cell.definition, id: cell.path }
-        const next = appliedTo(cell.state, of, this.#log.seq + 1, [name, copyData(payload), version])
+        const next = appliedTo(cell.state, of, this.#log.seq + 1, [
+          name,
+          storedCopy(cell.host, payload),
+          version,
+        ])
         if (next !== cell.state && !mayReplace(cell.state, next))
           throw new Fault(
             'event-failed',
@@ -425,7 +430,7 @@ export class Atomic implements AtomicContext, WriteMode {
     if (!cell.definition.keepsState) return undefined
     const [retired, facts] = [this.#stored.current(), { values: 0, mayRepeat: false }]
     try {
-      cell.state = copyData(cell.state, { facts })
+      cell.state = storedCopy(cell.host, cell.state, facts)
     } catch {
       // The codec explains what is wrong with this state.
       return retired

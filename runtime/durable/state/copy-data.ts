@@ -12,7 +12,7 @@ export interface CopyOptions {
 export interface CopyFacts {
   /** Members of all objects and lists. */
   values: number
-  /** False if it is certain that no object occurs twice. */
+  /** False if it is certain that no object occurs twice or lacks a prototype. */
   mayRepeat: boolean
 }
 
@@ -72,6 +72,7 @@ function deepCopy(root: object, options: CopyOptions): unknown {
       return known ?? value
     }
     copies.set(value, made)
+    if (Object.getPrototypeOf(made) === null) facts.mayRepeat = true
     if (ArrayBuffer.isView(made)) return made
     fill(made, value, copy)
     return isFrozen ? freezeCopy(made) : made

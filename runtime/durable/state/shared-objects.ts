@@ -1,23 +1,40 @@
-// Preserves object identity within a state, which serialization would turn into separate copies.
+// Preserves what serialization would lose of a state: that an object occurs twice, or that it has no prototype.
+import { payloadDepthMax } from '../../messaging/payload.ts'
 import type { SharedObjects } from '../../contracts/commit.ts'
 
-/** Lists the repeated objects of a serializable value; undefined if there are none. */
+/** See `SharedObjects`. */
+const noPrototype = 2 ** 31
+
+/** Lists those objects of a serializable value; undefined if there are none. */
 export function findSharedObjects(root: unknown): SharedObjects | undefined {
+  if (isFlat(root)) return undefined
   const numbers = new Map<object, number>()
   const shared: [number, number][] = []
   let count = 0
+  let depth = 0
   const visit = (value: unknown): unknown => {
     if (typeof value !== 'object' || value === null) return value
     const number = count++
     const first = numbers.get(value)
     if (first === undefined) {
       numbers.set(value, number)
-      replaceMembers(value, visit)
+      if (Object.getPrototypeOf(value) === null) shared.push([noPrototype + number, number])
+      // The codec refuses a deeper value, and names its path.
+      if (depth++ <= payloadDepthMax) replaceMembers(value, visit)
+      depth--
     } else shared.push([number, first])
     return value
   }
   visit(root)
   return shared.length === 0 ? undefined : shared
+}
+
+/** Most events have only primitives, and need no table. */
+function isFlat(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return true
+  if (Object.getPrototypeOf(value) !== Object.prototype) return false
+  for (const key in value) if (typeof (value as Record<string, unknown>)[key] === 'object') return false
+  return true
 }
 
 /** Replaces each copy in a deserialized value with the first occurrence, in place. */
@@ -33,10 +50,26 @@ export function restoreSharedObjects(root: unknown, shared: SharedObjects | unde
     const first = firstOf.get(number)
     if (first !== undefined) return visited.get(first) ?? value
     replaceMembers(value, visit)
+    if (firstOf.has(noPrototype + number) && Object.getPrototypeOf(value) === Object.prototype)
+      Object.setPrototypeOf(value, null)
     visited.set(number, value)
     return value
   }
   visit(root)
+}
+
+/** Replaces objects at any depth, in place. `replace` sees each object once, and returns it to keep it. */
+export function replaceObjects(root: unknown, replace: (value: object) => unknown): unknown {
+  const replacements = new Map<object, unknown>()
+  const visit = (value: unknown): unknown => {
+    if (typeof value !== 'object' || value === null) return value
+    if (!replacements.has(value)) {
+      replacements.set(value, replace(value))
+      replaceMembers(value, visit)
+    }
+    return replacements.get(value)
+  }
+  return visit(root)
 }
 
 type Replace = (member: unknown) => unknown

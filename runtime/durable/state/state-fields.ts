@@ -35,7 +35,7 @@ export function pickFields(state: unknown, fields: readonly string[]): unknown {
  * Fields are added at any depth, and one that has another type, or is a ref, comes from the factory.
  */
 export function initialState(stored: unknown, current: unknown): unknown {
-  if (isRecord(stored) && isRecord(current)) {
+  if ((isRecord(stored) && isRecord(current)) || (isDictionary(stored) && isDictionary(current))) {
     for (const [field, value] of Object.entries(current))
       setOwn(stored, field, Object.hasOwn(stored, field) ? initialState(stored[field], value) : value)
     return stored
@@ -49,4 +49,8 @@ export function initialState(stored: unknown, current: unknown): unknown {
 
 export function isRecord(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+}
+
+function isDictionary(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === null
 }

@@ -5,6 +5,7 @@ import { copyData } from './copy-data.ts'
 import { indexFieldsOf } from './index-fields.ts'
 import { journalSource, rebuildState } from './replay.ts'
 import { fieldsOf, removedFields } from './state-fields.ts'
+import { findSharedObjects } from './shared-objects.ts'
 import type { Cell } from '../../cell.ts'
 import type { Commit, JournalEvent } from '../../contracts/commit.ts'
 import type { IndexFields } from '../../contracts/query.ts'
@@ -104,8 +105,10 @@ export class StoredState {
 
   /** The first events are stored with the state that they apply to, so that a later factory cannot change it. */
   withEvents(events: readonly JournalEvent[], staged: Staged | undefined): NewRecord {
-    const record = { kind: 'commit', commit: { events, ...staged }, staged } as const
     const { host, definition } = this.#cell
+    if (definition.spec.checksEvents !== true && host.formatLevel() >= formatLevels.sharedObjectsInEvents)
+      events = events.map(withSharedObjects)
+    const record = { kind: 'commit', commit: { events, ...staged }, staged } as const
     if (this.log.willHaveData !== false || definition.spec.checksEvents === true) return record
     if (host.formatLevel() < formatLevels.initialStates) return record
     const data = this.#initial?.state ?? this.initialState()
@@ -214,5 +217,15 @@ export class StoredState {
   #snapshotFailed(error: unknown): void {
     const fault = Fault.wrap(error, 'snapshot-failed', `Cannot write a snapshot of "${this.log.id}"`)
     this.#cell.host.events.emit('snapshot-failed', this.#cell, fault)
+  }
+}
+
+function withSharedObjects(event: JournalEvent): JournalEvent {
+  try {
+    const shared = findSharedObjects(event[1])
+    return shared === undefined ? event : [event[0], event[1], event[2], shared]
+  } catch {
+    // A getter has thrown, which the codec reports with its path.
+    return event
   }
 }

@@ -5,7 +5,6 @@ import { Operation } from '../../diagnostics/operations.ts'
 import { Fault } from '../../fault.ts'
 import { classifyAppFault } from '../../faults/look-alikes.ts'
 import { randomId } from '../../messaging/outgoing-call.ts'
-import { checkPayload } from '../../messaging/ref.ts'
 import { retryOn } from '../../messaging/retry.ts'
 import { Deadline } from '../../scheduling/timer-queue.ts'
 import { isSlowTransaction } from '../failure-kind.ts'
@@ -225,8 +224,8 @@ export class Coordinator {
           `the ask for "${name}" has options`,
           'Give idempotencyKey, retry and metadata to transact.',
         )
-      if (this.#host.isStrict) checkPayload(this.#host, `ask "${path}" for "${name}"`, payload)
-      return await outOfContext(() => this.#ask(ref, { type: 'ask', name, payload }))
+      const prepared = ref.prepare('ask', name, payload)
+      return await outOfContext(() => this.#ask(ref, { type: 'ask', name, payload: prepared }))
     }
     const asked = this.#asks.get(path)?.then(send) ?? send()
     this.#asks.set(path, asked)

@@ -167,13 +167,16 @@ export class Lock {
     origin.settle(undefined)
   }
 
-  async #runHandler({ name, payload }: Step & { type: 'ask' }, wrapper: Envelope): Promise<unknown> {
+  async #runHandler(
+    { name, payload, isExternal }: Step & { type: 'ask' },
+    wrapper: Envelope,
+  ): Promise<unknown> {
     const cell = this.#cell
     const { self } = cell
     const { origin, isFromPeer } = wrapper
     const envelope = new CallEnvelope(
       { to: cell, name, payload, from: undefined, origin, isFromPeer },
-      { wrapper, metadata: this.request.metadata },
+      { wrapper, metadata: this.request.metadata, isExternal },
     )
     const handler = cell.behaviour.find(name)
     if (handler === undefined && (await seekHandler(cell, name)) === true)

@@ -30,7 +30,7 @@ export interface LockRequest {
 }
 
 export type Step =
-  | { readonly type: 'ask'; readonly name: string; readonly payload: unknown }
+  | { readonly type: 'ask'; readonly isExternal?: boolean; readonly name: string; readonly payload: unknown }
   /** Turns a lock that has not been used into a reservation, until it is requested again. */
   | { readonly type: 'reserve' }
   /** Replies whether the entity has a change, and so waits for the decision. */

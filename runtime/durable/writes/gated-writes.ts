@@ -4,6 +4,7 @@ import { Fault } from '../../fault.ts'
 import { ActorWrites } from './actor-writes.ts'
 import { RefusedWrite } from './refused-write.ts'
 import { WriteAhead } from './write-ahead.ts'
+import { copyData } from '../state/copy-data.ts'
 import type { Cell } from '../../cell.ts'
 import type { JournalEvent } from '../../contracts/commit.ts'
 import type { OutputGate } from '../output-gate.ts'
@@ -61,9 +62,9 @@ export class GatedWrites extends ActorWrites {
   /** The commit stays open until the handler returns or awaits. */
   #addToOpen(events: readonly JournalEvent[]): Promise<void> {
     const { id, seq, appendedSeq } = this.log
-    let copies: readonly JournalEvent[]
     try {
-      copies = this.#gate.copy(events)
+      // This only validates, because the codec's copy lacks the objects that an event has twice.
+      this.#gate.copy(events)
     } catch (error) {
       return this.refuse(Fault.wrap(error, 'payload-unencodable', `Cannot persist in "${id}"`))
     }
@@ -72,7 +73,7 @@ export class GatedWrites extends ActorWrites {
       this.#open.promise.catch(() => undefined)
       this.cell.host.clock.soon(() => this.#appendOpen())
     }
-    this.#open.events.push(...copies)
+    this.#open.events.push(...copyData(events))
     this.#gate.closeUntil(appendedSeq + 1, seq)
     this.applyEvents(appendedSeq + 1, events)
     return this.#open.promise

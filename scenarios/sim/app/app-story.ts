@@ -5,7 +5,7 @@ import { failureOf, identityStub, workloadOvertimeMs } from '../../testing/app/a
 import { problemsOf, unexpected, watchTransactions } from '../../testing/app/node-work.ts'
 import { anyVersionNode } from './any-version-node.ts'
 import { BadReleases } from './bad-release.ts'
-import { checkKeys, checkQueries, checkWatches } from './data-checks.ts'
+import { checkKeys, checkQueries, checkStates, checkWatches } from './data-checks.ts'
 import { watchQueues, settleRuns } from './run-checks.ts'
 import { noteStoredWork } from './stored-work-notes.ts'
 import { surroundingsOf } from './surroundings.ts'
@@ -111,8 +111,12 @@ export class AppStory<A extends App, S> implements Story, Disposable {
       ...(await checkWatches(arena, users)),
       ...(await checkConnections(arena, users, subjects)),
     ])
-    note(arena, 'the check begins')
     const member = arena.cluster.node('a')
+    for (const text of await checkStates(arena))
+      if (member.node.behaviour.keepsStateAsStored) arena.flaw(text)
+      // The states are left out, because a timeline that differs between two runs fails the seed.
+      else note(arena, `${text.split(' ', 1).join()} would have another state after a restart`)
+    note(arena, 'the check begins')
     const node =
       this.#options.newer === undefined && typeof this.#options.badRelease !== 'object'
         ? member.node

@@ -1,4 +1,4 @@
-// Checks a simulated app's queries, watches and idempotency keys against its entities.
+// Checks a simulated app's states, queries, watches and idempotency keys against its entities.
 import { isDeepStrictEqual } from 'node:util'
 import { decide } from '../../../node/apps/access-decision.ts'
 import { acceptedFrom, askAccepted, readMessage } from '../../../node/http/client-message.ts'
@@ -45,6 +45,27 @@ export async function checkQueries(arena: Arena, unindexed: readonly string[]): 
         )
     })
     await Promise.all(compared)
+  }
+  return problems
+}
+
+/** Compares the state of each active entity with the one that a restart would give it. */
+export async function checkStates(arena: Arena): Promise<string[]> {
+  const problems: string[] = []
+  for (const entity of storedEntities(arena)) {
+    const { node, path, definition } = entity
+    const cell = node.runtime.cellAt(path)
+    if (!definition.isAtomic || cell === undefined) continue
+    // An entity that cannot be loaded is reported as stuck.
+    const stored = await readStored(entity).catch(() => undefined)
+    const isSettled = cell.atomic?.open === undefined && cell.closedGate === undefined
+    if (stored?.hasData !== true || !isSettled || stored.seq !== cell.extrasIfAny?.durable?.seq) continue
+    const remedy =
+      'Change the state only in events, and keep the time, random values and module variables out of them'
+    if (!isDeepStrictEqual(cell.state, stored.state))
+      problems.push(
+        `${path} has the state ${brief(cell.state)}, but ${brief(stored.state)} after a restart. ${remedy}`,
+      )
   }
   return problems
 }

@@ -3,7 +3,7 @@ import { defineActor, defineSupervisor } from 'troupe'
 import { defineScenario } from 'troupe/testing'
 import type { Node } from 'troupe'
 
-const pipe = defineActor('tour-pipe', {
+export const pipe = defineActor('tour-pipe', {
   state: () => ({ handled: 0 }),
   on: {
     work: (self) => ++self.state.handled,

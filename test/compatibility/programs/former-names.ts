@@ -3,6 +3,8 @@ const renamed: readonly (readonly [former: RegExp, name: string])[] = [
   [/\bduties\b/g, 'deliveryState'],
   [/\bspeaks\b(?! \w)/g, 'supportedLevel'],
   [/(?<=(state|facts|mixed\)*)\.)language\b/g, 'formatLevel'],
+  // A stub of the internal `Host`, which has gained this method.
+  [/host: \{ registry: new Map\(\)(?= \})/g, "$&, compatibility: () => 'current'"],
 ]
 
 export function withTodaysNames(text: string): string {

@@ -20,7 +20,9 @@ class Bench {
     const parts = {
       coordinator: {
         spawn: (order: Record<string, unknown>) => Promise.resolve(this.here.push(order)),
-        rootHost: { endpoint: { runtime: { host: { registry: new Map() } } } },
+        rootHost: {
+          endpoint: { runtime: { host: { registry: new Map(), compatibility: () => 'current' } } },
+        },
       },
       facts: () => this.town.state,
       member: () => 1,

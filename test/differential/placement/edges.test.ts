@@ -1,0 +1,149 @@
+// What the table of programs cannot show: earlier compatibilities, untrusted nodes, stored data and changed code.
+import { expect, test } from 'vitest'
+import { defineActor, defineApp, defineSupervisor, topic } from 'troupe'
+import { startTestNode } from 'troupe/testing'
+import { BodyCodec } from '../../../node/journal/commit-codec.ts'
+import { LocalRef } from '../../../runtime/messaging/ref.ts'
+import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
+import { actor, entity, eventEntity, spreadPool, worker } from './app.ts'
+import { load } from './run.ts'
+
+function warningsOf(node) {
+  const warnings = []
+  node.runtime.host.events.follow(
+    ({ kind, detail }) => kind === 'log' && detail.level === 'warn' && warnings.push(detail.message),
+  )
+  return warnings
+}
+
+test("'0.5' keeps its results in one thread, and warns of those that depend on placement", async () => {
+  await using node = await startTestNode({ load, compatibility: '0.5' })
+  const warnings = warningsOf(node)
+  const ref = node.entity(entity, 'one')
+  await expect(ref.ask('fail', 'subclass')).rejects.toMatchObject({ left: 3 })
+  expect(await ref.ask('unsendable', 'half an emoji')).toBe('a\uD83D')
+  const payment = {}
+  expect(await (await node.spawn(actor)).ask('pay', payment)).toBe(payment)
+  ;(await node.spawn(spreadPool)).tell('range')
+  await node.advance(100)
+  expect(warnings).toEqual([
+    expect.stringContaining('half a character'),
+    expect.stringContaining('loses its mailbox'),
+  ])
+})
+
+test("'0.5' parses a trusted node's payload, with one warning", async () => {
+  await using cluster = new TestCluster()
+  const [a, b] = await cluster.startAll(['a', 'b'], { load, compatibility: '0.5' })
+  const ref = await cluster.through(a.node.spawn(actor, { name: 'till', place: { node: 'b' } }))
+  const warnings = warningsOf(b.node)
+  for (const amount of [1, 2])
+    expect(await cluster.through(ref.ask('pay', { amount }))).toEqual({ amount: 100 * amount })
+  expect(warnings).toEqual([expect.stringContaining('The schema of "pay" has changed')])
+})
+
+test("an untrusted node's payloads are parsed, and it ends no subscription of others", async () => {
+  await using cluster = new TestCluster()
+  const a = await cluster.start('a', { load })
+  const { node } = await cluster.start('laptop', { load, kind: 'local' })
+  const ref = node.entity(entity, 'one')
+  const payment = { amount: 1 }
+  for (const pay of [
+    () => ref.ask('pay', payment),
+    () => ref.ask('pay', payment, { idempotencyKey: 'key' }),
+    () => ref.ask('relay', { to: node.entity(entity, 'other'), payment }),
+    () => node.transact([ref], (one) => one.ask('pay', payment)),
+  ])
+    expect(await cluster.through(pay())).toEqual({ amount: 100 })
+  await cluster.through(ref.ask('subscribe', 'news'))
+  await cluster.advance(3_000)
+  await topic('news').unsubscribe(node, ref)
+  await cluster.advance(3_000)
+  expect(await cluster.through(topic('news').publish(a.node, 1))).toBe(1)
+})
+
+test('entities stay subscribed while every node is replaced, and can then unsubscribe', async () => {
+  await using cluster = new TestCluster()
+  await cluster.startAll(['a', 'b', 'c'], { load })
+  const askAll = (...message) =>
+    cluster.through(
+      Promise.all(
+        Array.from({ length: 30 }, (_, key) =>
+          cluster.running[0].node.entity(entity, `e${key}`).ask(...message),
+        ),
+      ),
+    )
+  await askAll('subscribe', 'news')
+  const changes = [
+    () => cluster.start('d', { load }),
+    () => cluster.through(cluster.stop('a')),
+    () => cluster.start('a', { load }),
+    () => cluster.kill('b'),
+    () => cluster.start('b', { load }),
+    () => cluster.through(cluster.stop('c')),
+    () => askAll('unsubscribe', 'news'),
+  ]
+  for (const [index, change] of changes.entries()) {
+    await change()
+    await cluster.advance(8_000)
+    await cluster.through(topic('news').publish(cluster.running.at(-1).node, index))
+    await cluster.advance(200)
+  }
+  expect(new Set((await askAll('log')).map(String))).toEqual(new Set(['0,1,2,3,4,5']))
+})
+
+test('a stored Set with two refs to one path does not disturb the shared objects after it', async () => {
+  await using node = await startTestNode({ compatibility: '0.6' })
+  const refs = new Set([1, 2].map(() => new LocalRef(node.runtime.host, undefined, 'member')))
+  const job = { id: 1 }
+  const codec = new BodyCodec((path) => node.lookup(path))
+  const body = codec.encode({ state: { version: 1, data: { refs, jobs: [job, job, { id: 2 }] } } }, 'store')
+  const { data } = codec.decode(body).state
+  expect([data.refs.size, data.jobs]).toEqual([1, [job, job, { id: 2 }]])
+  expect(data.jobs[0]).toBe(data.jobs[1])
+})
+
+test("a node whose supervisor lists other children refuses the tree, and starts its own after the old node's stop", async () => {
+  await using cluster = new TestCluster()
+  const [old, newer] = [['x'], ['x', 'y']].map((names) =>
+    defineSupervisor('shop', { children: names.map((name) => ({ name, actor: worker })) }),
+  )
+  const withShop = (shop) => ({ apps: [defineApp({ name: 'shop', actors: [shop, worker] })] })
+  const [a] = await cluster.startAll(['a', 'b'], withShop(newer))
+  const c = await cluster.start('c', withShop(old))
+  const root = await cluster.through(c.node.spawn(old, 'shop'))
+  await expect(cluster.through(a.node.move(root, { node: 'a' }))).rejects.toMatchObject({
+    code: 'definition-differs',
+  })
+  await cluster.through(cluster.stop('c'))
+  expect(await cluster.through(a.node.lookup('shop/y').ask('count', undefined, { retry: true }))).toBe(1)
+})
+
+test('strict mode names what keeps a tree from moving', async () => {
+  const [hidden, pinned] = [
+    defineActor('hidden', { on: {} }),
+    defineActor('pinned', { moves: false, state: () => String, on: {} }),
+  ]
+  const shop = defineSupervisor('shop', {
+    children: [
+      { name: 'a', actor: hidden },
+      { name: 'b', actor: worker, args: [String] },
+      { name: 'c', actor: pinned },
+    ],
+  })
+  await using node = await startTestNode({ apps: [defineApp({ name: 'shop', actors: [shop, worker] })] })
+  const warnings = warningsOf(node)
+  await node.spawn(shop)
+  expect(warnings).toEqual([
+    expect.stringContaining('exports its child "hidden"'),
+    expect.stringContaining('args[0] of "worker" is a function'),
+  ])
+})
+
+test("a projection with one node's checkpoint is not rebuilt by a default", async () => {
+  await using cluster = new TestCluster()
+  const { node } = await cluster.start('a', { load })
+  const spec = { name: 'marks', definition: eventEntity, state: () => ({}), on: {} }
+  await cluster.through(node.project({ ...spec, scope: 'node' }).then((projection) => projection.stop()))
+  await expect(cluster.through(node.project(spec))).rejects.toMatchObject({ code: 'projection-invalid' })
+})
