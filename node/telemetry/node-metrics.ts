@@ -171,7 +171,13 @@ function clusterMetrics(
     metric(
       'cluster_slow',
       '1 while the node is slow for that cause.',
-      labelled('cause', { disk: 0, pauses: 0, database: 0, ...(slowness && { [slowness.cause]: 1 }) }),
+      labelled('cause', {
+        disk: 0,
+        pauses: 0,
+        database: 0,
+        link: 0,
+        ...(slowness && { [slowness.cause]: 1 }),
+      }),
     ),
     metric('cluster_leader', '1 if the node leads the council.', Number(status.leader === status.node)),
     metric('cluster_members', 'Members as this node sees them.', labelled('status', status.members)),

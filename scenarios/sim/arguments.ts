@@ -5,7 +5,7 @@ export const usage = `npm run sim -- [--seeds N] [--from N]     runs N seeds (de
 npm run sim -- --replay SEED [--only N,…] runs one seed, with only these faults, and writes its history
 
   --busy           all clients use the same few actors, three times as often: provokes routing races
-  --sick           adds slow syncs, repeated pauses and saturation, and checks that the other nodes stay fast
+  --sick           adds slow syncs and links, repeated pauses and saturation, and checks that the other nodes stay fast
   --transactions   transactions mixed with plain asks, which must be strictly serializable
   --database       the nodes share a database, which becomes unavailable and loses its last commits
   --no-shrink      does not minimize the faults of a failing seed

@@ -33,8 +33,8 @@ export const lossKinds = ['journal-lost', 'disk-lost'] as const
 /** Faults of one node that may last until the others have served every entity. */
 export const outageKinds = ['disk-full', 'disk-failing', 'unreachable-joiner', 'kill', 'freeze'] as const
 
-/** A node that is slow instead of dead: its syncs take 2 s, it pauses for 2.5 s again and again, or it runs a tenth of the time. */
-export const sickKinds = ['sync-slow', 'pauses', 'saturated'] as const
+/** A node that is slow instead of dead: its syncs take 2 s, it pauses for 2.5 s again and again, it runs a tenth of the time, or its links take seconds. */
+export const sickKinds = ['sync-slow', 'pauses', 'saturated', 'slow-link'] as const
 
 /** Faults outside the cluster, which a story carries out while they are in `Arena.troubles`. `lossy` loses replies. */
 export const outsideKinds = ['service-slow', 'service-down', 'service-lossy', 'client-lossy'] as const

@@ -134,6 +134,8 @@ export class Nemesis {
         return this.#repeatPauses(victim, { pausedMs: 2_500, runningMs: 2_500 })
       case 'saturated':
         return this.#repeatPauses(victim, { pausedMs: 9, runningMs: 1 })
+      case 'slow-link':
+        return cluster.network.clog(cluster.peerOf(victim), 400 + 100 * injected.other)
       case 'sync-slow':
         return this.#slowSyncs(victim)
       case 'second-release':

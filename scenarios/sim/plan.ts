@@ -99,7 +99,9 @@ export function withSickNodes(plan: Plan): Plan {
   const random = seededRandom(`sick ${plan.seed}`)
   const draw = (atMs: number, forMs: number): InjectedFault => {
     const kind = sickKinds[random.integer(sickKinds.length)] ?? 'pauses'
-    return { kind, atMs, forMs, whom: random.integer(plan.nodes.length), other: 0, flavour: 'drop' }
+    // A round trip of 0.8 to 3 s.
+    const other = kind === 'slow-link' ? random.integer(12) : 0
+    return { kind, atMs, forMs, whom: random.integer(plan.nodes.length), other, flavour: 'drop' }
   }
   const mishaps = [...plan.mishaps, draw(random.integer(plan.troubleMs / 2), plan.troubleMs / 2)]
   return {

@@ -24,6 +24,8 @@ export interface NetworkView {
   /** Whether a dial succeeds, times out or is reset. */
   way(from: PeerId, to: PeerId): 'free' | 'drop' | 'reset'
   shapeOf(from: PeerId, to: PeerId): PipeShape
+  /** What clogs add in each direction. */
+  delayMs(from: PeerId, to: PeerId): number
   streams(peer: PeerId): readonly MemoryStreamPair[]
   open(deps: Pick<MemoryStreamDeps, 'purpose' | 'way' | 'ends'>): MemoryStreamPair
 }
@@ -130,7 +132,8 @@ export class MemoryNode implements Transport {
   #roundTripMs(other: MemoryNode | undefined): number {
     if (other === undefined) return 0
     const ways = [this.#network.shapeOf(this.peer, other.peer), this.#network.shapeOf(other.peer, this.peer)]
-    return ways.reduce((sum, { latencyMs = 0 }) => sum + latencyMs, 0)
+    const cloggedMs = this.#network.delayMs(this.peer, other.peer)
+    return ways.reduce((sum, { latencyMs = 0 }) => sum + latencyMs + (latencyMs > 0 ? cloggedMs : 0), 0)
   }
 
   /** Dials one address. Takes a round trip, or the dial timeout if packets are dropped. */

@@ -138,7 +138,7 @@ export class MemoryNetwork implements NetworkView {
       random: this.options.random.fork(`stream ${this.#dials}`),
       shapeOf: (from, to) => this.shapeOf(from, to),
       isBlocked: (from, to) => this.isBlocked(from, to),
-      delayMs: (from, to) => this.#delayMs(from, to),
+      delayMs: (from, to) => this.delayMs(from, to),
       over: (over) => this.#pairs.delete(over),
     })
     this.#pairs.add(pair)
@@ -146,7 +146,8 @@ export class MemoryNetwork implements NetworkView {
     return pair
   }
 
-  #delayMs(from: PeerId, to: PeerId): number {
+  /** @internal */
+  delayMs(from: PeerId, to: PeerId): number {
     let delayMs = 0
     for (const { peer, ms } of this.#delays) if (peer === from || peer === to) delayMs += ms
     return delayMs

@@ -32,12 +32,19 @@ export interface ReconnectorOptions {
 export interface RenewOptions {
   /** Rejects relayed streams. */
   readonly isDirectOnly?: boolean
+  /**
+   * The current stream has gone silent. If it delivers data again during the dial, it is kept: a switch is itself silent
+   * for a round trip, so on a slow link each switch would cause the next.
+   */
+  readonly isForSilence?: boolean
 }
 
 interface DialAttempt {
   readonly controller: AbortController
   readonly alarm: Alarm
   readonly isRenewal: boolean
+  /** If only silence has asked for it: the session's reads at the latest request. */
+  silentAtReads: number | undefined
 }
 
 /** Stops when its session ends. */
@@ -103,7 +110,9 @@ export class Reconnector {
 
   /** Opens a new stream and switches to it once it is ready. On failure, keeps the current one and calls `missed`. */
   renew(options: RenewOptions = {}): void {
-    if (this.#attempt === undefined) void this.#dial(this.isAttached, options.isDirectOnly ?? false)
+    const reads = options.isForSilence === true ? this.session.reads : undefined
+    if (this.#attempt === undefined) void this.#dial(this.isAttached, options.isDirectOnly ?? false, reads)
+    else if (this.#attempt.silentAtReads !== undefined) this.#attempt.silentAtReads = reads
   }
 
   /** Stops dialling but leaves the current stream open. */
@@ -155,13 +164,13 @@ export class Reconnector {
     }
   }
 
-  async #dial(isRenewal: boolean, isDirectOnly: boolean): Promise<void> {
+  async #dial(isRenewal: boolean, isDirectOnly: boolean, silentAtReads?: number): Promise<void> {
     const target = directFirst(this.#options.target(), isDirectOnly)
     if (target === undefined || this.#isOver) return
     const { clock, transport, purpose } = this.#options
     const controller = new AbortController()
     const alarm = clock.alarm(clock.now() + reconnectDialMsMax, () => controller.abort())
-    const attempt: DialAttempt = { controller, alarm, isRenewal }
+    const attempt: DialAttempt = { controller, alarm, isRenewal, silentAtReads }
     this.#attempt = attempt
     try {
       const stream = await transport.dial(target, purpose, controller.signal)
@@ -175,7 +184,9 @@ export class Reconnector {
   }
 
   #opened(attempt: DialAttempt, stream: PeerStream, isDirectOnly: boolean): void {
-    const isWanted = this.#attempt === attempt && !attempt.controller.signal.aborted
+    const hasRecovered =
+      this.isAttached && (attempt.silentAtReads ?? this.session.reads) !== this.session.reads
+    const isWanted = this.#attempt === attempt && !hasRecovered && !attempt.controller.signal.aborted
     // The dial has completed, so it must not be aborted.
     attempt.alarm.cancel()
     if (this.#attempt === attempt) this.#attempt = undefined

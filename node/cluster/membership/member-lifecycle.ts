@@ -198,7 +198,7 @@ export class MemberLifecycle {
     const sinceMs = clock.now()
     for (;;) {
       if (this.#member !== number || this.#isLeaving) return
-      const diagnosis = selfCheck.beforeHosting(number)
+      const diagnosis = selfCheck.beforeHosting(number, this.#membership.joinMs)
       if (diagnosis?.fault.code === 'member-outdated') await this.#giveUp(diagnosis.fault)
       if (diagnosis?.action === 'fail') return this.fail(diagnosis.fault)
       if (diagnosis === undefined && clock.now() >= this.#withdrawal.atMs + this.#withdrawal.forMs) break

@@ -29,6 +29,8 @@ export interface MembershipDeps {
 }
 
 export class Membership {
+  /** How long the last attempt to join took. */
+  joinMs = 0
   readonly #deps: MembershipDeps
   #isClosed = false
 
@@ -48,13 +50,16 @@ export class Membership {
     while (clock.now() < untilMs && !this.#isClosed) {
       try {
         const supportedLevel = await version()
-        const answer = await this.#deps.propose({
-          type: 'join',
-          ...self(),
-          supportedLevel,
-          uid: uid(),
-          atMs: clock.wall(),
-        })
+        const sentMs = clock.now()
+        const answer = await this.#deps
+          .propose({
+            type: 'join',
+            ...self(),
+            supportedLevel,
+            uid: uid(),
+            atMs: clock.wall(),
+          })
+          .finally(() => (this.joinMs = clock.now() - sentMs))
         if (answer.type === 'joined') return answer.number
         // The replica has caught up with the join, and may have learnt that the cluster was finalized.
         if (

@@ -1,13 +1,23 @@
 // Gathers the reasons why this node cannot host actors: its disks, its connections and its peers' releases.
 import { Fault } from '../../../runtime/fault.ts'
 import { oldestFormatLevel } from '../../../runtime/format-level.ts'
-import { isOpen } from '../../../runtime/cluster/state/member.ts'
+import { isOpen, isTrusted, isVisitor } from '../../../runtime/cluster/state/member.ts'
+import { beatEveryMs, leaseMsDefault, leaseNeededMs } from '../../../runtime/cluster/failure/timing.ts'
+import { mirroredFrom } from '../../../runtime/cluster/placement/next-mirrors.ts'
 import { Connectivity } from './connectivity.ts'
+import { describeSlowLink, slowLinkOf } from './slow-link.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { Impairment } from '../../journal/write-health.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
+import type { SlowLink } from './slow-link.ts'
 import type { MonitorDriver } from './monitor-driver.ts'
+
+/**
+ * A node withdraws when it has had no lease for `total`, of which the others had theirs for `alone`. That is longer
+ * than a new leader takes to reach a member. Checks that are further apart than `pause` start the count again.
+ */
+const lapseMs = { total: 5_000, alone: 2_500, pause: 1_000 }
 
 export interface SelfCheckDeps {
   readonly clock: Clock
@@ -26,6 +36,8 @@ export interface Diagnosis {
 export class SelfCheck {
   readonly #deps: SelfCheckDeps
   readonly #connectivity: Connectivity
+  /** The current time without a lease. */
+  #lapse = { sinceMs: 0, checkedMs: 0, aloneMs: 0 }
 
   constructor(deps: SelfCheckDeps) {
     this.#deps = deps
@@ -37,15 +49,47 @@ export class SelfCheck {
     })
   }
 
-  /** For a node that has no actors yet. */
-  beforeHosting(member: number): Diagnosis | undefined {
-    const fault = this.#connectivity.joinProblem(member)
+  /** For a node that has no actors yet. @param joinMs how long its join took, which is at least a round trip */
+  beforeHosting(member: number, joinMs: number = 0): Diagnosis | undefined {
+    this.#lapse.aloneMs = 0
+    const mayBeTooFar = leaseNeededMs(joinMs, 0) > leaseMsDefault
+    const fault =
+      this.#connectivity.joinProblem(member) ??
+      (mayBeTooFar && this.#aloneLacksLease(member) ? leaseFault(this.#slowLink(member)) : undefined)
     return this.#outdatedPeer() ?? this.#storage(member) ?? (fault && { fault, action: 'withdraw' })
   }
 
   whileHosting(member: number, hasLease: boolean): Diagnosis | undefined {
-    const fault = this.#connectivity.reasonToYield(member, hasLease)
+    const fault = this.#connectivity.reasonToYield(member, hasLease) ?? this.#lostLease(member, hasLease)
     return this.#outdatedPeer() ?? this.#storage(member) ?? (fault && { fault, action: 'withdraw' })
+  }
+
+  /** It needs no measured round trip, which a link that keeps reconnecting never yields. */
+  #lostLease(member: number, hasLease: boolean): Fault | undefined {
+    const nowMs = this.#deps.clock.now()
+    const elapsedMs = nowMs - this.#lapse.checkedMs
+    // A pause of this process is no fault of its link.
+    if (hasLease || elapsedMs > lapseMs.pause) this.#lapse = { sinceMs: nowMs, checkedMs: nowMs, aloneMs: 0 }
+    this.#lapse.checkedMs = nowMs
+    if (this.#lapse.sinceMs === nowMs || !this.#aloneLacksLease(member)) return undefined
+    this.#lapse.aloneMs += elapsedMs
+    const isLost = nowMs - this.#lapse.sinceMs >= lapseMs.total && this.#lapse.aloneMs >= lapseMs.alone
+    return isLost ? leaseFault(this.#slowLink(member)) : undefined
+  }
+
+  /** Only for the members that get shards, and only where the voters grant the leases. */
+  #aloneLacksLease(member: number): boolean {
+    const { council, facts } = this.#deps.councilClient
+    const [own, monitor] = [facts.member(member), this.#deps.monitorDriver()?.failureMonitor]
+    if (own === undefined || monitor === undefined || council.storeLease !== undefined) return false
+    if (!isTrusted(own) || isVisitor(own) || facts.memberCount < mirroredFrom) return false
+    // A lease that ends before the next heartbeat lapses again and again.
+    return monitor.lease.untilMs < this.#deps.clock.now() + beatEveryMs && monitor.isQuorumActing
+  }
+
+  #slowLink(member: number): SlowLink | undefined {
+    const { councilClient, monitorDriver } = this.#deps
+    return slowLinkOf({ member, councilClient, monitorDriver: monitorDriver() })
   }
 
   /** A member without a connection does not count: after a full stop, the state still lists the old processes. */
@@ -88,4 +132,12 @@ export class SelfCheck {
     const suspicions = this.#deps.monitorDriver()?.failureMonitor.opinions ?? []
     return suspicions.some((one) => one.member === member) ? 'it sends no heartbeats' : undefined
   }
+}
+
+function leaseFault(link: SlowLink | undefined): Fault {
+  const { message, hint } =
+    link === undefined
+      ? { message: 'its renewals arrive too late', hint: 'Check its network, or raise --lease.' }
+      : describeSlowLink(link)
+  return new Fault('peers-unreachable', `Cannot host actors without a lease: ${message}`, { hint })
 }

@@ -3,23 +3,28 @@
 // serving → drained: the node is slow, a majority reports that it is not, and the node gets the one sick-node lease.
 // drained → serving: there was no symptom for the probation, or too few other nodes remain.
 //
+// With a slow link, a leader first only gives up the leadership, because a follower can be twice as far away. A drain
+// needs a lease at least now and then, so `SelfCheck` withdraws a node that gets none.
+//
 // The phase is the lease itself, so it stays right after a proposal with an unknown outcome or an operator's command.
 import { definitionName } from '../../../runtime/cluster/placement/hosting.ts'
-import { isOpen, isTrusted, keepsJournal } from '../../../runtime/cluster/state/member.ts'
+import { isOpen, isTrusted, isVisitor, keepsJournal } from '../../../runtime/cluster/state/member.ts'
 import { sickLeaseName } from '../../../runtime/cluster/state/sick-member.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { expired, within } from '../../../runtime/scheduling/timeout.ts'
 import { anyInput, rpcMethod } from '../../rpc/rpc-table.ts'
 import { voterIdOf } from '../consensus/voter-id.ts'
 import { moveFailoverRoots } from '../moves/drain.ts'
+import { leaseNeededMs } from '../../../runtime/cluster/failure/timing.ts'
+import { slowLinkOf } from './slow-link.ts'
 import { SlownessMeter } from './slowness.ts'
 import type { Member } from '../../../runtime/cluster/state/member.ts'
 import type { Clock } from '../../../runtime/contracts/clock.ts'
 import type { RpcMethod } from '../../rpc/rpc-table.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { Leases } from '../consensus/coordination.ts'
-import type { CouncilClient } from '../consensus/council-client.ts'
 import type { DrainContext } from '../moves/drain.ts'
+import type { LinkContext } from './slow-link.ts'
 import type { Slowness, SpeedReport } from './slowness.ts'
 
 /** How long a drained node must have no symptom. It doubles with each relapse, up to `longest`. */
@@ -29,11 +34,10 @@ const relapseWithinMs = 600_000
 /** An owner and its mirror. */
 const remainingNodesNeeded = 2
 const reviewEveryMs = 1_000
-const reportTimeoutMs = 1_000
+const reportTimeoutMs = { usual: 1_000, slowLink: 10_000 }
 const moveRootsEveryMs = 10_000
 
-export interface SelfDrainContext extends DrainContext {
-  readonly councilClient: CouncilClient
+export interface SelfDrainContext extends DrainContext, LinkContext {
   readonly leases: Leases
   readonly peerRpc: { readonly extraMethods: Map<string, RpcMethod> }
   note(kind: 'node-recovered'): void
@@ -58,6 +62,8 @@ export class SelfDrain {
       clock,
       syncTimes,
       commitMs: () => cluster.councilClient.council.storeLease?.commitMs,
+      roundTripMs: () => cluster.monitorDriver?.failureMonitor.quorumRoundTripMs,
+      slowLink: () => slowLinkOf(cluster),
       sampled: () => void this.#review(),
     })
     cluster.peerRpc.extraMethods.set(
@@ -85,6 +91,8 @@ export class SelfDrain {
     this.#isReviewing = true
     try {
       if (epoch !== undefined) await this.#whileDrained(epoch)
+      else if (slowness?.cause === 'link' && this.#cluster.councilClient.council.role === 'leader')
+        await this.#yieldToCloserVoter(slowness)
       else if (slowness !== undefined) await this.#drainIfPeersAreHealthy(slowness)
     } catch {
       // Another node has the lease, or the council is unavailable. The next review starts from the resulting state.
@@ -93,17 +101,31 @@ export class SelfDrain {
     this.#nextReviewMs = this.#clock.now() + reviewEveryMs
   }
 
+  async #yieldToCloserVoter(slowness: Slowness): Promise<void> {
+    const { facts, member, councilClient } = this.#cluster
+    const voters = [...facts.members()].filter(
+      ({ number, peer }) => number !== member && councilClient.council.voters.includes(voterIdOf(peer)),
+    )
+    // No node has a lease meanwhile, so the first good report decides.
+    await Promise.all(
+      voters.map(async (voter) =>
+        this.#yieldLeadership([...(await this.#healthyAmong([voter], slowness)).keys()]),
+      ),
+    )
+  }
+
   async #drainIfPeersAreHealthy(slowness: Slowness): Promise<void> {
     const { facts, member, leases } = this.#cluster
     const own = facts.member(member)
     if (own === undefined || !isOpen(own) || leases.get(sickLeaseName) !== undefined) return
     const successors = this.#successors()
     if (successors.length < remainingNodesNeeded) return
-    const verdicts = await Promise.all(successors.map((peer) => this.#isHealthy(peer, slowness)))
-    const healthy = successors.filter((_, index) => verdicts[index])
-    if (2 * healthy.length <= [...facts.members()].filter(isTrusted).length) return
+    const healthy = await this.#healthyAmong(successors, slowness)
+    if (2 * healthy.size <= [...facts.members()].filter((one) => isTrusted(one) && !isVisitor(one)).length)
+      return
+    if (slowness.cause === 'link' && this.#canKeepLease([...healthy.values()])) return
     this.#reason = slowness
-    this.#yieldLeadership(healthy)
+    this.#yieldLeadership([...healthy.keys()])
     await this.#whileDrained(await leases.acquire(sickLeaseName))
   }
 
@@ -117,6 +139,8 @@ export class SelfDrain {
     }
     this.#drain.seenMs = nowMs
     const successors = this.#successors()
+    if (this.#reason?.cause === 'link' && slowLinkOf(this.#cluster) !== undefined)
+      this.meter.lastSymptomMs = nowMs
     const hasRecovered = this.meter.isWellFor(this.#drain.probationMs)
     if (hasRecovered) this.meter.forgetPauses()
     if (hasRecovered || successors.length < remainingNodesNeeded) {
@@ -147,14 +171,31 @@ export class SelfDrain {
     return entityTypes.every((type) => others.some(({ hosts }) => hosts.includes(type))) ? others : []
   }
 
-  async #isHealthy({ number }: Member, slowness: Slowness): Promise<boolean> {
-    const asked = this.#cluster.call(number, 'speed', undefined) as Promise<SpeedReport>
-    const report = await within(
-      this.#clock,
-      { ms: reportTimeoutMs },
-      asked.catch(() => undefined),
+  async #healthyAmong(peers: readonly Member[], slowness: Slowness): Promise<Map<Member, SpeedReport>> {
+    // The peers may be behind the same slow link as the database.
+    const ms =
+      reportTimeoutMs[slowness.cause === 'link' || slowness.cause === 'database' ? 'slowLink' : 'usual']
+    const verdicts = peers.map(async (peer): Promise<[Member, SpeedReport][]> => {
+      const asked = this.#cluster.call(peer.number, 'speed', undefined) as Promise<SpeedReport>
+      const report = await within(
+        this.#clock,
+        { ms },
+        asked.catch(() => undefined),
+      )
+      return report !== expired && report !== undefined && this.meter.isSlowerThan(report, slowness)
+        ? [[peer, report]]
+        : []
+    })
+    return new Map((await Promise.all(verdicts)).flat())
+  }
+
+  /** Whether the slow link still suffices, whichever of these peers leads. */
+  #canKeepLease(peers: readonly SpeedReport[]): boolean {
+    const link = slowLinkOf(this.#cluster)
+    return (
+      link === undefined ||
+      peers.every(({ roundTripMs = 0 }) => leaseNeededMs(link.roundTripMs, roundTripMs) <= link.leaseMs)
     )
-    return report !== expired && report !== undefined && this.meter.isSlowerThan(report, slowness)
   }
 
   #yieldLeadership(candidates: readonly Member[]): void {

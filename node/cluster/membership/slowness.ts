@@ -1,5 +1,8 @@
-// Measures whether this node is slow: its main thread pauses or lags, or its disk or database is slow to commit.
+// Measures whether this node is slow: its main thread pauses or lags, or its disk, database or network is slow.
 import { nextTickMs } from '../../../runtime/scheduling/next-tick.ts'
+import { isTooFarToLead } from '../../../runtime/cluster/failure/timing.ts'
+import { describeSlowLink } from './slow-link.ts'
+import type { SlowLink } from './slow-link.ts'
 import type { Alarm, Clock } from '../../../runtime/contracts/clock.ts'
 import type { SyncTimes } from '../../journal/sync-timer.ts'
 
@@ -22,7 +25,7 @@ const peerSpeedup = 5
 
 /** Why a node works, but slowly. */
 export interface Slowness {
-  readonly cause: 'disk' | 'pauses' | 'database'
+  readonly cause: 'disk' | 'pauses' | 'database' | 'link'
   /** Completes "The node is slow: …". */
   readonly message: string
   readonly hint: string
@@ -35,6 +38,8 @@ export interface SpeedReport {
   readonly pauses: number
   /** The median delay of its main thread's timers. */
   readonly lagMs: number
+  /** To a majority of the voters. Absent while it is being measured, and before release 0.6.0. */
+  readonly roundTripMs?: number | undefined
 }
 
 export interface SlownessMeterDeps {
@@ -43,6 +48,8 @@ export interface SlownessMeterDeps {
   readonly syncTimes?: SyncTimes | undefined
   /** Undefined without a database. */
   commitMs(): number | undefined
+  roundTripMs(): number | undefined
+  slowLink(): SlowLink | undefined
   sampled(): void
 }
 
@@ -88,6 +95,8 @@ export class SlownessMeter {
         message: `its disk takes ${this.syncMs} ms to sync a write`,
         hint: "Check the volume's latency and I/O limits, and what else writes to it.",
       }
+    const link = this.#deps.slowLink()
+    if (link !== undefined) return { cause: 'link', ...describeSlowLink(link) }
     if ((commitMs() ?? 0) <= slowSyncMs) return undefined
     return {
       cause: 'database',
@@ -103,7 +112,12 @@ export class SlownessMeter {
   /** Tests the disk first, because an idle node does not know that its disk is slow too. */
   async report(): Promise<SpeedReport> {
     const syncMs = (await this.#deps.syncTimes?.probe()) ?? Math.max(...this.#commitTimes())
-    return { syncMs, pauses: this.#pauses.length, lagMs: this.#lagMs(samplesKept) }
+    return {
+      syncMs,
+      pauses: this.#pauses.length,
+      lagMs: this.#lagMs(samplesKept),
+      roundTripMs: this.#deps.roundTripMs(),
+    }
   }
 
   /** Whether the peer is healthy, and much faster in what makes this node slow. */
@@ -114,6 +128,11 @@ export class SlownessMeter {
         return this.#pauses.length >= repeatedPauses || peer.lagMs * peerSpeedup < this.#lagMs(samplesKept)
       case 'disk':
         return peer.syncMs * peerSpeedup < this.syncMs
+      case 'link':
+        return (
+          peer.roundTripMs !== undefined &&
+          !isTooFarToLead(peer.roundTripMs, this.#deps.slowLink()?.leaseMs ?? 0)
+        )
       case 'database':
         // The nodes notice a change of the database at different moments. So this node's best time of the last
         // seconds is compared with the peer's worst, and only a slow link of its own makes the difference.

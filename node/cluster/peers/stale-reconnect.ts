@@ -27,7 +27,7 @@ export class StaleReconnect {
   start(): void {
     const { clock, silent } = this.#deps
     // Does nothing if a redial is already in progress.
-    for (const line of silent()) line.renew()
+    for (const line of silent()) line.renew({ isForSilence: true })
     this.#alarm = clock.alarm(nextTickMs(clock.now(), silentEveryMs), () => this.start())
   }
 

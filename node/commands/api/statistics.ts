@@ -72,7 +72,7 @@ export interface NodeStatistics extends MessageCounters {
   readonly lease?: LeaseStatistics
   /** Why the node is slow, or has handed its work to the others. */
   readonly slowness?: {
-    readonly cause: 'disk' | 'pauses' | 'database'
+    readonly cause: 'disk' | 'pauses' | 'database' | 'link'
     readonly message: string
     readonly hint: string
   }

@@ -81,6 +81,10 @@ export class FailureDetector {
     }
   }
 
+  ping(member: MemberNumber, onPong: () => void): void {
+    this.#probes.ping(member, onPong)
+  }
+
   /** Resets silence timers after this node was isolated. */
   resetSilence(nowMs: number): void {
     for (const peer of this.#peers.values()) peer.resetSilence(this.lag.awakeMs(nowMs))

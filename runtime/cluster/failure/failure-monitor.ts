@@ -5,6 +5,7 @@ import { RemovalCoordinator } from './removal-coordinator.ts'
 import { FailureDetector } from './detector.ts'
 import { quorumOf } from './removal-policy.ts'
 import { Lease } from './lease.ts'
+import { RoundTrips } from './round-trips.ts'
 import { suspicionsMax } from './suspicion.ts'
 import { beatEveryMs, leaseTimingDefault, tickEveryMs } from './timing.ts'
 import type { Alarm, Clock } from '../../contracts/clock.ts'
@@ -39,12 +40,14 @@ export interface FailureMonitorOptions {
 
 export class FailureMonitor {
   readonly lease: Lease
+  readonly #roundTrips: RoundTrips
   readonly #options: FailureMonitorOptions
   readonly #timing: LeaseTiming
   readonly #detector: FailureDetector
   #view: WatchedView = { view: 0, members: [] }
   #leader: MemberNumber | undefined = undefined
   #coordinator: RemovalCoordinator | undefined = undefined
+  #voters: readonly MemberNumber[] = []
   #sequence = 0
   #beatMs = -Infinity
   /** Something has changed since the last heartbeat. */
@@ -59,6 +62,7 @@ export class FailureMonitor {
     const { self, clock, random, send } = options
     this.#timing = options.timing ?? leaseTimingDefault
     this.#detector = new FailureDetector({ self, random, send })
+    this.#roundTrips = new RoundTrips(clock, (member, onPong) => this.#detector.ping(member, onPong))
     this.lease = new Lease({
       clock,
       leaseMs: this.#timing.leaseMs,
@@ -89,6 +93,23 @@ export class FailureMonitor {
     return frozen.length + Number(!this.lease.isValid) >= quorumOf(peers.length + 1)
   }
 
+  /** Whether a majority of the voters, without this node, has lately reported a valid lease. */
+  get isQuorumActing(): boolean {
+    const peers = this.#voters.map((member) => this.#detector.peer(member))
+    return (
+      peers.filter((peer) => peer?.isActing === true && !peer.isSuspected).length >= quorumOf(peers.length)
+    )
+  }
+
+  /** The round trip within which a majority of the voters responds; see `RoundTrips.to`. */
+  get quorumRoundTripMs(): number | undefined {
+    const voters = this.#voters
+    const timesMs = voters.flatMap((member) =>
+      member === this.#options.self ? 0 : (this.#roundTrips.to(member) ?? []),
+    )
+    return timesMs.toSorted((a, b) => a - b)[quorumOf(voters.length) - 1]
+  }
+
   /** Starts heartbeats and monitoring. */
   start(): void {
     this.#tick ??= this.#next()
@@ -105,6 +126,8 @@ export class FailureMonitor {
   view(view: WatchedView): void {
     this.#view = view
     this.#detector.members(view.members, this.#options.clock.now())
+    this.#voters = view.members.filter(({ isVoter }) => isVoter).map(({ member }) => member)
+    this.#roundTrips.retain(this.#voters)
     this.#coordinator?.view(view)
     if (this.#coordinator !== undefined) this.#decideRemovals()
   }
@@ -167,6 +190,8 @@ export class FailureMonitor {
     if (this.#detector.peer(from) === undefined) return
     this.#detector.receive(from, message, nowMs)
     if (message.type === 'grant') this.lease.granted(message.sequence)
+    if (message.type === 'beat' && message.heard > 0 && this.#voters.includes(from))
+      this.#roundTrips.onHeartbeat(from, this.#sequence - message.heard)
     if (message.type !== 'beat' || this.#coordinator === undefined) return
     this.#coordinator.report(from, message.sequence, {
       receivedMs: nowMs,
@@ -186,8 +211,8 @@ export class FailureMonitor {
   }
 
   #hearsQuorum(): boolean {
-    const voters = this.#view.members.filter(({ isVoter }) => isVoter)
-    const heard = voters.filter(({ member }) => this.#detector.peer(member)?.isSuspected !== true)
+    const voters = this.#voters
+    const heard = voters.filter((member) => this.#detector.peer(member)?.isSuspected !== true)
     return heard.length >= quorumOf(voters.length)
   }
 
@@ -207,8 +232,8 @@ export class FailureMonitor {
   /** A sole voter has no rounds to confirm. */
   #confirmAlone(): void {
     const { self, clock } = this.#options
-    const voters = this.#view.members.filter(({ isVoter }) => isVoter)
-    if (voters.length === 1 && voters[0]?.member === self) this.confirmed(clock.now())
+    const voters = this.#voters
+    if (voters.length === 1 && voters[0] === self) this.confirmed(clock.now())
   }
 
   /**

@@ -1,23 +1,22 @@
 // Indirect probing: asks peers to ping a suspected member, and serves their probes.
 import { probeHelpersMax } from './timing.ts'
 import type { Random } from '../../contracts/random.ts'
-import type { Alive, FailureMessage, Probe } from './failure-message.ts'
+import type { FailureMessage, Probe } from './failure-message.ts'
 import type { MemberNumber } from './suspicion.ts'
 
 /** Pending probes on behalf of peers; the oldest is dropped, and its sender retries. */
 export const pingsMax = 256
 
-interface PendingProbe {
-  readonly asker: MemberNumber
+interface PendingPing {
   readonly subject: MemberNumber
-  readonly nonce: number
+  onPong(): void
 }
 
 export class Probes {
   readonly #random: Random
   readonly #send: (to: MemberNumber, message: FailureMessage) => void
-  /** Pings that were sent for others, by the nonce of the ping. */
-  readonly #asked = new Map<number, PendingProbe>()
+  /** By the nonce of the ping. */
+  readonly #asked = new Map<number, PendingPing>()
   #nonce = 0
   /** Probes dropped at the limit. */
   dropped = 0
@@ -37,13 +36,17 @@ export class Probes {
   }
 
   onProbe(asker: MemberNumber, { subject, nonce }: Probe): void {
+    this.ping(subject, () => this.#send(asker, { type: 'alive', subject, nonce }))
+  }
+
+  ping(subject: MemberNumber, onPong: () => void): void {
     if (this.#asked.size >= pingsMax) {
       const [oldest] = this.#asked.keys()
       if (oldest !== undefined) this.#asked.delete(oldest)
       this.dropped++
     }
     const own = ++this.#nonce
-    this.#asked.set(own, { asker, subject, nonce })
+    this.#asked.set(own, { subject, onPong })
     this.#send(subject, { type: 'ping', nonce: own })
   }
 
@@ -51,7 +54,6 @@ export class Probes {
     const asked = this.#asked.get(nonce)
     if (asked === undefined || asked.subject !== from) return
     this.#asked.delete(nonce)
-    const alive: Alive = { type: 'alive', subject: from, nonce: asked.nonce }
-    this.#send(asked.asker, alive)
+    asked.onPong()
   }
 }

@@ -56,6 +56,19 @@ export const driftMax = 0.01
 /** Added to a lease before its holder may be removed. */
 export const leaseMarginMs = 50
 
+/** What a renewal takes besides the network: the wait for a heartbeat, for the leader's next round, and for its poll. */
+const renewalOverheadMs = beatEveryMs + 250
+
+/** The shortest lease that never lapses: a heartbeat travels to the leader, which then needs a round of its quorum. */
+export function leaseNeededMs(memberRoundTripMs: number, leaderRoundTripMs: number): number {
+  return memberRoundTripMs + leaderRoundTripMs + renewalOverheadMs
+}
+
+/** Whether a leader that is this far from the others would let their leases lapse. */
+export function isTooFarToLead(roundTripMs: number, leaseMs: number): boolean {
+  return leaseNeededMs(roundTripMs, roundTripMs) > leaseMs
+}
+
 /** The leader must count with at least the holder's `leaseMs`. */
 export interface LeaseTiming {
   readonly leaseMs: number

@@ -18,6 +18,8 @@ export const followersMax = 1_024
 const learnerBeats = 2
 /** Heartbeats after which an unresponsive learner is dropped. */
 const learnerTimeoutBeats = 50
+/** A transfer holds proposals back, so it allows for no slower link than this. */
+const longestRoundTripMs = 6_000
 
 export class Leader {
   readonly #state: RaftState
@@ -254,7 +256,10 @@ export class Leader {
   /** Rule 25. */
   transfer(to: number, now: number): void {
     if (to === this.#state.self || !this.#isVoter(to) || this.#transfer !== undefined) return
-    this.#transfer = { to, until: now + this.#state.timing.electionMinMs, isAsked: false }
+    // The target must first confirm the entries that are on their way to it.
+    const { heardAt = 0, answeredAt = 0 } = this.#members.get(to) ?? {}
+    const roundTripMs = Number.isFinite(answeredAt) ? Math.min(heardAt - answeredAt, longestRoundTripMs) : 0
+    this.#transfer = { to, until: now + this.#state.timing.electionMinMs + roundTripMs, isAsked: false }
     this.#isLeaseGone = true
     this.#tryTransfer()
   }

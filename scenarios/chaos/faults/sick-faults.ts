@@ -1,4 +1,5 @@
 // Lasting faults that make a node or the database slow instead of stopping it.
+import { startEmulation } from '../hosts/network-emulation.ts'
 import { ProcessControl } from '../hosts/process-control.ts'
 import { netOf, nothingToUndo } from './chaos-fault.ts'
 import type { ChaosCluster } from '../members/chaos-cluster.ts'
@@ -51,6 +52,15 @@ export const sickFaults: readonly ChaosFault[] = [
       await cluster.member(victim).ask({ do: 'saturate', ms })
       return nothingToUndo
     },
+  },
+  {
+    ...lasting,
+    name: 'slow-link',
+    tells: 'delays the packets between one node and its peers by 400 ms each way',
+    lane: 'network',
+    needs: ['namespaces', 'weather'],
+    begin: ({ cluster, victim, random }) =>
+      startEmulation(netOf(cluster), { host: cluster.hostOf(victim), delayMs: 400 }, String(random.next())),
   },
   {
     ...lasting,

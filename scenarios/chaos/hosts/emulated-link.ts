@@ -3,6 +3,8 @@ import type { Random } from '../../../runtime/contracts/random.ts'
 
 /** Omitted impairments are disabled. */
 export interface NetworkConditions {
+  /** Impairs only the links from and to this host. Default: all links. */
+  readonly host?: number
   readonly delayMs?: number
   /** Maximum random extra delay per packet; causes reordering. */
   readonly jitterMs?: number

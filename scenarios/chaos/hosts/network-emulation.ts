@@ -28,7 +28,7 @@ export async function startEmulation(
       await command('ip', ['-n', net.hostName(host), ...args.split(' ')])
     await inside(`link set ${name} up`)
     for (const other of hosts)
-      if (other !== host)
+      if (other !== host && [undefined, host, other].includes(conditions.host))
         await inside(`route add ${net.address(other)}/32 dev ${name} src ${net.address(host)}`)
   }
   return revert

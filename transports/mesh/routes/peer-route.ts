@@ -171,7 +171,7 @@ export class PeerRoute {
     this.#better = undefined
     for (const race of this.#dials) race.try(via)
     if (this.current === undefined) this.#connection?.line.retryNow()
-    else this.#connection?.line.renew()
+    else this.#connection?.line.renew({ isForSilence: this.current.isSilent })
   }
 
   /** Follows the session to its current stream. */

@@ -12,10 +12,10 @@ export class Bank extends TestCluster {
   /** By path, the deposits that were sent and those that were acknowledged. */
   counts = new Map(paths.map((path) => [path, { sent: 0, acknowledged: 0 }]))
 
-  constructor(store = 'embedded', seed = 1) {
+  constructor(store = 'embedded', seed = 1, shape = { latencyMs: 1 }) {
     const database = new DatabaseServer()
     const connect = (process) => new DatabaseConnection(database, process)
-    super(store === 'embedded' ? { seed, journal: 'disk' } : { seed, store: connect })
+    super(store === 'embedded' ? { seed, shape, journal: 'disk' } : { seed, shape, store: connect })
     this.database = database
   }
 
@@ -58,6 +58,43 @@ export class Bank extends TestCluster {
     return [...this.counts].filter(
       ([, { sent, acknowledged }], at) => sums[at] < acknowledged || sums[at] > sent,
     )
+  }
+
+  /** Starts a deposit every 50 ms, with the default timeout. Returns how many failed. */
+  async failedDeposits(names, count) {
+    const asks = []
+    for (let at = 0; at < count; at++, await this.advance(50)) {
+      const path = paths[at % paths.length]
+      const tally = this.counts.get(path)
+      tally.sent++
+      asks.push(
+        this.ask(names[Math.floor(at / paths.length) % names.length], path, 'deposit', 5_000).then(
+          () => ++tally.acknowledged,
+          () => 0,
+        ),
+      )
+    }
+    return (await this.through(Promise.all(asks))).filter((result) => result === 0).length
+  }
+
+  /** Raises the round trip of a node's links in steps of half a second. Returns what repairs them. */
+  async slowLinks(name, roundTripMs, steps = 1) {
+    const repairs = []
+    for (let step = 0; step < steps; step++) {
+      if (step > 0) await this.advance(500)
+      repairs.push(this.network.clog(this.peerOf(name), roundTripMs / 2 / steps))
+    }
+    return () => repairs.forEach((repair) => repair())
+  }
+
+  /** Slows a node's links under traffic, and returns how many of the deposits after the first 20 s fail. */
+  async failuresWithSlowLinks(name, roundTripMs, steps, count) {
+    const others = this.names.filter((one) => one !== name)
+    const repair = await this.slowLinks(name, roundTripMs, steps)
+    const healedMs = this.clock.now() + 20_000
+    while (this.clock.now() < healedMs - 1_500) await this.depositFor(others[0], 1)
+    await this.advance(healedMs - this.clock.now())
+    return { failed: await this.failedDeposits(others, count), repair }
   }
 
   async pause(name, ms) {
