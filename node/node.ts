@@ -10,9 +10,8 @@ import { BodyCodec } from './journal/commit-codec.ts'
 import { checkName, checkPath } from '../runtime/path.ts'
 import { compiled } from '../runtime/definition.ts'
 import { EntityManager } from './entities/entity-manager.ts'
-import { checkStopTimeout, owesReplies, TimedStop } from './timed-stop.ts'
-import { handoffGraceMsMax } from './cluster/roots/shard-handoff.ts'
-import { drainBeforeShutdown } from './cluster/moves/drain.ts'
+import { checkStopTimeout } from './shutdown/budgets.ts'
+import { Shutdown } from './shutdown/shutdown.ts'
 import { Fault } from '../runtime/fault.ts'
 import { ThreadCoordinator } from './threads/thread-coordinator.ts'
 import { LazyQueries } from './queries/lazy-queries.ts'
@@ -108,7 +107,7 @@ export class Node implements AsyncDisposable {
   }))
   /** `troupe serve` sets its default once the stored compatibility is known. @internal */
   stopTimeoutMs: number | undefined
-  #timedStop: TimedStop | undefined
+  #shutdown: Shutdown | undefined
   readonly #options: NodeOptions
   /** @internal */
   readonly nodeLog: NodeLog
@@ -487,9 +486,8 @@ export class Node implements AsyncDisposable {
   }
 
   /** Starts the stop's timeout, if the node has one. Idempotent. @internal */
-  beginTimedStop(): TimedStop | undefined {
-    if (this.stopTimeoutMs !== undefined) this.#timedStop ??= new TimedStop(this, this.stopTimeoutMs)
-    return this.#timedStop
+  beginTimedStop(): Shutdown {
+    return (this.#shutdown ??= new Shutdown(this))
   }
 
   /** Stops all roots gracefully in reverse start order, then the node. Idempotent. See the option `stopTimeoutMs`. */
@@ -499,22 +497,13 @@ export class Node implements AsyncDisposable {
   }
 
   async #stop(): Promise<void> {
-    const timed = this.beginTimedStop()
-    if (timed !== undefined) await timed.finishWork()
-    this.#closing()
-    this.reminderPoller?.close()
-    this.entityManager.stuck.close()
-    this.#contracts.onStopping?.()
-    if (this.definitions.apps.size > 0) await this.apps.stop(timed?.hooksUntilMs)
-    if (this.#cluster !== undefined && timed === undefined) {
-      this.#cluster.shardHandoff.forceAfter(handoffGraceMsMax)
-      await drainBeforeShutdown(this.#cluster, this.#contracts.clock, () => owesReplies(this.#coordinator))
-    }
-    // Stop local actors before leaving, so that no actor ever runs on two nodes.
-    this.#cluster?.beginLeave()
-    if (timed !== undefined) await timed.killOverdue()
-    await (this.#coordinator === undefined ? this.runtime.stop() : this.#coordinator.stop())
-    await this.#cluster?.leave()
+    await this.beginTimedStop().stopNode((untilMs) => {
+      this.#closing()
+      this.reminderPoller?.close()
+      this.entityManager.stuck.close()
+      this.#contracts.onStopping?.()
+      return this.definitions.apps.size > 0 ? this.apps.stop(untilMs) : undefined
+    })
     await this.#cluster?.close()
     this.#services.close()
     this.runtime.close()

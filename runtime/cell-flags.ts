@@ -31,21 +31,10 @@ export const detached = 4096
 export const quiescePending = 8192
 /** Resources were disposed for a move, and must be reopened before any actor code runs. */
 export const resourcesClosed = 65536
-/** Takes no further message until its node has decided whether it moves now. */
-export const heldForHandoff = 1048576
-/** Its next message is slow, and waits for the shard to move. */
-export const postponed = 2097152
+/** Takes no further message; see `hold`. */
+export const held = 1048576
 export const blocked: number =
-  resourcesClosed |
-  heldForHandoff |
-  postponed |
-  busy |
-  suspended |
-  down |
-  ended |
-  killPending |
-  paused |
-  detached
+  resourcesClosed | held | busy | suspended | down | ended | killPending | paused | detached
 /** Signals are processed only while none of these is set. */
 export const signalsBlocked: number = resourcesClosed | busy | ended | killPending | paused | detached
 /** Just moved here. Local sends queue behind earlier messages that its previous home may still return. */

@@ -1,15 +1,13 @@
 // Notices the handlers and workflow steps of a thread that wait without end, and reports them to the node's `HungTable`.
 import { outOfContext } from '../../runtime/context.ts'
-import { Fault } from '../../runtime/fault.ts'
 import { readersOf } from '../../runtime/work/activities.ts'
 import { AppClock } from '../platform/app-clock.ts'
+import { endedByOperator, endHung, hungMsDefault, isHung, isWaiting } from './hung-handler.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
 import type { HungItem, StuckRequest } from '../../runtime/contracts/stuck.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
 
-/** How long a handler or a step may run without progress before it is listed as hung, unless its definition has `stuckMs`. */
-export const hungMsDefault = 30_000
 export const hangCheckMs = 1_000
 
 export interface RunningStep extends Pick<HungItem, 'path' | 'name' | 'queue'> {
@@ -114,9 +112,9 @@ export class HangMonitor {
         )
       }
       if (!isWaiting(cell) && readers.length === 0) this.#cells.delete(cell)
-      if (current !== undefined && isWaiting(cell) && nowMs - progressMs >= hungMs)
+      if (current !== undefined && isHung(cell, 'list'))
         note(current, progressMs, { kind: 'handler', path: cell.path, name: current.name }, (action) =>
-          endHandler(cell, action),
+          endHung(cell, action),
         )
     }
     for (const [step, startMs] of this.#steps)
@@ -129,23 +127,4 @@ export class HangMonitor {
     const ended = [...known].filter(([key]) => !this.#hangs.has(key)).map(([, { item }]) => item.id)
     services?.call({ type: 'hung', items, ended }).catch(() => undefined)
   }
-}
-
-/** A stream lasts for as long as its reader wants. */
-function isWaiting(cell: Cell): boolean {
-  return cell.isBusy && cell.failHandler !== undefined && cell.current?.call?.window === undefined
-}
-
-/** A refusal ends stored work, and an error leaves it to be retried. Only a restart stops an actor's code from going on. */
-function endHandler(cell: Cell, action: StuckRequest['action']): void {
-  const refusal = endedByOperator(cell, cell.current?.name)
-  cell.failHandler?.(
-    action === 'discard' && cell.definition.isAtomic ? refusal : new TypeError(refusal.message),
-  )
-}
-
-function endedByOperator({ path }: Cell, handler: string | undefined): Fault {
-  return new Fault('command-cancelled', `An operator has ended the hung handler "${handler}" of "${path}"`, {
-    hint: 'Its changes are undone, but not its calls to other services.',
-  })
 }

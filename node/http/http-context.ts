@@ -6,7 +6,7 @@ import type { ActorGateway } from './actor-gateway.ts'
 import type { Authenticator } from './authenticator.ts'
 import type { HttpOptions } from './http-options.ts'
 import type { LiveGateway } from './live/live-gateway.ts'
-import type { ClientRelease } from './client-release.ts'
+import type { ClientMoves } from '../shutdown/client-moves.ts'
 import type { OtherReleases } from './other-releases.ts'
 import type { Listener } from './listener.ts'
 import type { RequestGuard, RequestSource } from './request-guard.ts'
@@ -21,7 +21,7 @@ export interface HttpContext {
   readonly gateway: ActorGateway
   readonly live: LiveGateway
   /** Absent in a simulation. */
-  readonly clients?: ClientRelease
+  readonly clients?: ClientMoves
   /** Absent without a cluster. */
   readonly otherReleases?: OtherReleases | undefined
   /** The URLs of the other nodes, if this one serves a front end that may connect to them. */

@@ -6,6 +6,7 @@ import { isIP, Server as NetServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fault } from '../../runtime/fault.ts'
 import { tunnelPath } from '../../transports/libp2p/websocket/tunnel-endpoint.ts'
+import { RequestGate } from '../shutdown/request-gate.ts'
 import { serviceUnavailable } from './fault-status.ts'
 import { headersMsMax, keepAliveMs, listenAddress, proxyHopsOf, urlOf } from './http-options.ts'
 import { mountedRequests } from './mount/mounted-requests.ts'
@@ -17,9 +18,6 @@ import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { TunnelUpgrade } from '../../transports/libp2p/websocket/tunnel-endpoint.ts'
 import type { HttpOptions } from './http-options.ts'
-
-/** How long a shutdown waits for requests in progress. */
-export const requestDrainMsMax = 10_000
 
 /** How long a request waits for a node that is starting, if the node has a stop timeout. */
 export const startWaitMsMax = 30_000
@@ -45,18 +43,12 @@ export function isWebSocket({ headers }: IncomingMessage): boolean {
 
 type UpgradeListener = (request: IncomingMessage, connection: Duplex, head: Buffer) => void
 
-export class Listener {
+export class Listener extends RequestGate {
   readonly server: Server
-  /** HTTP requests and WebSocket calls in progress, and completed requests by the first digit of their status. */
-  readonly counts: { active: number; readonly completed: number[] } = { active: 0, completed: [] }
-  /** Apps' streams over WebSockets, which a stop with a deadline waits for. */
-  socketStreams = 0
   readonly queue: RequestQueue | undefined = new RequestQueue()
   readonly #options: HttpOptions
   readonly #forwardedFrom: AddressInfo | undefined
-  readonly #stopping = new AbortController()
-  readonly #streamsEnding = new AbortController()
-  /** Set once the node is leaving. It outlasts the port. */
+  /** It outlasts the port. */
   #lastAddress: AddressInfo | undefined
   #handler: RequestListener | undefined
   /** While the node starts: continues each request that waits for it. */
@@ -65,6 +57,7 @@ export class Listener {
   #tunnels: ((upgrade: TunnelUpgrade) => void) | undefined
 
   private constructor(server: Server, options: HttpOptions, forwardedFrom: AddressInfo | undefined) {
+    super(serviceUnavailable('stopping'))
     this.server = server
     this.#options = options
     this.#forwardedFrom = forwardedFrom
@@ -92,16 +85,6 @@ export class Listener {
 
   get url(): string {
     return urlOf(this.#forwardedFrom ?? this.#address, this.#options)
-  }
-
-  /** Aborts when the shutdown begins. */
-  get stopping(): AbortSignal {
-    return this.#stopping.signal
-  }
-
-  /** Aborts when the apps' streams must end: with `stopping`, or at the stop's deadline if it has one. */
-  get streamsEnding(): AbortSignal {
-    return this.#streamsEnding.signal
   }
 
   get #address(): AddressInfo {
@@ -133,34 +116,14 @@ export class Listener {
     this.#tunnels = accept
   }
 
-  /** Fails the readiness probe and ends each connection after its next response, but keeps serving. */
-  beginLeaving(): void {
-    this.#lastAddress = this.#address
-  }
-
   /** Closes the port. A proxy sends any request elsewhere after a refused connection, but no POST after a 503. */
   async stopAccepting(): Promise<void> {
+    this.#lastAddress = this.#address
     await backlogEmptied(this.server)
     // The HTTP server's own method would also close the connections whose request is on its way.
     NetServer.prototype.close.call(this.server)
     await sleep(lastRequestsMs)
     this.server.closeIdleConnections()
-  }
-
-  /**
-   * Refuses new requests and waits for those in progress. Returns how many did not finish in time.
-   * @param timeoutMs with it, the apps' streams may finish too
-   */
-  async drain(timeoutMs?: number): Promise<number> {
-    const fault = serviceUnavailable('stopping')
-    const unfinished = (): number => this.counts.active + (timeoutMs === undefined ? 0 : this.socketStreams)
-    this.#handler = undefined
-    this.#stopping.abort(fault)
-    if (timeoutMs === undefined) this.#streamsEnding.abort(fault)
-    const deadlineMs = performance.now() + (timeoutMs ?? requestDrainMsMax)
-    while (unfinished() > 0 && performance.now() < deadlineMs) await sleep(10)
-    this.#streamsEnding.abort(fault)
-    return unfinished()
   }
 
   close(): void {
@@ -197,11 +160,11 @@ export class Listener {
   }
 
   #answer(request: IncomingMessage, response: ServerResponse): void {
-    const handler = this.#handler
-    const isLeaving = this.#lastAddress !== undefined
+    const handler = this.stopping.aborted ? undefined : this.#handler
+    const isLeaving = this.phase !== 'serving'
     if (handler === undefined || isLeaving) response.setHeader('connection', 'close')
     if (handler === undefined || (isLeaving && readinessPaths.has(request.url))) {
-      const status = isLeaving || this.stopping.aborted ? 'stopping' : 'starting'
+      const status = isLeaving ? 'stopping' : 'starting'
       if (request.url === '/livez') respond(response, 200, { status: 'ok' })
       else respond(response, 503, { status, error: serviceUnavailable(status) })
       return

@@ -69,7 +69,7 @@ export class SocketServer {
     const url = URL.parse(request.url ?? '', listener.url)
     if (url === null) throw requestInvalid('its URL is malformed')
     const { clients } = this.#context
-    if (clients?.isStopping === true) throw serviceUnavailable('stopping')
+    if (listener.phase === 'leaving') throw serviceUnavailable('stopping')
     if (url.pathname === socketPath) {
       if (url.searchParams.has(movingQuery) && clients?.welcomesMoves === false)
         throw serviceUnavailable('not ready')

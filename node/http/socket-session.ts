@@ -10,8 +10,8 @@ import { requestInvalid, serviceUnavailable } from './fault-status.ts'
 import { asObject, checkDepth, checkNumbers, parseObject } from './json.ts'
 import { toJson } from '../platform/to-json.ts'
 import { queryFor } from './query-gateway.ts'
-import { isForUsers } from './client-release.ts'
-import type { ReleasedSession } from './client-release.ts'
+import { isForUsers } from '../shutdown/request-gate.ts'
+import type { MovableSession } from '../shutdown/client-moves.ts'
 import { pump } from './pump.ts'
 import { Reservation, ValueCounter, requestsFull, smallRequestBytes } from './request-memory.ts'
 import { encodeReply, readCodec } from './value-codec.ts'
@@ -69,7 +69,7 @@ interface OpenOperation {
   codec?: Codec | undefined
 }
 
-export class SocketSession implements ReleasedSession {
+export class SocketSession implements MovableSession {
   hasAppTraffic = false
   /** `leaving`: the client is asked to move · `moved`: it only finishes its requests here. */
   #phase: 'serving' | 'leaving' | 'moved' | 'disconnected' = 'serving'
@@ -123,12 +123,12 @@ export class SocketSession implements ReleasedSession {
     })
   }
 
-  get isHandingOver(): boolean {
+  get isMoving(): boolean {
     return this.#phase === 'moved' && this.#operations.values().some(({ subject }) => subject !== undefined)
   }
 
   get isIdle(): boolean {
-    return !this.isHandingOver && this.#operations.values().every(({ awaited }) => awaited === undefined)
+    return !this.isMoving && this.#operations.values().every(({ awaited }) => awaited === undefined)
   }
 
   beat(): void {

@@ -1,4 +1,5 @@
 // Starts and stops a service: the listener, the node with its apps, and the API.
+import { Ask } from '../../runtime/messaging/ask.ts'
 import { configInvalid } from '../apps/app-config.ts'
 import { logOf } from '../apps/apps.ts'
 import { openFrontEnd } from '../front-end/front-end.ts'
@@ -14,8 +15,8 @@ import { inspectorApp } from '../inspector/app.ts'
 import { startObservedNode } from '../start-node.ts'
 import { telemetryApp } from '../telemetry/app.ts'
 import { packageVersion } from '../version.ts'
-import { ClientRelease } from '../http/client-release.ts'
-import { finishRequests, unfinishedRequestsText } from './finish-requests.ts'
+import { ClientMoves } from '../shutdown/client-moves.ts'
+import { namesPerLogLine } from '../shutdown/shutdown.ts'
 import { serviceApp } from './service-app.ts'
 import { removeServiceFile, writeServiceFile } from './service-file.ts'
 import { temporaryFolder } from './temporary-folder.ts'
@@ -80,7 +81,9 @@ export async function openService(
   )
   // A reload must not wait for running work.
   if (dev !== undefined) node.stopTimeoutMs = undefined
-  const clients = cleanup.adopt(new ClientRelease(node.cluster), (open) => open.close())
+  const clients = cleanup.adopt(new ClientMoves(listener, node.runtime.host.clock, node.cluster), (open) =>
+    open.close(),
+  )
   const version = packageVersion()
   const endedSessions = new EndedSessions(data, node.cluster?.settings)
   const authenticator = new Authenticator(node.apps.access, token, endedSessions, node.runtime.host.clock)
@@ -133,7 +136,12 @@ export async function openService(
   listener.releaseRequests()
   await writeServiceFile(data, { url, token, pid: process.pid })
   cleanup.defer(async () => {
-    const unfinished = await finishRequests(node, listener, clients, shared?.untilSiblingsDrained)
+    const unfinished = await node.beginTimedStop().stopService({
+      gate: listener,
+      clients,
+      closePort: () => listener.stopAccepting(),
+      untilSiblingsDrained: shared?.untilSiblingsDrained,
+    })
     if (unfinished > 0) logOf(node, 'http').warn(unfinishedRequestsText(node, unfinished))
     if (node.cluster === undefined) await (context.state as Recovery).backup?.finish()
     await removeServiceFile(data)
@@ -156,4 +164,14 @@ export async function openService(
 function checkConfiguredApps(node: Node, { config = {}, configSources = {} }: ServiceOptions): void {
   const unknown = Object.keys(config).find((name) => !node.apps.has(name) && familyModule(name) === undefined)
   if (unknown !== undefined) throw configInvalid(unknown, 'no app of that name is loaded', configSources)
+}
+
+/** The warning about requests that a stop cuts. It names the asks that this node's main thread still waits for. */
+function unfinishedRequestsText({ runtime }: Node, count: number): string {
+  const asks = runtime.host.timers.entries.filter((entry) => entry instanceof Ask)
+  const names = [...new Set(asks.map(({ receiver, name }) => `${receiver} (${name})`))]
+  const more = names.length > namesPerLogLine ? ` and ${names.length - namesPerLogLine} more` : ''
+  const awaited =
+    names.length === 0 ? '' : `; no reply yet from ${names.slice(0, namesPerLogLine).join(', ')}${more}`
+  return `Stopping with ${count} requests still in progress${awaited}`
 }

@@ -1,6 +1,6 @@
 // During a rollout, another node may have the handler that this one lacks. The message then stays at the head of its
 // mailbox while the actor moves there, which keeps every sender's order.
-import { detached, ended, heldForHandoff } from '../cell-flags.ts'
+import { endHold, hold } from '../scheduling/hold.ts'
 import { roomName } from '../durable/room-context.ts'
 import { onceName, reliableName } from '../durable/system-messages.ts'
 import { within } from '../scheduling/timeout.ts'
@@ -25,11 +25,8 @@ export function holdsForOtherCode(cell: Cell, envelope: Envelope): boolean {
   const search = seekHandler(cell, handlerNameOf(envelope))
   if (search === undefined) return false
   cell.mailbox.unshift(envelope)
-  cell.flags |= heldForHandoff
-  void search.then(() => {
-    cell.flags &= ~heldForHandoff
-    if ((cell.flags & (ended | detached)) === 0) cell.wake()
-  })
+  hold(cell, 'missing-handler')
+  void search.then(() => endHold(cell, 'missing-handler'))
   return true
 }
 

@@ -4,7 +4,7 @@ import type { Cell, Host } from '../cell.ts'
 import type { Activity } from './work.ts'
 
 /** A request lapses unless it is repeated, so a handoff that is abandoned needs no cleanup. */
-const windDownMs = 1_000
+export const windDownMs = 1_000
 const windDownUntilMs = new WeakMap<Cell | Host, number>()
 
 /** Asks one entity, or all actors of a thread, to postpone work that could run elsewhere, such as workflow steps. */

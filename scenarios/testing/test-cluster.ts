@@ -15,6 +15,7 @@ import { serveAdminCommands } from '../../node/commands/dispatch/node-command-se
 import { threadEpochs } from '../../node/threads/directory/cluster-directory.ts'
 import { ThreadClock } from './thread-clock.ts'
 import { preload } from './preload.ts'
+import { simulatedServices } from './simulated-service.ts'
 import { processClock } from './process-context.ts'
 import type { App } from '../../node/apps/app.ts'
 import type { ClusterDeps } from '../../node/cluster/cluster-deps.ts'
@@ -233,6 +234,11 @@ export class TestCluster implements AsyncDisposable {
     const { node, clock } = this.node(name)
     this.#running.delete(name)
     try {
+      const service = simulatedServices.get(node)
+      if (service !== undefined) {
+        await node.beginTimedStop().stopService(service)
+        service.close()
+      }
       await node.stop()
     } finally {
       this.#crash(name, clock)

@@ -1,6 +1,7 @@
 // Kernel and thread mutants, and the combined list.
 import { durableMutants } from './durable-mutants.ts'
 import { mirrorMutants } from './mirror-mutants.ts'
+import { handoffMutants } from './handoff-mutants.ts'
 import { moveMutants } from './move-mutants.ts'
 import { wireMutants } from './wire-mutants.ts'
 import type { Mutant } from './mutant.ts'
@@ -50,8 +51,8 @@ const mailbox: readonly Mutant[] = [
   {
     name: 'a busy actor handles the next message',
     file: 'runtime/cell-flags.ts',
-    find: 'busy |\n  suspended',
-    plant: 'suspended',
+    find: 'held | busy |',
+    plant: 'held |',
   },
   {
     name: 'unstash turns the order round',
@@ -428,4 +429,5 @@ export const mutants: readonly Mutant[] = [
   durableMutants,
   mirrorMutants,
   moveMutants,
+  handoffMutants,
 ].flat()

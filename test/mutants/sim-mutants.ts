@@ -92,9 +92,9 @@ const standing: readonly Mutant[] = [
   },
   {
     name: 'a shard is given away while its entities are awake',
-    file: 'node/cluster/roots/shard-handoff.ts',
-    find: 'const empty = releasing.filter(({ shard }) => !active.has(shard))',
-    plant: 'const empty = releasing',
+    file: 'node/handoff/shard-handoff.ts',
+    find: 'const empty = closing.filter(({ shard }) => !active.has(shard))',
+    plant: 'const empty = closing',
   },
   {
     name: 'a group never asks for what it has missed',

@@ -14,9 +14,9 @@ const topLayers = [
 const nodeLayers = [
   'platform logging modules plain.ts version.ts',
   'journal trust',
-  'threads entities watches migration rpc',
+  'threads entities watches migration handoff rpc',
   'cluster mirrors backup projections queries',
-  'postgres patterns workflows live rooms node-options.ts node-compatibility.ts timed-stop.ts',
+  'postgres patterns workflows live rooms node-options.ts node-compatibility.ts shutdown',
   'handler-api operator.ts sampler.ts',
   'commands',
   'apps',
@@ -84,7 +84,7 @@ export function cycles(files: readonly SourceFile[]): string[] {
 
 /** Code that the simulator runs. It gets time, randomness, disk, threads and sockets through interfaces. */
 const simulated =
-  /^(runtime|supervisors|actors\/healing\/(analyze|plan|monitor(?!\/checks))\/|transports\/(?!libp2p|thread)|node\/(cluster|entities|journal|live|migration|mirrors|projections|rooms|rpc|threads|watches)\/)/
+  /^(runtime|supervisors|actors\/healing\/(analyze|plan|monitor(?!\/checks))\/|transports\/(?!libp2p|thread)|node\/(cluster|entities|handoff|journal|live|migration|mirrors|projections|rooms|rpc|shutdown|threads|watches)\/)/
 /** The academy, apart from its pages, its files, its uploads and the modules that draw IDs or seeds. */
 const simulatedAcademy =
   /^actors\/academy\/(?!web\/|avatar\/signing|course\/(built-in|scene)|service\/(entity-files|service|upstream)|world\/(avatars|classes|supply))/

@@ -8,7 +8,7 @@ import {
   parseMoveRequest,
 } from './move-protocol.ts'
 import { expectReplies, parseIntroduction } from '../../migration/direct-replies.ts'
-import { parseHandoffMessage } from '../../migration/handoff-mail.ts'
+import { parseHandoffMessage } from '../../handoff/handoff-mail.ts'
 import { isBoundToNode } from './node-bound.ts'
 import { checkDowngrade, lowerVersions } from './downgrade-check.ts'
 import { notOwnerFault } from '../../mirrors/ownership.ts'

@@ -2,16 +2,17 @@
 import { sickMemberOf } from '../../../runtime/cluster/state/sick-member.ts'
 import { formatLevels } from '../../../runtime/format-level.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
-import { downgradeShards } from './shard-downgrade.ts'
-import { handoffRetryMs, ShardHandoff } from './shard-handoff.ts'
+import { downgradeShards } from '../../handoff/shard-downgrade.ts'
+import { handoffRetryMs } from '../../handoff/timings.ts'
+import { ShardHandoff } from '../../handoff/shard-handoff.ts'
 import type { Command } from '../../../runtime/cluster/commands/command.ts'
 import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
 import type { Mirrors } from '../../mirrors/mirrors.ts'
 import type { ClusterDeps } from '../cluster-deps.ts'
 import type { CouncilClient } from '../consensus/council-client.ts'
 import type { ClusterResolver } from './cluster-resolver.ts'
-import type { ShardDowngradeDeps } from './shard-downgrade.ts'
-import type { ShardPauses } from './shard-handoff.ts'
+import type { ShardDowngradeDeps } from '../../handoff/shard-downgrade.ts'
+import type { ShardPauses } from '../../handoff/shard-handoff.ts'
 
 export interface HandoffContext {
   readonly facts: ClusterFacts

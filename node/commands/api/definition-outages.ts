@@ -1,4 +1,5 @@
 // Finds the definitions of a thread whose actors have work but complete none of it, even if no mailbox grows.
+import { hasExpiredAsk } from '../../entities/hung-handler.ts'
 import type { Cell, Host } from '../../../runtime/cell.ts'
 import type { DefinitionTraffic } from './statistics.ts'
 
@@ -49,9 +50,4 @@ export function outagesOf(
     outages.set(longest, nowMs - spell.sinceMs)
   }
   return outages
-}
-
-export function hasExpiredAsk({ current, host }: Cell): boolean {
-  const origin = current?.origin
-  return origin?.isAsk === true && (!origin.wanted || (origin.dueMs ?? Infinity) < host.clock.now())
 }

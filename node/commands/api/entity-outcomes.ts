@@ -1,5 +1,5 @@
 // Reports which entity types of a node can roll back, with the totals by which version 0.2.0 judges a canary.
-import { isReversible } from '../../cluster/roots/shard-downgrade.ts'
+import { isReversible } from '../../handoff/shard-downgrade.ts'
 import { tallyOfRows } from '../cluster/canary-policy.ts'
 import { nodeLatencies } from './latencies.ts'
 import type { Tally } from '../../../runtime/diagnostics/accounting.ts'

@@ -2,7 +2,7 @@
 import { typesIn } from '../../../runtime/cluster/placement/shard-hosts.ts'
 import { groupOf } from '../../../runtime/cluster/placement/shard-of.ts'
 import { writerOf } from '../../../runtime/cluster/state/replica-set.ts'
-import { checkChildren } from '../../cluster/roots/newer-children.ts'
+import { checkChildren } from '../../handoff/newer-children.ts'
 import type { NodeQuery } from './node-query.ts'
 
 /** The input has `shards`, and the destination's member number as `to`. The result is null if nothing is in the way. */

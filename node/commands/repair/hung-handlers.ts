@@ -1,10 +1,8 @@
 // Ends the hung handlers of a failed canary, since an actor cannot return to the old version during a handler.
-import { timeoutMsDefault } from '../../../runtime/messaging/ask.ts'
 import { pause } from '../../../runtime/scheduling/pause.ts'
-import { hasExpiredAsk } from '../api/definition-outages.ts'
+import { endHung, isHung } from '../../entities/hung-handler.ts'
 import { queryNodes, threadTimeoutMs } from '../api/node-query.ts'
 import { gather } from '../dispatch/gather.ts'
-import type { Cell } from '../../../runtime/cell.ts'
 import type { NodeQuery } from '../api/node-query.ts'
 import type { CommandNode } from '../context.ts'
 import type { Probe } from '../probes/probe.ts'
@@ -13,9 +11,9 @@ const sweepMs = 250
 
 export const endHungProbe: Probe<readonly string[], null> = {
   name: 'thread-end-hung',
-  run({ runtime, operator }, definitions) {
-    const hung = runtime.cells().filter((cell) => definitions.includes(cell.definition.name) && isHung(cell))
-    for (const cell of hung.toArray()) operator.kill(cell)
+  run({ runtime }, definitions) {
+    const cells = runtime.cells().filter((cell) => definitions.includes(cell.definition.name))
+    for (const cell of cells.filter((one) => isHung(one, 'kill')).toArray()) endHung(cell, 'kill')
     return null
   },
 }
@@ -47,14 +45,4 @@ export function endHungHandlers(
       return repeating
     },
   }
-}
-
-/** Its caller has been told that the outcome is unknown, and a kill discards no state that the rollback would keep. */
-function isHung(cell: Cell): boolean {
-  const { host, definition, progressMs = Infinity } = cell
-  const { isDisposable = false, stuckMs = timeoutMsDefault / 2 } = definition.spec
-  const recovers =
-    host.isEntity(cell) ||
-    (cell.spec.restart !== 'temporary' && (isDisposable || (definition.isDurable && cell.childCount === 0)))
-  return recovers && hasExpiredAsk(cell) && host.clock.now() - progressMs >= stuckMs
 }

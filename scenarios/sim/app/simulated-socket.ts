@@ -39,6 +39,8 @@ export class SimulatedSocket extends SimulatedWire {
     const session = new SocketSession(this.serverEnd, request as never, context, () => this.reset())
     this.#session = session
     session.listen()
+    context.clients?.sessions.add(session)
+    this.serverEnd.on('close', () => context.clients?.sessions.delete(session))
     this.open(server, '', () => session.beat())
   }
 

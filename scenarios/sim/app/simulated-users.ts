@@ -1,7 +1,7 @@
 // The real clients of a simulated app, and the part of each node's HTTP server that their sockets need.
 import { anonymous } from '../../../node/commands/access.ts'
 import { ActorGateway } from '../../../node/http/actor-gateway.ts'
-import { toFault } from '../../../node/http/fault-status.ts'
+import { serviceUnavailable, toFault } from '../../../node/http/fault-status.ts'
 import { LiveGateway } from '../../../node/http/live/live-gateway.ts'
 import { randomId } from '../../../runtime/messaging/outgoing-call.ts'
 import { testAuthenticator } from '../../testing/app/test-server.ts'
@@ -10,7 +10,11 @@ import { SimulatedSocket } from './simulated-socket.ts'
 import { acceptSocket } from '../../../node/http/socket-endpoints.ts'
 import { processClock } from '../../testing/process-context.ts'
 import { SimulatedWire } from './simulated-wire.ts'
+import { ClientMoves } from '../../../node/shutdown/client-moves.ts'
+import { RequestGate } from '../../../node/shutdown/request-gate.ts'
+import { simulatedServices } from '../../testing/simulated-service.ts'
 import { note } from './timeline.ts'
+import type { SimulatedService } from '../../testing/simulated-service.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
 import type { RequestSource } from '../../../node/http/request-guard.ts'
 import type { SocketRequest } from '../../testing/app/test-users.ts'
@@ -22,6 +26,7 @@ import type { Arena } from '../workloads/story.ts'
 
 /** After this long, a client gives up a node that has not answered its upgrade. */
 const handshakeMs = 5_000
+const goingAway = 1001
 
 export class SimulatedUsers implements Disposable {
   readonly sockets: SimulatedSocket[] = []
@@ -103,19 +108,40 @@ export class SimulatedUsers implements Disposable {
   #contextOf(node: Node): HttpContext {
     const known = this.#contexts.get(node)
     if (known !== undefined) return known
+    const { gate, clients } = serviceOf(node)
     const context = {
       node,
       gateway: new ActorGateway(node),
       live: new LiveGateway(node),
       authenticator: testAuthenticator(node, (token) => this.logins.authenticate(token)),
       guard: { checkRate: ignore, trustsOrigin: () => true, withAddress: (caller: Caller) => caller },
-      listener: { stopping: new AbortController().signal, socketStreams: 0, counts: { active: 0 } },
+      listener: gate,
+      clients,
       tokenOf: ({ headers }: RequestSource) => /^Bearer (.+)/.exec(headers.authorization ?? '')?.[1],
       report: toFault,
     } as unknown as HttpContext
     this.#contexts.set(node, context)
     return context
   }
+}
+
+function serviceOf(node: Node): SimulatedService {
+  const known = simulatedServices.get(node)
+  if (known !== undefined) return known
+  const gate = new RequestGate(serviceUnavailable('stopping'))
+  const service: SimulatedService = {
+    gate,
+    clients: new ClientMoves(gate, node.runtime.host.clock),
+    sockets: new Set(),
+    // New connections reach only the running nodes.
+    closePort: () => Promise.resolve(),
+    close() {
+      service.clients.close()
+      for (const socket of service.sockets) socket.close(goingAway)
+    },
+  }
+  simulatedServices.set(node, service)
+  return service
 }
 
 function ignore(): void {}

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events'
 import { heartbeatMs } from '../../../node/client/protocol.ts'
 import { outOfContext } from '../../../runtime/context.ts'
 import { processClock } from '../../testing/process-context.ts'
+import { simulatedServices } from '../../testing/simulated-service.ts'
 import type { WebSocket } from 'ws'
 import type { Random } from '../../../runtime/contracts/random.ts'
 import type { ClusterNode } from '../../testing/test-cluster.ts'
@@ -62,6 +63,8 @@ export class SimulatedWire extends EventEmitter {
 
   open(server: ClusterNode, protocol: string = '', heartbeat?: () => void): void {
     this.#server = server
+    const sockets = simulatedServices.get(server.node)?.sockets.add(this.#end)
+    this.#end.on('close', () => sockets?.delete(this.#end))
     this.protocol = this.#end.protocol = protocol
     this.#travel(() => {
       if (this.readyState === closed) return this.reset()
@@ -104,7 +107,9 @@ export class SimulatedWire extends EventEmitter {
   async #watch(server: ClusterNode, heartbeat: (() => void) | undefined): Promise<void> {
     const { arena } = this
     for (let ms = 0; this.readyState === opened; ms += resetMs) {
-      if (!arena.cluster.running.includes(server)) return this.reset()
+      const { phase = 'serving' } = simulatedServices.get(server.node)?.gate ?? {}
+      const isStopping = phase !== 'serving' && server.clock.life !== 'dead'
+      if (!arena.cluster.running.includes(server) && !isStopping) return this.reset()
       if (arena.troubles.includes('client-half-open') && this.random.next() < breakShare)
         return this.halfOpen()
       if (!arena.troubles.includes('client-stalled')) for (const read of this.#unread.client.splice(0)) read()

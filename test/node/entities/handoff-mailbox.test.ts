@@ -2,7 +2,8 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { MigrationHarness } from '../../runtime/migration/harness.ts'
 import { defineActor } from 'troupe'
-import { stopForHandoff, handoffStopMsMax } from '../../../node/entities/handoff-stop.ts'
+import { handoffStopMsMax } from '../../../node/handoff/timings.ts'
+import { stopForHandoff } from '../../../node/handoff/handoff-stop.ts'
 
 let carrier = new MigrationHarness()
 let ending = Promise.withResolvers<void>()

@@ -1,18 +1,16 @@
 // One thread's part of a shard handoff: finds long work, and pauses entities between messages until the node decides.
-import { ended, heldForHandoff } from '../../runtime/cell-flags.ts'
+import { endHold, hold } from '../../runtime/scheduling/hold.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { subtree } from '../../runtime/migration/quiesce.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { backgroundWorkOf, handlerAgeMs, requestWindDown } from '../../runtime/work/running-work.ts'
 import { SlowMessageHold } from './slow-message-hold.ts'
+import { isHung } from '../entities/hung-handler.ts'
+import { handoffStopMsMax, pollMs } from './timings.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 import type { ShardGroups } from '../../runtime/cluster/placement/shard-of.ts'
 import type { Alarm } from '../../runtime/contracts/clock.ts'
-import type { ActivationTable } from './activation-table.ts'
-
-const pollMs = 5
-/** Entities resume by themselves if the decision takes this long, because another thread is blocked. */
-const decisionMs = 1_000
+import type { ActivationTable } from '../entities/activation-table.ts'
 
 export interface PauseRequest {
   readonly shard: number
@@ -68,7 +66,7 @@ export class ShardPause {
   /** @returns the shards in which a handler has outlasted its ask */
   findHung(input: PauseRequests): number[] {
     return [...this.#entitiesOf(input)].flatMap(([shard, roots]) =>
-      roots.flatMap(subtree).some(isHung) ? [shard] : [],
+      roots.flatMap(subtree).some((cell) => isHung(cell, 'handoff')) ? [shard] : [],
     )
   }
 
@@ -77,29 +75,28 @@ export class ShardPause {
     const { clock } = this.#host
     const sinceMs = clock.now()
     this.#held = this.#entitiesOf(input)
-    for (const cells of this.#held.values()) for (const cell of cells) cell.flags |= heldForHandoff
+    for (const cells of this.#held.values()) for (const cell of cells) hold(cell, 'shard-pause')
     let running = input.requests.filter((request) => this.#isRunning(request))
     while (running.some(({ withinMs }) => clock.now() - sinceMs < withinMs)) {
-      await pause(clock, pollMs)
+      await pause(clock, pollMs.pause)
       running = running.filter((request) => this.#isRunning(request))
     }
     const longestMs = Math.max(...input.requests.map(({ withinMs }) => withinMs))
-    this.#expiry = clock.alarm(sinceMs + longestMs + decisionMs, () => void this.finish([]))
+    // Another thread may be blocked, and delay the decision.
+    this.#expiry = clock.alarm(sinceMs + longestMs + handoffStopMsMax, () => void this.finish([]))
     return running.map(({ shard }) => shard)
   }
 
   /** Stops the paused entities of these shards before they take another message, and resumes all others. */
-  async finish(released: readonly number[]): Promise<null> {
+  async finish(closing: readonly number[]): Promise<null> {
     const held = this.#held
-    const all = [...held.values()].flat()
-    const leaving = released.flatMap((shard) => held.get(shard) ?? [])
+    const leaving = closing.flatMap((shard) => held.get(shard) ?? [])
     const paths = new Set(leaving.map(({ path }) => path))
     this.#held = new Map()
     this.#expiry?.cancel()
-    for (const cell of all) cell.flags &= ~heldForHandoff
+    for (const cell of [...held.values()].flat()) endHold(cell, 'shard-pause')
     const passivated = this.#activations.passivateMatching((path) => paths.has(path))
     for (const cell of leaving) if (!this.#activations.mayPassivate(cell)) this.#handOff(cell)
-    for (const cell of all) if ((cell.flags & ended) === 0) cell.wake()
     await passivated
     return null
   }
@@ -122,11 +119,4 @@ export class ShardPause {
 
 function hasBackgroundWork(cell: Cell): boolean {
   return backgroundWorkOf(cell).length > 0
-}
-
-/** A stream's ask ends with each batch, so it says nothing about the stream. */
-function isHung({ current, isBusy }: Cell): boolean {
-  return (
-    isBusy && current?.origin?.isAsk === true && current.call?.window === undefined && !current.origin.wanted
-  )
 }

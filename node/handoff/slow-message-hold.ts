@@ -6,24 +6,21 @@
 // - The node is stopping, and the work would not end before the deadline.
 //
 // Durations come from sampling the waiting shards, so a node without handoffs pays nothing for them.
-import { closed, ended, postponed } from '../../runtime/cell-flags.ts'
+import { closed, ended } from '../../runtime/cell-flags.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { extendQueuedAsks } from '../../runtime/messaging/ask-extension.ts'
 import { taskName } from '../../runtime/messaging/call-message.ts'
 import { handlerNameOf } from '../../runtime/messaging/unknown-message.ts'
 import { Deadline } from '../../runtime/scheduling/timer-queue.ts'
 import { handlerAgeMs } from '../../runtime/work/running-work.ts'
+import { endHold, hold } from '../../runtime/scheduling/hold.ts'
+import { handoffStopMsMax, holdLapseMs, pollMs } from './timings.ts'
 import type { Cell, Host } from '../../runtime/cell.ts'
 import type { ShardGroups } from '../../runtime/cluster/placement/shard-of.ts'
 import type { Envelope } from '../../runtime/messaging/envelope.ts'
 
-/** The pause of a handoff waits for shorter handlers. */
-const slowFromMs = 1_000
 /** The next run may take this many times as long as the longest one so far. */
 const margin = 1.25
-const reviewMs = 100
-/** The holds end when no sample has come for this long, so an abandoned handoff needs no cleanup. */
-const lapseMs = 5_000
 
 export interface WaitingShards {
   /** By shard, its entities on this thread. */
@@ -90,7 +87,7 @@ export class SlowMessageHold {
     const note = (key: object, name: string, ageMs: number, delaysReply: boolean): void => {
       const run = known.get(key) ?? { kind: kindOf(cell, name), sinceMs: nowMs - ageMs }
       this.#runs.set(key, run)
-      if (delaysReply && run.sinceMs > wait.sinceMs && nowMs - run.sinceMs >= slowFromMs)
+      if (delaysReply && run.sinceMs > wait.sinceMs && nowMs - run.sinceMs >= handoffStopMsMax)
         wait.recurring.add(run.kind)
     }
     const { current } = cell
@@ -105,7 +102,7 @@ export class SlowMessageHold {
 
   /** @returns whether the run was slow */
   #noteEnd({ kind, sinceMs }: Run): boolean {
-    if (this.#sampledMs - sinceMs < slowFromMs) return false
+    if (this.#sampledMs - sinceMs < handoffStopMsMax) return false
     this.#longestMs.set(kind, Math.max(this.#host.clock.now() - sinceMs, this.#longestMs.get(kind) ?? 0))
     return true
   }
@@ -117,7 +114,7 @@ export class SlowMessageHold {
     if (last !== undefined && this.#noteEnd(last) && nextKindOf(cell) === last.kind)
       this.#waitOf(cell)?.recurring.add(last.kind)
     if (this.#longestMs.size === 0 || !this.#mustWait(cell)) return false
-    cell.flags |= postponed
+    hold(cell, 'slow-message')
     this.#held.add(cell)
     return true
   }
@@ -144,7 +141,7 @@ export class SlowMessageHold {
 
   /** Whether each ask would still be answered in time if the entity continued after the next review. */
   #canAllWait(cell: Cell, queued: readonly Envelope[]): boolean {
-    let answeredMs = this.#host.clock.now() + 2 * reviewMs
+    let answeredMs = this.#host.clock.now() + 2 * pollMs.hold
     return queued.every((envelope) => {
       const { origin, from } = envelope
       answeredMs += margin * (this.#longestMs.get(kindOf(cell, handlerNameOf(envelope))) ?? 0)
@@ -156,7 +153,7 @@ export class SlowMessageHold {
 
   #review(): void {
     const { clock } = this.#host
-    const hasLapsed = clock.now() - this.#sampledMs >= lapseMs
+    const hasLapsed = clock.now() - this.#sampledMs >= holdLapseMs
     if (hasLapsed) {
       this.#host.postpones = undefined
       for (const table of [this.#longestMs, this.#runs, this.#waits]) table.clear()
@@ -164,9 +161,9 @@ export class SlowMessageHold {
     for (const cell of this.#held) {
       if (this.#mustWait(cell)) continue
       this.#held.delete(cell)
-      cell.unblock(postponed)
+      endHold(cell, 'slow-message')
     }
-    if (!hasLapsed) this.#host.timers.add(new Deadline(() => this.#review()), clock.now() + reviewMs)
+    if (!hasLapsed) this.#host.timers.add(new Deadline(() => this.#review()), clock.now() + pollMs.hold)
   }
 }
 

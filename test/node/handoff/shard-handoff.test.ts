@@ -1,10 +1,11 @@
 // Tests that a shard is released only after its entities have stopped.
 import { expect, test } from 'vitest'
-import { shardOf } from '../../../../runtime/cluster/placement/shard-of.ts'
-import { handoffGraceMsMax, ShardHandoff } from '../../../../node/cluster/roots/shard-handoff.ts'
-import { ManualClock } from '../../../../scenarios/testing/manual-clock.ts'
-import type { ClusterFacts } from '../../../../runtime/cluster/state/cluster-facts.ts'
-import type { Command } from '../../../../runtime/cluster/commands/command.ts'
+import { shardOf } from '../../../runtime/cluster/placement/shard-of.ts'
+import { handoffGraceMsMax } from '../../../node/handoff/timings.ts'
+import { ShardHandoff } from '../../../node/handoff/shard-handoff.ts'
+import { ManualClock } from '../../../scenarios/testing/manual-clock.ts'
+import type { ClusterFacts } from '../../../runtime/cluster/state/cluster-facts.ts'
+import type { Command } from '../../../runtime/cluster/commands/command.ts'
 
 const path = 'sprite/p'
 

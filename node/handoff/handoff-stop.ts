@@ -6,11 +6,10 @@ import { finish, halt } from '../../runtime/lifecycle/termination.ts'
 import { STOPPED } from '../../runtime/lifecycle/exit.ts'
 import { Envelope } from '../../runtime/messaging/envelope.ts'
 import { backgroundWorkOf } from '../../runtime/work/running-work.ts'
+import { handoffStopMsMax } from './timings.ts'
 import type { Cell } from '../../runtime/cell.ts'
 
-/** How long to wait for the running handler. After that the entity resumes until the handoff tries again. */
-export const handoffStopMsMax = 1_000
-
+/** If its handler does not end in time, the entity resumes until the handoff tries again. */
 export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void): void {
   // Already stopping or moving to another thread.
   if ((cell.flags & (ended | halting | paused | quiescePending | detached)) !== 0) return
@@ -26,11 +25,10 @@ export function stopForHandoff(cell: Cell, collect: (envelope: Envelope) => void
         message: `The move of its shard interrupts ${interrupted.join(', ')}`,
       })
     unpause(subtree(cell))
-    const handover = cell.extrasIfAny?.durable?.room?.handover()
+    const seats = cell.extrasIfAny?.durable?.room?.handover()
     // The mailbox accepts messages until the entity halts, so drain it only then, stashed messages first.
     halt(cell, STOPPED, (exit) => {
-      if (handover !== undefined)
-        collect(new Envelope(cell, handover.name, handover.payload, undefined, undefined))
+      if (seats !== undefined) collect(new Envelope(cell, seats.name, seats.payload, undefined, undefined))
       for (const envelope of takeMail(cell)) collect(envelope)
       finish(cell, exit)
     })

@@ -1,88 +1,97 @@
 // Sends WebSocket clients to other nodes. Those of a stopping or sick node are told to move, which fails no request.
 // Those of a node that cannot serve at all are disconnected, which also works for clients of older releases.
-import { setTimeout as sleep } from 'node:timers/promises'
 import { sickMemberOf } from '../../runtime/cluster/state/sick-member.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
+import { AppClock } from '../platform/app-clock.ts'
+import { pollMs, pollUntil } from './poll.ts'
+import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
+import type { RequestGate } from './request-gate.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 
 /** An election or a short pause is over sooner. */
 const unableForMs = 3_000
 const checkEveryMs = 250
 /** Clients are told one after another, so that they do not all arrive at the other nodes in the same instant. */
-const spread = { perClientMs: 5, longestMs: 3_000 }
+const spread = { perClientMs: 5, longestMs: 3_000, share: 0.5 }
 /** After this time, a client that has not moved is disconnected as soon as it has no request in progress. */
 const moveGraceMs = 1_500
-const pollMs = 20
 
-export interface ReleasedSession {
+export interface MovableSession {
   /** Whether it has used an app. An operator's socket stays, because it shows what is wrong with this node. */
   readonly hasAppTraffic: boolean
   readonly isIdle: boolean
   /** Its client has moved, but still needs the seats and subscriptions here. */
-  readonly isHandingOver?: boolean
+  readonly isMoving?: boolean
   /** Makes its heartbeats ask the client to move. */
   setLeaving(isLeaving: boolean): void
   /** Starts no further request, tells the client which ones have started, and closes the socket. */
   disconnect(reason: string): void
 }
 
-export class ClientRelease {
-  readonly sessions: Set<ReleasedSession> = new Set()
+export class ClientMoves {
+  readonly sessions: Set<MovableSession> = new Set()
+  readonly #gate: RequestGate
+  readonly #clock: Clock
   readonly #cluster: Cluster | undefined
-  #timer: NodeJS.Timeout | undefined
+  #alarm: Alarm | undefined
   /** Checks are counted, so that a pause of this process does not count as time without a lease. */
   #unableChecks = 0
   #stragglersUntilMs = 0
-  #phase: 'serving' | 'sick' | 'stopping' = 'serving'
+  #isSick = false
 
-  constructor(cluster: Cluster | undefined) {
+  /** @param cluster is watched for this node's health */
+  constructor(gate: RequestGate, clock: Clock, cluster?: Cluster) {
+    this.#gate = gate
+    this.#clock = clock
     this.#cluster = cluster
-    if (cluster !== undefined) this.#timer = setInterval(() => this.#check(cluster), checkEveryMs).unref()
+    if (cluster !== undefined) this.#repeat(checkEveryMs, () => this.#check(cluster))
   }
 
-  /** Whether a client that is leaving another node should come here. */
+  /** Whether a client that is leaving another node should come here. A sick node is `draining`. */
   get welcomesMoves(): boolean {
-    return this.#phase === 'serving' && (this.#cluster?.health.status ?? 'ok') === 'ok'
+    return (this.#cluster?.health.status ?? 'ok') === 'ok'
   }
 
   /** A client that cannot move and is never idle is served for a while, even after the port has closed. */
   get servesStragglers(): boolean {
-    return performance.now() < this.#stragglersUntilMs
-  }
-
-  get isStopping(): boolean {
-    return this.#phase === 'stopping'
+    return this.#clock.now() < this.#stragglersUntilMs
   }
 
   /** For a stop. Resolves once all clients have had the time to move; those that stay are disconnected when idle. */
-  async releaseAll(withinMs: number): Promise<void> {
-    const untilMs = performance.now() + withinMs
-    this.#phase = 'stopping'
+  async moveAll(withinMs: number): Promise<void> {
+    const untilMs = this.#clock.now() + withinMs
+    const leftMs = (): number => untilMs - this.#clock.now()
+    this.#gate.enter('leaving')
     this.#stragglersUntilMs = untilMs + withinMs
-    clearInterval(this.#timer)
-    await this.#spreadOver([...this.sessions], withinMs / 2, (session) => session.setLeaving(true))
-    const graceEndMs = Math.min(untilMs, performance.now() + moveGraceMs)
-    while (this.sessions.size > 0 && performance.now() < graceEndMs) await sleep(pollMs)
-    await this.finishHandovers(untilMs - performance.now())
-    await this.#spreadOver([...this.sessions], untilMs - performance.now(), disconnectIfIdle)
-    this.#timer = setInterval(() => this.sessions.forEach(disconnectIfIdle), pollMs).unref()
+    this.#alarm?.cancel()
+    await this.#spreadOver(spread.share * withinMs, (session) => session.setLeaving(true))
+    await pollUntil(this.#clock, () => this.sessions.size === 0, Math.min(leftMs(), moveGraceMs))
+    await this.finishMoves(leftMs())
+    await this.#spreadOver(leftMs(), disconnectIfIdle)
+    this.#repeat(pollMs, () => this.sessions.forEach(disconnectIfIdle))
   }
 
   /** Waits until the clients that have moved need nothing here. Returns how many still do. */
-  async finishHandovers(withinMs: number): Promise<number> {
-    const untilMs = performance.now() + withinMs
-    const unfinished = (): number => [...this.sessions].filter((one) => one.isHandingOver === true).length
-    while (unfinished() > 0 && performance.now() < untilMs) await sleep(pollMs)
+  async finishMoves(withinMs: number): Promise<number> {
+    const unfinished = (): number => [...this.sessions].filter((one) => one.isMoving === true).length
+    await pollUntil(this.#clock, () => unfinished() === 0, withinMs)
     return unfinished()
   }
 
   close(): void {
-    clearInterval(this.#timer)
+    this.#alarm?.cancel()
+  }
+
+  #repeat(everyMs: number, run: () => void): void {
+    this.#alarm = new AppClock(this.#clock).after(everyMs, () => {
+      this.#repeat(everyMs, run)
+      run()
+    })
   }
 
   #check(cluster: Cluster): void {
-    const wasSick = this.#phase === 'sick'
-    const isSick = sickMemberOf(cluster.facts) === cluster.member
-    this.#phase = isSick ? 'sick' : 'serving'
+    const [wasSick, isSick] = [this.#isSick, sickMemberOf(cluster.facts) === cluster.member]
+    this.#isSick = isSick
     const isUnable =
       ['frozen', 'impaired', 'failed'].includes(cluster.health.status) && cluster.othersMayServe
     this.#unableChecks = isUnable ? this.#unableChecks + 1 : 0
@@ -94,26 +103,17 @@ export class ClientRelease {
     }
   }
 
-  async #spreadOver(
-    sessions: readonly ReleasedSession[],
-    withinMs: number,
-    act: (session: ReleasedSession) => void,
-  ): Promise<void> {
-    const sinceMs = performance.now()
+  async #spreadOver(withinMs: number, act: (session: MovableSession) => void): Promise<void> {
+    const [sessions, sinceMs] = [[...this.sessions], this.#clock.now()]
     const stepMs = Math.min(spread.perClientMs, Math.min(withinMs, spread.longestMs) / sessions.length)
     for (const [index, session] of sessions.entries()) {
-      const aheadMs = sinceMs + index * stepMs - performance.now()
-      if (aheadMs >= 1) await sleep(aheadMs)
+      const aheadMs = sinceMs + index * stepMs - this.#clock.now()
+      if (aheadMs >= 1) await pause(this.#clock, aheadMs)
       act(session)
     }
   }
 }
 
-function disconnectIfIdle(session: ReleasedSession): void {
+function disconnectIfIdle(session: MovableSession): void {
   if (session.isIdle) session.disconnect('the node is stopping')
-}
-
-/** An operator's command concerns the node that it was sent to, and its stream, such as a log, may never end. */
-export function isForUsers({ role }: { readonly role?: string | undefined }): boolean {
-  return role === 'public' || role === 'user'
 }

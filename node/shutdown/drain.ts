@@ -1,0 +1,119 @@
+// Drains a stopping node: moves its roots, hands off its shards, and waits for the replies that pass through it.
+import { planDrain } from '../../runtime/cluster/placement/drain-plan.ts'
+import { entityNameIn } from '../../runtime/cluster/state/entity-setting.ts'
+import { isOpen } from '../../runtime/cluster/state/member.ts'
+import { inSyncMembers } from '../../runtime/cluster/state/replica-set.ts'
+import { pause } from '../../runtime/scheduling/pause.ts'
+import { within } from '../../runtime/scheduling/timeout.ts'
+import { moveFailoverRoots, selectRoots } from '../cluster/moves/drain.ts'
+import { handoffRetryMs } from '../handoff/timings.ts'
+import { pollMs, pollUntil } from './poll.ts'
+import type { Clock } from '../../runtime/contracts/clock.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+
+/** Attempts for rejected moves: a root may have just arrived, or its target may be shutting down too. */
+export const shutdownDrainTriesMax = 3
+/** Minimum time to stay after the last move, for senders with stale routes. */
+const lingerMs = 100
+const informMs = 1_000
+
+export interface DrainLimits {
+  /** Afterwards, the remaining roots follow their node-loss policy. */
+  readonly withinMs: number
+  /** While records are being copied, `withinMs` starts again, up to this total. */
+  readonly copyMs: number
+  /** How long to wait without reachable peers or a lease. */
+  readonly stuckMs: number
+  /** Whether a root that is in a long handler moves once that has ended. */
+  readonly awaitsBusyRoots: boolean
+  /** After this time, shards no longer wait for long work. */
+  readonly forceAfterMs?: number
+}
+
+interface Drain extends DrainLimits {
+  readonly cluster: Cluster
+  readonly clock: Clock
+  owesReplies(): boolean
+}
+
+/** Never throws. Returns within the limits, or at once if no other node can take over. */
+export async function drainBeforeShutdown(drain: Drain): Promise<void> {
+  const { cluster, forceAfterMs } = drain
+  if (forceAfterMs !== undefined) cluster.shardHandoff.forceAfter(forceAfterMs)
+  if (cluster.member === 0) return
+  const over = new AbortController()
+  // In-flight moves may be waiting for a response that never arrives.
+  if (hasConnectedTarget(cluster))
+    await Promise.race([moveAll(drain, over.signal).catch(() => undefined), timeOut(drain, over.signal)])
+  over.abort()
+  warnOfLastReplicas(cluster)
+}
+
+async function moveAll({ cluster, clock, ...drain }: Drain, signal: AbortSignal): Promise<void> {
+  const until = (isSo: () => boolean): Promise<void> => pollUntil(clock, () => isSo() || signal.aborted)
+  // Even a passivated entity may receive a message at any time.
+  const hasEntities = [...cluster.facts.settings()].some(([key]) => entityNameIn(key) !== undefined)
+  if (!hasEntities && planDrain(cluster.facts, cluster.member, await selectRoots(cluster)).length === 0)
+    return
+  // The leader may have just left; actors cannot run until a new one grants a lease.
+  await until(() => cluster.mayAct)
+  // Blocks new placements and starts the shard handoff.
+  await cluster.drain(cluster.member)
+  for (let tries = 0; tries < shutdownDrainTriesMax && !signal.aborted;) {
+    const faults = await moveFailoverRoots(cluster, { signal, isUrgent: true })
+    if (faults.length === 0) break
+    if (!drain.awaitsBusyRoots || faults.every(({ code }) => code !== 'move-busy')) tries++
+    await pause(clock, handoffRetryMs)
+  }
+  await until(() =>
+    cluster.facts.shards().every(({ owner, from }) => ![owner, from].includes(cluster.member)),
+  )
+  await within(clock, { ms: informMs }, makePeersReadCouncilLog(cluster))
+  await pause(clock, lingerMs)
+  await until(() => !drain.owesReplies())
+}
+
+/** On PostgreSQL, a peer would otherwise keep sending here until its next heartbeat. */
+function makePeersReadCouncilLog(cluster: Cluster): Promise<unknown> {
+  return Promise.allSettled(
+    eligibleTargets(cluster).map((one) => cluster.call(one.number, 'format-level', null)),
+  )
+}
+
+/** Resolves when the drain times out or no target remains. */
+async function timeOut(
+  { cluster, clock, withinMs, copyMs, stuckMs }: Drain,
+  signal: AbortSignal,
+): Promise<void> {
+  const latestMs = clock.now() + Math.max(withinMs, copyMs)
+  let [untilMs, ableMs] = [clock.now() + withinMs, clock.now()]
+  while (!signal.aborted && clock.now() < untilMs && clock.now() - ableMs < stuckMs) {
+    const copied = cluster.mirrors?.sets.runner.copied
+    await pause(clock, pollMs)
+    if (cluster.mirrors?.sets.runner.copied !== copied) untilMs = Math.min(latestMs, clock.now() + withinMs)
+    if (eligibleTargets(cluster).length === 0) return
+    if (cluster.mayAct && hasConnectedTarget(cluster)) ableMs = clock.now()
+  }
+}
+
+function warnOfLastReplicas(cluster: Cluster): void {
+  const { facts, member } = cluster
+  const held = [...facts.replicaSets()].filter(([, set]) => {
+    const live = inSyncMembers(facts, set)
+    return live.length === 1 && live[0]?.number === member
+  })
+  if (held.length === 0 || eligibleTargets(cluster).length === 0) return
+  cluster.warn(
+    `Stopping with the last live replica of ${held.length} roots and shards. They are unavailable until this node returns; keep its journal.`,
+  )
+}
+
+/** Whether another node could take over from this one now. */
+export function hasConnectedTarget(cluster: Cluster): boolean {
+  return eligibleTargets(cluster).some(({ number }) => cluster.talk(number)?.line.isAttached === true)
+}
+
+/** Other members that accept roots. */
+function eligibleTargets({ facts, member }: Cluster): { readonly number: number }[] {
+  return [...facts.members()].filter((one) => one.number !== member && isOpen(one))
+}

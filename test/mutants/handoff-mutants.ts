@@ -1,0 +1,53 @@
+// Mutants of the hold and of the order of a shutdown's stages. A repeated key moves a stage to its first position.
+import type { Mutant } from './mutant.ts'
+
+const tests = {
+  hold: ['test/node/handoff/hold.test.ts'],
+  stages: ['test/node/shutdown/stages.test.ts'],
+  rollout: ['test/node/shutdown/rollout.integration.test.ts'],
+} as const satisfies Record<string, readonly string[]>
+
+export const handoffMutants: readonly Mutant[] = [
+  {
+    name: 'one reason ends every hold',
+    file: 'runtime/scheduling/hold.ts',
+    find: 'reasons?.delete(reason)',
+    plant: 'reasons?.clear()',
+    tests: tests.hold,
+  },
+  {
+    name: 'a pause holds no entity',
+    file: 'node/handoff/shard-pause.ts',
+    find: " hold(cell, 'shard-pause')",
+    plant: ' void cell',
+    tests: tests.hold,
+  },
+  {
+    name: 'apps stop before the work ends',
+    file: 'node/shutdown/shutdown.ts',
+    find: "      'finish work': () =>",
+    plant: "      'stop apps': () => undefined,\n      'finish work': () =>",
+    tests: tests.stages,
+  },
+  {
+    name: 'a node leaves before its actors stop',
+    file: 'node/shutdown/shutdown.ts',
+    find: "      'stop actors': () =>",
+    plant: "      'leave the cluster': () => undefined,\n      'stop actors': () =>",
+    tests: tests.stages,
+  },
+  {
+    name: 'actors stop before their names are kept',
+    file: 'node/shutdown/shutdown.ts',
+    find: "      'keep the names of roots': () =>",
+    plant: "      'stop actors': () => undefined,\n      'keep the names of roots': () =>",
+    tests: tests.stages,
+  },
+  {
+    name: 'a service does not wait for its clients to move',
+    file: 'node/shutdown/shutdown.ts',
+    find: 'if (left !== undefined) await left',
+    plant: 'void left',
+    tests: tests.rollout,
+  },
+]
