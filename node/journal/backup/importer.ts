@@ -1,94 +1,63 @@
 // Appends exported records to a journal, skipping those already present.
 import { Fault } from '../../../runtime/fault.ts'
 import { describeThrown } from '../../../runtime/thrown.ts'
-import { AppendBatch } from './append-batch.ts'
+import { AppendBatch, batchRecordsMax } from './append-batch.ts'
 import { isRef } from '../../../runtime/messaging/ref.ts'
 import { fromExactJson, toExactJson } from '../../../transports/codec/exact-json.ts'
 import { RecordCache } from './record-cache.ts'
-import { columnOf, malformed } from './export-line.ts'
+import { columnOf, malformed, parseLine } from './export-line.ts'
+import { ImportTable } from './system-import-table.ts'
 import type { JournalRecord, RecordKind } from '../../../runtime/contracts/journal.ts'
 import type { JournalAdminContext } from '../maintenance/admin-context.ts'
 import type { RecordLine } from './export-line.ts'
+import type { ActorProgress, LinePlace } from './system-import-table.ts'
 
-/** Maximum actors per import: about 200 MB of bookkeeping. */
-export const importActorsMax = 1_000_000
-/** Maximum records buffered until their base record appears. */
-export const looseRecordsMax = 10_000
-
-export interface LinePlace {
-  readonly text: string
-  readonly number: number
-}
-
-interface ActorProgress {
-  /** Sequence number in the file minus that in the journal. */
-  shift: number
-  /** Number of the last record in the journal, as far as it is known. */
-  seq: number
-  epoch: number
-  /** True while the lines match records that were already present. */
-  isKnown: boolean
-}
-
-interface DeferredLine {
-  readonly line: RecordLine
-  readonly place: LinePlace
-}
+const actorsInMemory = 100_000
 
 export class Importer {
+  readonly counts: Record<'records' | 'present' | 'loose' | 'actors' | 'renumbered', number> = {
+    records: 0,
+    present: 0,
+    loose: 0,
+    actors: 0,
+    renumbered: 0,
+  }
   readonly #journalAdmin: JournalAdminContext
+  /** The latest actors. The table has the others, whose claims are released. */
   readonly #progress = new Map<string, ActorProgress>()
-  readonly #wakes = new Map<string, number>()
-  readonly #loose = new Map<string, DeferredLine[]>()
+  readonly #capacity: number
+  readonly #table = new ImportTable()
   readonly #batch: AppendBatch
   readonly #known: RecordCache
-  #looseCount = 0
-  #dropped = 0
-  #added = 0
-  #present = 0
 
-  constructor(journalAdmin: JournalAdminContext) {
+  constructor(journalAdmin: JournalAdminContext, capacity: number = actorsInMemory) {
     this.#journalAdmin = journalAdmin
+    this.#capacity = capacity
     this.#batch = new AppendBatch(journalAdmin.journal, journalAdmin.clock)
     this.#known = new RecordCache(journalAdmin.journal)
   }
 
-  get counts(): Record<'records' | 'present' | 'loose' | 'actors' | 'renumbered', number> {
-    const added = [...this.#progress.values()].filter(({ isKnown }) => !isKnown)
-    return {
-      records: this.#added,
-      present: this.#present,
-      loose: this.#dropped + this.#looseCount,
-      actors: added.length,
-      renumbered: added.filter(({ shift }) => shift !== 0).length,
-    }
-  }
-
   /** Stores a wake time to attach to the actor's records. */
-  wake(id: string, wakeMs: number, number: number): void {
-    if (this.#wakes.size >= importActorsMax) throw tooMany(id, number)
-    this.#wakes.set(id, wakeMs)
+  wake(id: string, wakeMs: number): void {
+    this.#table.setWake(id, wakeMs)
   }
 
   /** @throws {Fault} `import-refused` `export-malformed` and those of the journal */
   async take(line: RecordLine, place: LinePlace): Promise<void> {
-    const { id } = line
-    const progress = this.#progress.get(id)
-    if (progress !== undefined) {
-      await this.#next(progress, line, place)
-      return
-    }
+    if (this.#progress.size > this.#capacity) await this.#evict()
+    const progress = this.#progress.get(line.id) ?? (await this.#reload(line, place))
+    if (progress !== undefined) return await this.#next(progress, line, place)
     if (line.kind === 'commit' && line.seq !== 1) {
-      this.#wait(line, place)
-      return
+      // Its base snapshot comes later in the file, or was dropped.
+      this.counts.loose++
+      return this.#table.defer(line.id, place)
     }
     await this.#next(await this.#begin(line, place), line, place)
-    const waiting = this.#loose.get(id) ?? []
-    this.#loose.delete(id)
-    this.#looseCount -= waiting.length
-    for (const loose of waiting) {
+    for (const deferred of this.counts.loose === 0 ? [] : this.#table.takeDeferred(line.id)) {
+      const loose = parseLine(deferred.text, deferred.number)
+      this.counts.loose--
       // The base record covers the earlier ones.
-      if (loose.line.seq > line.seq) await this.take(loose.line, loose.place)
+      if (loose.is === 'record' && loose.record.seq > line.seq) await this.take(loose.record, deferred)
     }
   }
 
@@ -97,28 +66,55 @@ export class Importer {
     await this.#batch.flush()
   }
 
-  /** Releases the import's claims. */
+  /** Releases the import's claims, and completes `counts`. */
   release(): void {
-    for (const [id, { epoch, isKnown }] of this.#progress)
-      if (!isKnown) this.#journalAdmin.journal.release(id, epoch)
+    for (const [id, progress] of this.#progress) this.#releaseActor(id, progress)
+    this.#table.close()
   }
 
-  /** Defers a commit whose base snapshot comes later in the file or was dropped. */
-  #wait(line: RecordLine, place: LinePlace): void {
-    if (this.#looseCount >= looseRecordsMax) {
-      this.#dropped++
-      return
+  /** Takes only a batch of actors, so that a running node is not blocked. */
+  async #evict(): Promise<void> {
+    await this.#batch.flush()
+    for (const [id, progress] of this.#progress.entries().take(batchRecordsMax)) {
+      this.#table.setProgress(id, progress)
+      this.#releaseActor(id, progress)
     }
-    const waiting = this.#loose.get(line.id) ?? []
-    waiting.push({ line, place })
-    this.#loose.set(line.id, waiting)
-    this.#looseCount++
+  }
+
+  /** An actor is counted while it is out of memory. */
+  #releaseActor(id: string, { isKnown, epoch, shift }: ActorProgress): void {
+    this.#progress.delete(id)
+    if (isKnown) return
+    this.#journalAdmin.journal.release(id, epoch)
+    this.counts.actors++
+    if (shift !== 0) this.counts.renumbered++
+  }
+
+  async #reload(line: RecordLine, place: LinePlace): Promise<ActorProgress | undefined> {
+    const progress = this.#table.progressOf(line.id)
+    if (progress === undefined) return undefined
+    this.#progress.set(line.id, progress)
+    if (progress.isKnown) return progress
+    this.counts.actors--
+    if (progress.shift !== 0) this.counts.renumbered--
+    await this.#claimUnchanged(progress, line, place, Math.max(line.epoch, progress.epoch + 1))
+    return progress
+  }
+
+  async #claimUnchanged(
+    progress: ActorProgress,
+    line: RecordLine,
+    place: LinePlace,
+    epoch?: number,
+  ): Promise<void> {
+    const { seq } = progress
+    await this.#claim(progress, line, place, epoch)
+    if (progress.seq !== seq) throw refused(line.id, place, `it has ${progress.seq} records, the file ${seq}`)
   }
 
   /** Starts an actor at its first usable base record. */
   async #begin(line: RecordLine, place: LinePlace): Promise<ActorProgress> {
     const { id, seq, epoch } = line
-    if (this.#progress.size >= importActorsMax) throw tooMany(id, place.number)
     const [first] = await this.#known.from(id, 1)
     const progress: ActorProgress =
       first === undefined
@@ -133,15 +129,11 @@ export class Importer {
 
   async #next(progress: ActorProgress, line: RecordLine, place: LinePlace): Promise<void> {
     if (progress.isKnown && (await this.#isPresent(progress, line, place))) {
-      this.#present++
+      this.counts.present++
       return
     }
-    if (progress.isKnown) {
-      const { seq } = progress
-      await this.#claim(progress, line, place)
-      if (progress.seq !== seq)
-        throw refused(line.id, place, `it has ${progress.seq} records, the file ${seq}`)
-    } else if (line.epoch > progress.epoch) await this.#claim(progress, line, place, line.epoch)
+    if (progress.isKnown) await this.#claimUnchanged(progress, line, place)
+    else if (line.epoch > progress.epoch) await this.#claim(progress, line, place, line.epoch)
     this.#append(progress, line, place)
     if (this.#batch.isFull) await this.#batch.flush()
   }
@@ -213,7 +205,7 @@ export class Importer {
     if (kind !== 'snapshot' && seq !== progress.seq + 1) {
       throw refused(id, place, `its record ${line.seq} follows record ${progress.seq + progress.shift}`)
     }
-    const wakeMs = this.#wakes.get(id) ?? Infinity
+    const wakeMs = this.#table.wakeOf(id)
     const body = this.#bodyOf(line, place)
     this.#batch.add({
       id,
@@ -225,7 +217,7 @@ export class Importer {
       tags,
       ...(kind === 'end' ? {} : { wakeMs }),
     })
-    this.#added++
+    this.counts.records++
     if (kind !== 'snapshot') progress.seq = seq
   }
 
@@ -256,8 +248,4 @@ function refused(id: string, { number }: LinePlace, how: string): Fault {
     hint: 'Import into a journal that does not have this actor, or where it has been stopped and has records of this file alone.',
     details: { id, line: number },
   })
-}
-
-function tooMany(id: string, number: number): Fault {
-  return refused(id, { text: '', number }, `the file has more than ${importActorsMax} actors`)
 }

@@ -103,7 +103,7 @@ async function restore(
 ): Promise<void> {
   for await (const { text, number, end } of reader.lines()) {
     const line = parseLine(text, number)
-    if (line.is === 'wake') importer.wake(line.id, line.wakeMs, number)
+    if (line.is === 'wake') importer.wake(line.id, line.wakeMs)
     if (line.is === 'record') await importer.take(line.record, { text, number })
     if (number % cancelCheckLines > 0) continue
     if (signal.aborted) throw cancelledFault()

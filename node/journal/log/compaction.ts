@@ -12,6 +12,8 @@ import type { StoredRecord } from './stored-record.ts'
 export interface CompactionOptions {
   readonly signal?: AbortSignal
   progress?(bytesDone: number, bytesAll: number): void
+  /** Awaited before these records are judged. */
+  prepare?(records: readonly StoredRecord[]): Promise<void>
   /** Throttling hook, awaited with the number of bytes processed. */
   readonly pace?: ((bytes: number) => Promise<void> | undefined) | undefined
 }
@@ -141,6 +143,7 @@ export class Compaction {
   async #eachKept(frame: Frame, take: (record: StoredRecord) => void): Promise<void> {
     for (let after = 0; after < frame.lastPosition;) {
       const records = readRecords(frame, after, recordsInTurnMax)
+      await this.#options.prepare?.(records)
       for (const record of records) if (this.#isKept(record)) take(record)
       after = records.at(-1)?.position ?? frame.lastPosition
       await this.#options.pace?.((frame.length * records.length) / frame.count)

@@ -12,12 +12,10 @@ import type { Log } from '../log/log.ts'
 import type { RecordIndex } from '../index/record-index.ts'
 import type { StoredRecord } from '../log/stored-record.ts'
 
-/** Heads that are read at once. */
-const headsAtOnce = 1_000
 /** Throttling cost of reading one head. */
 const headBytes = 256
-/** Maximum actors per pass over the log. */
-export const actorsCompactedMax = 250_000
+/** Actors whose bounds stay in memory. Bounds only advance, so outdated ones merely keep more. */
+const boundsCached = 250_000
 /** Stale tag entries that are removed from the index at once. */
 const tagsForgottenAtOnce = 10_000
 
@@ -46,7 +44,7 @@ type Bounds = Pick<Head, 'floor' | 'previousSeq' | 'position' | 'keepPosition' |
 export class Compactor {
   readonly #deps: CompactorDeps
   readonly #options: CompactorOptions
-  readonly #bounds = new Map<string, Bounds>()
+  readonly #bounds = new Map<string, Bounds | undefined>()
   readonly #tags: (readonly [tag: string, position: number])[] = []
   #indexedUpTo = 0
 
@@ -55,7 +53,6 @@ export class Compactor {
     this.#options = options
   }
 
-  /** Runs one pass per `actorsCompactedMax` actors. */
   async run(): Promise<Compacted> {
     const { log, checkpointing, gate, index, tip } = this.#deps
     const { erases = false } = this.#options
@@ -65,13 +62,8 @@ export class Compactor {
     const segmentsBefore = log.segments.length
     const droppableBytes = checkpointing.droppableBytes
     const openBytes = this.#options.isInBackground ? 0 : (log.segments.at(-1)?.bytes ?? 0)
-    const outcomes: CompactionOutcome[] = []
-    let after: string | undefined
-    do {
-      after = await this.#readBounds(after)
-      if (this.#bounds.size > 0 || outcomes.length === 0) outcomes.push(await this.#pass())
-      this.#bounds.clear()
-    } while (after !== undefined)
+    checkCancelled(this.#options.signal, 'compact the journal')
+    const outcome = await this.#pass()
     await gate.run(async () => {
       await index.forgetTags(this.#tags.splice(0))
       // Remaining droppable bytes are in the open segment or were added meanwhile.
@@ -80,12 +72,12 @@ export class Compactor {
     // Outside the lock, because actors must be able to recover meanwhile.
     if (erases) await index.compact()
     return {
-      bytesBefore: outcomes[0]?.bytesBefore ?? log.bytes,
-      bytesAfter: outcomes.at(-1)?.bytesAfter ?? log.bytes,
+      bytesBefore: outcome.bytesBefore,
+      bytesAfter: outcome.bytesAfter,
       segmentsBefore,
       segmentsAfter: log.segments.length,
-      recordsDropped: outcomes.reduce((sum, { dropped }) => sum + dropped, 0),
-      bytesFreed: outcomes.reduce((sum, { freed }) => sum + freed, 0),
+      recordsDropped: outcome.dropped,
+      bytesFreed: outcome.freed,
     }
   }
 
@@ -99,6 +91,7 @@ export class Compactor {
     try {
       return await this.#deps.log.compact((record) => this.#isKept(record), {
         pace,
+        prepare: (records) => this.#readBounds(records),
         ...(signal === undefined ? {} : { signal: abortSignalOf(signal) }),
         ...(progress === undefined ? {} : { progress }),
       })
@@ -108,29 +101,14 @@ export class Compactor {
     }
   }
 
-  /**
-   * Loads the bounds of actors after `start` that may have droppable records. Returns the next cursor, or undefined
-   * at the end.
-   */
-  async #readBounds(start: string | undefined): Promise<string | undefined> {
+  async #readBounds(records: readonly StoredRecord[]): Promise<void> {
     const { gate, index } = this.#deps
-    let after = start
-    while (this.#bounds.size < actorsCompactedMax) {
-      checkCancelled(this.#options.signal, 'compact the journal')
-      const from = after
-      const heads = await gate.run(() => index.headsAfter(from, headsAtOnce))
-      for (const [id, head] of heads) {
-        // Keep all records of an actor whose head is unreadable.
-        if (head === undefined) continue
-        const { floor, previousSeq, position, keepPosition, wakePosition } = head
-        if (floor <= 1 && previousSeq === 0) continue
-        this.#bounds.set(id, { floor, previousSeq, position, keepPosition, wakePosition })
-      }
-      after = heads.at(-1)?.[0]
-      if (after === undefined) break
-      await this.#options.pace(heads.length * headBytes)
-    }
-    return after
+    if (this.#bounds.size >= boundsCached) this.#bounds.clear()
+    const ids = [...new Set(records.map(({ id }) => id))].filter((id) => !this.#bounds.has(id)).toSorted()
+    if (ids.length === 0) return
+    const heads = await gate.run(() => index.heads(ids))
+    for (const [place, id] of ids.entries()) this.#bounds.set(id, boundsOf(heads[place]))
+    await this.#options.pace(ids.length * headBytes)
   }
 
   #isKept(record: StoredRecord): boolean {
@@ -142,6 +120,13 @@ export class Compactor {
     for (const tag of record.tags) this.#tags.push([tag, record.position])
     return false
   }
+}
+
+/** Undefined keeps all records, also those of an actor whose head is unreadable. */
+function boundsOf(head: Head | null | undefined): Bounds | undefined {
+  if (!head || (head.floor <= 1 && head.previousSeq === 0)) return undefined
+  const { floor, previousSeq, position, keepPosition, wakePosition } = head
+  return { floor, previousSeq, position, keepPosition, wakePosition }
 }
 
 /** Whether rebuilding the index without this record would yield a different head. */
