@@ -13,8 +13,10 @@ import type { Staged } from '../durable-context.ts'
 import type { CommitLog, NewRecord } from '../writes/commit-log.ts'
 import type { Replay } from './replay.ts'
 
-/** An entity without events repeats its timers and keys in a `whole` record only after this many records, or bytes of state. */
+/** An entity without events repeats its timers and keys in a `whole` record at the latest after this many records, or bytes of state. */
 const betweenWholes = { records: 64, bytes: 262_144 }
+/** Timers and keys of up to this size are repeated with each change, so that no replaced state remains. */
+const smallDeliveryBytes = 512
 
 /**
  * A snapshot at passivation is skipped if it is larger than both of these. Otherwise a large entity that is used now
@@ -46,6 +48,8 @@ export class StoredState {
   #initialFields: readonly string[] | undefined = undefined
   /** A snapshot because of this record would be the write that prevents a rollback. */
   #conversionSeq = 0
+  /** The encoded size of the timers and keys when it was last measured. */
+  #deliveryBytes = 0
 
   constructor(cell: Cell, log: CommitLog, snapshotSeq: number) {
     this.#cell = cell
@@ -124,7 +128,26 @@ export class StoredState {
     if (this.#cell.host.formatLevel() < formatLevels.statesInCommits) return true
     if (owner.deliveryState.isEmpty && staged === undefined && staging.ahead.length === 0) return true
     const records = this.#recordsSinceSnapshot(appendedSeq + 1)
-    return records >= betweenWholes.records || records * (saved?.byteLength ?? 0) >= betweenWholes.bytes
+    const replacedBytes = records * (saved?.byteLength ?? 0)
+    if (records >= betweenWholes.records || replacedBytes >= betweenWholes.bytes) return true
+    if (saved === undefined || this.log.willHaveData === false) return false
+    return this.#isDeliveryStateWithin(Math.max(replacedBytes, smallDeliveryBytes), staged)
+  }
+
+  /** Measures only when the last size fits, so that an entity with many keys does not encode them for each change. */
+  #isDeliveryStateWithin(bytes: number, staged: Staged | undefined): boolean {
+    if (this.#deliveryBytes > bytes) return false
+    const { log } = this
+    try {
+      this.#deliveryBytes = log.encode(
+        log.appendedSeq + 1,
+        log.staging.deliveryStateAfter(staged) ?? {},
+      ).byteLength
+    } catch {
+      // They are too large for one record, or the write itself will report the problem.
+      this.#deliveryBytes = betweenWholes.bytes
+    }
+    return this.#deliveryBytes <= bytes
   }
 
   /** Writes a snapshot if at least `recordsMin` records are new, and the state in memory is the durable one. */
