@@ -180,7 +180,14 @@ export class Node implements AsyncDisposable {
       includes: (path: string) =>
         this.entityManager.register.find(path)?.definition.spec.checksEvents === true,
     }
-    return new ReminderPoller({ clock: host.clock, journal, wake, early, stuck: this.entityManager.stuck })
+    return new ReminderPoller({
+      clock: host.clock,
+      journal,
+      wake,
+      early,
+      stuck: this.entityManager.stuck,
+      hurries: () => this.behaviour.hurriesDueTimers,
+    })
   }
 
   /** Where this node's cluster keys are, for tools that enrol other nodes. @internal */

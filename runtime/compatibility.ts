@@ -81,6 +81,10 @@ const table = {
   restartsRemoteChildInPlace: { since: '0.6' },
   /** In an embedded cluster, a projection or an event stream without a `scope` reads the events of all nodes. */
   readsEventsOfAllNodes: { since: '0.6' },
+  /** Entities whose timers are due together wake as fast as they finish, instead of 1,000 a second. */
+  hurriesDueTimers: { since: '0.6' },
+  /** After a start, `/readyz` fails until the cluster's shards and roots have their copies. */
+  awaitsCopiesForReadiness: { since: '0.6' },
 } as const
 
 /** Which of the defaults that depend on `compatibility` apply. */

@@ -1,4 +1,5 @@
 // Polls the journal and activates entities that have due reminders or undelivered reliable messages.
+import { pause } from '../../runtime/scheduling/pause.ts'
 import type { Alarm, Clock } from '../../runtime/contracts/clock.ts'
 import type { Journal, WakeTime } from '../../runtime/contracts/journal.ts'
 
@@ -10,6 +11,9 @@ export const reminderPollMsMin = 1_000
 export const reminderPollMsMax = 60_000
 /** Pages that a scan reads to get past entities whose work is stuck. */
 const restingPages = 10
+/** In a burst, the next page follows once no more than this share of a page is unfinished. */
+const stragglerShare = 0.1
+const firstCheckMs = 10
 
 export interface ReminderPollerDeps {
   readonly clock: Clock
@@ -18,18 +22,21 @@ export interface ReminderPollerDeps {
   wake(path: string): boolean
   /** Entities that the first poll activates ahead of their time. */
   readonly early?: { readonly byMs: number; includes(path: string): boolean }
-  readonly stuck?: { isResting(path: string): boolean }
+  readonly stuck?: { isResting(path: string): boolean; isElsewhere?(path: string): boolean }
+  /** Whether the sweep continues as its wakes finish, instead of once per poll. */
+  hurries?(): boolean
 }
 
 interface Scan {
   readonly last: WakeTime | undefined
-  readonly entities: number
+  readonly after: WakeTime | undefined
+  readonly woken: readonly string[]
   readonly isComplete: boolean
 }
 
 /**
  * Entries of stopped roots and of replicas can stay due forever. Two cursors keep them from blocking the others: one
- * follows newly due entries, and one sweeps all due entries repeatedly.
+ * follows newly due entries, and one sweeps all due entries repeatedly. A burst is left to the sweep.
  */
 export class ReminderPoller {
   readonly #deps: ReminderPollerDeps
@@ -38,6 +45,7 @@ export class ReminderPoller {
   #unsubscribe: (() => void) | undefined = undefined
   #recent: WakeTime | undefined = undefined
   #swept: WakeTime | undefined = undefined
+  #isHurrying = false
   #isClosed = false
 
   constructor(deps: ReminderPollerDeps) {
@@ -82,18 +90,46 @@ export class ReminderPoller {
     try {
       if (this.#recent === undefined) await this.#wakeEarly(nowMs)
       const recent = await this.#scan(nowMs, this.#recent ?? { id: '', wakeMs: nowMs })
-      this.#recent = recent.last
+      this.#recent = recent.isComplete ? recent.last : { id: '', wakeMs: nowMs + 1 }
+      if (this.#isHurrying) return this.#pollIn(reminderPollMsMin)
       const sweep = await this.#scan(nowMs, this.#swept)
       const isPartial = this.#swept !== undefined || !sweep.isComplete
       this.#swept = sweep.isComplete ? undefined : sweep.last
       const [next] = await journal.wakes(Infinity, 1, recent.last)
       // A due entity is checked again soon: its activation may fail, or its shard may move here.
-      const pauseMs = isPartial || sweep.entities > 0 ? 0 : (next?.wakeMs ?? Infinity) - nowMs
+      const pauseMs = isPartial || sweep.woken.length > 0 ? 0 : (next?.wakeMs ?? Infinity) - nowMs
       this.#pollIn(Math.min(reminderPollMsMax, Math.max(reminderPollMsMin, pauseMs)))
+      if (this.#deps.hurries?.() === true) await this.#hurry(sweep)
     } catch {
       // Journal failures are reported to writers, and a closed journal is not an error here.
       this.#pollIn(reminderPollMsMax)
     }
+  }
+
+  async #hurry(first: Scan): Promise<void> {
+    if (this.#isHurrying || first.isComplete) return
+    this.#isHurrying = true
+    try {
+      for (let sweep = first; !sweep.isComplete && (await this.#finishesSoon(sweep));) {
+        sweep = await this.#scan(this.#deps.clock.wall(), sweep.last)
+        this.#swept = sweep.isComplete ? undefined : sweep.last
+      }
+    } finally {
+      this.#isHurrying = false
+    }
+  }
+
+  /** A wake has finished when its entry is gone. Other nodes' entries may stay forever, and are no reason to hurry. */
+  async #finishesSoon({ after, last, woken }: Scan): Promise<boolean> {
+    const { clock, journal, stuck } = this.#deps
+    const own = new Set(woken.filter((id) => stuck?.isElsewhere?.(id) !== true))
+    if (own.size === 0 || last === undefined) return false
+    for (let waitMs = firstCheckMs; 2 * waitMs < reminderPollMsMin && !this.#isClosed; waitMs *= 2) {
+      await pause(clock, waitMs)
+      const due = await journal.wakes(last.wakeMs, wakesAtOnceMax, after)
+      if (due.filter(({ id }) => own.has(id)).length <= stragglerShare * own.size) return true
+    }
+    return false
   }
 
   async #wakeEarly(nowMs: number): Promise<void> {
@@ -105,15 +141,16 @@ export class ReminderPoller {
 
   async #scan(nowMs: number, after: WakeTime | undefined): Promise<Scan> {
     const { journal, wake, stuck } = this.#deps
-    let [last, entities, room] = [after, 0, wakesAtOnceMax]
+    const woken: string[] = []
+    let [last, room] = [after, wakesAtOnceMax]
     for (let page = 0; page < restingPages && room > 0; page++) {
       const due = await journal.wakes(nowMs, room, last)
       const others = due.filter(({ id }) => stuck?.isResting(id) !== true)
-      if (!this.#isClosed) entities += others.filter(({ id }) => wake(id)).length
+      if (!this.#isClosed) woken.push(...others.map(({ id }) => id).filter((id) => wake(id)))
       last = due.at(-1) ?? last
-      if (due.length < room) return { last, entities, isComplete: true }
+      if (due.length < room) return { after, last, woken, isComplete: true }
       room -= others.length
     }
-    return { last, entities, isComplete: false }
+    return { after, last, woken, isComplete: false }
   }
 }

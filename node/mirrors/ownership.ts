@@ -76,7 +76,7 @@ export class Ownership {
   }
 }
 
-function unitAt(facts: ClusterFacts, key: string): Unit | undefined {
+export function unitAt(facts: ClusterFacts, key: string): Unit | undefined {
   const home = facts.home(key)
   if (home !== undefined)
     return {

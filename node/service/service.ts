@@ -12,6 +12,7 @@ import { openHttpServer } from '../http/http-server.ts'
 import { Listener } from '../http/listener.ts'
 import { createSharedLoginCode } from '../http/peer-login.ts'
 import { inspectorApp } from '../inspector/app.ts'
+import { pendingCopiesOf } from '../mirrors/in-sync/initial-copies.ts'
 import { startObservedNode } from '../start-node.ts'
 import { telemetryApp } from '../telemetry/app.ts'
 import { packageVersion } from '../version.ts'
@@ -97,6 +98,9 @@ export async function openService(
     ),
   )
   if (node.cluster !== undefined) context.every(1_000, 'share ended sessions', () => endedSessions.publish())
+  // Without this, a first probe long after the start could take another node's copies for this start's.
+  if (node.cluster !== undefined)
+    context.every(1_000, 'check the copies', () => void (node.cluster && pendingCopiesOf(node.cluster)))
   if (http.tlsCert !== undefined && http.tlsKey !== undefined)
     context.every(
       certificatePollMs,

@@ -1,4 +1,5 @@
 // Liveness and readiness probes.
+import { pendingCopiesOf } from '../../mirrors/in-sync/initial-copies.ts'
 import type { FastifyInstance } from 'fastify'
 import type { NodeHealth } from '../../cluster/membership/member-lifecycle.ts'
 import type { Node } from '../../node.ts'
@@ -26,8 +27,13 @@ export function addHealthRoutes(http: FastifyInstance, { node, version }: HttpCo
     return status === 'failed' ? reply.code(503).send({ status, reason: fault?.code }) : { status: 'ok' }
   })
   for (const path of ['/readyz', '/health']) {
-    http.get(path, probe, (_, reply) => {
+    http.get(path, probe, ({ query }, reply) => {
       const { status, fault } = healthReport(node)
+      const awaitsCopies = node.behaviour.awaitsCopiesForReadiness || 'copies' in Object(query)
+      const copies =
+        status === 'ok' && awaitsCopies ? node.cluster && pendingCopiesOf(node.cluster) : undefined
+      if (copies !== undefined)
+        return reply.code(503).send({ status: 'copying', copies, node: node.name, version })
       return reply
         .code(status === 'ok' ? 200 : 503)
         .send({ status, reason: fault?.code, node: node.name, version })
