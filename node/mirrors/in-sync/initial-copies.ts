@@ -35,13 +35,13 @@ function progressOf({ facts, member }: Membership, open: readonly number[]): Cop
   const progress = { done: 0, all: 0 }
   for (const [key, set] of facts.replicaSets()) {
     const unit = unitAt(facts, key)
-    const holders = inSyncMembers(facts, set).map(({ number }) => number)
+    const holders = new Set(inSyncMembers(facts, set).map(({ number }) => number))
     // Only an owner that has the records can copy them.
-    if (unit?.isMirrored !== true || !holders.includes(unit.member)) continue
+    if (unit?.isMirrored !== true || !holders.has(unit.member)) continue
     const mirrors = facts.member(unit.member)?.mirrors.filter((one) => open.includes(one)) ?? []
     const wanted = unit.target === member && hasJournal ? [...mirrors, member] : mirrors
     progress.all++
-    if (wanted.every((one) => holders.includes(one))) progress.done++
+    if (wanted.every((one) => holders.has(one))) progress.done++
   }
   return progress
 }

@@ -119,6 +119,8 @@ export class CommitLog {
     const wakeMs = (staged === undefined ? this.wakeMs : undefined) ?? this.staging.wakeMsAfter(staged)
     // An event-sourced actor retains the events before a full state.
     const replacesAll = kind !== 'commit' && (definition.keepsState || commit.state === undefined)
+    // Compaction keeps the last record with a wake time, and would keep that record's replaced state.
+    const repeatsWake = replacesAll && wakeMs !== Infinity
     const body = record.body ?? this.encode(seq, commit)
     const journal = this.#held ?? this.owner.durability.journal
     journal.append(
@@ -131,7 +133,7 @@ export class CommitLog {
         body: (record.cause && this.owner.durability.codec.withCause?.(body, record.cause)) ?? body,
         tags: this.#tagsOf(commit.events),
         keepFrom: replacesAll ? seq : undefined,
-        wakeMs: wakeMs === this.wakeMs ? undefined : wakeMs,
+        wakeMs: wakeMs === this.wakeMs && !repeatsWake ? undefined : wakeMs,
       },
       (failure) => this.#ended(seq, record, completion, failure),
     )

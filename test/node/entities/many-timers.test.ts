@@ -1,6 +1,8 @@
 // Durable timers neither keep old states nor wait behind a burst of others.
+import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { expect, test } from 'vitest'
-import { defineEntity } from 'troupe'
+import { defineEntity, startNode } from 'troupe'
 import { startTestNode } from 'troupe/testing'
 
 test.each([
@@ -11,7 +13,7 @@ test.each([
   const alarm = defineEntity('alarm', {
     state: (key) => ({ key }),
     on: {
-      set: (self, ms) => void self.after(ms, 'ring', self.now() + ms, { durable: true }),
+      set: (self, ms: number) => void self.after(ms, 'ring', self.now() + ms, { durable: true }),
       ring: (self, dueMs) => void latenessMs.set(self.state.key, self.now() - dueMs),
     },
   })
@@ -47,4 +49,26 @@ test.each([
   }
   expect(Math.max(...kept)).toBe(most)
   expect(await journal.wakes(Infinity, 2)).toMatchObject([{ id: ref.path }])
+})
+
+test('compaction removes a deleted value that was stored together with a timer', async () => {
+  const customer = defineEntity('customer', {
+    state: () => ({ phone: '' }),
+    on: {
+      open(self) {
+        self.state.phone = 'the first number'
+        self.after(1e9, 'change', undefined, { durable: true })
+      },
+      change: ({ state }) => void (state.phone = 'the second number'),
+    },
+  })
+  using folder = mkdtempDisposableSync(`${tmpdir()}/troupe-`)
+  await using node = await startNode({ journal: folder.path })
+  for (const message of ['open', 'change'])
+    await node.entity(customer, 'c').ask(message, null, { timeoutMs: 60_000 })
+  await node.journalUpkeep.compact({ erases: true })
+  const log = globSync(`${folder.path}/log/*`)
+    .map((file) => readFileSync(file, 'latin1'))
+    .join()
+  expect(log.match(/the \w+ number/g)).toEqual(['the second number'])
 })
