@@ -219,7 +219,7 @@ export class App<E = unknown, K = unknown> extends LoadableApp {
  * Defines an app. Export it, and run the module with `troupe serve --app FILE`, `--load FILE` or `startNode`.
  * @throws {Fault} `app-invalid` `definition-invalid` `name-invalid`
  * @example
- * export const app = defineApp({ name: 'bank', entities: [account] })
+ * export const app = defineApp({ name: 'bank', compatibility: '0.6', entities: [account] })
  */
 export function defineApp<D extends ConfigSpec = ParameterTable, S = undefined, E = never, K = never>(
   spec: AppSpec<ConfigOf<D>, S, D> & { readonly entities?: readonly E[]; readonly commands?: readonly K[] },

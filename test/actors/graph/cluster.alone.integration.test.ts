@@ -35,7 +35,11 @@ async function importAndQuery(first: Call, second: Call) {
 }
 
 test('three nodes keep acknowledged notes after kill -9, and the last one writes without a quorum', async () => {
-  await using cluster = await serveProcesses({ count: 3, apps: ['graph'], env: { TROUPE_THREADS: '0' } })
+  await using cluster = await serveProcesses({
+    count: 3,
+    apps: ['graph'],
+    env: { TROUPE_THREADS: '0', TROUPE_COMPATIBILITY: '0.5' },
+  })
   const [n1, n2, n3] = cluster.nodes as [any, any, any]
   // Only the journal connects the nodes.
   for (const node of cluster.nodes) await node.call('graph sync', { action: 'pause' })
