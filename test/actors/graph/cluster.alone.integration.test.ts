@@ -62,7 +62,7 @@ test.skipIf(postgresBin() === undefined)('nodes on PostgreSQL need no disk', asy
   await using server = await startPostgres({ fsync: 'off' })
   const start = async (name: string, data = folderWith()) => {
     const store = { url: server.url, secret }
-    const node = await startNode({ name, data, store, threads: 0, apps: [app] })
+    const node = await startNode({ name, data, store, threads: 0, apps: [app], compatibility: '0.5' })
     onTestFinished(() => node.stop())
     const call = (command: string, input?: object) => node.apps.call<any>(`graph ${command}`, input)
     const devices: { id: string; status: string }[] = await call('devices')

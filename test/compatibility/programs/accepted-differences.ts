@@ -121,6 +121,7 @@ export const acceptedDifferences: Readonly<Record<string, readonly Difference[]>
       'Only a proxy can copy single items of a list, and native code misread the proxies.',
     ],
     ...[
+      'test/actors/graph/cluster.alone.integration.test.ts',
       'test/actors/graph/table-model.integration.test.ts',
       'test/actors/graph/table-rows.test.ts: tables with the same IDs add to one node',
       'test/actors/graph/table-rows.test.ts: a moved folder keeps edits',
