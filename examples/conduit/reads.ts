@@ -155,7 +155,9 @@ async function withAuthorsAndLikes<Fields extends { author: string }>(
 
 /** Only these fields of a user reach other users. */
 async function profiles(ids: readonly string[], context: ReadContext): Promise<(id: string) => Profile> {
-  const [{ rows }, following] = await Promise.all([context.query(user, { keys: ids }), followed(context)])
+  // Pages with the same authors then ask the same query.
+  const keys = [...new Set(ids)].toSorted()
+  const [{ rows }, following] = await Promise.all([context.query(user, { keys }), followed(context)])
   const byId = new Map(rows.map(({ key, fields }) => [key, fields]))
   return (id) => {
     const { username = '(deleted)', bio = null, image = null } = byId.get(id) ?? {}

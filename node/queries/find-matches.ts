@@ -64,14 +64,19 @@ export class MatchFinder {
     }
   }
 
-  /** Counts few matches one by one, so that a cache knows whose changes affect the result, and they wait for no slow sum. */
+  /** Counts few matches one by one, so that a cache knows whose changes affect the result, and so that most wait for no slow sum. */
   async #listedTotals(): Promise<Totals | undefined> {
-    if (this.#plan.paths !== undefined) return undefined
-    const matches = await this.#all<Tally & { id: string }>((sql) => sql.matches(false))
+    const { paths, conditions, listsCounted } = this.#plan
+    // Only a range of one SQL index is sure to reach the limit, or its end, after few rows.
+    const isSlow = conditions.some(
+      ({ field, operator }) => field !== conditions[0]?.field || operator === 'contains' || operator === '<>',
+    )
+    if (paths !== undefined || (isSlow && listsCounted !== true)) return undefined
+    const matches = await this.#all<Tally & { id: string }>((sql) => sql.matches(false), isSlow)
     if (matches.length > listedMatchesMost) return undefined
     const members = matches.every(isScalar)
       ? []
-      : await this.#all<Tally & { id: string }>((sql) => sql.matches(true))
+      : await this.#all<Tally & { id: string }>((sql) => sql.matches(true), isSlow)
     if (members.length > listedMatchesMost) return undefined
     return {
       total: this.#plan.count ? matches.length : 0,

@@ -50,7 +50,7 @@ export interface QueryPlan {
   readonly staleMs: number
   readonly timeoutMs: number
   readonly allowIncomplete: boolean
-  /** Asks a node of 0.5.0 for `counted` in the result. */
+  /** Asks for `counted` in the result. Versions before 0.5.0 ignore that. */
   readonly listsCounted?: boolean
   /** When the query fails on a shared store, from its start. Without it, statements take as long as they need. */
   readonly deadlineMs?: number | undefined
