@@ -7,10 +7,9 @@ const hotIds = [0, 1, 2, 3]
 
 export const clientOf = (node, index = fieldsOf) => ({
   index,
+  // Without `retry`, an entity has no keys to keep, so each write deletes its previous record.
   set: (state) =>
-    node
-      .entity(node.definitions.get('ticket'), `t${state.id}`)
-      .ask('set', state, { timeoutMs: 60_000, retry: true }),
+    node.entity(node.definitions.get('ticket'), `t${state.id}`).ask('set', state, { timeoutMs: 60_000 }),
   query: (query) => node.queries.query('ticket', query),
 })
 
@@ -65,8 +64,9 @@ export class TicketModel {
   }
 
   /** More writes than a check reports one by one, so that the next queries need a full catch-up. */
-  async burst(client) {
+  async burst(client, beforeLastWrites) {
     await this.create(client, 600)
+    await beforeLastWrites()
     await Promise.all(hotIds.map((id) => this.write(client, id)))
   }
 
