@@ -53,6 +53,7 @@ export const formatLevels = {
   queryContainsAny: 6,
   ownerChecks: 6,
   atomicIndexRows: 7,
+  indexedHandoffs: 7,
 
   // Academy
   academyClassCourses: 4,

@@ -3,7 +3,14 @@ import { batchMax } from '../../runtime/cluster/commands/command.ts'
 import { pause } from '../../runtime/scheduling/pause.ts'
 import { shardOf } from '../../runtime/cluster/placement/shard-of.ts'
 import { newHandoff, nextHandoff } from './phase.ts'
-import { handoffGraceMsMax, handoffRetryMs, pauseMsAfter, pollMs, sickTaskWaitMs } from './timings.ts'
+import {
+  handoffGraceMsMax,
+  handoffRetryMs,
+  indexShareOfStop,
+  pauseMsAfter,
+  pollMs,
+  sickTaskWaitMs,
+} from './timings.ts'
 import type { Handoff, HandoffEvent } from './phase.ts'
 import type { CommandResult } from '../../runtime/cluster/commands/result.ts'
 import type { Clock } from '../../runtime/contracts/clock.ts'
@@ -43,10 +50,13 @@ export interface ShardHandoffDeps {
 export class ShardHandoff {
   /** The node's stop timeout, for which a shard also waits for its tasks and streams. */
   taskWaitMs: () => number | undefined = () => undefined
+  /** The shards whose new owners could not answer queries yet. Never rejects. */
+  findUnindexed: ((shards: readonly Shard[]) => Promise<number[]>) | undefined = undefined
   readonly #deps: ShardHandoffDeps
   #handoffs = new Map<number, Handoff>()
   #forcedFromMs: number | undefined
   #stopsAtMs: number | undefined
+  #awaitsIndexesUntilMs: number | undefined
   #isRunning = false
   #isClosed = false
 
@@ -70,6 +80,8 @@ export class ShardHandoff {
   /** For a stopping node: entities start no work that would outlast this time on the node's clock. */
   finishWorkBy(deadlineMs: number): void {
     this.#stopsAtMs = deadlineMs
+    const nowMs = this.#deps.clock.now()
+    this.#awaitsIndexesUntilMs = nowMs + (deadlineMs - nowMs) * indexShareOfStop
   }
 
   /** For a stopping node: after this time, shards no longer wait for long work. */
@@ -116,15 +128,37 @@ export class ShardHandoff {
   async #tryToClose(): Promise<void> {
     const isForced = this.#forcedFromMs !== undefined && this.#deps.clock.now() >= this.#forcedFromMs
     const pauses = isForced ? undefined : this.#deps.pauses?.()
-    const open = this.#inPhase('pausing', 'serving')
-    if (pauses === undefined) return this.#apply(open, () => 'close')
+    if (pauses === undefined) return this.#apply(this.#inPhase('pausing', 'serving'), () => 'close')
+    await this.#checkIndexes(pauses)
+    const open = this.#readyToPause()
     const overdue = await this.#findOverdue(open, pauses)
     const active = this.#activeShards(this.#due())
     const unpaused = open.filter(({ shard }) => !active.has(shard) || overdue.includes(shard))
     this.#apply(unpaused, () => 'close')
     if (this.#deps.isSick?.() === true) return await this.#closeAfterTasks(pauses)
-    await this.#survey(this.#inPhase('pausing', 'serving'), pauses)
+    await this.#survey(this.#readyToPause(), pauses)
     await this.#pause(this.#inPhase('pausing'), pauses)
+  }
+
+  #readyToPause(): Handoff[] {
+    return this.#inPhase('pausing', 'serving').filter(({ indexWaitEndsMs }) => indexWaitEndsMs === undefined)
+  }
+
+  /** Queries would fail on a new owner whose index is far behind, whereas this node still answers them. */
+  async #checkIndexes(pauses: ShardPauses): Promise<void> {
+    const nowMs = this.#deps.clock.now()
+    const isUrgent =
+      this.#forcedFromMs !== undefined ||
+      nowMs > (this.#awaitsIndexesUntilMs ?? nowMs) ||
+      this.#deps.isSick?.() === true
+    const open = this.#inPhase('pausing', 'serving')
+    const waiting = new Set(
+      open.filter(({ indexWaitEndsMs = nowMs }) => nowMs < indexWaitEndsMs).map(({ shard }) => shard),
+    )
+    const asked = isUrgent ? [] : this.#due().filter(({ shard }) => waiting.has(shard))
+    const unindexed = new Set(await this.findUnindexed?.(asked))
+    this.#apply(open, (shard) => (unindexed.has(shard) ? 'unindexed' : 'indexed'))
+    if (unindexed.size > 0) pauses.reopened()
   }
 
   async #survey(handoffs: readonly Handoff[], pauses: ShardPauses): Promise<void> {

@@ -20,6 +20,10 @@ export const pollMs = {
 export const holdLapseMs: number = timeoutMsDefault
 /** A sick node serves slowly, so its shards wait no longer than this for tasks, whatever its stop timeout is. */
 export const sickTaskWaitMs: number = 4 * handoffGraceMsMax
+/** How long a shard waits for the query indexes of its new owner. The limit keeps a broken index from blocking a drain. */
+export const indexWaitMs: number = 150 * handoffGraceMsMax
+/** A stopping node waits for them for this share of the time that it has left. */
+export const indexShareOfStop = 0.125
 /** After a pause has failed, the shard serves for this many times as long. */
 export const servingPerPause = 3
 

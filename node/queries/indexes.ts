@@ -21,6 +21,7 @@ const quietRoundMs = 5_000
 const fullRoundMs = 60_000
 const retryMs = 5_000
 const progressMs = 5_000
+const catchUpMs = 200
 /** Counting a large backlog for a progress report takes at most this share of the time. */
 const countingShare = 0.05
 /** A node does not start if a build fails this often in a row. */
@@ -130,6 +131,19 @@ export class Indexes {
         await pause(clock, roundMs)
       }
     }
+  }
+
+  /** Works on these shards for a short time. @returns whether a query on them would now have little to wait for */
+  async catchUp(shardsOf: (type: string) => readonly number[]): Promise<boolean> {
+    const { clock, durability } = this.#deps
+    const [position, untilMs] = [durability.journal.tip, clock.now() + catchUpMs]
+    for (const [name, type] of this.#types) {
+      const shards = shardsOf(name)
+      if (shards.length === 0) continue
+      const index = await type.serving()
+      while (!(await index.advance(shards, position))) if (clock.now() >= untilMs) return false
+    }
+    return true
   }
 
   /** Covers the tables of other versions and of types that are not loaded, too. */

@@ -1,6 +1,7 @@
 // Loads the code of indexes when the first one is used, so that other nodes pay nothing for it.
 import { anyInput, rpcMethod } from '../rpc/rpc-table.ts'
 import { expired, within } from '../../runtime/scheduling/timeout.ts'
+import { findUnindexed, indexShards } from './handoff-indexes.ts'
 import type { ChangedPathsRequest, EntityChange } from './entity-changes.ts'
 import type { IndexDatabase } from './index-database.ts'
 import type { Backlog } from './entity-index.ts'
@@ -33,11 +34,18 @@ export class LazyQueries implements Indexer {
     void this.#load().then(({ indexes }) => indexes?.of(definition))
   }
 
-  serve({ peerRpc }: Cluster): void {
+  serve(cluster: Cluster): void {
+    const { peerRpc, shardHandoff } = cluster
+    shardHandoff.findUnindexed = async (shards) =>
+      this.#loaded?.indexes?.database.isShared === false
+        ? await findUnindexed(cluster, this.#deps().host.clock, shards)
+        : []
     const methods: Readonly<Record<string, (queries: NodeQueries, request: never) => unknown>> = {
       query: (queries, request: ShardQuery) => queries.readOwn(request),
       tenureQuery: (queries, request: TenureQuery) => queries.owners()?.readTenure(request) ?? null,
       writes: (queries, request: WritesRequest) => queries.owners()?.follower.ownWrites(request) ?? null,
+      indexShards: ({ indexes }, shards: readonly number[]) =>
+        indexes === undefined || indexShards(cluster, indexes, shards),
       walk: ({ walk }, request: ShardWalk) => walk.ownPage(request),
       changedPaths: ({ changes }, request: ChangedPathsRequest) => changes.ownPaths(request),
     }

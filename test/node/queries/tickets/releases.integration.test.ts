@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { startNode } from 'troupe'
+import { EntityIndex } from '../../../../node/queries/entity-index.ts'
+import { pause } from '../../../../runtime/scheduling/pause.ts'
 import { MatchFinder } from '../../../../node/queries/find-matches.ts'
 import { cleanUpTables } from '../../../../node/queries/versions/table-cleanup.ts'
 import { checkRelease } from '../../../../node/release/check-release.ts'
@@ -175,4 +177,35 @@ test('during a rollout, a query on a new field does not omit the matches of the 
     await cluster.advance(10_000)
   }
   expect(await cluster.through(client.query(byScore))).toMatchObject({ total: 30, isComplete: true })
+})
+
+test('a new node gets stored shards only once it has indexed them', async () => {
+  await using cluster = new TestCluster({ journal: 'disk' })
+  const options = { apps: [appOf(releases.first)] }
+  const [a] = await cluster.startAll(['a', 'b'], options)
+  const [model, client] = [new TicketModel(1), clientOf(a.node)]
+  await cluster.advance(5_000)
+  await cluster.through(model.create(client, 30))
+  const advance = Reflect.get(EntityIndex.prototype, 'advance')
+  const spy = vi.spyOn(EntityIndex.prototype, 'advance')
+  onTestFinished(() => spy.mockRestore())
+  await cluster.advance(3_000)
+  const current = new Set(spy.mock.contexts)
+  spy.mockImplementation(function (this: EntityIndex, ...given) {
+    const isHeld = this.definition.name === 'ticket' && !current.has(this)
+    return isHeld ? pause(a.node.runtime.host.clock, 100).then(() => false) : advance.apply(this, given)
+  })
+  const c = await cluster.start('c', options)
+  const moved = () =>
+    model.sent
+      .map((_, id) => a.cluster.facts.shardOf(`ticket/t${id}`))
+      .filter(({ owner, from }) => owner === c.cluster.member && from === 0)
+  await cluster.advance(20_000)
+  for (const id of model.sent.keys()) await cluster.through(model.write(client, id))
+  await cluster.through(model.check(client))
+  expect(moved()).toEqual([])
+  spy.mockRestore()
+  await cluster.advance(5_000)
+  expect(moved()).not.toEqual([])
+  await cluster.through(model.check(client))
 })
