@@ -326,13 +326,15 @@ export class ReplicaProgress {
     // Past states that are kept begin with a whole record, and are copied too.
     const from = hasEarlier && oldest?.kind !== 'whole' ? head.snapshotSeq : head.firstSeq
     const records = await this.#deps.journal.read(this.id, from, copyPageRecordsMax)
+    // Records read from disk lack the wake time, and the base may be the last one.
+    const { wakeMs } = (await this.#deps.journal.head(this.id)) ?? head
     if (this.#isOver) return
     const isBase = ({ kind }: JournalRecord): boolean => head.firstSeq <= 1 || kind !== 'commit'
     const base = records.find(isBase)
     if (base === undefined) throw this.#lost()
     const first = appendOf(base)
     this.#send({ ...first, seq: first.seq - 1, kind: 'end', body: new Uint8Array(0), tags: [] })
-    this.#send({ ...first, kind: first.kind === 'snapshot' ? 'whole' : first.kind })
+    this.#send({ ...first, kind: first.kind === 'snapshot' ? 'whole' : first.kind, wakeMs })
   }
 
   async #sendPage(): Promise<void> {

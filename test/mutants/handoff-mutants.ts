@@ -4,7 +4,6 @@ import type { Mutant } from './mutant.ts'
 const tests = {
   hold: ['test/node/handoff/hold.test.ts'],
   stages: ['test/node/shutdown/stages.test.ts'],
-  rollout: ['test/node/shutdown/rollout.integration.test.ts'],
 } as const satisfies Record<string, readonly string[]>
 
 export const handoffMutants: readonly Mutant[] = [
@@ -48,6 +47,6 @@ export const handoffMutants: readonly Mutant[] = [
     file: 'node/shutdown/shutdown.ts',
     find: 'if (left !== undefined) await left',
     plant: 'void left',
-    tests: tests.rollout,
+    tests: tests.stages,
   },
 ]

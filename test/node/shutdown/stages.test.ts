@@ -1,6 +1,7 @@
 // The order of a shutdown's stages, as actors, apps and clients see it.
 import { expect, test } from 'vitest'
 import { pause } from '../../../runtime/scheduling/pause.ts'
+import { simulatedServices } from '../../../scenarios/testing/simulated-service.ts'
 import { TestCluster } from '../../../scenarios/testing/test-cluster.ts'
 import { load, usersOf } from './rollout.ts'
 import { clerk, shop } from './shop.ts'
@@ -47,3 +48,16 @@ test.each([25_000, undefined])(
     await cluster.through(stopped)
   },
 )
+
+test('a service closes its port after its clients have moved, and before it refuses any request', async () => {
+  await using cluster = new TestCluster()
+  using users = usersOf(cluster)
+  await cluster.startAll(['a', 'b', 'c'], { load })
+  await cluster.through(users.logins.clientOf('ada').entity('till', 'k').ask('add'))
+  const [{ node }, seen] = [users.sockets[0], []]
+  const service = simulatedServices.get(node)
+  service.closePort = async () => void seen.push(service.gate.phase, service.clients.sessions.size)
+  node.stopTimeoutMs = 25_000
+  await cluster.through(cluster.stop(node.name))
+  expect(seen).toEqual(['leaving', 0])
+})
