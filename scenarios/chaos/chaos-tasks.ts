@@ -1,5 +1,5 @@
 // The `troupe chaos` commands: run, attach, faults and clean.
-import { catalogue } from './faults/catalogue.ts'
+import { allFaults } from './faults/catalogue.ts'
 import { chaosAttach } from './attach/attach-task.ts'
 import { chaosNodesMax } from './plan/chaos-plan.ts'
 import { chaosRun } from './run-task.ts'
@@ -34,8 +34,8 @@ const chaosFaults = defineCommand<object, readonly FaultLine[]>({
   examples: ['chaos faults'],
   runsIn: 'offline',
   async run() {
-    const lacks = await unavailableOf(catalogue, { nodes: chaosNodesMax, threads: 1 }, false)
-    return catalogue.map(({ name, lane, tells }) => ({
+    const lacks = await unavailableOf(allFaults, { nodes: chaosNodesMax, threads: 1 }, false)
+    return allFaults.map(({ name, lane, tells }) => ({
       fault: name,
       of: lane,
       tells,

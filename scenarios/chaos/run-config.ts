@@ -1,5 +1,5 @@
 // Resolves a plan, command-line overrides and a seed into a schedule of the faults available on this machine.
-import { catalogue } from './faults/catalogue.ts'
+import { allFaults, catalogue } from './faults/catalogue.ts'
 import { Fault } from '../../runtime/fault.ts'
 import { missingCapabilities } from './hosts/capabilities.ts'
 import { planNamed, readPlan } from './plan/plan-reader.ts'
@@ -48,11 +48,10 @@ export async function resolveRunConfig(
   const seed = input.seed ?? drawn
   const named = plan.steps?.map(({ fault }) => fault) ?? plan.faults
   const hasStore = input.store !== undefined
-  const wanted = catalogue.filter(({ name, store, isOptIn }) =>
+  const wanted =
     named.length === 0
-      ? isOptIn !== true && store !== (hasStore ? 'excluded' : 'required')
-      : named.includes(name),
-  )
+      ? catalogue.filter(({ store }) => store !== (hasStore ? 'excluded' : 'required'))
+      : allFaults.filter(({ name }) => named.includes(name))
   const unavailable = await unavailableOf(wanted, plan, input.loopback, hasStore)
   if (input.require && unavailable.length > 0) throw unavailableFault(unavailable)
   const lost = new Set(unavailable.map(({ fault }) => fault))
@@ -84,7 +83,7 @@ export async function unavailableOf(
 }
 
 function applyOverrides(plan: ChaosPlan, { lasts, nodes, fault }: ChaosInput): ChaosPlan {
-  const unknown = fault.find((name) => !catalogue.some((one) => one.name === name))
+  const unknown = fault.find((name) => !allFaults.some((one) => one.name === name))
   if (unknown !== undefined) {
     throw new Fault('plan-invalid', `Cannot start the chaos run: there is no fault "${unknown}"`, {
       hint: 'Run "troupe chaos faults" to list the faults.',

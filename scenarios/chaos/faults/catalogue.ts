@@ -9,7 +9,7 @@ import { emulationFaults } from './emulation-faults.ts'
 import { sickFaults } from './sick-faults.ts'
 import type { ChaosFault } from './chaos-fault.ts'
 
-export const catalogue: readonly ChaosFault[] = [
+export const allFaults: readonly ChaosFault[] = [
   ...nodeFaults,
   ...machineFaults,
   ...outageFaults,
@@ -20,6 +20,9 @@ export const catalogue: readonly ChaosFault[] = [
   ...sickFaults,
 ]
 
+/** The faults of a plan that names none. */
+export const catalogue: readonly ChaosFault[] = allFaults.filter(({ isOptIn }) => isOptIn !== true)
+
 export function faultNamed(name: string): ChaosFault | undefined {
-  return catalogue.find((fault) => fault.name === name)
+  return allFaults.find((fault) => fault.name === name)
 }

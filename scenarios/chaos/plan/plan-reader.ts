@@ -1,6 +1,6 @@
 // Looks up built-in chaos plans, and parses and validates plan files.
 import { builtInPlans, chaosMsMax, chaosNodesMax, defaultPlan, stepsMax } from './chaos-plan.ts'
-import { catalogue } from '../faults/catalogue.ts'
+import { allFaults } from '../faults/catalogue.ts'
 import { Fault } from '../../../runtime/fault.ts'
 import type { ChaosPlan, ChaosStep } from './chaos-plan.ts'
 
@@ -8,7 +8,7 @@ type Fields = Readonly<Record<string, unknown>>
 type Check = (value: unknown) => boolean
 
 const isText: Check = (value) => typeof value === 'string' && /^[\w.-]{1,64}$/.test(value)
-const isFault: Check = (value) => catalogue.some(({ name }) => name === value)
+const isFault: Check = (value) => allFaults.some(({ name }) => name === value)
 const isRange: Check = (value) => isListOf(whole(0, 600_000), 2)(value) && (value as number[]).every(isRising)
 
 /** A validator and a description for each field. */
@@ -19,7 +19,7 @@ const fields: Readonly<Record<keyof ChaosPlan, readonly [is: Check, tells: strin
   rootsEach: [whole(1, 20), 'a whole number from 1 to 20'],
   driveEveryMs: [whole(5, 60_000), 'milliseconds from 5 to 60000'],
   lastsMs: [whole(0, chaosMsMax), `milliseconds up to ${chaosMsMax}`],
-  faults: [isListOf(isFault, catalogue.length), 'a list of faults; "troupe chaos faults" shows them'],
+  faults: [isListOf(isFault, allFaults.length), 'a list of faults; "troupe chaos faults" shows them'],
   restMs: [isRange, 'two numbers of milliseconds up to 600000, the smaller one first'],
   overlap: [(value) => typeof value === 'number' && value >= 0 && value <= 1, 'a number from 0 to 1'],
   healMs: [whole(1_000, 600_000), 'milliseconds from 1000 to 600000'],

@@ -1,6 +1,6 @@
 // Converts a run log into rows of segments for rendering.
 import { blackoutsOf } from './blackouts.ts'
-import { catalogue } from '../faults/catalogue.ts'
+import { allFaults } from '../faults/catalogue.ts'
 import type { RunLine, RunLog } from '../../testing/history/run-log.ts'
 
 /** `off` and `frozen` apply to nodes, `silent` to roots; `view` is an instant. */
@@ -55,7 +55,7 @@ function faultRows(log: RunLog, endMs: number): Row[] {
   return (['nodes', 'network', 'load'] as const).map((lane) => ({
     name: `faults of ${lane}`,
     segments: faults.flatMap(({ phase, number, fault, on, atMs }) => {
-      if (phase === 'end' || catalogue.find(({ name }) => name === fault)?.lane !== lane) return []
+      if (phase === 'end' || allFaults.find(({ name }) => name === fault)?.lane !== lane) return []
       const end = faults.find((one) => one.phase === 'end' && one.number === number)
       const tells = `${fault} ${on.join(' ')}`
       return [{ kind: lane, fromMs: atMs, untilMs: end?.atMs ?? endMs, tells, number }]
